@@ -7,7 +7,7 @@ import { isModel } from './checker/language/model.ts'
 import { formats } from './histories/formats/formats.ts'
 import { modelNamed, modelNames } from './models/by-name.ts'
 import { models } from './models/index.ts'
-import { controlNames, promises } from './models/transactions/controls/controls.ts'
+import { controlNames, guaranteedLevels } from './models/transactions/controls/controls.ts'
 import { instances } from './models/transactions/instances.ts'
 import { tables } from './models/transactions/tables.ts'
 import * as properties from './properties/index.ts'
@@ -72,7 +72,7 @@ it('a concurrency control is in all its places', () => {
   const imported = files.filter((file) => file === 'controls.ts' || sources.includes(`'./${file}'`))
   expectIn('models/transactions/controls/controls.ts', files, imported)
   const controlsOf = (all: readonly Variant[]): unknown[] => all.map(({ constants }) => constants?.['control'])
-  const promising = controlNames.filter((name) => promises[name] !== null)
+  const promising = controlNames.filter((name) => guaranteedLevels[name] !== null)
   const rows = Object.values(tables).flatMap((table) => Object.values(table.rows))
   expectIn('models/transactions/instances.ts', promising, controlsOf(instances))
   expectIn('models/transactions/tables.ts', controlNames, controlsOf(rows))

@@ -39,14 +39,14 @@ step('the package installs from its tarball, without a warning about itself', ()
 
 step('it holds the build, its sources, the manual, the examples and the licence, and nothing else', () => {
   const files = listFiles(installed)
-  const strangers = files.filter(
+  const unexpected = files.filter(
     (file) =>
       !/^(?:dist|core|io|checker|properties|models|tla|traces|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(
         file,
       ),
   )
   expectNone('files that no user needs', [
-    ...strangers,
+    ...unexpected,
     ...files.filter((file) => /\.test\.|\/testing\/|\/fixtures\//.test(file) && !file.startsWith('examples/')),
   ])
   expectNone(
@@ -74,7 +74,7 @@ step('it holds the build, its sources, the manual, the examples and the licence,
   )
   expectNone(
     'maps to sources that are not there',
-    files.filter((file) => file.endsWith('.map')).filter((file) => !mapsToFiles(join(installed, file))),
+    files.filter((file) => file.endsWith('.map')).filter((file) => !hasAllSources(join(installed, file))),
   )
   expectNone(
     'programs that cannot be run',
@@ -155,8 +155,8 @@ step('the binary runs the example nodes of Maelstrom, and finds the one that is 
 // Install the optional peers last, so that the steps above prove that the package works without them.
 step('the examples install beside it', () => {
   const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
-  const own = examples.flatMap(({ name }) => neededBy(join(project, 'examples', name)))
-  const names = [...new Set([...peers, ...own])].filter((name) => name !== 'counterpoint')
+  const exampleDependencies = examples.flatMap(({ name }) => readDevDependencies(join(project, 'examples', name)))
+  const names = [...new Set([...peers, ...exampleDependencies])].filter((name) => name !== 'counterpoint')
   run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...names.map((name) => `${name}@${devDependencies[name]}`)])
 })
 
@@ -198,8 +198,8 @@ function tsc(args: readonly string[]): void {
 function run(command: string, args: readonly string[], status = 0, cwd = project): string {
   const ended = spawnSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   if (ended.status === status) return ended.stdout
-  const how = ended.error?.message ?? `exit status ${ended.status ?? ended.signal}, not ${status}`
-  throw new Error(`${[command, ...args].join(' ')}: ${how}\n${ended.stdout}${ended.stderr}`)
+  const reason = ended.error?.message ?? `exit status ${ended.status ?? ended.signal}, not ${status}`
+  throw new Error(`${[command, ...args].join(' ')}: ${reason}\n${ended.stdout}${ended.stderr}`)
 }
 
 function expectNone(what: string, found: readonly string[]): void {
@@ -211,13 +211,13 @@ function expectEqual(what: string, actual: unknown, expected: unknown): void {
 }
 
 /** Returns the names of the `devDependencies` of the project in `folder`. */
-function neededBy(folder: string): string[] {
+function readDevDependencies(folder: string): string[] {
   const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
   return Object.keys(devDependencies)
 }
 
 /** Returns whether every source that a source map refers to exists. */
-function mapsToFiles(map: string): boolean {
+function hasAllSources(map: string): boolean {
   const { sources } = JSON.parse(readFileSync(map, 'utf8')) as { sources: readonly string[] }
   return sources.every((source) => existsSync(join(dirname(map), source)))
 }

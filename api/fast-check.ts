@@ -13,7 +13,7 @@
 import fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { sortBy } from '../core/collections.ts'
-import { type OptionNames, optionsIn, requireOptions } from '../core/history-options.ts'
+import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
 import { byDelays, type Choose } from '../histories/concurrent/concurrent-delays.ts'
 import { type ClientCall, ConcurrentProgram, replaced, smaller } from '../histories/concurrent/concurrent-program.ts'
 import {
@@ -25,7 +25,7 @@ import {
   type RunSteps,
 } from '../histories/concurrent/concurrent-run.ts'
 import { stepsText } from '../histories/concurrent/concurrent-text.ts'
-import { type ConsistencyLevel, type ConsistencyOptions, consistency, consistencyOptionNames } from '../histories/verdicts/consistency.ts'
+import { type ConsistencyLevel, type ConsistencyOptions, checkRecordedConsistency, consistencyOptionNames } from '../histories/verdicts/consistency.ts'
 import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
 import { PathArbitrary } from '../traces/fast-check-paths.ts'
 
@@ -124,7 +124,7 @@ export type ConcurrentProperty = fc.IAsyncPropertyWithHooks<[ConcurrentProgram]>
 /** The default budget per program. The step limit keeps the test's duration roughly independent of the system. */
 const [interleavingsMax, stepsMax] = [100, 300]
 /** The property fails if no operation completes, or no read succeeds, in this many programs from the start. */
-const silentMax = 20
+const maxProgramsWithoutResult = 20
 
 /**
  * Creates the property that every history of concurrent clients is linearizable. Each program runs in many interleavings. A failure shrinks
@@ -158,40 +158,40 @@ export function consistent<S extends Value, C extends Commands>(
       'option',
       `commands: ${spec.name}: unknown operation "${unknown}"; expected one of ${Object.keys(spec.operations).join(', ')}`,
     )
-  const holding = new Set<string>()
+  const passed = new Set<string>()
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let hasAnswered = false
   const reads: ReadTally = { hasSucceeded: false, failure: null }
-  const property = fc.asyncProperty(programs(commands, optionsIn(options, shapeNames)), async (program) => {
+  const property = fc.asyncProperty(programs(commands, pickOptions(options, shapeNames)), async (program) => {
     let [runs, steps] = [0, 0]
-    const isSpent = (): boolean => isLimited && steps >= stepsMax
+    const isBudgetSpent = (): boolean => isLimited && steps >= stepsMax
     const failure = await byDelays(
       async (choose) => {
         const choices: number[] = []
-        const remembered: Choose = (candidates) => {
+        const recordChoice: Choose = (candidates) => {
           choices.push(choose(candidates))
           return choices.at(-1) ?? 0
         }
-        const repeated: Choose = () => choices.shift() ?? 0
-        const run = await attemptProgram(program, steered(remembered), system, options)
+        const replayChoice: Choose = () => choices.shift() ?? 0
+        const run = await attemptProgram(program, createSteeredScheduler(recordChoice), system, options)
         runs++
         steps += run.steps.length
         hasAnswered ||= run.history.some(({ type }) => type !== 'invoke')
-        const problem = problemIn(run, level, spec, options, holding, reads)
+        const problem = describeFailure(run, level, spec, options, passed, reads)
         if (problem === null) return null
-        const again = await attemptProgram(program, steered(repeated), system, options)
-        return new Error(`${problem}\n${interleavingText(run, program, isSame(run, again))}`, { cause: run.failures[0] })
+        const again = await attemptProgram(program, createSteeredScheduler(replayChoice), system, options)
+        return new Error(`${problem}\n${describeInterleaving(run, program, isSameRun(run, again))}`, { cause: run.failures[0] })
       },
       interleavings,
-      isSpent,
+      isBudgetSpent,
     )
     tried.programs++
     tried.interleavings += runs
-    if (failure === null && runs < interleavings && !isSpent()) tried.whole++
+    if (failure === null && runs < interleavings && !isBudgetSpent()) tried.whole++
     if (failure !== null) throw failure
-    if (!hasAnswered && tried.programs >= silentMax)
+    if (!hasAnswered && tried.programs >= maxProgramsWithoutResult)
       throw new Error(`nothing was checked: in ${tried.programs} programs, no operation has ended; does the system ever answer?`)
-    if (reads.failure !== null && !reads.hasSucceeded && tried.programs >= silentMax)
+    if (reads.failure !== null && !reads.hasSucceeded && tried.programs >= maxProgramsWithoutResult)
       throw new Error(`nothing was checked: in ${tried.programs} programs, ${reads.failure}`)
   })
   return Object.assign(property, { tried })
@@ -209,12 +209,12 @@ type Attempt = Awaited<ReturnType<typeof attemptProgram>>
  * Describes why a run fails the test, or returns null if it passes.
  * @param passed the precedence keys of the histories that have passed already; this function adds to it
  */
-function problemIn<S extends Value>(
+function describeFailure<S extends Value>(
   { history, failures }: Attempt,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConcurrentOptions<Commands>,
-  holding: Set<string>,
+  passed: Set<string>,
   reads: ReadTally,
 ): string | null {
   if (failures.length > 0) return `✗ an operation throws: ${String(failures[0])}\n`
@@ -225,14 +225,14 @@ function problemIn<S extends Value>(
       'such as a timer\n  if operations may wait forever, set mayBlock: true\n'
     )
   // Most interleavings of a program produce equivalent histories, so each is checked only once.
-  const seen = spec.timed || level !== 'linearizable' ? null : precedenceIn(history)
-  if (seen !== null && holding.has(seen)) return null
-  const { verdict, isEmpty, hasRead, vacuity, text, save } = consistency(history, level, spec, optionsIn(options, consistencyOptionNames))
+  const seen = spec.timed || level !== 'linearizable' ? null : precedenceKey(history)
+  if (seen !== null && passed.has(seen)) return null
+  const { verdict, isEmpty, hasRead, vacuity, text, save } = checkRecordedConsistency(history, level, spec, pickOptions(options, consistencyOptionNames))
   reads.hasSucceeded ||= hasRead
   reads.failure ??= vacuity
   // A program may be so small that no operation completes, which is not a failure.
   if (verdict !== 'holds' && !isEmpty) return `${text()}${save()}`
-  if (seen !== null) holding.add(seen)
+  if (seen !== null) passed.add(seen)
   return null
 }
 
@@ -240,7 +240,7 @@ function problemIn<S extends Value>(
  * Returns a key that identifies the operations and their real-time order. Adjacent calls, and adjacent returns, are sorted because their
  * order does not matter.
  */
-function precedenceIn(history: History): string {
+function precedenceKey(history: History): string {
   const runs: string[][] = []
   let isCall = false
   for (const { process, type, f, value, key = null } of history) {
@@ -251,14 +251,14 @@ function precedenceIn(history: History): string {
   return runs.map((run) => run.sort().join('\n')).join('\n\n')
 }
 
-function interleavingText({ steps }: ProgramRun, { clients }: ConcurrentProgram, isDeterministic: boolean): string {
+function describeInterleaving({ steps }: ProgramRun, { clients }: ConcurrentProgram, isDeterministic: boolean): string {
   const warning =
     'Not reproducible: the same interleaving ran differently the second time, so the scheduler does not control everything that the system does.\n'
   return `${isDeterministic ? '' : `${warning}\n`}the interleaving, ${steps.length} step${steps.length === 1 ? '' : 's'}:\n\n${stepsText(steps, clients.length)}`
 }
 
 /** Wraps a fast-check scheduler so that `choose` picks each task, which lets interleavings be enumerated instead of sampled. */
-function steered(choose: Choose): RunSteps {
+function createSteeredScheduler(choose: Choose): RunSteps {
   // The scheduler reads this array at each step, so it can be filled lazily. Task IDs start at 1.
   const order: number[] = []
   const scheduler = fc.schedulerFor<Actor>(order)
@@ -287,7 +287,7 @@ function steered(choose: Choose): RunSteps {
 }
 
 /** A generated operation with its shrinking context. `key` indexes the keys, and `rank` the commands. */
-interface Draft {
+interface GeneratedCall {
   readonly f: string
   readonly input: fc.Value<Value>
   readonly key: number
@@ -307,7 +307,7 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
 
   override generate(random: fc.Random, bias: number | undefined): fc.Value<ConcurrentProgram> {
     const { clients = 3, operations: most = 3, keys = [null] } = this.#shape
-    const draft = (): Draft => {
+    const draft = (): GeneratedCall => {
       const rank = random.nextInt(0, this.#commands.length - 1)
       const [f, inputs] = this.#commands[rank] as readonly [string, fc.Arbitrary<Value>]
       return { f, rank, key: random.nextInt(0, keys.length - 1), input: inputs.generate(random, bias) }
@@ -321,11 +321,11 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
   }
 
   override shrink(_value: ConcurrentProgram, drafts: unknown): fc.Stream<fc.Value<ConcurrentProgram>> {
-    const clients = drafts as readonly (readonly Draft[])[]
-    return fc.stream(this.#smaller(clients)).map((shrunk) => this.#valueOf(shrunk))
+    const clients = drafts as readonly (readonly GeneratedCall[])[]
+    return fc.stream(this.#shrinkCandidates(clients)).map((shrunk) => this.#valueOf(shrunk))
   }
 
-  *#smaller(clients: readonly (readonly Draft[])[]): Generator<readonly (readonly Draft[])[], void, undefined> {
+  *#shrinkCandidates(clients: readonly (readonly GeneratedCall[])[]): Generator<readonly (readonly GeneratedCall[])[], void, undefined> {
     yield* smaller(clients)
     for (const [i, calls] of clients.entries())
       for (const [j, draft] of calls.entries()) {
@@ -337,9 +337,9 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
     if (greatest > 0) yield clients.map((calls) => calls.map((draft) => ({ ...draft, key: Math.min(draft.key, greatest - 1) })))
   }
 
-  #valueOf(drafts: readonly (readonly Draft[])[]): fc.Value<ConcurrentProgram> {
+  #valueOf(drafts: readonly (readonly GeneratedCall[])[]): fc.Value<ConcurrentProgram> {
     const { keys } = this.#shape
-    const call = ({ f, input, key }: Draft): ClientCall => ({
+    const call = ({ f, input, key }: GeneratedCall): ClientCall => ({
       f,
       input: input.value,
       ...(keys === undefined ? {} : { key: keys[key] as Value }),
@@ -348,6 +348,6 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
   }
 }
 
-function isSame(one: ProgramRun, other: ProgramRun): boolean {
+function isSameRun(one: ProgramRun, other: ProgramRun): boolean {
   return keyOf(one.history) === keyOf(other.history) && keyOf(one.steps) === keyOf(other.steps)
 }

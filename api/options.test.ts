@@ -16,14 +16,14 @@ interface Parameter {
   readonly left?: Parameter
 }
 
-const taking = Object.entries({ ...checker, ...properties, ...traces, ...fastCheck }).flatMap(([name, exported]) => {
+const functionsWithOptions = Object.entries({ ...checker, ...properties, ...traces, ...fastCheck }).flatMap(([name, exported]) => {
   if (typeof exported !== 'function') return []
   const at = parametersOf(exported).findIndex((parameter) => /^(options|definition|shape|reading|kind)$/.test(parameter))
   return at < 0 ? [] : [[name, exported as Called, at] as const]
 })
 
 describe('an unknown option', () => {
-  it.each(taking)('is rejected by %s', async (_, exported, at) => {
+  it.each(functionsWithOptions)('is rejected by %s', async (_, exported, at) => {
     const given = [...Array.from({ length: at }, () => ({})), { nonsense: true }]
     const call = async (): Promise<unknown> => {
       const result = isClass(exported) ? Reflect.construct(exported, given) : Reflect.apply(exported, {}, given)
@@ -34,7 +34,7 @@ describe('an unknown option', () => {
   })
 
   it('is tested on the main entry points', () => {
-    expect(taking.map(([name]) => name)).toEqual(expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']))
+    expect(functionsWithOptions.map(([name]) => name)).toEqual(expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']))
   })
 
   it('is rejected by matchers, with a spelling suggestion', () => {

@@ -91,7 +91,7 @@ export {
   QuorumRequest,
   type QuorumVersion,
 } from '../traces/replay/quorum/quorum-request.ts'
-export { ReadyTarget } from '../traces/replay/ready-target.ts'
+export { ReusableTarget as ReadyTarget } from '../traces/replay/ready-target.ts'
 export { recordedRun } from '../traces/replay/recorded-run.ts'
 export { type RealRun, replayOn } from '../traces/replay/replayer.ts'
 export type { ReplayedStep, Scenario } from '../traces/replay/scenario.ts'

@@ -11,9 +11,9 @@
 import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../checker/index.ts'
 import { workloadLevel } from '../histories/drawing/show-workload.ts'
-import { type ConsistencyLevel, type ConsistencyOptions, consistency, type JudgedRecording } from '../histories/verdicts/consistency.ts'
-import { type InvariantOptions, invariantOf } from '../histories/verdicts/invariant.ts'
-import { type IsolationMatcherOptions, isolation } from '../histories/verdicts/isolation.ts'
+import { type ConsistencyLevel, type ConsistencyOptions, checkRecordedConsistency, type RecordingVerdict } from '../histories/verdicts/consistency.ts'
+import { type InvariantOptions, checkRecordedInvariant } from '../histories/verdicts/invariant.ts'
+import { type IsolationMatcherOptions, checkRecordedIsolation } from '../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../properties/index.ts'
 import { showTrace } from '../traces/drawing/show.ts'
 import type { LogEvent } from '../traces/validation/log.ts'
@@ -111,24 +111,24 @@ declare module 'vitest' {
 
 type ToSatisfyLevel = <S extends Value>(level: ConsistencyLevel, spec: Spec<S>, options?: ConsistencyOptions) => void
 
-interface Matched {
+interface MatcherResult {
   readonly pass: boolean
   readonly message: () => string
 }
 
 /** `expect(model).toHold(options)` */
-export function toHold(this: unknown, model: unknown, options: CheckOptions = {}): Matched {
+export function toHold(this: unknown, model: unknown, options: CheckOptions = {}): MatcherResult {
   const result = check(requireModel(model), options)
   printWarnings(requireModel(model).name, result.warnings)
-  return { pass: passes(this, result.verdict, 'holds'), message: () => told(requireModel(model), result) }
+  return { pass: passes(this, result.verdict, 'holds'), message: () => describeCheck(requireModel(model), result) }
 }
 
 /** `expect(model).toBreak(property, options)` */
-export function toBreak(this: unknown, model: unknown, property: string, options: CheckOptions = {}): Matched {
+export function toBreak(this: unknown, model: unknown, property: string, options: CheckOptions = {}): MatcherResult {
   const result = check(requireModel(model), { ...options, properties: [property] })
   printWarnings(requireModel(model).name, result.warnings)
   const { verdict = 'inconclusive' } = result.properties[property] ?? {}
-  return { pass: passes(this, verdict, 'violated'), message: () => told(requireModel(model), result) }
+  return { pass: passes(this, verdict, 'violated'), message: () => describeCheck(requireModel(model), result) }
 }
 
 /** A test that passes shows no message, so warnings go to the console. */
@@ -142,7 +142,7 @@ function passes(matcher: unknown, verdict: Verdict, wanted: Verdict): boolean {
 }
 
 /** `expect(log).toBeExplainedBy(model, options)` */
-export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): Matched {
+export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): MatcherResult {
   if (!Array.isArray(log)) throw new TypeError('expected a list of events, such as { action, args, state }')
   const validation = validate(requireModel(model), log as readonly LogEvent[], options)
   // An inconclusive search fails both ways. Without `.not`, `isNot` is undefined.
@@ -151,13 +151,13 @@ export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, 
 }
 
 /** `expect(history).toBeLinearizable(spec, options)` */
-export function toBeLinearizable(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): Matched {
-  return outcome(this, 'linearizable', consistency(recorded, 'linearizable', spec, options))
+export function toBeLinearizable(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): MatcherResult {
+  return toMatcherResult(this, 'linearizable', checkRecordedConsistency(recorded, 'linearizable', spec, options))
 }
 
 /** `expect(history).toBeSequentiallyConsistent(spec, options)` */
-export function toBeSequentiallyConsistent(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): Matched {
-  return outcome(this, 'sequential', consistency(recorded, 'sequential', spec, options))
+export function toBeSequentiallyConsistent(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): MatcherResult {
+  return toMatcherResult(this, 'sequential', checkRecordedConsistency(recorded, 'sequential', spec, options))
 }
 
 /**
@@ -169,24 +169,24 @@ export function toSatisfy(
   level: ConsistencyLevel | ((value: unknown) => boolean),
   spec?: Spec | string,
   options?: ConsistencyOptions,
-): Matched {
-  if (typeof level === 'function') return satisfied(this, received, level, spec)
-  return outcome(this, level, consistency(received, level, spec as Spec, options))
+): MatcherResult {
+  if (typeof level === 'function') return matchPredicate(this, received, level, spec)
+  return toMatcherResult(this, level, checkRecordedConsistency(received, level, spec as Spec, options))
 }
 
 /** `expect(history).toBeSerializable(options)` */
-export function toBeSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): Matched {
-  return outcome(this, 'serializable', isolation(recorded, 'serializable', options))
+export function toBeSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): MatcherResult {
+  return toMatcherResult(this, 'serializable', checkRecordedIsolation(recorded, 'serializable', options))
 }
 
 /** `expect(history).toBeStrictSerializable(options)` */
-export function toBeStrictSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): Matched {
-  return outcome(this, 'strict-serializable', isolation(recorded, 'strict-serializable', options))
+export function toBeStrictSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): MatcherResult {
+  return toMatcherResult(this, 'strict-serializable', checkRecordedIsolation(recorded, 'strict-serializable', options))
 }
 
 /** `expect(history).toBeSnapshotIsolated(options)` */
-export function toBeSnapshotIsolated(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): Matched {
-  return outcome(this, 'snapshot-isolation', isolation(recorded, 'snapshot-isolation', options))
+export function toBeSnapshotIsolated(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): MatcherResult {
+  return toMatcherResult(this, 'snapshot-isolation', checkRecordedIsolation(recorded, 'snapshot-isolation', options))
 }
 
 /** `expect(history).toSatisfyIsolation(level, options)` */
@@ -195,8 +195,8 @@ export function toSatisfyIsolation(
   recorded: unknown,
   level: IsolationLevel,
   options?: IsolationMatcherOptions,
-): Matched {
-  return outcome(this, level, isolation(recorded, level, options))
+): MatcherResult {
+  return toMatcherResult(this, level, checkRecordedIsolation(recorded, level, options))
 }
 
 /** `expect(history).toKeepInvariant(workload, options)` */
@@ -205,8 +205,8 @@ export function toKeepInvariant<Name extends WorkloadName>(
   recorded: unknown,
   workload: Name,
   options: InvariantOptions<Name> = {} as InvariantOptions<Name>,
-): Matched {
-  return outcome(this, workloadLevel(workload), invariantOf(recorded, workload, options))
+): MatcherResult {
+  return toMatcherResult(this, workloadLevel(workload), checkRecordedInvariant(recorded, workload, options))
 }
 
 expect.extend({
@@ -224,7 +224,7 @@ expect.extend({
 })
 
 /** Builds the matcher's result. An unknown, inapplicable or vacuous verdict fails both with and without `.not`. */
-function outcome({ isNot }: MatcherState, level: string, { verdict, text, save, warnings, vacuity }: JudgedRecording): Matched {
+function toMatcherResult({ isNot }: MatcherState, level: string, { verdict, text, save, warnings, vacuity }: RecordingVerdict): MatcherResult {
   // Without `.not`, `isNot` is undefined.
   const negated = isNot === true
   const isVacuous = verdict === 'holds' && vacuity !== null
@@ -236,7 +236,7 @@ function outcome({ isNot }: MatcherState, level: string, { verdict, text, save, 
   return { pass, message: () => `${expected}${text()}${saved}` }
 }
 
-function satisfied({ isNot, utils }: MatcherState, received: unknown, predicate: (value: unknown) => boolean, message: unknown): Matched {
+function matchPredicate({ isNot, utils }: MatcherState, received: unknown, predicate: (value: unknown) => boolean, message: unknown): MatcherResult {
   const satisfies = typeof message === 'string' ? message : utils.printExpected(predicate)
   const expected = `expected the value ${isNot ? 'not ' : ''}to satisfy: ${satisfies}\nreceived: ${utils.printReceived(received)}`
   return {
@@ -250,7 +250,7 @@ function requireModel(model: unknown): Model {
   throw new TypeError('expected a model, made by defineModel')
 }
 
-function told(model: Model, result: CheckResult): string {
+function describeCheck(model: Model, result: CheckResult): string {
   const verdicts = Object.entries(result.properties).map(
     ([name, { verdict, message }]) => `${name}: ${verdict}${verdict === 'holds' || message === null ? '' : ` (${message})`}`,
   )

@@ -8,18 +8,18 @@ const root = resolve(import.meta.dirname, '..')
 type ScriptArguments = readonly (string | number)[]
 
 /** Runs a script of this folder and returns its stdout, parsed as JSON. */
-export function child<Figures>(script: string, args: ScriptArguments): Figures {
+export function runChild<Figures>(script: string, args: ScriptArguments): Figures {
   return JSON.parse(
-    execFileSync(process.execPath, command(script, args), { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }),
+    execFileSync(process.execPath, nodeArguments(script, args), { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }),
   ) as Figures
 }
 
 /** Like `runChild`, but asynchronous, so that several scripts can run at once. */
-export async function childLater<Figures>(script: string, args: ScriptArguments): Promise<Figures> {
-  const { stdout } = await promisify(execFile)(process.execPath, command(script, args), { cwd: root })
+export async function runChildAsync<Figures>(script: string, args: ScriptArguments): Promise<Figures> {
+  const { stdout } = await promisify(execFile)(process.execPath, nodeArguments(script, args), { cwd: root })
   return JSON.parse(stdout) as Figures
 }
 
-function command(script: string, args: ScriptArguments): string[] {
+function nodeArguments(script: string, args: ScriptArguments): string[] {
   return ['--import', 'tsx', join(import.meta.dirname, script), ...args.map(String)]
 }

@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 
-const forMs = 50
+const durationMs = 50
 const end = -1
 const word = new Int32Array(new SharedArrayBuffer(4))
 const echo = `
@@ -17,7 +17,7 @@ await once(new Worker(echo, { eval: true, execArgv: [], workerData: word }), 'me
 const started = performance.now()
 let trips = 0
 // Reading the clock costs as much as a round trip, so do it only every 256 trips.
-while (trips % 256 !== 0 || performance.now() - started < forMs) {
+while (trips % 256 !== 0 || performance.now() - started < durationMs) {
   Atomics.store(word, 0, 1)
   while (Atomics.load(word, 0) === 1);
   trips++

@@ -6,7 +6,7 @@ import { explore } from '../checker/index.ts'
 import { sampling } from '../checker/strategies/knuth-estimator.ts'
 import { clock } from '../core/clock.ts'
 import { models } from '../models/index.ts'
-import { print } from './table.ts'
+import { printTable } from './table.ts'
 
 const [smallest, largest] = [40_000, 5_000_000]
 
@@ -20,19 +20,19 @@ for (const model of models)
   for (const { expect, distinct = 0, constants = {}, bugs = [] } of model.instances) {
     if (expect !== 'holds' || distinct <= smallest || distinct > largest) continue
     process.stderr.write(`${model.name}, ${distinct} states ...\n`)
-    const ahead = new Set(tallies)
+    const pending = new Set(tallies)
     for (const { distinct: found, expected } of explore(model, { constants, bugs, checkPurity: false, workers: 1 })) {
-      for (const tally of ahead) {
+      for (const tally of pending) {
         if (100 * found < tally.percent * distinct) break
-        ahead.delete(tally)
+        pending.delete(tally)
         tally.searches++
         if (expected) tally.ranges++
         if (expected && expected.least <= distinct && distinct <= expected.most) tally.right++
       }
-      if (ahead.size === 0) break
+      if (pending.size === 0) break
     }
   }
-print(
+printTable(
   ['states found', 'searches', 'with a range', 'with the final number in it'],
   tallies.map(({ percent, searches, ranges, right }) => [`${percent} %`, `${searches}`, `${ranges}`, `${right}`]),
 )

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core'
 import { median } from './statistics.ts'
 
-export interface Frames {
+export interface FrameTimes {
   readonly what: string
   /** The number of frames measured. */
   readonly frames: number
@@ -13,7 +13,7 @@ export interface Frames {
 }
 
 /** Runs in the page. It is a string because the TypeScript loader adds naming helpers to functions, and the page lacks them. */
-const watch = `
+const recorderScript = `
   let last = 0
   const frame = (time) => {
     globalThis.frameTimes?.push(time - last)
@@ -25,11 +25,11 @@ const watch = `
 
 /** Installs the frame recorder. Call it once per page, before `measureFrames`. */
 export async function watchFrames(page: Page): Promise<void> {
-  await page.evaluate(watch)
+  await page.evaluate(recorderScript)
 }
 
 /** Returns the frame times while `drive` runs. Throws if the page draws fewer than two frames. */
-export async function framesOf(page: Page, what: string, drive: () => Promise<void>): Promise<Frames> {
+export async function measureFrames(page: Page, what: string, drive: () => Promise<void>): Promise<FrameTimes> {
   // Let the page finish drawing the effects of earlier input.
   await page.waitForTimeout(300)
   await page.evaluate('globalThis.frameTimes = []')

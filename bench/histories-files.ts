@@ -24,17 +24,17 @@ export interface FamilyFigures {
 
 const [family = '', evidence = 'small', filesMax = 'Infinity'] = process.argv.slice(2)
 const files = published.filter((file) => file.family === family).slice(0, Number(filesMax))
-const figures: FamilyFigures = { cold: files.map(judged), warm: files.map(judged), peakBytes: resourceUsage().maxRSS * 1024 }
+const figures: FamilyFigures = { cold: files.map(measureFile), warm: files.map(measureFile), peakBytes: resourceUsage().maxRSS * 1024 }
 console.log(JSON.stringify(figures))
 
-function judged(one: PublishedHistory): FileFigures {
-  const { file, model, expected } = one
+function measureFile(entry: PublishedHistory): FileFigures {
+  const { file, model, expected } = entry
   const started = performance.now()
-  const { history, reading: usual } = readHistoryFile(join(publishedFolder, file))
+  const { history, reading: defaultReading } = readHistoryFile(join(publishedFolder, file))
   const read = performance.now()
-  const spec = specs.get(modelOf(one))
+  const spec = specs.get(modelOf(entry))
   if (spec === undefined) throw new Error(`there is no model ${model}`)
-  const reading = { ...usual, ...readingOf(one) }
+  const reading = { ...defaultReading, ...readingOf(entry) }
   const { verdict } = judge(operationsOf(history, spec, reading), spec, {
     limits: { seconds: 10 },
     evidence: evidence === 'any' ? 'any' : 'small',

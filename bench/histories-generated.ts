@@ -19,24 +19,24 @@ const [name = '', operations = '1000', processes = '5', mode = 'auto'] = process
 const workload = historyWorkloads[name]
 if (workload === undefined) throw new Error(`no workload ${name}`)
 const size = { operations: Number(operations), processes: Number(processes), seed: 1 }
-const decided = mode === 'streamed' ? streamed(workload, size) : held(workload, size, mode === 'general' ? 'general' : 'auto')
+const decided = mode === 'streamed' ? measureStreamed(workload, size) : measureInMemory(workload, size, mode === 'general' ? 'general' : 'auto')
 const figures: GeneratedFigures = { ...decided, peakBytes: resourceUsage().maxRSS * 1024 }
 console.log(JSON.stringify(figures))
 
 type Timed = Omit<GeneratedFigures, 'peakBytes'>
 
-function held(object: HistoryWorkload, historySize: HistorySize, algorithm: 'auto' | 'general'): Timed {
+function measureInMemory(object: HistoryWorkload, historySize: HistorySize, algorithm: 'auto' | 'general'): Timed {
   const history = [...historyEvents(object, historySize)]
   const started = performance.now()
   const judgement = judge(operationsOf(history, object.spec), object.spec, { algorithm, limits })
   return { verdict: judgement.verdict, algorithm: judgement.algorithm, seconds: (performance.now() - started) / 1000 }
 }
 
-function streamed(object: HistoryWorkload, historySize: HistorySize): Timed {
+function measureStreamed(object: HistoryWorkload, historySize: HistorySize): Timed {
   const stream = new LinearizabilityStream(object.spec, { limits })
   let milliseconds = 0
   let batch: HistoryEvent[] = []
-  const take = (): void => {
+  const flush = (): void => {
     const started = performance.now()
     for (const event of batch) stream.push(event)
     milliseconds += performance.now() - started
@@ -45,10 +45,10 @@ function streamed(object: HistoryWorkload, historySize: HistorySize): Timed {
   for (const event of historyEvents(object, historySize)) {
     batch.push(event)
     if (batch.length < 1 << 13) continue
-    take()
+    flush()
     if (stream.decision) break
   }
-  take()
+  flush()
   const started = performance.now()
   const { verdict, algorithm } = stream.end()
   return { verdict, algorithm, seconds: (milliseconds + performance.now() - started) / 1000 }

@@ -1,11 +1,11 @@
 /** Benchmarks the linearizability checker on published histories, and on generated histories of increasing size. */
 import { published } from '../histories/testing/published.ts'
-import { child } from './child.ts'
+import { runChild } from './child.ts'
 import type { FamilyFigures, FileFigures } from './histories-files.ts'
 import type { GeneratedFigures, HistoryMode } from './histories-generated.ts'
 import { historyWorkloads } from './history-workloads.ts'
 import { median, slope, sum } from './statistics.ts'
-import { count, megabytes, print } from './table.ts'
+import { formatCount, formatMegabytes, printTable } from './table.ts'
 
 interface FamilyRow {
   readonly family: string
@@ -43,7 +43,7 @@ const families = ['porcupine-etcd', 'porcupine-kv', 'knossos', 'limo', 'polylin'
 export function benchHistories(smoke: boolean): HistoriesFigures {
   const rows = published.length > 0 ? families.map((family) => publishedRow(family, smoke)) : null
   const generated = generatedRows(smoke)
-  const growth = growthOf(generated)
+  const growth = fitGrowthExponents(generated)
   if (rows === null) console.log('\nThe published histories were not found in ../shared/data: no figures of them.')
   else printPublished(rows)
   printGenerated(generated, growth)
@@ -53,8 +53,8 @@ export function benchHistories(smoke: boolean): HistoriesFigures {
 function publishedRow(family: string, smoke: boolean): FamilyRow {
   process.stderr.write(`published histories, ${family} ...\n`)
   const runs = Array.from({ length: smoke ? 1 : 5 }, () => ({
-    any: inFamily(family, 'any', smoke),
-    small: inFamily(family, 'small', smoke),
+    any: measureFamily(family, 'any', smoke),
+    small: measureFamily(family, 'small', smoke),
   }))
   const files = runs[0]?.small.cold ?? []
   const medians = (of: (run: (typeof runs)[number], i: number) => number): number[] =>
@@ -65,8 +65,8 @@ function publishedRow(family: string, smoke: boolean): FamilyRow {
   return {
     family,
     files: files.length,
-    wrong: countOf(all, ({ isRight }) => !isRight),
-    unknown: countOf(all, ({ isUnknown }) => isUnknown),
+    wrong: countFiles(all, ({ isRight }) => !isRight),
+    unknown: countFiles(all, ({ isUnknown }) => isUnknown),
     readColdMs: sum(medians(({ any }, i) => any.cold[i]?.readMs ?? 0)),
     verdictColdMs: sum(medians(({ any }, i) => any.cold[i]?.checkMs ?? 0)),
     verdictWarmMs: sum(medians(({ any }, i) => any.warm[i]?.checkMs ?? 0)),
@@ -78,13 +78,13 @@ function publishedRow(family: string, smoke: boolean): FamilyRow {
   }
 }
 
-function inFamily(family: string, evidence: 'any' | 'small', smoke: boolean): FamilyFigures {
-  return child('histories-files.ts', [family, evidence, smoke ? '3' : 'Infinity'])
+function measureFamily(family: string, evidence: 'any' | 'small', smoke: boolean): FamilyFigures {
+  return runChild('histories-files.ts', [family, evidence, smoke ? '3' : 'Infinity'])
 }
 
 /** Counts the files that satisfy the predicate in at least one run. */
-function countOf(runs: readonly FamilyFigures[], is: (file: FileFigures) => boolean): number {
-  return new Set(runs.flatMap(({ cold, warm }) => [...cold, ...warm]).flatMap((file) => (is(file) ? [file.file] : []))).size
+function countFiles(runs: readonly FamilyFigures[], predicate: (file: FileFigures) => boolean): number {
+  return new Set(runs.flatMap(({ cold, warm }) => [...cold, ...warm]).flatMap((file) => (predicate(file) ? [file.file] : []))).size
 }
 
 function generatedRows(smoke: boolean): GeneratedRow[] {
@@ -97,7 +97,7 @@ function generatedRows(smoke: boolean): GeneratedRow[] {
       for (const operations of smoke ? [200, 400] : [1000, 10_000, 100_000, 1_000_000]) {
         if (operations > operationsMax || modes.length === 0) break
         const measured = modes.map(
-          (mode) => [mode, child<GeneratedFigures>('histories-generated.ts', [workload, operations, processes, mode])] as const,
+          (mode) => [mode, runChild<GeneratedFigures>('histories-generated.ts', [workload, operations, processes, mode])] as const,
         )
         const wrong = measured.find(([, { verdict }]) => verdict === 'violated')
         if (wrong)
@@ -113,18 +113,18 @@ function generatedRows(smoke: boolean): GeneratedRow[] {
 }
 
 /** Fits time ~ operations^k for each workload, process count and mode, and returns the exponents k. */
-function growthOf(rows: readonly GeneratedRow[]): Record<string, number | null> {
+function fitGrowthExponents(rows: readonly GeneratedRow[]): Record<string, number | null> {
   const points = new Map<string, (readonly [x: number, y: number])[]>()
   for (const { workload, processes, operations, modes } of rows) {
     for (const [mode, { verdict, seconds }] of Object.entries(modes)) {
       const name = growthName(workload, processes, mode)
-      const known = points.get(name) ?? []
-      points.set(name, known)
+      const series = points.get(name) ?? []
+      points.set(name, series)
       // Warm-up dominates the time of small histories.
-      if (verdict === 'holds' && operations >= 10_000) known.push([Math.log(operations), Math.log(seconds)])
+      if (verdict === 'holds' && operations >= 10_000) series.push([Math.log(operations), Math.log(seconds)])
     }
   }
-  return Object.fromEntries([...points].map(([name, known]) => [name, known.length < 2 ? null : slope(known)]))
+  return Object.fromEntries([...points].map(([name, series]) => [name, series.length < 2 ? null : slope(series)]))
 }
 
 function growthName(workload: string, processes: number, mode: string): string {
@@ -134,7 +134,7 @@ function growthName(workload: string, processes: number, mode: string): string {
 function printPublished(rows: readonly FamilyRow[]): void {
   console.log('\nPublished histories, milliseconds for all files of a family; cold: the first pass of a fresh process.')
   console.log('Reading; the verdict alone; the verdict and the smallest evidence.')
-  print(
+  printTable(
     [
       'family',
       'files',
@@ -157,7 +157,7 @@ function printPublished(rows: readonly FamilyRow[]): void {
       ...[row.readColdMs, row.verdictColdMs, row.verdictWarmMs, row.evidenceColdMs, row.evidenceWarmMs, row.slowestMs].map((ms) =>
         ms.toFixed(1),
       ),
-      megabytes(row.peakBytes),
+      formatMegabytes(row.peakBytes),
       row.slowest,
     ]),
   )
@@ -168,15 +168,15 @@ function printPublished(rows: readonly FamilyRow[]): void {
       `Target, etcd: a tenth of Porcupine's 400-600 ms for all 102 logs, which is ${(0.04 * scaled).toFixed(1)}-${(0.06 * scaled).toFixed(1)} ms for the ${etcd.files} here.`,
     )
     console.log(
-      `Porcupine's time over ours, verdict alone: ${ratios(scaled, etcd.verdictColdMs)} cold, ${ratios(scaled, etcd.verdictWarmMs)} warm.`,
+      `Porcupine's time over ours, verdict alone: ${formatSpeedupRange(scaled, etcd.verdictColdMs)} cold, ${formatSpeedupRange(scaled, etcd.verdictWarmMs)} warm.`,
     )
   }
   console.log(
-    `Targets, all: no unknown at 10 s (${sum(rows.map(({ unknown }) => unknown))}); at most 256 MiB (${megabytes(Math.max(...rows.map(({ peakBytes }) => peakBytes)))}).`,
+    `Targets, all: no unknown at 10 s (${sum(rows.map(({ unknown }) => unknown))}); at most 256 MiB (${formatMegabytes(Math.max(...rows.map(({ peakBytes }) => peakBytes)))}).`,
   )
 }
 
-function ratios(scaled: number, ms: number): string {
+function formatSpeedupRange(scaled: number, ms: number): string {
   return `${((0.4 * scaled) / ms).toFixed(1)}-${((0.6 * scaled) / ms).toFixed(1)}`
 }
 
@@ -184,12 +184,12 @@ function printGenerated(rows: readonly GeneratedRow[], growth: HistoriesFigures[
   console.log('\nGenerated histories that hold, operations per second and peak MB; -: not decided in 10 s.')
   console.log('Monitor: where the type has one; general: the search; both hold the history. Growth: the power of the number of operations.')
   const modes: HistoryMode[] = ['auto', 'general', 'streamed']
-  print(
+  printTable(
     ['workload', 'processes', 'operations', ...modes.flatMap((mode) => [mode === 'auto' ? 'monitor' : mode, 'MB', 'growth']), 'x general'],
     rows.map(({ workload, processes, operations, modes: measured }) => [
       workload,
       String(processes),
-      count(operations),
+      formatCount(operations),
       ...modes.flatMap((mode) => {
         const figures = measured[mode]
         const exponent = growth[growthName(workload, processes, mode)]
@@ -199,8 +199,8 @@ function printGenerated(rows: readonly GeneratedRow[], growth: HistoriesFigures[
         )
         if (figures === undefined) return ['', '', '']
         return [
-          figures.verdict === 'holds' ? count(operations / figures.seconds) : '-',
-          megabytes(figures.peakBytes),
+          figures.verdict === 'holds' ? formatCount(operations / figures.seconds) : '-',
+          formatMegabytes(figures.peakBytes),
           isLast && figures.verdict === 'holds' && exponent !== null && exponent !== undefined ? exponent.toFixed(2) : '',
         ]
       }),

@@ -18,7 +18,7 @@ export interface HistoryWorkload {
   readonly start: (random: Random) => LiveObject
 }
 
-export interface Command {
+export interface WorkloadCommand {
   readonly f: string
   readonly input: Value
   readonly key?: Value
@@ -26,9 +26,9 @@ export interface Command {
 
 /** A sequential object, with a generator of random commands for it. */
 export interface LiveObject {
-  wish(): Command
+  nextCommand(): WorkloadCommand
   /** Executes a command and returns its result. */
-  apply(command: Command): Value
+  apply(command: WorkloadCommand): Value
 }
 
 export interface HistorySize {
@@ -74,7 +74,7 @@ export const historyWorkloads: Readonly<Record<string, HistoryWorkload>> = {
 export function* historyEvents(workload: HistoryWorkload, { operations, processes, seed }: HistorySize): Generator<HistoryEvent<Value>> {
   const random = seeded(seed)
   const object = workload.start(random)
-  const commands: Command[] = []
+  const commands: WorkloadCommand[] = []
   const results: Value[] = []
   const phases = new Uint8Array(processes)
   let called = 0
@@ -85,13 +85,13 @@ export function* historyEvents(workload: HistoryWorkload, { operations, processe
     if (phases[process] === idle) {
       if (called === operations) continue
       called++
-      const next = object.wish()
+      const next = object.nextCommand()
       commands[process] = next
       phases[process] = running
       yield eventOf(index++, process, 'invoke', next, next.input)
     } else if (command !== undefined && phases[process] === running) {
       results[process] = object.apply(command)
-      phases[process] = effected
+      phases[process] = applied
     } else if (command !== undefined) {
       returned++
       phases[process] = idle
@@ -102,9 +102,9 @@ export function* historyEvents(workload: HistoryWorkload, { operations, processe
 
 const idle = 0
 const running = 1
-const effected = 2
+const applied = 2
 
-function eventOf(index: number, process: number, type: 'invoke' | 'ok', { f, key }: Command, value: Value): HistoryEvent<Value> {
+function eventOf(index: number, process: number, type: 'invoke' | 'ok', { f, key }: WorkloadCommand, value: Value): HistoryEvent<Value> {
   return key === undefined ? { index, process, type, f, value } : { index, process, type, f, value, key }
 }
 
@@ -112,7 +112,7 @@ function eventOf(index: number, process: number, type: 'invoke' | 'ok', { f, key
 function liveRegister(random: Random, nextValue: () => Value): LiveObject {
   let value: Value = null
   return {
-    wish: () => (random(2) === 0 ? { f: 'read', input: null } : { f: 'write', input: nextValue() }),
+    nextCommand: () => (random(2) === 0 ? { f: 'read', input: null } : { f: 'write', input: nextValue() }),
     apply: ({ f, input }) => {
       if (f === 'write') value = input
       return f === 'read' ? value : input
@@ -124,7 +124,7 @@ function liveRegister(random: Random, nextValue: () => Value): LiveObject {
 function liveMap(random: Random, keys: number): LiveObject {
   const values = new Map<Value, Value>()
   return {
-    wish: () => {
+    nextCommand: () => {
       const key = `k${random(keys)}`
       return random(2) === 0 ? { f: 'get', input: null, key } : { f: 'put', input: random(5), key }
     },
@@ -140,7 +140,7 @@ function liveQueue(random: Random, nextValue: () => Value): LiveObject {
   const items: Value[] = []
   let head = 0
   return {
-    wish: () => {
+    nextCommand: () => {
       const isLong = items.length - head > 20
       return random(isLong ? 4 : 2) === 0 ? { f: 'enqueue', input: nextValue() } : { f: 'dequeue', input: null }
     },

@@ -7,7 +7,7 @@ import { program, type State, simulation, type TraceStep } from '../checker/inde
 import { seeded } from '../core/random.ts'
 import { raft } from '../models/index.ts'
 import { noProperty, pathDocument } from '../traces/document/path-document.ts'
-import { child } from './child.ts'
+import { runChild } from './child.ts'
 import { historyEvents, historyWorkloads } from './history-workloads.ts'
 
 export interface ReportSize {
@@ -58,6 +58,6 @@ function historyReport(folder: string, operations: number): ReportDocument {
 
 function transactionsReport(folder: string, transactions: number): ReportDocument {
   const file = join(folder, 'transactions.edn')
-  child('transactions-write.ts', [file, transactions, 'read-committed'])
+  runChild('transactions-write.ts', [file, transactions, 'read-committed'])
   return verdictReport(verifyTransactionsFile(file, {}), 'counterpoint verify transactions.edn')
 }

@@ -12,9 +12,9 @@ import { parseArgs } from 'node:util'
 import type { Locator, Page } from 'playwright-core'
 import { reportHtml, writeFileAtomically } from '../api/traces.ts'
 import { browserProgram, browserRemedy, startBrowser } from '../reports/html/testing/browser.ts'
-import { type Frames, framesOf, watchFrames } from './frames.ts'
+import { type FrameTimes, measureFrames, watchFrames } from './frames.ts'
 import { largeReport } from './report-data.ts'
-import { print } from './table.ts'
+import { printTable } from './table.ts'
 
 const { values } = parseArgs({
   options: { smoke: { type: 'boolean', default: false }, out: { type: 'string', default: 'bench/results/report.json' } },
@@ -51,9 +51,9 @@ async function measure(): Promise<void> {
   }
 }
 
-function report(bytes: number, openedMs: number, rows: readonly Frames[]): void {
+function report(bytes: number, openedMs: number, rows: readonly FrameTimes[]): void {
   const load = loadavg()[0] ?? 0
-  print(
+  printTable(
     ['milliseconds a frame', 'frames', 'median', 'p95', 'worst'],
     rows.map(({ what, frames, medianMs, p95Ms, worstMs }) => [
       what,
@@ -69,48 +69,48 @@ function report(bytes: number, openedMs: number, rows: readonly Frames[]): void 
   console.log(`Figures: ${out}`)
 }
 
-async function traceFrames(page: Page): Promise<Frames[]> {
+async function traceFrames(page: Page): Promise<FrameTimes[]> {
   const diagram = page.getByRole('region', { name: 'space-time diagram' })
   return [
-    await framesOf(page, 'trace, slider', () => drag(page, page.getByRole('slider', { name: 'step' }))),
-    await framesOf(page, 'trace, arrow keys', () => press(page, 'ArrowDown')),
-    await framesOf(page, 'trace, scrolling', () => scroll(page, diagram, 0, -120)),
+    await measureFrames(page, 'trace, slider', () => drag(page, page.getByRole('slider', { name: 'step' }))),
+    await measureFrames(page, 'trace, arrow keys', () => press(page, 'ArrowDown')),
+    await measureFrames(page, 'trace, scrolling', () => scroll(page, diagram, 0, -120)),
   ]
 }
 
-async function historyFrames(page: Page): Promise<Frames[]> {
+async function historyFrames(page: Page): Promise<FrameTimes[]> {
   await openTab(page, 1)
   const bars = page.getByRole('region', { name: 'operations in time' })
   await bars.waitFor()
   await page.keyboard.press('Home')
   const near = [
-    await framesOf(page, 'history, arrow keys', () => press(page, 'ArrowRight')),
-    await framesOf(page, 'history, along the order', () => press(page, 'j')),
-    await framesOf(page, 'history, scrolling', () => scroll(page, bars, 400, 0)),
+    await measureFrames(page, 'history, arrow keys', () => press(page, 'ArrowRight')),
+    await measureFrames(page, 'history, along the order', () => press(page, 'j')),
+    await measureFrames(page, 'history, scrolling', () => scroll(page, bars, 400, 0)),
   ]
   await page.keyboard.press('0')
-  return [...near, await framesOf(page, 'history, all in sight, arrow keys', () => press(page, 'ArrowRight'))]
+  return [...near, await measureFrames(page, 'history, all in sight, arrow keys', () => press(page, 'ArrowRight'))]
 }
 
-async function transactionsFrames(page: Page): Promise<Frames[]> {
+async function transactionsFrames(page: Page): Promise<FrameTimes[]> {
   await openTab(page, 2)
   const bars = page.getByRole('region', { name: 'transactions from beginning to end' })
   await bars.waitFor()
   await page.keyboard.press('Home')
   return [
-    await framesOf(page, 'transactions, arrow keys', () => press(page, 'ArrowRight')),
-    await framesOf(page, 'transactions, along the cycle', () => press(page, 'j')),
-    await framesOf(page, 'transactions, scrolling', () => scroll(page, bars, 400, 0)),
+    await measureFrames(page, 'transactions, arrow keys', () => press(page, 'ArrowRight')),
+    await measureFrames(page, 'transactions, along the cycle', () => press(page, 'j')),
+    await measureFrames(page, 'transactions, scrolling', () => scroll(page, bars, 400, 0)),
   ]
 }
 
 async function openTab(page: Page, tab: number): Promise<void> {
   await page.getByRole('tab').nth(tab).click()
-  await leave(page)
+  await blur(page)
 }
 
 /** Removes the focus from the current control, so that keys reach the page's own shortcuts. */
-async function leave(page: Page): Promise<void> {
+async function blur(page: Page): Promise<void> {
   await page.locator('body').click({ position: { x: 2, y: 2 } })
 }
 
@@ -132,11 +132,11 @@ async function drag(page: Page, slider: Locator): Promise<void> {
     await page.waitForTimeout(pauseMs)
   }
   await page.mouse.up()
-  await leave(page)
+  await blur(page)
 }
 
-async function scroll(page: Page, place: Locator, x: number, y: number): Promise<void> {
-  await place.hover()
+async function scroll(page: Page, target: Locator, x: number, y: number): Promise<void> {
+  await target.hover()
   for (let i = 0; i < inputs; i++) {
     await page.mouse.wheel(x, y)
     await page.waitForTimeout(pauseMs)

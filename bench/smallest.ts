@@ -7,50 +7,50 @@ import { resolve } from 'node:path'
 import { writeFileAtomically } from '../api/traces.ts'
 import type { Model } from '../checker/index.ts'
 import { models } from '../models/index.ts'
-import { type Change, type Smaller, smallerConstants } from '../models/testing/smaller-constants.ts'
+import { type ConstantChange, type MinimalityReport, smallerConstants } from '../models/testing/smaller-constants.ts'
 
 /** The limits of each search. */
 const limits = { maxStates: 20_000_000, timeMs: 600_000 }
 
-const asked = process.argv.slice(2)
+const selection = process.argv.slice(2)
 const file = resolve(import.meta.dirname, '../docs/models/smallest.md')
 const all = models.flatMap((model) => Object.keys(model.bugs).map((bug) => ({ model, bug })))
 const rows = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []
-writeFileAtomically(file, page())
+writeFileAtomically(file, renderPage())
 for (const { model, bug } of all) {
-  if (asked.length > 0 && !asked.includes(model.name) && !asked.includes(`${model.name}/${bug}`)) continue
+  if (selection.length > 0 && !selection.includes(model.name) && !selection.includes(`${model.name}/${bug}`)) continue
   process.stderr.write(`${model.name}, ${bug} ...\n`)
-  rows.unshift(rowOf(model, bug, smallerConstants(model, bug, limits)))
-  writeFileAtomically(file, page())
+  rows.unshift(formatRow(model, bug, smallerConstants(model, bug, limits)))
+  writeFileAtomically(file, renderPage())
 }
 
 /** Returns the most recent row for the bug and its current constants, or a placeholder. */
-function latest(model: Model, bug: string): string {
-  const row = rows.find((line) => line.startsWith(beginning(model, bug)))
-  return row ?? `${beginning(model, bug)}- | - | not looked at yet |`
+function latestRow(model: Model, bug: string): string {
+  const row = rows.find((line) => line.startsWith(rowPrefix(model, bug)))
+  return row ?? `${rowPrefix(model, bug)}- | - | not looked at yet |`
 }
 
-function rowOf(model: Model, bug: string, smaller: Smaller): string {
-  return `${beginning(model, bug)}${smaller.distinct.toLocaleString('en')} | ${listed(smaller.tried)} | ${outcome(smaller)} |`
+function formatRow(model: Model, bug: string, smaller: MinimalityReport): string {
+  return `${rowPrefix(model, bug)}${smaller.distinct.toLocaleString('en')} | ${formatChanges(smaller.tried)} | ${formatOutcome(smaller)} |`
 }
 
 /** Returns the first three cells of a row: the model, the bug and its constants. */
-function beginning(model: Model, bug: string): string {
-  const brought = Object.entries(model.bugs[bug]?.constants ?? {}).map(([constant, value]) => ({ constant, value }))
-  return `| [${model.name}](${model.name}.md) | [${bug}](${model.name}.md#${bug}) | ${listed(brought)} | `
+function rowPrefix(model: Model, bug: string): string {
+  const bugConstants = Object.entries(model.bugs[bug]?.constants ?? {}).map(([constant, value]) => ({ constant, value }))
+  return `| [${model.name}](${model.name}.md) | [${bug}](${model.name}.md#${bug}) | ${formatChanges(bugConstants)} | `
 }
 
-function outcome({ tried, found, undecided }: Smaller): string {
-  if (found.length > 0) return `shows with ${listed(found)}`
-  if (undecided.length > 0) return `undecided at ${listed(undecided)}`
+function formatOutcome({ tried, found, undecided }: MinimalityReport): string {
+  if (found.length > 0) return `shows with ${formatChanges(found)}`
+  if (undecided.length > 0) return `undecided at ${formatChanges(undecided)}`
   return tried.length > 0 ? 'no smaller constants show it' : 'there are none smaller'
 }
 
-function listed(changes: readonly Change[]): string {
+function formatChanges(changes: readonly ConstantChange[]): string {
   return changes.length === 0 ? '-' : changes.map(({ constant, value }) => `\`${constant}=${value}\``).join(', ')
 }
 
-function page(): string {
+function renderPage(): string {
   return `${[
     '# The smallest constants of each known bug',
     '',
@@ -68,6 +68,6 @@ function page(): string {
     '',
     '| model | bug | constants | states of the corrected model | smaller ones | outcome |',
     '|---|---|---|---|---|---|',
-    ...all.map(({ model, bug }) => latest(model, bug)),
+    ...all.map(({ model, bug }) => latestRow(model, bug)),
   ].join('\n')}\n`
 }

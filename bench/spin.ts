@@ -23,7 +23,7 @@ export function runSpin(resourceManagers: number): SpinRun | null {
   const run = (command: string): string => execFileSync('sh', ['-c', command], { cwd: folder, encoding: 'utf8' })
   try {
     if (run('command -v spin && command -v cc || true').split('\n').length < 3) return null
-    writeFileSync(join(folder, 'model.pml'), promela(resourceManagers))
+    writeFileSync(join(folder, 'model.pml'), generatePromela(resourceManagers))
     run('spin -a model.pml && cc -O2 -w -DNOREDUCE -DSAFETY -o search pan.c')
     // The last line of `times` is the CPU time of the shell's children.
     const output = run(`./search -n -w${3 * resourceManagers} && times`)
@@ -42,7 +42,7 @@ export function runSpin(resourceManagers: number): SpinRun | null {
 }
 
 /** Generates the Promela model. Each action is one `d_step`, and sets are bit masks. */
-function promela(resourceManagers: number): string {
+function generatePromela(resourceManagers: number): string {
   const all = 2 ** resourceManagers - 1
   const each = Array.from({ length: resourceManagers }, (_, rm) => [
     `tm == 0 && (said & ${2 ** rm}) -> known = known | ${2 ** rm}`,

@@ -30,9 +30,9 @@ const building = new Stopwatch()
 let batch: Transaction[] = []
 for (const transaction of generateTransactions(options)) {
   batch.push(transaction)
-  if (batch.length === 1 << 8) take()
+  if (batch.length === 1 << 8) flush()
 }
-take()
+flush()
 const table = building.time(() => builder.finish())
 const tablePeakBytes = peakBytes()
 const judging = new Stopwatch()
@@ -50,7 +50,7 @@ const figures: GeneratedTransactionsFigures = {
 }
 console.log(JSON.stringify(figures))
 
-function take(): void {
+function flush(): void {
   building.time(() => {
     for (const transaction of batch) builder.add(transaction)
   })

@@ -15,11 +15,11 @@ export interface TransactionTarget {
 }
 
 export function targets(smoke: boolean): TransactionTarget[] {
-  if (!smoke) return [lists(100_000), ...snapshots, ...weak]
-  return [lists(500), ...snapshots.slice(0, 1), ...weak.slice(0, 1)].map((target) => ({ ...target, passes: 2 }))
+  if (!smoke) return [listAppendTarget(100_000), ...snapshotIsolationTargets, ...weakIsolationTargets]
+  return [listAppendTarget(500), ...snapshotIsolationTargets.slice(0, 1), ...weakIsolationTargets.slice(0, 1)].map((target) => ({ ...target, passes: 2 }))
 }
 
-function lists(transactions: number): TransactionTarget {
+function listAppendTarget(transactions: number): TransactionTarget {
   return {
     title: `list-append, ${transactions.toLocaleString('en')} transactions`,
     source: { transactions },
@@ -33,7 +33,7 @@ function lists(transactions: number): TransactionTarget {
   }
 }
 
-const snapshots: readonly TransactionTarget[] = [
+const snapshotIsolationTargets: readonly TransactionTarget[] = [
   '20_100_15_10000_0.5_zipf',
   '20_100_15_10000_0.5_hotspot',
   '20_100_15_10000_0_uniform',
@@ -50,7 +50,7 @@ const snapshots: readonly TransactionTarget[] = [
 }))
 
 /** AWDIT's "read committed" corresponds to our monotonic atomic view. */
-const weak: readonly TransactionTarget[] = (
+const weakIsolationTargets: readonly TransactionTarget[] = (
   [
     ['strong-session-monotonic-atomic-view', 42],
     ['strong-session-read-atomic', 83],

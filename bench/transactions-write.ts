@@ -20,17 +20,17 @@ for (const { process: client, began, ended, steps } of generateTransactions({
   isolation: isolation as Exclude<StoreIsolation, 'snapshot'>,
 })) {
   if (client === null || began === null || ended === null) throw new Error('generated transactions say who and when')
-  const value = (isKnown: boolean): Value =>
-    steps.map((step) => [shortName(step), step.key, (isKnown || step.f !== 'read' ? step.value : null) ?? null])
+  const value = (hasResults: boolean): Value =>
+    steps.map((step) => [shortName(step), step.key, (hasResults || step.f !== 'read' ? step.value : null) ?? null])
   events[began] = { index: began, process: client, type: 'invoke', f: 'txn', value: value(false) }
   events[ended] = { index: ended, process: client, type: 'ok', f: 'txn', value: value(true) }
 }
 writeFileSync(path, '')
 // Transactions still pending at the end leave holes in the array, which `filter` skips.
 const history = events.filter(() => true)
-const atOnce = 1 << 14
-for (let from = 0; from < history.length; from += atOnce)
-  appendFileSync(path, writeHistory(history.slice(from, from + atOnce), 'jepsen-edn'))
+const batchSize = 1 << 14
+for (let from = 0; from < history.length; from += batchSize)
+  appendFileSync(path, writeHistory(history.slice(from, from + batchSize), 'jepsen-edn'))
 const figures: WrittenFigures = { bytes: statSync(path).size }
 console.log(JSON.stringify(figures))
 

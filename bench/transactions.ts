@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { publishedFolder } from '../histories/testing/published.ts'
-import { child } from './child.ts'
+import { runChild } from './child.ts'
 import { median, slope } from './statistics.ts'
 import type { Times } from './stopwatch.ts'
-import { count, megabytes, print } from './table.ts'
+import { formatCount, formatMegabytes, printTable } from './table.ts'
 import type { TransactionsFileFigures } from './transactions-file.ts'
 import type { GeneratedTransactionsFigures, StoreIsolation } from './transactions-generated.ts'
 import { type TransactionTarget, targets } from './transactions-targets.ts'
@@ -70,14 +70,14 @@ function generatedRows(workload: Workload, sizes: readonly number[]): GeneratedR
   const rows: GeneratedRow[] = []
   for (const transactions of sizes) {
     process.stderr.write(`${nameOf(workload)}, ${transactions} transactions ...\n`)
-    const figures = child<GeneratedTransactionsFigures>('transactions-generated.ts', [kind, isolation, level, transactions])
+    const figures = runChild<GeneratedTransactionsFigures>('transactions-generated.ts', [kind, isolation, level, transactions])
     checkVerdict(figures.verdict, expected, `${nameOf(workload)}, ${transactions} transactions`)
     const before = rows.at(-1)
     rows.push({
       ...workload,
       transactions,
       ...figures,
-      growth: before === undefined ? null : slope([pointOf(before), pointOf({ transactions, ...figures })]),
+      growth: before === undefined ? null : slope([toLogPoint(before), toLogPoint({ transactions, ...figures })]),
     })
     // After a timeout, skip the larger sizes.
     if (figures.verdict === 'unknown') break
@@ -98,13 +98,13 @@ function cpuSecondsOf({ table, judgement }: Pick<GeneratedRow, 'table' | 'judgem
   return table.cpuSeconds + judgement.cpuSeconds
 }
 
-function pointOf(row: Pick<GeneratedRow, 'transactions' | 'table' | 'judgement'>): readonly [number, number] {
+function toLogPoint(row: Pick<GeneratedRow, 'transactions' | 'table' | 'judgement'>): readonly [number, number] {
   return [Math.log(row.transactions), Math.log(cpuSecondsOf(row))]
 }
 
 function overallGrowth(rows: readonly GeneratedRow[], workload: Workload): number | null {
   const decided = rows.filter((row) => nameOf(row) === nameOf(workload) && row.verdict === row.expected)
-  return decided.length < 2 ? null : slope(decided.map(pointOf))
+  return decided.length < 2 ? null : slope(decided.map(toLogPoint))
 }
 
 function targetRows(smoke: boolean): TargetRow[] {
@@ -115,9 +115,9 @@ function targetRows(smoke: boolean): TargetRow[] {
       const path = 'file' in source ? join(publishedFolder, source.file) : join(folder, `${source.transactions}.edn`)
       if ('file' in source && !existsSync(path)) return []
       process.stderr.write(`${target.title} ...\n`)
-      const fileBytes = 'file' in source ? null : child<WrittenFigures>('transactions-write.ts', [path, source.transactions]).bytes
+      const fileBytes = 'file' in source ? null : runChild<WrittenFigures>('transactions-write.ts', [path, source.transactions]).bytes
       const runs = Array.from({ length: smoke ? 1 : 3 }, () =>
-        child<TransactionsFileFigures>('transactions-file.ts', [path, level, String(anomalies), passes]),
+        runChild<TransactionsFileFigures>('transactions-file.ts', [path, level, String(anomalies), passes]),
       )
       for (const verdict of runs.flatMap(({ verdicts }) => verdicts)) checkVerdict(verdict, expected, target.title)
       return [{ ...target, runs, fileBytes }]
@@ -132,7 +132,7 @@ function printGenerated(rows: readonly GeneratedRow[], growth: TransactionsFigur
     '\nGenerated transactions of 20 clients, each size in a fresh process: seconds for the table of a history and for its judgement;',
   )
   console.log('of both together per processor second. Growth: the power of the number of transactions, since the size before and overall.')
-  print(
+  printTable(
     [
       'workload',
       'transactions',
@@ -152,17 +152,17 @@ function printGenerated(rows: readonly GeneratedRow[], growth: TransactionsFigur
       const isLast = next === undefined || nameOf(next) !== nameOf(row)
       return [
         nameOf(row),
-        count(row.transactions),
+        formatCount(row.transactions),
         row.verdict,
         row.table.seconds.toFixed(3),
         row.judgement.seconds.toFixed(3),
         cpuSecondsOf(row).toFixed(3),
-        count(row.transactions / cpuSecondsOf(row)),
-        count(row.operations / cpuSecondsOf(row)),
+        formatCount(row.transactions / cpuSecondsOf(row)),
+        formatCount(row.operations / cpuSecondsOf(row)),
         row.growth?.toFixed(2) ?? '',
         isLast ? (growth[nameOf(row)]?.toFixed(2) ?? '') : '',
-        megabytes(row.tablePeakBytes),
-        megabytes(row.peakBytes),
+        formatMegabytes(row.tablePeakBytes),
+        formatMegabytes(row.peakBytes),
       ]
     }),
   )
@@ -172,7 +172,7 @@ function printTargets(rows: readonly TargetRow[], smoke: boolean): void {
   console.log('\nTransactions beside what others need, milliseconds; cold: the first pass of a fresh process; warm: the others; medians.')
   console.log('Cpu: processor time of the cold pass, all threads. Times: how many times the cold pass fits into its target.')
   const columns = ['cold', 'cpu', 'warm', 'target', 'times']
-  print(
+  printTable(
     [
       'history',
       'level',
@@ -186,22 +186,22 @@ function printTargets(rows: readonly TargetRow[], smoke: boolean): void {
       title,
       level,
       [...new Set(runs.flatMap(({ verdicts }) => verdicts))].join(', '),
-      ...besideTarget(
+      ...formatTimingCells(
         runs.map(({ reading }) => reading),
         readTargetMs,
       ),
-      ...besideTarget(
+      ...formatTimingCells(
         runs.map(({ judgement }) => judgement),
         judgeTargetMs,
       ),
-      megabytes(median(runs.map(({ peakBytes }) => peakBytes))),
+      formatMegabytes(median(runs.map(({ peakBytes }) => peakBytes))),
       about,
     ]),
   )
   if (rows.length < targets(smoke).length) console.log('Published histories were not found in ../shared/data: no figures of them.')
 }
 
-function besideTarget(runs: readonly (readonly Times[])[], target: number | null): string[] {
+function formatTimingCells(runs: readonly (readonly Times[])[], target: number | null): string[] {
   const cold = 1000 * median(runs.map(([first]) => first?.seconds ?? 0))
   const cpu = 1000 * median(runs.map(([first]) => first?.cpuSeconds ?? 0))
   const warm = 1000 * median(runs.flatMap(([, ...others]) => others.map(({ seconds }) => seconds)))

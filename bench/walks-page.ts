@@ -1,6 +1,6 @@
 /** Renders docs/models/walks.md, which lists how many random walks it takes to find each known bug. */
 
-export interface Walks {
+export interface WalkMeasurement {
   /** The median number of walks over the seeds; `null` if most seeds did not find the bug. */
   readonly median: number | null
   /** The number of seeds that found the bug, out of `tried`. */
@@ -16,8 +16,8 @@ export interface BugWalks {
   readonly model: string
   readonly bug: string
   readonly constants: Readonly<Record<string, unknown>>
-  readonly random: Walks
-  readonly pct: Walks
+  readonly random: WalkMeasurement
+  readonly pct: WalkMeasurement
 }
 
 export interface WalksPage {
@@ -33,7 +33,7 @@ export function rowStart(model: string, bug: string): string {
 }
 
 export function walksRow({ model, bug, random, pct }: BugWalks): string {
-  const cell = ({ median, found, tried, bugDepth = 3 }: Walks): string =>
+  const cell = ({ median, found, tried, bugDepth = 3 }: WalkMeasurement): string =>
     `${median === null ? 'beyond the limit' : median.toLocaleString('en')}${found === tried ? '' : ` (found by ${found} of ${tried} seeds)`}${bugDepth === 3 ? '' : `, \`--bug-depth ${bugDepth}\``}`
   return `${rowStart(model, bug)} ${cell(random)} | ${cell(pct)} |`
 }

@@ -11,8 +11,8 @@ import { writeFileAtomically } from '../api/traces.ts'
 import { type CheckOptions, check, type Model, program } from '../checker/index.ts'
 import { models } from '../models/index.ts'
 import { median } from './statistics.ts'
-import { print } from './table.ts'
-import { type BugWalks, rowStart, unmeasuredRow, type Walks, walksPage, walksRow } from './walks-page.ts'
+import { printTable } from './table.ts'
+import { type BugWalks, rowStart, unmeasuredRow, type WalkMeasurement, walksPage, walksRow } from './walks-page.ts'
 
 const { values, positionals } = parseArgs({
   options: {
@@ -31,14 +31,14 @@ const timeMs = 60_000
 
 const root = resolve(import.meta.dirname, '..')
 const page = resolve(root, 'docs/models/walks.md')
-const isAsked = (model: string, bug: string): boolean =>
+const isSelected = (model: string, bug: string): boolean =>
   positionals.length > 0 ? positionals.includes(model) || positionals.includes(`${model}/${bug}`) : !smoke || model === 'token-ring'
-const known = models.flatMap((model) => Object.keys(model.bugs).map((bug) => ({ model, bug })))
-const before = existsSync(page) ? readFileSync(page, 'utf8').split('\n') : []
+const knownBugs = models.flatMap((model) => Object.keys(model.bugs).map((bug) => ({ model, bug })))
+const existingLines = existsSync(page) ? readFileSync(page, 'utf8').split('\n') : []
 const bugs: BugWalks[] = []
-const rows = new Map(known.map(({ model, bug }) => [`${model.name}/${bug}`, rowBefore(model.name, bug)]))
-for (const { model, bug } of known) {
-  if (!isAsked(model.name, bug)) continue
+const rows = new Map(knownBugs.map(({ model, bug }) => [`${model.name}/${bug}`, findExistingRow(model.name, bug)]))
+for (const { model, bug } of knownBugs) {
+  if (!isSelected(model.name, bug)) continue
   const measured = measure(model, bug)
   bugs.push(measured)
   rows.set(`${model.name}/${bug}`, walksRow(measured))
@@ -48,34 +48,34 @@ for (const { model, bug } of known) {
 const file = resolve(root, out)
 mkdirSync(resolve(file, '..'), { recursive: true })
 writeFileAtomically(file, `${JSON.stringify({ ...limits, bugs }, null, 2)}\n`)
-const cell = ({ median: middle, found, tried }: Walks): string => `${middle ?? 'not found'} (${found} of ${tried})`
-print(
+const cell = ({ median: middle, found, tried }: WalkMeasurement): string => `${middle ?? 'not found'} (${found} of ${tried})`
+printTable(
   ['model, bug', 'uniform', 'pct'],
   bugs.map(({ model, bug, random, pct }) => [`${model}, ${bug}`, cell(random), cell(pct)]),
 )
 
-function rowBefore(model: string, bug: string): string {
-  return before.find((line) => line.startsWith(rowStart(model, bug))) ?? unmeasuredRow(model, bug)
+function findExistingRow(model: string, bug: string): string {
+  return existingLines.find((line) => line.startsWith(rowStart(model, bug))) ?? unmeasuredRow(model, bug)
 }
 
 function measure(model: Model, bug: string): BugWalks {
   process.stderr.write(`${model.name}, ${bug} ...\n`)
   const { constants } = program(model, { bugs: [bug] })
-  const random = walksOf(model, bug, { strategy: 'random' })
+  const random = measureWalks(model, bug, { strategy: 'random' })
   const [first = 3, ...others] = bugDepths
-  let pct = walksOf(model, bug, { strategy: 'pct', bugDepth: first })
-  for (const bugDepth of others) if (pct.median === null) pct = walksOf(model, bug, { strategy: 'pct', bugDepth })
+  let pct = measureWalks(model, bug, { strategy: 'pct', bugDepth: first })
+  for (const bugDepth of others) if (pct.median === null) pct = measureWalks(model, bug, { strategy: 'pct', bugDepth })
   return { model: model.name, bug, constants, random, pct }
 }
 
-function walksOf(model: Model, bug: string, how: Pick<CheckOptions, 'strategy' | 'bugDepth'>): Walks {
+function measureWalks(model: Model, bug: string, options: Pick<CheckOptions, 'strategy' | 'bugDepth'>): WalkMeasurement {
   const started = performance.now()
   const needed: number[] = []
   const missed = (): number => needed.filter((walks) => !Number.isFinite(walks)).length
   // Once more than half of the seeds have missed, the median exceeds the limit regardless of the rest.
   while (needed.length < limits.seeds && missed() <= limits.seeds / 2) {
     const { violations, walks } = check(model, {
-      ...how,
+      ...options,
       bugs: [bug],
       seed: needed.length + 1,
       walks: limits.walks,
@@ -86,7 +86,7 @@ function walksOf(model: Model, bug: string, how: Pick<CheckOptions, 'strategy' |
   }
   const middle = missed() > limits.seeds / 2 ? Number.POSITIVE_INFINITY : median(needed)
   return {
-    ...(how.bugDepth !== undefined && { bugDepth: how.bugDepth }),
+    ...(options.bugDepth !== undefined && { bugDepth: options.bugDepth }),
     median: Number.isFinite(middle) ? middle : null,
     found: needed.length - missed(),
     tried: needed.length,

@@ -95,7 +95,7 @@ export function workloads(smoke: boolean): Record<string, Workload> {
  * Returns each model that checks its client history twice: with a monitor, and with the full history in the state. Both are capped at four
  * million states.
  */
-export function watchedWorkloads(smoke: boolean): Record<string, Workload> {
+export function monitorWorkloads(smoke: boolean): Record<string, Workload> {
   const single = (clients: number): Workload => ({
     title: `single-copy register, ${clients} clients`,
     model: singleCopyRegister,
@@ -107,11 +107,11 @@ export function watchedWorkloads(smoke: boolean): Record<string, Workload> {
     options: { constants: { readers, reads } },
   })
   const all = smoke ? [single(2)] : [single(2), single(3), single(4), abd(1, 1), abd(1, 2), abd(2, 1)]
-  const keeping = (history: 'monitor' | 'full', { options, ...workload }: Workload): Workload => ({
+  const withHistory = (history: 'monitor' | 'full', { options, ...workload }: Workload): Workload => ({
     ...workload,
     options: { constants: { ...options.constants, history }, maxStates: 4_000_000 },
   })
   return Object.fromEntries(
-    (['monitor', 'full'] as const).flatMap((history) => all.map((one) => [`${one.title}; ${history}`, keeping(history, one)])),
+    (['monitor', 'full'] as const).flatMap((history) => all.map((one) => [`${one.title}; ${history}`, withHistory(history, one)])),
   )
 }

@@ -1,7 +1,7 @@
 /** Tests the memory use of a large search. */
 import { expect, it, vi } from 'vitest'
 import { cells, check, defineModel, ids } from './index.ts'
-import { CompiledStates } from './wasm/compiled-states.ts'
+import { WasmMemorySet } from './wasm/compiled-states.ts'
 
 it.each([
   ['as bits', 22, 1],
@@ -24,8 +24,8 @@ it.each([
   })
   // A first search records the state counts at which the index grows.
   const sizes: number[] = []
-  const { makeRoom } = CompiledStates.prototype
-  const spy = vi.spyOn(CompiledStates.prototype, 'makeRoom').mockImplementation(function (this: CompiledStates, count) {
+  const { makeRoom } = WasmMemorySet.prototype
+  const spy = vi.spyOn(WasmMemorySet.prototype, 'makeRoom').mockImplementation(function (this: WasmMemorySet, count) {
     const before = this.bytes
     const hasRoom = makeRoom.call(this, count)
     if (this.bytes > before && this.size > 200_000) sizes.push(this.size)

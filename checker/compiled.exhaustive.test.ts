@@ -12,38 +12,38 @@ import { effort } from '../core/testing/effort.ts'
 import { check } from './check.ts'
 import { Machine } from './engine/machine.ts'
 import { Space } from './engine/space.ts'
-import { Judge } from './engine/state-properties.ts'
+import { StatePropertyChecker } from './engine/state-properties.ts'
 import { type CheckResult, cell, cells, defineModel, ids } from './index.ts'
 import type { Model } from './language/model.ts'
 import { program } from './language/program.ts'
-import { parting } from './memo/lookup.ts'
-import { dividing } from './memo/read-groups.ts'
-import { representing } from './memo/representatives.ts'
+import { partLookupTuning } from './memo/lookup.ts'
+import { splitTuning } from './memo/read-groups.ts'
+import { representativeTuning } from './memo/representatives.ts'
 import { Findings } from './search/findings.ts'
 import { bfs } from './strategies/bfs.ts'
 import { limits } from './strategies/limits.ts'
-import { byIndex, KeptSearch } from './testing/kept-search.ts'
+import { forceFingerprintIndex, MemoryJournal } from './testing/kept-search.ts'
 import { randomModel } from './testing/random-model.ts'
 import { setForFile } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
-import { CompiledStates } from './wasm/compiled-states.ts'
-import { KeptStates } from './wasm/external-set.ts'
+import { WasmMemorySet } from './wasm/compiled-states.ts'
+import { WasmExternalSet } from './wasm/external-set.ts'
 import { tuning } from './wasm/tuning.ts'
 
 // Lower the thresholds, so that small models get the optimizations meant for large ones.
-setForFile(parting, { leaves: 1, missesPerReview: 3 })
-setForFile(dividing, { missesPerReview: 2 })
-setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
+setForFile(partLookupTuning, { leaves: 1, missesPerReview: 3 })
+setForFile(splitTuning, { missesPerReview: 2 })
+setForFile(representativeTuning, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
-const usual = { ...tuning }
+const defaults = { ...tuning }
 afterEach(() => {
-  Object.assign(tuning, usual)
+  Object.assign(tuning, defaults)
 })
 
 const inJavaScript = { from: Number.POSITIVE_INFINITY }
 const always = { from: 1, statesPerList: 0, workers: 1 }
-const together = { ...always, helpersFrom: 1, threadsMax: 64, roundsMin: 1, isPaced: false }
-const byOthers = { ...together, isFirstAtWork: false }
+const parallel = { ...always, helpersFrom: 1, threadsMax: 64, roundsMin: 1, isPaced: false }
+const workersOnly = { ...parallel, isFirstAtWork: false }
 const settings = [
   { ...always, roundStates: 1, hasSleepSets: true },
   { ...always, roundStates: 7, hasSleepSets: false },
@@ -55,29 +55,29 @@ const settings = [
   { ...always, roundStates: 7, hasSleepSets: true, sleepBytesMin: 64 },
   // Verdicts are cached per property group.
   { ...always, roundStates: 7, hasSleepSets: true, judgementsMin: 2 },
-  { ...byOthers, workers: 2, roundStates: 3, hasSleepSets: true, judgementsMin: 2 },
+  { ...workersOnly, workers: 2, roundStates: 3, hasSleepSets: true, judgementsMin: 2 },
   // States spill to the journal.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
   // The visited set has many shards, and sleep sets spill too.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12, queuedBytesMin: 16 },
-  { ...always, ...byIndex, roundStates: 3, hasSleepSets: true, isLeft: true },
+  { ...always, ...forceFingerprintIndex, roundStates: 3, hasSleepSets: true, isLeft: true },
   // States have already spilled when WebAssembly takes over.
-  { ...always, ...byIndex, from: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
+  { ...always, ...forceFingerprintIndex, from: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
   // The search is parallel until the states have to spill.
-  { ...together, workers: 2, roundStates: 3, hasSleepSets: true, windowStates: 1, sharedBytesMax: 500, isLeft: true },
-  { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
-  { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
-  { ...byOthers, workers: 3, roundStates: 1, hasSleepSets: true },
-  { ...byOthers, workers: 3, roundStates: 7, hasSleepSets: false },
-  { ...together, workers: 3, roundStates: 1, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
+  { ...parallel, workers: 2, roundStates: 3, hasSleepSets: true, windowStates: 1, sharedBytesMax: 500, isLeft: true },
+  { ...parallel, workers: 2, roundStates: 3, hasSleepSets: true },
+  { ...parallel, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
+  { ...workersOnly, workers: 3, roundStates: 1, hasSleepSets: true },
+  { ...workersOnly, workers: 3, roundStates: 7, hasSleepSets: false },
+  { ...parallel, workers: 3, roundStates: 1, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
 ]
 
 describe('the WebAssembly search', () => {
   it.each(settings)('gives the same results as JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
     const run = (model: Model, set: Setting): unknown => {
-      Object.assign(tuning, usual, set)
+      Object.assign(tuning, defaults, set)
       try {
-        const journal = set.isLeft ? { journal: new KeptSearch(true) } : {}
+        const journal = set.isLeft ? { journal: new MemoryJournal(true) } : {}
         return withoutCosts(check(model, { maxStates: 300, maxViolations: 3, workers: set.workers ?? 1, ...journal }))
       } catch (error) {
         if (isUserError(error)) return error.message
@@ -95,9 +95,9 @@ describe('the WebAssembly search', () => {
   it.each(settings)(
     'assigns the same state IDs and parents as JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft',
     (setting) => {
-      const same = (model: Model, statesMax: number): void => {
-        const { isCompiled, ...found } = explored(model, setting, statesMax)
-        expect(found).toEqual(omit(explored(model, inJavaScript, statesMax), 'isCompiled'))
+      const expectSameStates = (model: Model, statesMax: number): void => {
+        const { isCompiled, ...found } = exploreWith(model, setting, statesMax)
+        expect(found).toEqual(omit(exploreWith(model, inJavaScript, statesMax), 'isCompiled'))
         // The search of a random model may end before WebAssembly takes over.
         if (model === wideModel) expect(isCompiled).toBe(true)
       }
@@ -109,11 +109,11 @@ describe('the WebAssembly search', () => {
           } catch {
             fc.pre(false)
           }
-          same(model, 200)
+          expectSameStates(model, 200)
         }),
         { numRuns: effort(30) },
       )
-      same(wideModel, 3000)
+      expectSameStates(wideModel, 3000)
     },
   )
 })
@@ -180,24 +180,24 @@ it.each([
   ['dials, for a witness', dials, { witness: 'near' }],
 ])('a parallel search stops at the same point, with the same counts, as a sequential one: %s', (_, model, options) => {
   const run = (setting: Setting): unknown => {
-    Object.assign(tuning, usual, setting)
+    Object.assign(tuning, defaults, setting)
     return withoutCosts(check(model, { ...options, workers: setting.workers ?? 1 }))
   }
-  expect(run({ ...byOthers, workers: 4 })).toEqual(run(inJavaScript))
+  expect(run({ ...workersOnly, workers: 4 })).toEqual(run(inJavaScript))
 })
 
 it.each([
   ['one worker', always, true],
-  ['two workers', { ...together, workers: 2 }, true],
-  ['three workers', { ...together, workers: 3 }, true],
-  ['more workers than cores, in small rounds', { ...byOthers, workers: 9, roundStates: 4 }, true],
-  ['the most workers', { ...together, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
-  ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
-  ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
+  ['two workers', { ...parallel, workers: 2 }, true],
+  ['three workers', { ...parallel, workers: 3 }, true],
+  ['more workers than cores, in small rounds', { ...workersOnly, workers: 9, roundStates: 4 }, true],
+  ['the most workers', { ...parallel, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
+  ['sleep sets that are dropped', { ...parallel, workers: 2, sleepBytesMin: 64 }, true],
+  ['a memory that grows', { ...parallel, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
   ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
 ])('finds the same states and parents as JavaScript with %s', (_, setting, isCompiled) => {
-  const found = explored(counters, setting, 100_000)
-  const expected = explored(counters, inJavaScript, 100_000)
+  const found = exploreWith(counters, setting, 100_000)
+  const expected = exploreWith(counters, inJavaScript, 100_000)
   expect(found.isCompiled).toBe(isCompiled)
   expect(found.parents.length).toBeGreaterThan(50_000)
   // Compare as strings, because deep equality is slow on this many arrays.
@@ -223,22 +223,22 @@ const sliders = defineModel({
 })
 
 it('records the correct parents when fully cached rounds are reported in batches', () => {
-  const { parents } = explored(sliders, { ...byOthers, workers: 2 }, 100_000)
+  const { parents } = exploreWith(sliders, { ...workersOnly, workers: 2 }, 100_000)
   expect(parents.length).toBeGreaterThan(100_000)
-  expect(parents.join() === explored(sliders, inJavaScript, 100_000).parents.join()).toBe(true)
+  expect(parents.join() === exploreWith(sliders, inJavaScript, 100_000).parents.join()).toBe(true)
 })
 
 it("records the correct parents when a level's sleep sets spill in several chunks", () => {
-  const { parents } = explored(sliders, { ...always, isLeft: true, queuedBytesMin: 1 }, 200_000)
-  expect(parents.join() === explored(sliders, inJavaScript, 200_000).parents.join()).toBe(true)
+  const { parents } = exploreWith(sliders, { ...always, isLeft: true, queuedBytesMin: 1 }, 200_000)
+  expect(parents.join() === exploreWith(sliders, inJavaScript, 200_000).parents.join()).toBe(true)
 })
 
 it('finds every state in an index that was rebuilt in several parallel batches', () => {
-  Object.assign(tuning, together, { partitionsEach: 1 })
-  const made = vi.spyOn(CompiledStates, 'of')
+  Object.assign(tuning, parallel, { partitionsEach: 1 })
+  const spy = vi.spyOn(WasmMemorySet, 'of')
   expect(check(sliders, { workers: 2 })).toMatchObject({ distinct: 4 ** 9, workers: 2 })
-  const states = made.mock.results.at(-1)?.value as CompiledStates
-  made.mockRestore()
+  const states = spy.mock.results.at(-1)?.value as WasmMemorySet
+  spy.mockRestore()
   const words = new Int32Array(states.layout.words)
   const lost = ids(states.size).filter((state) => {
     states.get(state, words)
@@ -273,17 +273,17 @@ const gears = (isBroken = false) =>
   })
 
 describe.each([
-  { ...byOthers, workers: 2, roundStates: 4 },
-  { ...together, workers: 3, roundStates: 8 },
+  { ...workersOnly, workers: 2, roundStates: 4 },
+  { ...parallel, workers: 3, roundStates: 8 },
 ])('retried rounds, with $workers workers', (setting) => {
   it('find the same states as JavaScript', () => {
-    const found = explored(gears(), setting, 100_000)
+    const found = exploreWith(gears(), setting, 100_000)
     expect(found.states.length).toBeGreaterThan(50_000)
-    expect(JSON.stringify(found) === JSON.stringify({ ...explored(gears(), inJavaScript, 100_000), isCompiled: true })).toBe(true)
+    expect(JSON.stringify(found) === JSON.stringify({ ...exploreWith(gears(), inJavaScript, 100_000), isCompiled: true })).toBe(true)
   })
 
   it('propagate an error thrown by the model', () => {
-    Object.assign(tuning, usual, setting)
+    Object.assign(tuning, defaults, setting)
     expect(() => check(gears(true), { workers: setting.workers })).toThrow('the lever broke')
   })
 })
@@ -304,15 +304,15 @@ it('leaves states with an all-ones word to the coordinator', () => {
     }),
     properties: (on) => ({ all: on.sometimes('all are raised', (s) => s.flag.every((isRaised) => isRaised)) }),
   })
-  const made = vi.spyOn(CompiledStates, 'of')
-  const found = explored(flags, { ...byOthers, workers: 3, roundStates: 7, hasSleepSets: false }, 10_000)
-  const { module, size } = made.mock.results.map(({ value }) => value).at(-1) as CompiledStates
-  made.mockRestore()
+  const spy = vi.spyOn(WasmMemorySet, 'of')
+  const found = exploreWith(flags, { ...workersOnly, workers: 3, roundStates: 7, hasSleepSets: false }, 10_000)
+  const { module, size } = spy.mock.results.map(({ value }) => value).at(-1) as WasmMemorySet
+  spy.mockRestore()
   const firstAndLast = () => [0, size - 1].map((state) => module.expand(state, state + 1))
   expect(firstAndLast()).toEqual([1, 1])
   module.canAsk.value = 0
   expect(firstAndLast()).toEqual([1, 0])
-  expect(found).toEqual({ ...explored(flags, inJavaScript, 10_000), isCompiled: true })
+  expect(found).toEqual({ ...exploreWith(flags, inJavaScript, 10_000), isCompiled: true })
 })
 
 it('keeps list-based sleep sets valid when the state layout is widened', () => {
@@ -385,45 +385,45 @@ const odometer = defineModel({
   }),
 })
 
-it.each([always, { ...byOthers, workers: 3 }])('caches verdicts per group when the combined read set is too large: $workers', (setting) => {
+it.each([always, { ...workersOnly, workers: 3 }])('caches verdicts per group when the combined read set is too large: $workers', (setting) => {
   const run = (set: Setting): unknown => {
-    Object.assign(tuning, usual, set, { judgementsMin: 20 })
+    Object.assign(tuning, defaults, set, { judgementsMin: 20 })
     return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
   }
-  const byGroups = vi.spyOn(Judge.prototype, 'verdictFrom')
+  const byGroups = vi.spyOn(StatePropertyChecker.prototype, 'verdictFrom')
   expect(run(setting)).toEqual(run(inJavaScript))
   expect(new Set(byGroups.mock.calls.map(([place]) => place)).size).toBeGreaterThan(1)
   byGroups.mockRestore()
 })
 
 it('limits the number of workers by the memory budget', () => {
-  Object.assign(tuning, together)
+  Object.assign(tuning, parallel)
   const memoryBytes = 2 ** 27 * Math.ceil(process.memoryUsage.rss() / 2 ** 27 + 2)
   expect(check(counters, { workers: 64, memoryBytes, maxStates: 2000 }).workers).toBe(memoryBytes / 2 ** 27)
 })
 
 it('limits the number of workers to the number of cores', () => {
-  Object.assign(tuning, together, { threadsMax: usual.threadsMax })
+  Object.assign(tuning, parallel, { threadsMax: defaults.threadsMax })
   expect(check(counters, { workers: 1000, maxStates: 2000 }).workers).toBeLessThanOrEqual(availableParallelism())
 })
 
-interface Explored {
+interface ExploredStates {
   readonly isCompiled: boolean
   /** The parent ID of each state. */
   readonly parents: readonly number[]
   readonly states: readonly (readonly unknown[])[]
 }
 
-function explored(model: Model, set: Setting, maxStates: number): Explored {
-  Object.assign(tuning, usual, set)
+function exploreWith(model: Model, set: Setting, maxStates: number): ExploredStates {
+  Object.assign(tuning, defaults, set)
   const instance = program(model)
   const machine = new Machine(instance, { checkPurity: true, memoize: true })
   const space = new Space(machine, () => {})
-  const judge = new Judge(machine, true)
+  const judge = new StatePropertyChecker(machine, true)
   const initial = machine.initialStates()
   for (const _ of initial.search());
   const findings = new Findings(1, (property) => judge.retire(property), { space })
-  const journal = set.isLeft ? { journal: new KeptSearch(true) } : {}
+  const journal = set.isLeft ? { journal: new MemoryJournal(true) } : {}
   const run = bfs({
     space,
     judge,
@@ -440,7 +440,7 @@ function explored(model: Model, set: Setting, maxStates: number): Explored {
   const { size } = space.table
   const { parents } = next.value
   return {
-    isCompiled: space.table instanceof (set.isLeft ? KeptStates : CompiledStates),
+    isCompiled: space.table instanceof (set.isLeft ? WasmExternalSet : WasmMemorySet),
     parents: Array.from({ length: size }, (_, state) => parents?.get(state) as number),
     states: Array.from({ length: size }, (_, state) => Array.from(space.peek(state), (value, slot) => machine.values.valueOf(slot, value))),
   }

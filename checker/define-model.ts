@@ -49,7 +49,7 @@ export function defineModel<
       ...(spec.ignoreOutside !== undefined && { 'Executions that leave the boundary': `${spec.ignoreOutside}.` }),
     },
     tables: Object.fromEntries(tables),
-    spec: { ...(spec as unknown as ErasedSpec), ...(spec.refines && { properties: refining(spec, spec.refines) }) },
+    spec: { ...(spec as unknown as ErasedSpec), ...(spec.refines && { properties: withRefinementProperty(spec, spec.refines) }) },
   }
 }
 
@@ -66,7 +66,7 @@ function requireParts(spec: {
 }
 
 /** Returns the model's `properties` function, extended by a step property named `refines`. */
-function refining<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends Layout>(
+function withRefinementProperty<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends Layout>(
   { name, properties }: ModelSpec<C, B, L>,
   refines: RefinedModel<C, L>,
 ): ErasedSpec['properties'] {
@@ -75,11 +75,11 @@ function refining<C extends ConstantDecls, B extends Readonly<Record<string, str
   requireOptions(`\`refines\` of model ${name}`, refines, ['model', 'view', 'constants'], badModel)
   const { model, view, constants } = refines
   const all: ModelSpec<C, B, L>['properties'] = (on, c, bug) => {
-    const own = requireRecord(properties(on, c, bug))
-    if (Object.hasOwn(own, 'refines'))
+    const declared = requireRecord(properties(on, c, bug))
+    if (Object.hasOwn(declared, 'refines'))
       throw new UserError('bad-model', `property refines of model ${name} has the name of the property that \`refines\` adds; rename it`)
-    const judged = refinement<Parameters<typeof view>[0]>(model, (s) => view(s, c), constants && { constants: constants(c) })
-    return { ...own, refines: on.step(`each step is one of ${model.name}, or changes nothing there`, judged) }
+    const stepCheck = refinement<Parameters<typeof view>[0]>(model, (s) => view(s, c), constants && { constants: constants(c) })
+    return { ...declared, refines: on.step(`each step is one of ${model.name}, or changes nothing there`, stepCheck) }
   }
   return all as unknown as ErasedSpec['properties']
 }

@@ -5,7 +5,7 @@ import type { Machine } from './engine/machine.ts'
 import { isField } from './memo/tracking.ts'
 
 /** Describes each field that the model read, that no value has, and whose name is close to that of an existing field. */
-export function misspelt(machine: Machine): string[] {
+export function findMisspeltFields(machine: Machine): string[] {
   return [...misspeltMembers(machine), ...misspeltPatterns(machine)]
 }
 
@@ -14,22 +14,22 @@ function misspeltPatterns({ values, memo }: Machine): string[] {
   const { patterns } = memo.tracker
   const unknown = new Set(patterns.keys())
   const names = new Set<string>()
-  const note = (value: Json): void => {
+  const collectFields = (value: Json): void => {
     if (typeof value !== 'object' || value === null) return
     for (const [name, member] of Object.entries(value)) {
       unknown.delete(name)
       names.add(name)
-      note(member)
+      collectFields(member)
     }
   }
   for (const family of values.families.keys())
     for (const value of values.valuesOf(family, 0)) {
       if (unknown.size === 0) return []
-      note(value)
+      collectFields(value)
     }
   return [...unknown].flatMap((name) => {
-    const meant = isField(name) ? nearest(name, [...names].filter(isField)) : null
-    return meant === null ? [] : [`${values.nameOf(patterns.get(name) as number)} has no element with "${name}"; did you mean "${meant}"?`]
+    const suggestion = isField(name) ? nearest(name, [...names].filter(isField)) : null
+    return suggestion === null ? [] : [`${values.nameOf(patterns.get(name) as number)} has no element with "${name}"; did you mean "${suggestion}"?`]
   })
 }
 

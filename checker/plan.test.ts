@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, cells, defineModel, ids, type Program, perId, program } from './index.ts'
 import { type Downgrade, downgradeReason, planSearch } from './plan.ts'
-import { KeptSearch } from './testing/kept-search.ts'
+import { MemoryJournal } from './testing/kept-search.ts'
 
 const model = defineModel({
   name: 'flags',
@@ -39,7 +39,7 @@ const programs = {
 } satisfies Record<string, Program>
 type ProgramName = keyof typeof programs
 
-const disk = { journal: new KeptSearch(true) }
+const disk = { journal: new MemoryJournal(true) }
 const manyWalks = { strategy: 'random', walks: 50_000, workers: 4 } as const
 
 describe('planSearch', () => {

@@ -2,14 +2,14 @@
  * Resolves the options of a check into a `SearchPlan`. This file decides which options can be combined: an impossible combination is
  * rejected, and an option that is accepted but cannot be honoured is listed as a downgrade.
  */
-import { badOption, withoutRemedy } from '../core/errors.ts'
-import { counted } from '../core/text/quantities.ts'
-import type { Likeness } from './language/model.ts'
+import { badOption, messageWithoutFix } from '../core/errors.ts'
+import { formatCount } from '../core/text/quantities.ts'
+import type { StateEquivalence } from './language/model.ts'
 import type { Program } from './language/program.ts'
 import { isLiveness } from './language/properties.ts'
 import type { Strategy } from './language/trace.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { blocks } from './strategies/walks.ts'
+import { batchSize } from './strategies/walks.ts'
 
 export interface SearchPlan {
   readonly strategy: Strategy
@@ -32,7 +32,7 @@ export interface WalkSettings {
 /** Determines which states count as equal. */
 export type ReductionPlan =
   | { readonly kind: 'none' }
-  | { readonly kind: 'view'; readonly view: Likeness }
+  | { readonly kind: 'view'; readonly view: StateEquivalence }
   | {
       readonly kind: 'symmetry'
       /** True if the model requested it and the user did not. If the search then fails, it restarts without symmetry. */
@@ -140,7 +140,7 @@ function planReduction(
   if (isOptional && options.journal !== undefined) return withoutSymmetry('with --disk, it is used only if --symmetry is given')
 
   const reject = (message: string) => {
-    if (isOptional) return withoutSymmetry(withoutRemedy(badOption(message)))
+    if (isOptional) return withoutSymmetry(messageWithoutFix(badOption(message)))
     throw badOption(message)
   }
   if (program.symmetry === null) {
@@ -181,8 +181,8 @@ function explainSingleThread(
   if (!hasWalkThreads) return 'only the command line spreads random walks over threads'
   // Batches of walks can run in parallel only if none depends on the results of the others.
   const areIndependent = maxStates === undefined && maxViolations === 1 && !hasLiveness(program)
-  if (walks > blocks.walks && areIndependent) return false
-  return `walks are spread over threads only if there are more than ${counted(blocks.walks)}, and no liveness properties, --max-states or --max-violations`
+  if (walks > batchSize.walks && areIndependent) return false
+  return `walks are spread over threads only if there are more than ${formatCount(batchSize.walks)}, and no liveness properties, --max-states or --max-violations`
 }
 
 function hasLiveness({ properties }: Program): boolean {

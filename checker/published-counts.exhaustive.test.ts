@@ -45,7 +45,7 @@ function row(distinct: number, generated: number, depth: number | string, termin
   return { distinct, generated, depth, ...(terminal !== undefined && { terminal }) }
 }
 
-function publishes(model: Model, rows: readonly Row[]): void {
+function testPublishedCounts(model: Model, rows: readonly Row[]): void {
   const named = ([constants, counts]: Row) => [settings(constants), constants, counts] as const
   const counted = rows.filter(([, { distinct }]) => distinct <= statesMax)
   it.each(counted.map(named))('%s', (_name, constants, counts) => expectCounts(model, constants, counts))
@@ -61,10 +61,10 @@ function expectCounts(model: Model, constants: Constants, counts: Counts): void 
   if (counts.terminal !== undefined) expect(terminal).toBe(counts.terminal)
   if (counts.holds) expect(countHolding(model, { constants })).toMatchObject(counts.holds)
   for (const [property, level] of Object.entries(counts.first ?? {})) {
-    const judged = check(model, { constants, properties: [property] }).properties[property]
-    expect([property, judged?.depth]).toEqual([property, level])
-    expect(judged?.trace?.steps.length ?? null).toBe(level === null ? null : level - 1)
-    expect(judged?.verdict).toBe((judged?.kind === 'sometimes') === (level !== null) ? 'holds' : 'violated')
+    const result = check(model, { constants, properties: [property] }).properties[property]
+    expect([property, result?.depth]).toEqual([property, level])
+    expect(result?.trace?.steps.length ?? null).toBe(level === null ? null : level - 1)
+    expect(result?.verdict).toBe((result?.kind === 'sometimes') === (level !== null) ? 'holds' : 'violated')
   }
 }
 
@@ -93,7 +93,7 @@ describe('two-phase commit has the published states, successors and levels', () 
     ],
   ]
   const distinct = [12, 56, 288, 1_568, 8_832, 50_816, 296_448]
-  publishes(twoPhase, [
+  testPublishedCounts(twoPhase, [
     ...rows.map(
       ([rms, generated, levels, , allAbort]) =>
         [
@@ -120,7 +120,7 @@ describe('two-phase commit has the published states, successors and levels', () 
 })
 
 describe('increment loses updates as published', () => {
-  publishes(increment, [
+  testPublishedCounts(increment, [
     [{ threads: 1 }, { ...row(3, 3, 3, 1), holds: { fin: 3 }, first: { fin: null } }],
     [{ threads: 2 }, { ...row(13, 15, 5, 3), holds: { fin: 12 }, first: { fin: 5 } }],
     [{ threads: 3 }, { ...row(84, 112, 7, 16), holds: { fin: 65 } }],
@@ -132,7 +132,7 @@ describe('increment loses updates as published', () => {
 
 describe('increment under a lock loses no updates', () => {
   const safe = { first: { fin: null, mutex: null } }
-  publishes(incrementLock, [
+  testPublishedCounts(incrementLock, [
     [{ threads: 1 }, { ...row(5, 5, 5, 1), ...safe }],
     [{ threads: 2 }, { ...row(17, 17, 9, 2), ...safe }],
     [{ threads: 3 }, { ...row(61, 61, 13, 6), ...safe }],
@@ -143,13 +143,13 @@ describe('increment under a lock loses no updates', () => {
 })
 
 describe('puzzles are solved as published', () => {
-  publishes(dieHard, [[{}, { ...row(16, 97, 8, 0), holds: { measured: 2 }, first: { measured: 7 } }]])
+  testPublishedCounts(dieHard, [[{}, { ...row(16, 97, 8, 0), holds: { measured: 2 }, first: { measured: 7 } }]])
   // TLC generates 283 successors, because it counts each way in which a bank can be safe.
-  publishes(missionariesAndCannibals, [[{}, { ...row(64, 253, 13), first: { solved: 12 } }]])
+  testPublishedCounts(missionariesAndCannibals, [[{}, { ...row(64, 253, 13), first: { solved: 12 } }]])
 })
 
 describe('Chang-Roberts leader election matches the published counts', () => {
-  publishes(changRoberts, [
+  testPublishedCounts(changRoberts, [
     [{ nodes: 2 }, { ...row(25, 31, 6, 4), first: { correct: null } }],
     [{ nodes: 3 }, { ...row(137, 227, 10, 8), first: { correct: null } }],
     [{ nodes: 4 }, { ...row(823, 1_791, 15, 16), first: { correct: null } }],
@@ -161,7 +161,7 @@ describe('Chang-Roberts leader election matches the published counts', () => {
 
 describe('EWD840 detects termination as published', () => {
   // TLC generates more successors, because it counts each disjunct that lets the token pass.
-  publishes(ewd840, [
+  testPublishedCounts(ewd840, [
     [{ nodes: 2 }, { ...row(54, 186, 6), first: { detection: null } }],
     [{ nodes: 3 }, { ...row(302, 1_817, 9), first: { detection: null } }],
     [{ nodes: 4 }, { ...row(1_566, 14_962, 12), first: { detection: null } }],
@@ -171,7 +171,7 @@ describe('EWD840 detects termination as published', () => {
 })
 
 describe('the TLA+ Paxos specification matches the published counts', () => {
-  publishes(paxos, [
+  testPublishedCounts(paxos, [
     [{ maxBallot: 0 }, { ...row(73, 314, 9, 0), first: { agreement: null } }],
     [{ maxBallot: 1 }, { ...row(3_921, 23_563, 17, 0), first: { agreement: null } }],
   ])
@@ -179,7 +179,7 @@ describe('the TLA+ Paxos specification matches the published counts', () => {
 
 describe('the key-value store matches the published counts', () => {
   const sizes = (keys: number, values: number, transactions: number): Constants => ({ keys, values, transactions })
-  publishes(keyValueStore, [
+  testPublishedCounts(keyValueStore, [
     [sizes(1, 1, 1), { ...row(8, 21, 7), first: { lifecycle: null } }],
     [sizes(1, 2, 3), { ...row(3_345, 34_579, 15), first: { lifecycle: null } }],
     [sizes(2, 1, 2), { ...row(3_600, 25_681, 17), first: { lifecycle: null } }],
@@ -189,7 +189,7 @@ describe('the key-value store matches the published counts', () => {
 })
 
 describe('KVsnap matches the published counts and exhibits write skew', () => {
-  publishes(kvSnap, [
+  testPublishedCounts(kvSnap, [
     [
       { keys: 1, transactions: 1 },
       { ...row(5, 6, 5), first: { serializable: null } },
@@ -218,7 +218,7 @@ function outcome(
 
 describe('Paxos actors with a recorded history match the published counts', () => {
   const first = { valueChosen: 9 }
-  publishes(paxosActors, [
+  testPublishedCounts(paxosActors, [
     [actors(1, 3, 'unordered'), { ...row(265, 482, 14, 20), ...outcome(265, 40, { ...first, linearizable: null }) }],
     [
       actors(2, 3, 'unordered'),
@@ -236,7 +236,7 @@ describe('Paxos actors with a recorded history match the published counts', () =
 
 describe('ABD register actors match the published counts and are linearizable', () => {
   const first = { valueChosen: 12, linearizable: null }
-  publishes(abdRegister, [
+  testPublishedCounts(abdRegister, [
     [actors(1, 2, 'unordered'), { ...row(13, 13, 13, 1), ...outcome(13, 1, first) }],
     [actors(1, 2, 'ordered'), { ...row(13, 13, 13, 1), ...outcome(13, 1, first) }],
     [actors(2, 2, 'unordered'), { ...row(544, 875, 25, 16), ...outcome(544, 120, first) }],
@@ -254,7 +254,7 @@ describe('single-copy register actors match the published counts and are not lin
     [actors(1, 2, network), { ...row(5, 5, 5, 1), ...outcome(4, 0, { linearizable: 5, valueChosen: null }) }],
     [actors(2, 2, network), { ...row(62, 81, 9, 8), ...outcome(42, 20, { linearizable: 5 }) }],
   ])
-  publishes(singleCopyRegister, [
+  testPublishedCounts(singleCopyRegister, [
     ...either,
     [actors(3, 1, 'unordered'), { ...row(4_243, 6_778, 13, 408), ...outcome(4_243, 2_580, { linearizable: null }) }],
     [actors(1, 1, 'duplicating'), { ...row(9, 20, 6, 0), ...outcome(9, 5, { linearizable: null }) }],

@@ -33,8 +33,8 @@ export function refinement<V>(
 ): Refinement<V> {
   requireOptions('refinement', options, checkOptionNames, badOption)
   const abstract = new AbstractModel(model, options)
-  const check = (before: V, after: V): Judgement => abstract.judgeStep(view(before), view(after))
-  return Object.assign(check, { begins: (start: V) => abstract.judgeStart(view(start)) })
+  const check = (before: V, after: V): Judgement => abstract.checkStep(view(before), view(after))
+  return Object.assign(check, { begins: (start: V) => abstract.checkInitial(view(start)) })
 }
 
 /** Returns the selected properties that are refinements, each with its check of initial states. */
@@ -59,43 +59,43 @@ class AbstractModel {
     this.#options = options
   }
 
-  judgeStep(from: Readonly<Record<string, unknown>>, to: Readonly<Record<string, unknown>>): Judgement {
-    const [before, after] = [this.#state(from), this.#state(to)]
+  checkStep(from: Readonly<Record<string, unknown>>, to: Readonly<Record<string, unknown>>): Judgement {
+    const [before, after] = [this.#toAbstractState(from), this.#toAbstractState(to)]
     if (sameJson(before, after)) return true
     const key = canonicalKey(before)
-    const successors = this.#successors.get(key) ?? new Set(this.#running.transitions(before).map((step) => canonicalKey(step.after)))
+    const successors = this.#successors.get(key) ?? new Set(this.#interpreter.transitions(before).map((step) => canonicalKey(step.after)))
     this.#successors.set(key, successors)
     if (successors.has(canonicalKey(after))) return true
-    return `no step of ${this.#model.name} leads from ${this.#text(before, after)} to ${this.#text(after, before)}`
+    return `no step of ${this.#model.name} leads from ${this.#format(before, after)} to ${this.#format(after, before)}`
   }
 
-  judgeStart(given: Readonly<Record<string, unknown>>): Judgement {
-    const start = this.#state(given)
-    if (this.#running.initialStates().some((state) => sameJson(state, start))) return true
-    return `${this.#model.name} does not start with ${this.#text(start)}`
+  checkInitial(mapped: Readonly<Record<string, unknown>>): Judgement {
+    const start = this.#toAbstractState(mapped)
+    if (this.#interpreter.initialStates().some((state) => sameJson(state, start))) return true
+    return `${this.#model.name} does not start with ${this.#format(start)}`
   }
 
-  get #running(): Simulation {
+  get #interpreter(): Simulation {
     this.#simulation ??= simulation(program(this.#model, this.#options))
     return this.#simulation
   }
 
   get #slots(): readonly FlatSlot[] {
-    return this.#running.program.shape.slots
+    return this.#interpreter.program.shape.slots
   }
 
-  #state(given: Readonly<Record<string, unknown>>): State {
+  #toAbstractState(mapped: Readonly<Record<string, unknown>>): State {
     const view = `the view of ${this.#model.name}`
-    if (kindOf(given) !== 'an object') throw badModel(`${view} returned ${kindOf(given)}; return its slots, as in (s) => ({ ... })`)
+    if (kindOf(mapped) !== 'an object') throw badModel(`${view} returned ${kindOf(mapped)}; return its slots, as in (s) => ({ ... })`)
     return this.#slots.map(({ name, family, index, slot }, i) => {
-      const held = heldBy(given, family)
-      const value = index === null || held === undefined ? held : (held as readonly unknown[])[index]
+      const familyValue = mappedValueOf(mapped, family)
+      const value = index === null || familyValue === undefined ? familyValue : (familyValue as readonly unknown[])[index]
       if (value === undefined) {
-        const near = nearest(family, Object.keys(given))
+        const near = nearest(family, Object.keys(mapped))
         throw badModel(`${view} has no ${name}${near === null ? '' : `, but ${near}; rename that to ${family}`}`)
       }
       const isLast = index !== null && this.#slots[i + 1]?.family !== family
-      if (isLast && (held as readonly unknown[])[index + 1] !== undefined)
+      if (isLast && (familyValue as readonly unknown[])[index + 1] !== undefined)
         throw badModel(`${view} has more of ${family} than the ${index + 1} that this model has`)
       if (slot.kind === 'accumulator' && typeof (value as Partial<Iterable<unknown>>)[Symbol.iterator] !== 'function')
         throw badModel(`${view} has ${kindOf(value)} for ${name}; give a list of its elements`)
@@ -104,30 +104,30 @@ class AbstractModel {
   }
 
   /** Formats a state. With `other`, lists only the slots that differ from it. */
-  #text(state: State, other?: State): string {
-    const shown = this.#slots.flatMap(({ name }, i) =>
+  #format(state: State, other?: State): string {
+    const entries = this.#slots.flatMap(({ name }, i) =>
       other !== undefined && sameJson(state[i], other[i]) ? [] : [`${name} ${JSON.stringify(state[i])}`],
     )
-    return shown.join(', ')
+    return entries.join(', ')
   }
 }
 
 /** Returns the mapping's value for a family of slots. A family named `network.part` may also be supplied as a whole network. */
-function heldBy(given: Readonly<Record<string, unknown>>, family: string): unknown {
-  if (Object.hasOwn(given, family)) return given[family]
+function mappedValueOf(mapped: Readonly<Record<string, unknown>>, family: string): unknown {
+  if (Object.hasOwn(mapped, family)) return mapped[family]
   const [network = '', part = ''] = family.split('.')
-  const parts = Object.hasOwn(given, network) ? (given[network] as { readonly parts?: object } | undefined)?.parts : undefined
+  const parts = Object.hasOwn(mapped, network) ? (mapped[network] as { readonly parts?: object } | undefined)?.parts : undefined
   return parts && Object.hasOwn(parts, part) ? (parts as Record<string, unknown>)[part] : undefined
 }
 
 function valueFor(slot: FlatSlot['slot'], value: unknown, name: string): Json {
   const { sends = '', operations = {} } = slot.kind === 'accumulator' ? slot.type : {}
   const put = operations[sends]
-  if (put === undefined) return copied(value, name)
-  return [...(value as Iterable<unknown>)].reduce<Json>((all, element) => put(all, copied(element, name)), [])
+  if (put === undefined) return toPlainJson(value, name)
+  return [...(value as Iterable<unknown>)].reduce<Json>((all, element) => put(all, toPlainJson(element, name)), [])
 }
 
 /** Converts a value to plain JSON through its canonical key, because the engine passes proxies to model code. */
-function copied(value: unknown, name: string): Json {
+function toPlainJson(value: unknown, name: string): Json {
   return plain(JSON.parse(canonicalKey(value, name)))
 }

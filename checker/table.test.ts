@@ -7,7 +7,7 @@ import { judgeTable, judgingTable, type TableCell } from './table.ts'
 import { requireTables } from './table-plan.ts'
 
 /** A model that counts to `end` in steps of one, or of two with the bug. */
-function counting(tables: Readonly<Record<string, Partial<Table>>>): Model {
+function counterModel(tables: Readonly<Record<string, Partial<Table>>>): Model {
   return defineModel({
     name: 'm',
     about: '',
@@ -45,7 +45,7 @@ const words = (cells: readonly TableCell[]): (string | null)[] => cells.map(({ w
 
 describe('the cells of a table', () => {
   it("are checked with their row's constants and bugs, including the constants of a bug", () => {
-    const { verdict, cells, rows, columns } = judgeTable(counting({ t: table }), 't')
+    const { verdict, cells, rows, columns } = judgeTable(counterModel({ t: table }), 't')
     expect(verdict).toBe('holds')
     expect(words(cells)).toEqual(['holds', 'no', 'violated', 'no', 'violated', 'no'])
     expect(cells.map(({ depth }) => depth)).toEqual([5, 4, 6, 4, 4, 3])
@@ -55,16 +55,16 @@ describe('the cells of a table', () => {
   })
 
   it('are computed for a row without expectations, which makes the table inconclusive', () => {
-    const { verdict, cells } = judgeTable(counting({ t: { ...table, expect: { four: ['holds', 'no'] } } }), 't')
+    const { verdict, cells } = judgeTable(counterModel({ t: { ...table, expect: { four: ['holds', 'no'] } } }), 't')
     expect(verdict).toBe('inconclusive')
     expect(words(cells)).toEqual(['holds', 'no', 'violated', 'no', 'violated', 'no'])
     expect(cells.map(({ expected }) => expected)).toEqual(['holds', 'no', null, null, null, null])
     const { expect: _, ...bare } = table
-    expect(judgeTable(counting({ t: bare }), 't')).toMatchObject({
+    expect(judgeTable(counterModel({ t: bare }), 't')).toMatchObject({
       verdict: 'inconclusive',
       cells: cells.map(({ word }) => ({ word, expected: null })),
     })
-    expect(() => judgeTable(counting({ t: { about: '' } }), 't')).toThrow('it has no rows, or no columns')
+    expect(() => judgeTable(counterModel({ t: { about: '' } }), 't')).toThrow('it has no rows, or no columns')
   })
 
   it('can check properties of every kind', () => {
@@ -83,17 +83,17 @@ describe('the cells of a table', () => {
         nine: ['holds', 'violated', 'violated', 'holds'],
       },
     }
-    const { verdict, cells } = judgeTable(counting({ kinds }), 'kinds')
+    const { verdict, cells } = judgeTable(counterModel({ kinds }), 'kinds')
     expect([verdict, ...words(cells)]).toEqual(['holds', ...Object.values(kinds.expect).flat()])
   })
 
   it('give the same results when they share a search as when checked separately', () => {
-    const { cells } = judgeTable(counting({ t: table }), 't')
+    const { cells } = judgeTable(counterModel({ t: table }), 't')
     const alone = Object.entries(table.columns).map(([name, column], i): Table => {
       const expected = Object.entries(table.expect).map(([row, all]) => [row, [all[i] ?? null]] as const)
       return { ...table, columns: { [name]: column }, expect: Object.fromEntries(expected) }
     })
-    const apart = alone.flatMap((single) => judgeTable(counting({ single }), 'single').cells)
+    const apart = alone.flatMap((single) => judgeTable(counterModel({ single }), 'single').cells)
     const timeless = (all: readonly TableCell[]) =>
       all.map(({ seconds: _, checks, ...cell }) => ({ ...cell, checks: checks.map(({ seconds: __, ...check }) => check) }))
     expect(timeless(apart)).toEqual(
@@ -110,7 +110,7 @@ describe('the cells of a table', () => {
       },
     ]
     const differing: Table = { about: '', rows: { one: {} }, columns: { column }, expect: { one: ['c'] } }
-    const { verdict, cells } = judgeTable(counting({ differing }), 'differing')
+    const { verdict, cells } = judgeTable(counterModel({ differing }), 'differing')
     expect(verdict).toBe('holds')
     expect(cells).toMatchObject([
       { word: 'c', verdict: 'differs', distinct: 11, depth: 6, checks: [{ verdict: 'holds' }, { verdict: 'violated' }] },
@@ -124,25 +124,25 @@ describe('the cells of a table', () => {
       columns: { ...table.columns, seen: { property: 'seen' } },
       expect: { four: ['holds', null, null] },
     }
-    expect(judgeTable(counting({ gaps }), 'gaps').cells).toMatchObject([{ column: 'small' }])
+    expect(judgeTable(counterModel({ gaps }), 'gaps').cells).toMatchObject([{ column: 'small' }])
     const empty = { ...gaps, expect: { four: [null, null, null] } }
-    expect(judgeTable(counting({ empty }), 'empty')).toMatchObject({ verdict: 'inconclusive', cells: [] })
+    expect(judgeTable(counterModel({ empty }), 'empty')).toMatchObject({ verdict: 'inconclusive', cells: [] })
   })
 
   it('make the table violated when they contradict the expectation', () => {
     const wrong = { ...table, expect: { ...table.expect, four: ['violated', 'no'] } }
-    const { verdict, cells } = judgeTable(counting({ wrong }), 'wrong')
+    const { verdict, cells } = judgeTable(counterModel({ wrong }), 'wrong')
     expect(verdict).toBe('violated')
     expect(cells[0]).toMatchObject({ row: 'four', column: 'small', expected: 'violated', word: 'holds' })
   })
 
   it('are inconclusive at a limit, unless a violation was already found', () => {
-    const limited = judgeTable(counting({ t: table }), 't', { maxStates: 4 })
+    const limited = judgeTable(counterModel({ t: table }), 't', { maxStates: 4 })
     expect(limited.verdict).toBe('inconclusive')
     expect(words(limited.cells)).toEqual([null, 'no', null, 'no', 'violated', 'no'])
     expect(limited.cells[0]).toMatchObject({ verdict: 'inconclusive', checks: [{ limit: 'states' }] })
     const wrong = { ...table, expect: { ...table.expect, twos: ['holds', 'no'] } }
-    expect(judgeTable(counting({ wrong }), 'wrong', { maxStates: 4 }).verdict).toBe('violated')
+    expect(judgeTable(counterModel({ wrong }), 'wrong', { maxStates: 4 }).verdict).toBe('violated')
   })
 
   it('share one time limit, and stop when interrupted', () => {
@@ -152,12 +152,12 @@ describe('the cells of a table', () => {
       columns: { reached: { property: 'endsAtFour' } },
       expect: { a: ['violated'], b: ['violated'] },
     }
-    const { verdict, cells } = judgeTable(counting({ long }), 'long', { timeMs: 1 })
+    const { verdict, cells } = judgeTable(counterModel({ long }), 'long', { timeMs: 1 })
     expect(verdict).toBe('inconclusive')
     expect(cells.map(({ checks }) => checks[0]?.limit)).toEqual(['time', 'time'])
     const controller = new AbortController()
     controller.abort()
-    const interrupted = judgeTable(counting({ t: table }), 't', { signal: controller.signal })
+    const interrupted = judgeTable(counterModel({ t: table }), 't', { signal: controller.signal })
     expect(new Set(interrupted.cells.flatMap(({ checks }) => checks.map(({ limit }) => limit)))).toEqual(new Set(['interrupted']))
   })
 
@@ -168,7 +168,7 @@ describe('the cells of a table', () => {
       columns: { reached: { property: 'reachesFour' } },
       expect: { a: ['holds'], b: ['holds'] },
     }
-    const first = judgingTable(counting({ long }), 'long').next()
+    const first = judgingTable(counterModel({ long }), 'long').next()
     expect(first).toMatchObject({
       done: false,
       value: { decided: 1, cells: 2, row: 'b', column: 'reached', search: { depth: expect.any(Number) } },
@@ -177,16 +177,16 @@ describe('the cells of a table', () => {
 })
 
 describe('an invalid table is rejected', () => {
-  const refusal = (broken: Partial<Table>): string => {
+  const errorOf = (broken: Partial<Table>): string => {
     try {
-      requireTables(counting({ t: { ...table, ...broken } }))
+      requireTables(counterModel({ t: { ...table, ...broken } }))
     } catch (error) {
       if (isUserError(error)) return `${error.code}: ${error.message}`
       throw error
     }
     return 'accepted'
   }
-  const place = 'table t of model m, row "four", column "small"'
+  const location = 'table t of model m, row "four", column "small"'
 
   it.each<readonly [string, Partial<Table>, string]>([
     ['rows', { rows: {} }, 'bad-model: table t of model m: it has no rows, or no columns'],
@@ -198,7 +198,7 @@ describe('an invalid table is rejected', () => {
     [
       'words that a column has',
       { expect: { ...table.expect, four: ['hods', 'no'] } },
-      `bad-model: ${place}: expect: unknown word "hods"; expected one of holds, violated, differs`,
+      `bad-model: ${location}: expect: unknown word "hods"; expected one of holds, violated, differs`,
     ],
     [
       'a row that it names',
@@ -208,17 +208,17 @@ describe('an invalid table is rejected', () => {
     [
       'a property',
       { columns: { small: { property: 'smal' }, tiny: { property: 'tiny' } }, expect: { ...table.expect, four: ['holds', 'violated'] } },
-      `unknown-property: ${place}: model m: unknown property "smal"; did you mean "small"?`,
+      `unknown-property: ${location}: model m: unknown property "smal"; did you mean "small"?`,
     ],
     [
       'a constant',
       { rows: { ...table.rows, four: { constants: { ends: 4 } } } },
-      `unknown-constant: ${place}: model m: unknown constant "ends"; did you mean "end"?`,
+      `unknown-constant: ${location}: model m: unknown constant "ends"; did you mean "end"?`,
     ],
     [
       'a bug',
       { rows: { ...table.rows, four: { bugs: ['by-two'] } } },
-      `unknown-bug: ${place}: model m: unknown bug "by-two"; did you mean "by-twos"?`,
+      `unknown-bug: ${location}: model m: unknown bug "by-two"; did you mean "by-twos"?`,
     ],
     [
       'a variant',
@@ -231,11 +231,11 @@ describe('an invalid table is rejected', () => {
       'bad-model: table t of model m: column "small" uses the same word for different verdicts',
     ],
   ])('when it lacks %s', (_, broken, message) => {
-    expect(refusal(broken)).toBe(message)
+    expect(errorOf(broken)).toBe(message)
   })
 
   it('when its name is unknown', () => {
-    expect(() => judgeTable(counting({ verdicts: table }), 'verdict')).toThrow('model m: unknown table "verdict"; did you mean "verdicts"?')
-    expect(() => judgeTable(counting({}), 'toString')).toThrow('model m: unknown table "toString"; none are declared')
+    expect(() => judgeTable(counterModel({ verdicts: table }), 'verdict')).toThrow('model m: unknown table "verdict"; did you mean "verdicts"?')
+    expect(() => judgeTable(counterModel({}), 'toString')).toThrow('model m: unknown table "toString"; none are declared')
   })
 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { type CheckOptions, type CheckResult, cell, check, defineModel } from './index.ts'
 
-function counting(options: CheckOptions): CheckResult {
+function checkCounter(options: CheckOptions): CheckResult {
   const model = defineModel({
     name: 'counting',
     about: '',
@@ -24,7 +24,7 @@ function counting(options: CheckOptions): CheckResult {
 }
 
 it.each(['bfs', 'dfs', 'random'] as const)('a witness search stops at the first witness: %s', (strategy) => {
-  const { verdict, distinct, properties, violations } = counting({ strategy, witness: 'three' })
+  const { verdict, distinct, properties, violations } = checkCounter({ strategy, witness: 'three' })
   expect(verdict).toBe('holds')
   expect(distinct).toBeLessThan(10)
   expect(violations).toEqual([])
@@ -33,15 +33,15 @@ it.each(['bfs', 'dfs', 'random'] as const)('a witness search stops at the first 
 })
 
 it('a witness search explores the whole space when there is no witness', () => {
-  expect(counting({ witness: 'never' })).toMatchObject({ verdict: 'violated', distinct: 101 })
+  expect(checkCounter({ witness: 'never' })).toMatchObject({ verdict: 'violated', distinct: 101 })
 })
 
 it('a witness search is rejected unless it names exactly one `sometimes` property', () => {
-  expect(() => counting({ witness: 'small' })).toThrow(
+  expect(() => checkCounter({ witness: 'small' })).toThrow(
     'property small of model counting has no witness; only properties made with on.sometimes have',
   )
-  expect(() => counting({ witness: 'three', properties: ['small'] })).toThrow(
+  expect(() => checkCounter({ witness: 'three', properties: ['small'] })).toThrow(
     'a search for the witness of three checks no other property; leave out small',
   )
-  expect(() => counting({ witness: 'thre' })).toThrow('unknown property "thre"; did you mean "three"?')
+  expect(() => checkCounter({ witness: 'thre' })).toThrow('unknown property "thre"; did you mean "three"?')
 })

@@ -29,19 +29,19 @@ export function clock({ now = () => performance.now() }: Io): () => number {
   return now
 }
 
-const endings = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /** Returns the `Io` of the real process. A closed pipe, as with `| head`, is not an error. */
 export function processIo(): Io {
   return {
-    stdout: output(process.stdout),
-    stderr: output(process.stderr),
+    stdout: wrapStream(process.stdout),
+    stderr: wrapStream(process.stderr),
     env: process.env,
     cwd: process.cwd(),
     onInterrupt: (listener) => {
-      for (const signal of endings) process.on(signal, listener)
+      for (const signal of terminationSignals) process.on(signal, listener)
       return () => {
-        for (const signal of endings) process.off(signal, listener)
+        for (const signal of terminationSignals) process.off(signal, listener)
       }
     },
     exitNow: (status) => process.exit(status),
@@ -62,16 +62,16 @@ export function printWidth({ isTTY, columns }: Output): number {
 }
 
 /** The line width and colour setting of text output. */
-export interface Printing {
+export interface TextOutputOptions {
   readonly width: number
   readonly colour: boolean
 }
 
-export function printingTo({ stdout, env }: Pick<Io, 'stdout' | 'env'>): Printing {
+export function textOptionsFor({ stdout, env }: Pick<Io, 'stdout' | 'env'>): TextOutputOptions {
   return { width: printWidth(stdout), colour: hasColours(stdout, env) }
 }
 
-function output(stream: NodeJS.WriteStream): Output {
+function wrapStream(stream: NodeJS.WriteStream): Output {
   let open = true
   stream.on('error', (error: NodeJS.ErrnoException) => {
     open = false

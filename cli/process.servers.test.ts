@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { root, shell, start, startInTurn } from './testing/process.ts'
+import { root, shell, start, runSequentially } from './testing/process.ts'
 import { lockModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-user-'))
@@ -33,7 +33,7 @@ describe("a user's model file, in a folder without this package", () => {
       stderr: '',
       stdout: expect.stringContaining('✓ holds: every property holds; all 3 reachable states explored'),
     }
-    expect(startInTurn(checks, folder)).toEqual(names.map(() => holds))
+    expect(runSequentially(checks, folder)).toEqual(names.map(() => holds))
   })
 
   it('is found from a trace in another folder, and can be overridden with --model', async () => {
@@ -48,7 +48,7 @@ describe("a user's model file, in a folder without this package", () => {
     writeFileSync(join(folder, 'lenient.ts'), lockModel.replace('s.inside < 2', 's.inside < 3'))
     const models = [[], ['--model', '../fixed.ts'], ['--model', '../lenient.ts']]
     const replays = models.map((model) => ['replay', 'lock.json', ...model])
-    const [replayed, fixed, lenient] = startInTurn(replays, join(folder, 'traces'))
+    const [replayed, fixed, lenient] = runSequentially(replays, join(folder, 'traces'))
     expect(replayed).toMatchObject({ status: 1, stdout: expect.stringContaining('✗ exclusive is still violated: 2 clients are inside') })
     // In the fixed model the bug has no effect, so the second acquire is not enabled.
     expect(fixed).toMatchObject({
@@ -104,15 +104,15 @@ describe('a model with imports in a CommonJS package', () => {
       ['.js', '.js', part],
     ] as const
     const checks = parts.map(([extension, other, text]) => {
-      const own = mkdtempSync(join(folder, 'parts-'))
-      writeFileSync(join(own, 'package.json'), '{ "type": "commonjs" }')
-      writeFileSync(join(own, `part${other}`), text)
+      const directory = mkdtempSync(join(folder, 'parts-'))
+      writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }')
+      writeFileSync(join(directory, `part${other}`), text)
       const source = /js$/.test(extension) ? user.replace(/^type .*\n/m, '').replace('<Holder>', '') : user
-      writeFileSync(join(own, `lock${extension}`), source.replace('part.js', `part${other}`))
-      return ['check', join(own, `lock${extension}`)]
+      writeFileSync(join(directory, `lock${extension}`), source.replace('part.js', `part${other}`))
+      return ['check', join(directory, `lock${extension}`)]
     })
     const holds = { status: 0, stderr: '', stdout: expect.stringContaining('✓ holds') }
-    expect(startInTurn(checks, folder)).toEqual(checks.map(() => holds))
+    expect(runSequentially(checks, folder)).toEqual(checks.map(() => holds))
   })
 
   it('resolves imports through the paths of its tsconfig.json from any directory', async () => {
@@ -147,7 +147,7 @@ describe('a model file that cannot be used', () => {
     ]
     for (const [name, text] of files) if (text !== null) writeFileSync(join(folder, name), text)
     const checks = files.map(([name]) => ['check', `./${name}`])
-    expect(startInTurn(checks, folder)).toEqual(
+    expect(runSequentially(checks, folder)).toEqual(
       files.map(([name, , refusal]) => ({ status: 2, stdout: '', stderr: `error: ./${name}${refusal}\n` })),
     )
   })
@@ -188,9 +188,9 @@ describe('the process', () => {
     expect((await start(['list'], folder)).status).toBe(0)
   })
 
-  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('prints a partial summary and exits with 130 on %s', async (how) => {
+  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('prints a partial summary and exits with 130 on %s', async (signalName) => {
     const { status, signal, stdout, stderr } = await start([...long, '--time', '60s'], folder, (text, kill) => {
-      if (text.includes('strategy')) setTimeout(() => kill(how), 500)
+      if (text.includes('strategy')) setTimeout(() => kill(signalName), 500)
     })
     expect({ status, signal }).toEqual({ status: 130, signal: null })
     expect(stderr).toContain('interrupted; stopping the search')
@@ -319,10 +319,10 @@ describe('a signal during an atomic write', () => {
   it.each(['SIGINT', 'SIGTERM', 'SIGHUP'])(
     'terminates the process after the file is complete, and leaves no temporary file: %s',
     (signal) => {
-      const own = join(folder, signal)
-      mkdirSync(own)
+      const directory = join(folder, signal)
+      mkdirSync(directory)
       writeFileSync(
-        join(own, 'write.mjs'),
+        join(directory, 'write.mjs'),
         `import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 const { writeFileSync } = fs
@@ -336,8 +336,8 @@ writeFileAtomically('page.html', 'whole')
 setTimeout(() => console.log('went on'), 10_000)
 `,
       )
-      expect(shell(`exec ${process.execPath} write.mjs`, own)).toMatchObject({ signal, stdout: '' })
-      expect(readdirSync(own)).toEqual(['page.html', 'write.mjs'])
+      expect(shell(`exec ${process.execPath} write.mjs`, directory)).toMatchObject({ signal, stdout: '' })
+      expect(readdirSync(directory)).toEqual(['page.html', 'write.mjs'])
     },
   )
 })

@@ -6,7 +6,7 @@ import { readTrace, replay, selfContained, writeTrace } from '../api/traces.ts'
 import { check } from '../checker/index.ts'
 import { models, twoPhaseCommit } from '../models/index.ts'
 import type { Io, Output } from './io.ts'
-import { failed } from './run.ts'
+import { reportError } from './run.ts'
 import { runCli } from './testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-'))
@@ -480,6 +480,6 @@ it('a missing module is reported as a broken installation, not as an internal er
   const written: string[] = []
   const output: Output = { write: (text) => void written.push(text), isTTY: false, columns: 80 }
   const io: Io = { stdout: output, stderr: output, env: {}, cwd: folder, onInterrupt: () => () => {}, exitNow: () => {} }
-  expect(failed(Object.assign(new Error('no zod'), { code: 'ERR_MODULE_NOT_FOUND' }), io)).toBe(70)
+  expect(reportError(Object.assign(new Error('no zod'), { code: 'ERR_MODULE_NOT_FOUND' }), io)).toBe(70)
   expect(written.join('')).toMatch(/^error: counterpoint cannot be loaded; install it again: Error: no zod\n/)
 })

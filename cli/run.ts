@@ -17,7 +17,7 @@ import { packageVersion } from './package.ts'
  */
 export async function run(argv: readonly string[], io: Io): Promise<number> {
   let status: number = exitStatus.holds
-  const program = root(io)
+  const program = createProgram(io)
   const end = (ended: number): void => {
     status = ended
   }
@@ -32,11 +32,11 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
     await program.parseAsync([...argv], { from: 'user' })
     return status
   } catch (error) {
-    return failed(error, io, argv)
+    return reportError(error, io, argv)
   }
 }
 
-function root(io: Io): Command {
+function createProgram(io: Io): Command {
   return new Command('counterpoint')
     .description(
       'Model checker and consistency checker for distributed systems. Explores every state of a model, shows the shortest path to a violation, and checks histories recorded from real systems.',
@@ -64,7 +64,7 @@ function subcommandTerm(command: Command): string {
 }
 
 /** Reports an error, and returns the exit status for it. */
-export function failed(error: unknown, io: Io, argv: readonly string[] = []): number {
+export function reportError(error: unknown, io: Io, argv: readonly string[] = []): number {
   const lineOf = ({ message }: Error): string => oneLine(redactText(message, argv))
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return exitStatus.holds

@@ -7,47 +7,47 @@ import { framesOf } from '../checker/language/source-location.ts'
 import { isUserError, UserError } from '../core/errors.ts'
 import { exitStatus, type Io } from './io.ts'
 import { blameAddressSpace } from './jobs/address-space.ts'
-import { uncaught } from './loading/load-failure.ts'
+import { describeUncaught } from './loading/load-failure.ts'
 import { userFiles } from './loading/user-files.ts'
 import { packageFolder, sourceFolders } from './package.ts'
-import { failed } from './run.ts'
+import { reportError } from './run.ts'
 
 /** Installs the process handlers. Returns a function that records the command's exit status, which a later `process.exit` cannot change. */
 export function guardExit(io: Io): (status: number) => void {
-  let decided: number | null = null
-  const decide = (status: number): void => {
-    decided = status
+  let finalStatus: number | null = null
+  const setStatus = (status: number): void => {
+    finalStatus = status
     process.exitCode = status
   }
   const crash = (error: unknown): void => {
-    decide(failed(attributed(error), io))
+    setStatus(reportError(attributeToUserFile(error), io))
     process.exit()
   }
   process.on('uncaughtException', crash)
   process.on('unhandledRejection', crash)
   process.on('exit', (status) => {
     if (status === exitStatus.interrupted) return
-    if (decided !== null) return decide(decided)
+    if (finalStatus !== null) return setStatus(finalStatus)
     const file = userFiles.at(-1)
     const message =
       (file && blameAddressSpace(file.shown)) ??
       `${file?.shown}: ended the process, or awaits a promise that never settles; correct the file`
-    decide(
-      failed(file === undefined ? new Error(`the process ended early, with status ${status}`) : new UserError('bad-file', message), io),
+    setStatus(
+      reportError(file === undefined ? new Error(`the process ended early, with status ${status}`) : new UserError('bad-file', message), io),
     )
   })
-  return decide
+  return setStatus
 }
 
 /** Converts an error to a `UserError` about a user's file, unless this package threw it or no such file is loaded. */
-function attributed(error: unknown): unknown {
+function attributeToUserFile(error: unknown): unknown {
   const frames = error instanceof Error ? framesOf(error) : []
   const file = userFiles.findLast(({ path }) => frames.some((frame) => frame.file === path)) ?? userFiles.at(-1)
-  if (file === undefined || isUserError(error) || isOwn(frames[0]?.file)) return error
-  return new UserError('bad-file', uncaught(error, file.path, file.shown))
+  if (file === undefined || isUserError(error) || isPackageFile(frames[0]?.file)) return error
+  return new UserError('bad-file', describeUncaught(error, file.path, file.shown))
 }
 
-function isOwn(path: string | undefined): boolean {
+function isPackageFile(path: string | undefined): boolean {
   if (path === undefined) return false
   const [first, second] = relative(packageFolder(), path).split(sep)
   return sourceFolders.includes((first === 'dist' ? second : first) ?? '')

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type Ran, runCli } from './testing/io.ts'
+import { type CliResult, runCli } from './testing/io.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-windows-'))
 beforeAll(() => runCli(['check', 'transactions', '--bug', 'snapshot-at-first-read', '--out', 'trace.json'], { cwd }))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
-async function runOnWindows(command: string): Promise<Ran> {
+async function runOnWindows(command: string): Promise<CliResult> {
   const { platform } = process
   Object.defineProperty(process, 'platform', { value: 'win32' })
   try {

@@ -5,13 +5,13 @@ import { firstWhere } from './bisect.ts'
 it('finds the first index that satisfies a monotonic predicate, in logarithmically many calls', () => {
   fc.assert(
     fc.property(fc.nat(1000), fc.nat(1000), fc.nat(2000), (from, count, first) => {
-      let looks = 0
+      let calls = 0
       const found = firstWhere(from, from + count, (index) => {
-        looks++
+        calls++
         return index >= first
       })
       expect(found).toBe(Math.min(Math.max(first, from), from + count))
-      expect(looks).toBeLessThanOrEqual(Math.ceil(Math.log2(count + 1)))
+      expect(calls).toBeLessThanOrEqual(Math.ceil(Math.log2(count + 1)))
     }),
   )
 })

@@ -23,11 +23,11 @@ describe('a budget', () => {
   })
 
   it('calls its callback on every clock check, including those of sub-budgets', () => {
-    let looks = 0
-    const budget = new Budget({}, () => looks++)
+    let checks = 0
+    const budget = new Budget({}, () => checks++)
     budget.part(0.5, 1).exhausted()
     budget.requireTime()
-    expect(looks).toBe(2)
+    expect(checks).toBe(2)
   })
 
   it('reports runtime allocation failures and stack overflows as the memory limit, and rethrows other errors', () => {

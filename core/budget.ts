@@ -10,7 +10,7 @@ export interface Limits {
 }
 
 /** Steps between clock checks, which amount to a few milliseconds. */
-const stepsBetweenLooks = 1 << 20
+const stepsPerClockCheck = 1 << 20
 
 /**
  * A deadline and a memory limit, enforced cooperatively. The clock starts when the budget is created.
@@ -23,23 +23,23 @@ const stepsBetweenLooks = 1 << 20
  * if ('limit' in result) console.log(`stopped at the ${result.limit} limit`)
  */
 export class Budget {
-  readonly #until: number
+  readonly #deadline: number
   /** The memory limit in bytes. */
   readonly bytes: number
-  readonly #onLook: () => void
-  #untilLook = stepsBetweenLooks
+  readonly #onClockCheck: () => void
+  #stepsUntilCheck = stepsPerClockCheck
 
   /** @param onClockCheck called on every clock check, so a long search calls it periodically */
-  constructor({ seconds = Number.POSITIVE_INFINITY, megabytes = 1024 }: Limits = {}, onLook: () => void = () => {}) {
-    this.#until = clock.now() + 1000 * seconds
+  constructor({ seconds = Number.POSITIVE_INFINITY, megabytes = 1024 }: Limits = {}, onClockCheck: () => void = () => {}) {
+    this.#deadline = clock.now() + 1000 * seconds
     this.bytes = megabytes * 2 ** 20
-    this.#onLook = onLook
+    this.#onClockCheck = onClockCheck
   }
 
   /** Returns `'time'` if the deadline has passed, and `null` otherwise. */
   exhausted(): 'time' | null {
-    this.#onLook()
-    return clock.now() >= this.#until ? 'time' : null
+    this.#onClockCheck()
+    return clock.now() >= this.#deadline ? 'time' : null
   }
 
   /**
@@ -47,9 +47,9 @@ export class Budget {
    * @throws LimitReached if the deadline has passed
    */
   spend(steps: number): void {
-    this.#untilLook -= steps
-    if (this.#untilLook > 0) return
-    this.#untilLook = stepsBetweenLooks
+    this.#stepsUntilCheck -= steps
+    if (this.#stepsUntilCheck > 0) return
+    this.#stepsUntilCheck = stepsPerClockCheck
     this.requireTime()
   }
 
@@ -65,8 +65,8 @@ export class Budget {
 
   /** Returns a sub-budget with `share` of the remaining time, at most `seconds`, and the same memory limit. */
   part(share: number, seconds: number = Number.POSITIVE_INFINITY): Budget {
-    const left = Math.max(0, (this.#until - clock.now()) / 1000)
-    return new Budget({ seconds: Math.min(left * share, seconds), megabytes: this.bytes / 2 ** 20 }, this.#onLook)
+    const secondsLeft = Math.max(0, (this.#deadline - clock.now()) / 1000)
+    return new Budget({ seconds: Math.min(secondsLeft * share, seconds), megabytes: this.bytes / 2 ** 20 }, this.#onClockCheck)
   }
 }
 
@@ -93,10 +93,10 @@ export function withinLimits<T>(compute: () => T): { readonly value: T } | { rea
 }
 
 /** Matches the runtime's messages for oversized arrays, maps and strings, and for stack overflow. */
-const noRoom =
+const allocationFailure =
   /allocation failed|could not allocate memory|invalid (typed )?array length|invalid string length|maximum (call stack )?size exceeded/i
 
 /** Returns whether an error is our memory limit or an allocation failure of the runtime. */
 export function isOutOfMemory(error: unknown): boolean {
-  return error instanceof LimitReached ? error.limit === 'memory' : error instanceof RangeError && noRoom.test(error.message)
+  return error instanceof LimitReached ? error.limit === 'memory' : error instanceof RangeError && allocationFailure.test(error.message)
 }

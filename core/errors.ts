@@ -34,7 +34,7 @@ export function isUserError(error: unknown): error is UserError {
 }
 
 /** Returns an error's message without the suggested fix, which follows the last semicolon. */
-export function withoutRemedy({ message }: UserError): string {
+export function messageWithoutFix({ message }: UserError): string {
   return message.replace(/; [^;]*$/, '')
 }
 

@@ -1,9 +1,9 @@
 type TypedArray = Int8Array | Uint8Array | Int32Array | Float64Array
-type Make<T> = new (length: number) => T
+type ArrayConstructorOf<T> = new (length: number) => T
 
 /** Returns a copy of a typed array, padded with zeros to `length`. */
 export function extended<T extends TypedArray>(array: T, length: number): T {
-  const longer = new (array.constructor as Make<T>)(length)
+  const longer = new (array.constructor as ArrayConstructorOf<T>)(length)
   longer.set(array)
   return longer
 }
@@ -13,9 +13,9 @@ export class GrowingArray<T extends TypedArray = Int32Array<ArrayBuffer>> {
   length = 0
   /** The backing array, of which the first `length` elements are in use. It is replaced when it grows. */
   array: T
-  readonly #make: Make<T>
+  readonly #make: ArrayConstructorOf<T>
 
-  constructor(make: Make<T>, capacity = 16) {
+  constructor(make: ArrayConstructorOf<T>, capacity = 16) {
     this.#make = make
     this.array = new make(capacity)
   }

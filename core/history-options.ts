@@ -37,14 +37,14 @@ const badOption = (message: string): HistoryError => new HistoryError('option', 
  * Validates option names and enumerated values, including those nested in `limits` and `reading`.
  * @throws HistoryError `option`, suggesting the closest valid name
  */
-export function requireOptions<T extends object>(where: string, given: T, names: OptionNames<NoInfer<T>>): void {
-  requireKnown(where, given, names, badOption)
-  const { limits, reading } = given as { readonly limits?: Limits; readonly reading?: Reading }
-  if (limits !== undefined) requireKnown(`${where}: limits`, limits, limitNames, badOption)
-  if (reading !== undefined) requireKnown(`${where}: reading`, reading, readingNames, badOption)
+export function requireOptions<T extends object>(context: string, options: T, names: OptionNames<NoInfer<T>>): void {
+  requireKnown(context, options, names, badOption)
+  const { limits, reading } = options as { readonly limits?: Limits; readonly reading?: Reading }
+  if (limits !== undefined) requireKnown(`${context}: limits`, limits, limitNames, badOption)
+  if (reading !== undefined) requireKnown(`${context}: reading`, reading, readingNames, badOption)
 }
 
 /** Returns the options that are listed in `names`, for passing to a function that accepts only those. */
-export function optionsIn<T extends object, N extends keyof T>(given: T, names: Readonly<Record<N, unknown>>): Pick<T, N> {
-  return Object.fromEntries(Object.entries(given).filter(([name]) => Object.hasOwn(names, name))) as Pick<T, N>
+export function pickOptions<T extends object, N extends keyof T>(options: T, names: Readonly<Record<N, unknown>>): Pick<T, N> {
+  return Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(names, name))) as Pick<T, N>
 }

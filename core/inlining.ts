@@ -3,18 +3,18 @@ import { versions } from 'node:process'
 import { setFlagsFromString } from 'node:v8'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 
-const less = '--max-inlined-bytecode-size-cumulative=300'
-const usual = '--max-inlined-bytecode-size-cumulative=920'
+const reducedFlags = '--max-inlined-bytecode-size-cumulative=300'
+const defaultFlags = '--max-inlined-bytecode-size-cumulative=920'
 /** The newest Node major version tested. A later one might not have the flag, and would print a warning on every run. */
-const newestTried = 26
+const newestTestedNode = 26
 /** Key in the environment data. V8 flags are process-wide, so other threads and other copies of this module must see the setting. */
-const isLess = 'counterpoint.inlinesLess'
+const reducedInliningKey = 'counterpoint.inlinesLess'
 
 /** Reduces inlining for the whole process. Call it only in our own processes, never from library code. */
 export function inlineLess(): void {
-  if (Number.parseInt(versions.node, 10) > newestTried) return
-  setFlagsFromString(less)
-  setEnvironmentData(isLess, true)
+  if (Number.parseInt(versions.node, 10) > newestTestedNode) return
+  setFlagsFromString(reducedFlags)
+  setEnvironmentData(reducedInliningKey, true)
 }
 
 /**
@@ -23,7 +23,7 @@ export function inlineLess(): void {
  * @returns the flags for the thread to set once it runs, or `null` if inlining was never reduced
  */
 export function inlineAsUsual(): string | null {
-  if (getEnvironmentData(isLess) !== true) return null
-  setFlagsFromString(usual)
-  return less
+  if (getEnvironmentData(reducedInliningKey) !== true) return null
+  setFlagsFromString(defaultFlags)
+  return reducedFlags
 }

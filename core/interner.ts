@@ -21,7 +21,7 @@ export class Interner<T> {
   }
 
   /** Returns the ID of the value with this key, if it has been interned. */
-  protected known(key: string | number): number | undefined {
+  protected idForKey(key: string | number): number | undefined {
     return this.#ids.get(key)
   }
 

@@ -48,8 +48,8 @@ describe('canonicalKey', () => {
   })
 
   it('distinguishes numbers, strings, booleans and null that print the same', () => {
-    const alike: Json[] = [0, '0', null, 'null', true, 'true', '', [], ['']]
-    expect(new Set(alike.map((each) => canonicalKey(each))).size).toBe(alike.length)
+    const lookalikes: Json[] = [0, '0', null, 'null', true, 'true', '', [], ['']]
+    expect(new Set(lookalikes.map((each) => canonicalKey(each))).size).toBe(lookalikes.length)
   })
 
   it('treats -0 as 0, also when nested', () => {
@@ -88,29 +88,29 @@ describe('non-plain data is rejected with its path:', () => {
     ['an object with a symbol key', { [Symbol('s')]: 1 }, /symbol/],
   ])('%s', (_, bad, what) => {
     for (const f of [canonicalKey, plain]) {
-      expect(refusal(() => f(bad, 'n'))).toMatch(/^n is /)
-      expect(refusal(() => f(bad, 'n'))).toMatch(what)
-      expect(refusal(() => f({ list: [0, { deep: bad }] }, 'n'))).toMatch(/^n\.list\[1\]\.deep is /)
-      expect(refusal(() => f([bad], 'n'))).toMatch(/^n\[0\] is /)
+      expect(errorMessageOf(() => f(bad, 'n'))).toMatch(/^n is /)
+      expect(errorMessageOf(() => f(bad, 'n'))).toMatch(what)
+      expect(errorMessageOf(() => f({ list: [0, { deep: bad }] }, 'n'))).toMatch(/^n\.list\[1\]\.deep is /)
+      expect(errorMessageOf(() => f([bad], 'n'))).toMatch(/^n\[0\] is /)
     }
   })
 
   it('a hole in an array', () => {
     const holes: unknown[] = [1]
     holes.length = 2
-    expect(refusal(() => plain(holes, 'n'))).toMatch(/^n\[1\] is undefined/)
+    expect(errorMessageOf(() => plain(holes, 'n'))).toMatch(/^n\[1\] is undefined/)
   })
 
   it('a cyclic value', () => {
     const loop: { in: unknown[] } = { in: [] }
     loop.in.push(loop)
-    expect(refusal(() => canonicalKey(loop, 'n'))).toMatch(/^n\.in\[0\]/)
-    expect(refusal(() => plain(loop, 'n'))).toMatch(/^n\.in\[0\]/)
+    expect(errorMessageOf(() => canonicalKey(loop, 'n'))).toMatch(/^n\.in\[0\]/)
+    expect(errorMessageOf(() => plain(loop, 'n'))).toMatch(/^n\.in\[0\]/)
   })
 
   it('the same error on a second attempt', () => {
     const bad = { a: { b: undefined } }
-    expect(refusal(() => plain(bad, 'n'))).toBe(refusal(() => plain(bad, 'n')))
+    expect(errorMessageOf(() => plain(bad, 'n'))).toBe(errorMessageOf(() => plain(bad, 'n')))
   })
 
   it('an instance of a class that holds a draft', () => {
@@ -118,15 +118,15 @@ describe('non-plain data is rejected with its path:', () => {
     class Box {
       readonly inside = draft.x
     }
-    expect(refusal(() => plain({ box: new Box() }, 'n'))).toMatch(/^n\.box is a Box/)
+    expect(errorMessageOf(() => plain({ box: new Box() }, 'n'))).toMatch(/^n\.box is a Box/)
   })
 })
 
 describe('plain', () => {
   it('deep-freezes and returns the same object', () => {
-    const given = { a: [{ b: {} }] }
-    expect(plain(given)).toBe(given)
-    const frozen = [given, given.a, given.a[0], given.a[0]?.b].map((each) => Object.isFrozen(each))
+    const input = { a: [{ b: {} }] }
+    expect(plain(input)).toBe(input)
+    const frozen = [input, input.a, input.a[0], input.a[0]?.b].map((each) => Object.isFrozen(each))
     expect(frozen).toEqual([true, true, true, true])
   })
 
@@ -179,7 +179,7 @@ function reversed(a: Json): Json {
   )
 }
 
-function refusal(run: () => unknown): string {
+function errorMessageOf(run: () => unknown): string {
   try {
     run()
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Plain JSON data, the only kind of value allowed in states, messages and arguments. */
 import { current, isDraft } from 'immer'
-import { type CanonicalKey, canonicalKeys, isInOrder, isPlainContainer } from './canonical-key.ts'
+import { type CanonicalKey, createCanonicalKey, isSorted, isPlainContainer } from './canonical-key.ts'
 import { UserError } from './errors.ts'
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
@@ -9,7 +9,7 @@ export type Json = null | boolean | number | string | readonly Json[] | { readon
 export type Reveal = (value: object) => unknown
 
 /** The canonical keys of the objects frozen here. An object in this map is valid and deeply frozen. */
-const known = new WeakMap<object, string>()
+const keyCache = new WeakMap<object, string>()
 
 function notPlain(path: string, what: string): UserError {
   return new UserError('not-plain-data', `${path} is ${what}; states, messages and arguments hold plain JSON data only`)
@@ -19,7 +19,7 @@ function notPlain(path: string, what: string): UserError {
  * Returns the canonical key of plain data.
  * @throws UserError `not-plain-data`, naming the path inside the value
  */
-export const canonicalKey: CanonicalKey = canonicalKeys({ bigints: false, refuse: notPlain, known })
+export const canonicalKey: CanonicalKey = createCanonicalKey({ bigints: false, refuse: notPlain, known: keyCache })
 
 /**
  * Normalizes a value: resolves immer drafts and engine proxies, sorts object keys, and deep-freezes the result.
@@ -33,7 +33,7 @@ export function plain(value: unknown, path = 'value', reveal?: Reveal): Json {
 
 /** Resolves drafts and proxies and sorts object keys, without validating or freezing. */
 export function revealed(value: unknown, path: string, reveal?: Reveal): unknown {
-  return withinStack(() => resolve(value, reveal), value, path)
+  return explainOverflow(() => resolve(value, reveal), value, path)
 }
 
 /** Deep-freezes validated data, and caches `key` as its canonical key. */
@@ -43,7 +43,7 @@ export function frozen(data: unknown, key: string): Json {
 }
 
 /** Runs `compute`. If the stack overflows, lets `canonicalKey` throw an error that names the cyclic or overly deep path. */
-function withinStack(compute: () => unknown, value: unknown, path: string): unknown {
+function explainOverflow(compute: () => unknown, value: unknown, path: string): unknown {
   try {
     return compute()
   } catch (error) {
@@ -58,7 +58,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
 
 function resolve(value: unknown, reveal: Reveal | undefined): unknown {
   if (value === 0) return 0
-  if (typeof value !== 'object' || value === null || known.has(value)) return value
+  if (typeof value !== 'object' || value === null || keyCache.has(value)) return value
   if (isDraft(value)) return resolve(current(value), reveal)
   const revealed = reveal?.(value)
   if (revealed !== undefined) return revealed
@@ -71,21 +71,21 @@ function resolve(value: unknown, reveal: Reveal | undefined): unknown {
     copy ??= (Array.isArray(value) ? [...value] : { ...value }) as Record<string, unknown>
     copy[name] = member
   }
-  return Array.isArray(value) ? (copy ?? value) : inOrder((copy ?? source) as Record<string, unknown>)
+  return Array.isArray(value) ? (copy ?? value) : withSortedKeys((copy ?? source) as Record<string, unknown>)
 }
 
 /** Sorts an object's keys, so that equal values also look equal to a model that enumerates them. */
-function inOrder(value: Record<string, unknown>): Record<string, unknown> {
+function withSortedKeys(value: Record<string, unknown>): Record<string, unknown> {
   const names = Object.keys(value)
-  if (isInOrder(names)) return value
+  if (isSorted(names)) return value
   return Object.fromEntries(names.sort().map((name) => [name, value[name]]))
 }
 
 function freezeDeep(value: object, key: string): void {
-  if (known.has(value)) return
+  if (keyCache.has(value)) return
   for (const member of Object.values(value)) {
     if (typeof member === 'object' && member !== null) freezeDeep(member, canonicalKey(member))
   }
   Object.freeze(value)
-  known.set(value, key)
+  keyCache.set(value, key)
 }

@@ -8,9 +8,9 @@ const listedMax = 10
 export function nearest(name: string, candidates: readonly string[]): string | null {
   if (candidates.length === 0) return null
   // Ignore case.
-  const [given, ...known] = [name, ...candidates].map((one) => one.toLowerCase()) as [string, ...string[]]
-  const near = closest(given, known)
-  return distance(given, near) <= Math.max(2, name.length / 3) ? (candidates[known.indexOf(near)] ?? null) : null
+  const [lowerName, ...lowerCandidates] = [name, ...candidates].map((one) => one.toLowerCase()) as [string, ...string[]]
+  const near = closest(lowerName, lowerCandidates)
+  return distance(lowerName, near) <= Math.max(2, name.length / 3) ? (candidates[lowerCandidates.indexOf(near)] ?? null) : null
 }
 
 /** Returns the end of an error message: `; did you mean "x"?` if a candidate is close, and otherwise a list of the candidates. */

@@ -11,17 +11,17 @@ export type OptionNames<T> = Readonly<Record<keyof T, true | readonly string[]>>
  * @param errorOf creates the error to throw
  */
 export function requireOptions<T extends object>(
-  where: string,
-  given: T,
+  context: string,
+  options: T,
   names: OptionNames<NoInfer<T>> | readonly string[],
   errorOf: (message: string) => Error,
 ): void {
-  const known: readonly string[] = isList(names) ? names : Object.keys(names)
-  for (const [name, value] of Object.entries(given)) {
-    if (!known.includes(name)) throw errorOf(`${where}: unknown option "${name}"${suggest(name, known)}`)
-    const words = isList(names) ? true : (names as Readonly<Record<string, true | readonly string[]>>)[name]
-    if (typeof value === 'string' && typeof words === 'object' && !words.includes(value))
-      throw errorOf(`${where}: ${name} cannot be "${value}"${suggest(value, words)}`)
+  const validNames: readonly string[] = isList(names) ? names : Object.keys(names)
+  for (const [name, value] of Object.entries(options)) {
+    if (!validNames.includes(name)) throw errorOf(`${context}: unknown option "${name}"${suggest(name, validNames)}`)
+    const allowed = isList(names) ? true : (names as Readonly<Record<string, true | readonly string[]>>)[name]
+    if (typeof value === 'string' && typeof allowed === 'object' && !allowed.includes(value))
+      throw errorOf(`${context}: ${name} cannot be "${value}"${suggest(value, allowed)}`)
   }
 }
 

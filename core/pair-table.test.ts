@@ -42,15 +42,15 @@ describe('a pair table', () => {
   })
 
   it('calls reserve before growing, and stays intact if reserve throws', () => {
-    const asked: number[] = []
+    const requests: number[] = []
     let refuse = false
     const table = new PairTable(4, (bytes) => {
-      asked.push(bytes)
+      requests.push(bytes)
       if (refuse) throw new Error('no room')
     })
     for (let i = 0; i < 5000; i++) table.put(i, i)
-    expect(asked.length).toBeGreaterThan(2)
-    expect(asked.every((bytes) => bytes > 0)).toBe(true)
+    expect(requests.length).toBeGreaterThan(2)
+    expect(requests.every((bytes) => bytes > 0)).toBe(true)
     refuse = true
     expect(() => {
       for (let i = 5000; i < 100_000; i++) table.put(i, i)

@@ -12,7 +12,7 @@ export class PairTable {
   pairs: Int32Array
   #index: Int32Array
   #mask: number
-  #room: number
+  #growAt: number
   readonly #reserve: (bytes: number) => void
 
   /** @param reserve called with the size in bytes before each growth; it may throw to prevent it */
@@ -22,7 +22,7 @@ export class PairTable {
     const slots = 2 ** Math.ceil(Math.log2(capacity / maxLoad))
     this.#index = new Int32Array(slots)
     this.#mask = slots - 1
-    this.#room = Math.floor(slots * maxLoad)
+    this.#growAt = Math.floor(slots * maxLoad)
   }
 
   get bytes(): number {
@@ -43,7 +43,7 @@ export class PairTable {
       }
       at = (at + 1) & mask
     }
-    if (this.size === this.#room || 2 * this.size === pairs.length) {
+    if (this.size === this.#growAt || 2 * this.size === pairs.length) {
       this.#grow()
       return this.put(left, right)
     }
@@ -77,12 +77,12 @@ export class PairTable {
       pairs.set(this.pairs)
       this.pairs = pairs
     }
-    if (this.size === this.#room) {
+    if (this.size === this.#growAt) {
       const slots = 2 * this.#index.length
       this.#reserve(4 * slots)
       this.#index = new Int32Array(slots)
       this.#mask = slots - 1
-      this.#room = Math.floor(slots * maxLoad)
+      this.#growAt = Math.floor(slots * maxLoad)
       const { pairs } = this
       for (let id = 0; id < this.size; id++) {
         const hash = hashPair(pairs[2 * id] as number, pairs[2 * id + 1] as number)

@@ -7,8 +7,8 @@ describe('shrinking', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(59), { maxLength: 60 }), fc.uniqueArray(fc.nat(59), { maxLength: 6 }), (units, drawn) => {
         const needed = units.filter((unit) => drawn.includes(unit))
-        const isStillWrong = (kept: readonly number[]): boolean => needed.every((one) => kept.includes(one))
-        expect(shrink(units, isStillWrong, () => true)).toEqual({ kept: needed, isMinimal: true })
+        const stillFails = (kept: readonly number[]): boolean => needed.every((one) => kept.includes(one))
+        expect(shrink(units, stillFails, () => true)).toEqual({ kept: needed, isMinimal: true })
       }),
     )
   })
@@ -17,10 +17,10 @@ describe('shrinking', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { minLength: 1, maxLength: 40 }), fc.integer({ min: 1, max: 9 }), (units, divisor) => {
         const sum = (kept: readonly number[]): number => kept.reduce((total, unit) => total + unit, 0)
-        const isStillWrong = (kept: readonly number[]): boolean => kept.length > 0 && sum(kept) % divisor === sum(units) % divisor
-        const { kept, isMinimal } = shrink(units, isStillWrong, () => true)
-        expect(isMinimal && isStillWrong(kept)).toBe(true)
-        expect(kept.filter((_, i) => isStillWrong(kept.filter((_other, j) => j !== i)))).toEqual([])
+        const stillFails = (kept: readonly number[]): boolean => kept.length > 0 && sum(kept) % divisor === sum(units) % divisor
+        const { kept, isMinimal } = shrink(units, stillFails, () => true)
+        expect(isMinimal && stillFails(kept)).toBe(true)
+        expect(kept.filter((_, i) => stillFails(kept.filter((_other, j) => j !== i)))).toEqual([])
       }),
     )
   })

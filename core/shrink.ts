@@ -1,7 +1,7 @@
 /** Delta debugging by removal (Zeller & Hildebrandt, Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002). */
 
 /** A half-open range of indexes. */
-export interface Run {
+export interface RemovalRange {
   readonly from: number
   readonly to: number
 }
@@ -11,18 +11,18 @@ export interface Run {
  * until a pass removes none. Each pass goes backwards, so a removal does not shift the units still to be tried. Pass the current number of
  * units to `next`.
  */
-export function* runsToLeaveOut(count: number): Generator<Run, void, number> {
-  let left = count
+export function* removalCandidates(count: number): Generator<RemovalRange, void, number> {
+  let remaining = count
   for (let size = Math.ceil(count / 2); size >= 1; ) {
-    const before = left
-    for (let at = left - 1; at > -size && left > 0; at = Math.min(at, left) - size)
-      left = yield { from: Math.max(at, 0), to: Math.min(at + size, left) }
+    const before = remaining
+    for (let at = remaining - 1; at > -size && remaining > 0; at = Math.min(at, remaining) - size)
+      remaining = yield { from: Math.max(at, 0), to: Math.min(at + size, remaining) }
     if (size > 1) size = Math.floor(size / 2)
-    else if (left === before) return
+    else if (remaining === before) return
   }
 }
 
-export interface Shrunk<T> {
+export interface ShrinkResult<T> {
   readonly kept: readonly T[]
   /** Whether removing any single unit makes the failure disappear. False if time ran out before that was established. */
   readonly isMinimal: boolean
@@ -35,14 +35,14 @@ export interface Shrunk<T> {
  * @example
  * shrink([1, 2, 3, 4], (units) => units.includes(3), () => true) // { kept: [3], isMinimal: true }
  */
-export function shrink<T>(units: readonly T[], isStillWrong: (kept: readonly T[]) => boolean, hasTime: () => boolean): Shrunk<T> {
+export function shrink<T>(units: readonly T[], stillFails: (kept: readonly T[]) => boolean, hasTime: () => boolean): ShrinkResult<T> {
   let kept = units
-  const runs = runsToLeaveOut(kept.length)
+  const runs = removalCandidates(kept.length)
   for (let run = runs.next(); !run.done; run = runs.next(kept.length)) {
     if (!hasTime()) return { kept, isMinimal: false }
     const { from, to } = run.value
-    const fewer = kept.filter((_, i) => i < from || i >= to)
-    if (isStillWrong(fewer)) kept = fewer
+    const candidate = kept.filter((_, i) => i < from || i >= to)
+    if (stillFails(candidate)) kept = candidate
   }
   return { kept, isMinimal: true }
 }

@@ -17,7 +17,7 @@ export interface Track {
 }
 
 /** An operation with its track and the ranks of its events. */
-export interface Placed<T> {
+export interface TimelineOperation<T> {
   readonly item: T
   readonly track: Track
   /** The ranks of the call and return among all events. `return` is `Infinity` if the operation never returned. */
@@ -26,7 +26,7 @@ export interface Placed<T> {
 }
 
 export interface RankedEvent<T> {
-  readonly of: Placed<T>
+  readonly of: TimelineOperation<T>
   readonly isCall: boolean
 }
 
@@ -34,17 +34,17 @@ export interface RankedEvent<T> {
  * Assigns operations to tracks and ranks their events. Returns the operations in call order and the events in rank order. A call at the
  * same position as a return comes first, because the two operations are concurrent.
  */
-export function placedInTime<T extends Timed>(items: readonly T[]): { placed: Placed<T>[]; events: RankedEvent<T>[] } {
+export function layOutTimeline<T extends Timed>(items: readonly T[]): { placed: TimelineOperation<T>[]; events: RankedEvent<T>[] } {
   const tracks = new Map<T['process'], Track[]>()
   const placed = items
     .toSorted((a, b) => a.call - b.call)
-    .map((item): Placed<T> => {
-      const own = tracks.get(item.process) ?? []
-      tracks.set(item.process, own)
-      let track = own.find(({ free }) => free < item.call)
+    .map((item): TimelineOperation<T> => {
+      const processTracks = tracks.get(item.process) ?? []
+      tracks.set(item.process, processTracks)
+      let track = processTracks.find(({ free }) => free < item.call)
       if (track === undefined) {
-        track = { process: item.process, position: (own[0]?.position ?? tracks.size) + own.length / (own.length + 1), free: 0 }
-        own.push(track)
+        track = { process: item.process, position: (processTracks[0]?.position ?? tracks.size) + processTracks.length / (processTracks.length + 1), free: 0 }
+        processTracks.push(track)
       }
       track.free = item.return ?? Number.POSITIVE_INFINITY
       return { item, track, call: 0, return: Number.POSITIVE_INFINITY }

@@ -1,7 +1,7 @@
 /** Values in histories and specification states: plain data, with integers of any size. */
-import { type CanonicalKey, canonicalKeys } from './canonical-key.ts'
+import { type CanonicalKey, createCanonicalKey } from './canonical-key.ts'
 import { HistoryError } from './history-error.ts'
-import { shortened } from './shortened.ts'
+import { truncateMiddle } from './shortened.ts'
 
 export type Value = null | boolean | number | bigint | string | readonly Value[] | { readonly [key: string]: Value }
 
@@ -9,7 +9,7 @@ export type Value = null | boolean | number | bigint | string | readonly Value[]
  * Returns the canonical key of a value. A number and a bigint with the same value have the same key.
  * @throws HistoryError `not-plain-data`, naming the path inside the value
  */
-export const keyOf: CanonicalKey = canonicalKeys({
+export const keyOf: CanonicalKey = createCanonicalKey({
   bigints: true,
   refuse: (path, what) => new HistoryError('not-plain-data', `${path} is ${what}; histories and specification states hold plain data only`),
 })
@@ -31,16 +31,16 @@ export function equal(a: unknown, b: unknown): boolean {
 /** Formats a value compactly, such as `1`, `word`, `"two words"`, `[1 2]` or `{a: 1}`, truncated to `width`. `undefined` becomes `?`. */
 export function showValue(value: Value | undefined, width = 60): string {
   if (value === undefined) return '?'
-  return shortened(shown(value), width)
+  return truncateMiddle(formatValue(value), width)
 }
 
-function shown(value: Value): string {
+function formatValue(value: Value): string {
   if (typeof value === 'bigint') return value.toString()
   if (typeof value === 'string') return isWord(value) ? value : JSON.stringify(value)
   if (typeof value !== 'object' || value === null) return String(value)
-  if (isList(value)) return `[${value.map(shown).join(' ')}]`
+  if (isList(value)) return `[${value.map(formatValue).join(' ')}]`
   return `{${Object.entries(value)
-    .map(([name, member]) => `${name}: ${shown(member)}`)
+    .map(([name, member]) => `${name}: ${formatValue(member)}`)
     .join(', ')}}`
 }
 

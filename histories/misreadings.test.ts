@@ -13,7 +13,7 @@ import { type VerifyFileOptions, verifyFile } from './verdicts/verify-file.ts'
 const folder = mkdtempSync(join(tmpdir(), 'misreadings-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function judged(text: string | Buffer, options: VerifyFileOptions = {}): string {
+function verdictOf(text: string | Buffer, options: VerifyFileOptions = {}): string {
   const path = join(folder, 'history')
   writeFileSync(path, text)
   return errorOrVerdict(() => verifyFile(path, { file: 'h', ...options }).judgements[0]?.verdict)
@@ -37,19 +37,19 @@ const txn = (...steps: readonly string[]): string =>
 
 describe('a history', () => {
   it('of list-append transactions is rejected rather than read as registers', () => {
-    expect(judged(txn('[[:append :x 1]]', '[[:append :x 2]]', '[[:r :x [1 2]]]'))).toMatch(/^history-operation h: .*append.* is not a step/)
-    expect(judged(txn('[[:w :x 1]]', '[[:r :x 1]]'))).toBe('holds')
-    expect(judged(txn('[[:w :x 1]]', '[[:r :x 2]]'))).toBe('violated')
+    expect(verdictOf(txn('[[:append :x 1]]', '[[:append :x 2]]', '[[:r :x [1 2]]]'))).toMatch(/^history-operation h: .*append.* is not a step/)
+    expect(verdictOf(txn('[[:w :x 1]]', '[[:r :x 1]]'))).toBe('holds')
+    expect(verdictOf(txn('[[:w :x 1]]', '[[:r :x 2]]'))).toBe('violated')
     const reads = txn('[[:r 0 1] [:r 1 nil]]').replaceAll(':txn', ':read')
-    expect(judged(reads)).toMatch(/^option h: its values are transactions/)
+    expect(verdictOf(reads)).toMatch(/^option h: its values are transactions/)
   })
 
   it('is rejected if a reading option does not apply to its operations', () => {
     const failed = '{:process 0, :type :invoke, :f :cas, :value [0 1]}\n{:process 0, :type :fail, :f :cas, :value [0 1]}\n'
-    expect(judged(failed, { reading: { fail: { cas: 'observed' }, initial: 0 } })).toBe('violated')
-    expect(judged(failed, { reading: { fail: { CAS: 'observed' }, initial: 0 } })).toMatch(/^option .*CAS/)
-    expect(judged(txn('[[:w :x 1]]'), { reading: { nil: 'value' } })).toMatch(/^option .*nil always means an unknown result/)
-    expect(judged(txn('[[:w :x 1]]'), { spec: multiRegister as unknown as Spec, reading: { nil: 'unknown' } })).toBe('holds')
+    expect(verdictOf(failed, { reading: { fail: { cas: 'observed' }, initial: 0 } })).toBe('violated')
+    expect(verdictOf(failed, { reading: { fail: { CAS: 'observed' }, initial: 0 } })).toMatch(/^option .*CAS/)
+    expect(verdictOf(txn('[[:w :x 1]]'), { reading: { nil: 'value' } })).toMatch(/^option .*nil always means an unknown result/)
+    expect(verdictOf(txn('[[:w :x 1]]'), { spec: multiRegister as unknown as Spec, reading: { nil: 'unknown' } })).toBe('holds')
   })
 
   it('keeps its verdict when a recorder saves it', async () => {
@@ -67,7 +67,7 @@ describe('a history', () => {
   it('is rejected if it is not valid UTF-8', () => {
     const bytes = Buffer.from('{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"read","value":"ab"}\n')
     bytes[bytes.length - 5] = 0xff
-    expect(judged(bytes)).toMatch(/^history-syntax h:2:\d+: found bytes that are not UTF-8/)
+    expect(verdictOf(bytes)).toMatch(/^history-syntax h:2:\d+: found bytes that are not UTF-8/)
   })
 
   it('compares EDN sets regardless of their order', () => {

@@ -30,7 +30,7 @@ describe.skipIf(published.length === 0)('published histories', () => {
   it.each(Object.entries(families))('of %s, %i files, get their known verdicts with their documented options', (family, count) => {
     const files = filesOf(family)
     expect(files).toHaveLength(count)
-    expect(files.map((entry) => [entry.file, verdictOf(verified(entry, readingOf(entry)))])).toEqual(
+    expect(files.map((entry) => [entry.file, verdictOf(verifyEntry(entry, readingOf(entry)))])).toEqual(
       files.map(({ file, expected }) => [file, expected]),
     )
   })
@@ -40,7 +40,7 @@ describe.skipIf(published.length === 0)('published histories', () => {
     'of %s get their known verdicts with default options, except for the listed files',
     (family) => {
       const files = filesOf(family)
-      expect(files.map((entry) => [entry.file, verdictOf(verified(entry, {}))])).toEqual(
+      expect(files.map((entry) => [entry.file, verdictOf(verifyEntry(entry, {}))])).toEqual(
         files.map(({ file, expected }) => [file, exceptions[file] ?? expected]),
       )
     },
@@ -48,12 +48,12 @@ describe.skipIf(published.length === 0)('published histories', () => {
 
   it('of Knossos mostly get false violations if nil is read as a value', () => {
     const good = filesOf('knossos').filter(({ model, expected }) => model === 'cas-register' && expected === 'valid')
-    const misjudged = good.filter((entry) => verdictOf(verified(entry, { ...readingOf(entry), nil: 'value' })) === 'invalid')
+    const misjudged = good.filter((entry) => verdictOf(verifyEntry(entry, { ...readingOf(entry), nil: 'value' })) === 'invalid')
     expect(misjudged.length).toBeGreaterThan(good.length / 2)
   })
 })
 
-function verified(entry: PublishedHistory, reading: Reading): FileVerdict {
+function verifyEntry(entry: PublishedHistory, reading: Reading): FileVerdict {
   const { file, family, model } = entry
   const name = family === 'elle-cli' && model === 'set' ? 'grow-only-set' : modelOf(entry)
   const spec = specs.get(name)

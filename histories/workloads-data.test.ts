@@ -11,8 +11,8 @@ describe.skipIf(published.length === 0)('published histories of workloads', () =
     return family === 'elle-cli' && name in workloads ? [{ file, expected, name: name as WorkloadName }] : []
   })
 
-  const judged = (file: string): WorkloadVerdict => verifyWorkloadFile(join(publishedFolder, 'elle-cli/jepsen', file))
-  const sentences = (file: string): string[] => judged(file).decision.findings.map(({ sentence }) => sentence)
+  const verifyPublished = (file: string): WorkloadVerdict => verifyWorkloadFile(join(publishedFolder, 'elle-cli/jepsen', file))
+  const sentences = (file: string): string[] => verifyPublished(file).decision.findings.map(({ sentence }) => sentence)
 
   it('include seven files', () => {
     expect(ofWorkloads).toHaveLength(7)
@@ -32,8 +32,8 @@ describe.skipIf(published.length === 0)('published histories of workloads', () =
 
   it('have their workload inferred, unless they contain only adds', () => {
     const files = ['bank.edn', 'bank.json', 'set.edn', 'long-fork.edn', 'bank-negative-balances.json']
-    expect(files.map((file) => judged(file).model)).toEqual(['bank', 'bank', 'set', 'long-fork', 'bank'])
+    expect(files.map((file) => verifyPublished(file).model)).toEqual(['bank', 'bank', 'set', 'long-fork', 'bank'])
     for (const file of ['counter.edn', 'counter.json'])
-      expect(() => judged(file)).toThrow('cannot tell which workload this is (its operations are add); choose one with --model')
+      expect(() => verifyPublished(file)).toThrow('cannot tell which workload this is (its operations are add); choose one with --model')
   })
 })

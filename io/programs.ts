@@ -6,16 +6,16 @@ import { delimiter, join } from 'node:path'
  * Returns the path of an executable in PATH or else in `folders`, or `null` if there is none.
  * @param accept selects among executables with the same name
  */
-export function findProgram(name: string, folders: readonly string[] = [], isRight = (_file: string) => true): string | null {
+export function findProgram(name: string, folders: readonly string[] = [], accept = (_file: string) => true): string | null {
   const all = [...(process.env['PATH'] ?? '').split(delimiter), ...folders].filter((folder) => folder !== '')
-  return all.map((folder) => join(folder, name)).find((file) => isExecutable(file) && isRight(file)) ?? null
+  return all.map((folder) => join(folder, name)).find((file) => isExecutable(file) && accept(file)) ?? null
 }
 
 /**
  * Returns the paths of the version-numbered entries of a directory such as `/usr/lib/postgresql`, newest first, or none if it is
  * unreadable.
  */
-export function versionsIn(folder: string): readonly string[] {
+export function listVersionDirectories(folder: string): readonly string[] {
   try {
     return readdirSync(folder)
       .sort((a, b) => Number.parseFloat(b) - Number.parseFloat(a))
@@ -29,7 +29,7 @@ export function versionsIn(folder: string): readonly string[] {
  * Chooses the user for a server that refuses to run as root: the first of `names`, or else `nobody`, that exists. Returns `null` if this
  * process is not root or there is no such user.
  */
-export function unprivileged(...names: readonly string[]): Owner | null {
+export function findUnprivilegedUser(...names: readonly string[]): RunAsUser | null {
   if (process.getuid?.() !== 0) return null
   const users = readFileSync('/etc/passwd', 'utf8').split('\n')
   for (const name of [...names, 'nobody']) {
@@ -49,7 +49,7 @@ function isExecutable(file: string): boolean {
 }
 
 /** The user and group to run a server as. */
-export interface Owner {
+export interface RunAsUser {
   readonly uid: number
   readonly gid: number
 }

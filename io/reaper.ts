@@ -34,7 +34,7 @@ process.stdin.on('end', () => {
  * for its stdin to close. It then kills the registered process groups and removes the registered directories and System V shared memory
  * segments, which a killed server would leak.
  */
-export class Guard {
+export class ProcessReaper {
   readonly #child: ChildProcess
 
   constructor() {
@@ -44,12 +44,12 @@ export class Guard {
     this.#child.stdin?.on('error', () => {})
   }
 
-  keep(what: 'pid' | 'segment' | 'folder', name: string | number): void {
-    this.#child.stdin?.write(`+ ${what} ${name}\n`)
+  register(kind: 'pid' | 'segment' | 'folder', name: string | number): void {
+    this.#child.stdin?.write(`+ ${kind} ${name}\n`)
   }
 
-  release(what: 'pid' | 'folder', name: string | number): void {
-    this.#child.stdin?.write(`- ${what} ${name}\n`)
+  release(kind: 'pid' | 'folder', name: string | number): void {
+    this.#child.stdin?.write(`- ${kind} ${name}\n`)
   }
 
   /** Cleans up all resources that are still registered, and resolves when the reaper has exited. */

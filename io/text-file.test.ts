@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { decodeText, plainText, TextFileDecoder } from './text-file.ts'
+import { decodeText, normalizeText, TextFileDecoder } from './text-file.ts'
 
 const text = 'zwölf 🎲\n\nend\n'
 const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le')
@@ -12,7 +12,7 @@ const files: readonly (readonly [string, Buffer])[] = [
   ['lines that end in \\r', Buffer.from(text.replaceAll('\n', '\r'))],
 ]
 
-function inPieces(bytes: Uint8Array, at: number): string {
+function decodeInChunks(bytes: Uint8Array, at: number): string {
   const decoder = new TextFileDecoder()
   return [bytes.subarray(0, at), bytes.subarray(at), undefined].map((piece) => decoder.decode(piece).text).join('')
 }
@@ -20,16 +20,16 @@ function inPieces(bytes: Uint8Array, at: number): string {
 describe('a text file', () => {
   it.each(files)('in %s is decoded correctly wherever the chunks are split', (_, bytes) => {
     expect(decodeText(bytes)).toBe(text)
-    for (let at = 0; at <= bytes.length; at++) expect(inPieces(bytes, at), `cut at ${at}`).toBe(text)
+    for (let at = 0; at <= bytes.length; at++) expect(decodeInChunks(bytes, at), `cut at ${at}`).toBe(text)
   })
 
   it('may be empty, or contain only a byte-order mark or a line ending', () => {
     for (const bytes of [[], [0x0d], [0xef, 0xbb, 0xbf], [0xff, 0xfe]])
-      expect(inPieces(Uint8Array.from(bytes), 1)).toBe(bytes[0] === 0x0d ? '\n' : '')
+      expect(decodeInChunks(Uint8Array.from(bytes), 1)).toBe(bytes[0] === 0x0d ? '\n' : '')
   })
 
   it('is normalized the same way when it was read as a string', () => {
-    expect(plainText(`\ufeff${text.replaceAll('\n', '\r\n')}`)).toBe(text)
+    expect(normalizeText(`\ufeff${text.replaceAll('\n', '\r\n')}`)).toBe(text)
   })
 
   it('is rejected if its bytes are invalid in its encoding', () => {

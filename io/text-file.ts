@@ -2,8 +2,8 @@
 import { TextDecoder } from 'node:util'
 
 /** Removes a leading byte-order mark and normalizes line endings to \n. */
-export function plainText(text: string): string {
-  return plainLines(text.startsWith('\ufeff') ? text.slice(1) : text)
+export function normalizeText(text: string): string {
+  return normalizeLineEndings(text.startsWith('\ufeff') ? text.slice(1) : text)
 }
 
 /**
@@ -11,10 +11,10 @@ export function plainText(text: string): string {
  * @throws TypeError if the bytes are invalid in the detected encoding
  */
 export function decodeText(bytes: Uint8Array): string {
-  return plainLines(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes))
+  return normalizeLineEndings(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes))
 }
 
-export interface DecodedPiece {
+export interface DecodedChunk {
   readonly text: string
   /** False if the chunk contains invalid bytes. `text` then holds only the part before them. */
   readonly isWhole: boolean
@@ -25,25 +25,25 @@ export class TextFileDecoder {
   /** Detected from the first bytes. */
   encoding: Encoding = 'utf-8'
   #decoder: TextDecoder | null = null
-  #first: Uint8Array = new Uint8Array()
+  #prefix: Uint8Array = new Uint8Array()
   /** A trailing \r, held back because the next chunk may start with \n. */
-  #held = ''
+  #pendingCr = ''
 
   /** @param bytes the next chunk, or `undefined` at the end of the file */
-  decode(bytes: Uint8Array | undefined): DecodedPiece {
+  decode(bytes: Uint8Array | undefined): DecodedChunk {
     const isLast = bytes === undefined
-    let piece = bytes
+    let chunk = bytes
     if (this.#decoder === null) {
-      this.#first = isLast ? this.#first : Buffer.concat([this.#first, bytes])
-      if (!isLast && this.#first.length < 2) return { text: '', isWhole: true }
-      piece = this.#first
-      this.encoding = encodingOf(piece)
+      this.#prefix = isLast ? this.#prefix : Buffer.concat([this.#prefix, bytes])
+      if (!isLast && this.#prefix.length < 2) return { text: '', isWhole: true }
+      chunk = this.#prefix
+      this.encoding = encodingOf(chunk)
       this.#decoder = new TextDecoder(this.encoding, { fatal: true })
     }
-    const { text, isWhole } = decoded(this.#decoder, piece, !isLast)
-    const all = this.#held + text
-    this.#held = !isLast && all.endsWith('\r') ? '\r' : ''
-    return { text: plainLines(this.#held === '' ? all : all.slice(0, -1)), isWhole }
+    const { text, isWhole } = decodeChunk(this.#decoder, chunk, !isLast)
+    const all = this.#pendingCr + text
+    this.#pendingCr = !isLast && all.endsWith('\r') ? '\r' : ''
+    return { text: normalizeLineEndings(this.#pendingCr === '' ? all : all.slice(0, -1)), isWhole }
   }
 }
 
@@ -54,7 +54,7 @@ function encodingOf([first, second]: Uint8Array): Encoding {
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
-function decoded(decoder: TextDecoder, bytes: Uint8Array | undefined, stream: boolean): DecodedPiece {
+function decodeChunk(decoder: TextDecoder, bytes: Uint8Array | undefined, stream: boolean): DecodedChunk {
   try {
     return { text: decoder.decode(bytes, { stream }), isWhole: true }
   } catch {
@@ -63,6 +63,6 @@ function decoded(decoder: TextDecoder, bytes: Uint8Array | undefined, stream: bo
   }
 }
 
-function plainLines(text: string): string {
+function normalizeLineEndings(text: string): string {
   return text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text
 }

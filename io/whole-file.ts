@@ -8,13 +8,13 @@ import { basename, dirname, join } from 'node:path'
  * @param flush makes the write durable: a power failure leaves the old file or the new one, and the new one once this function has returned
  */
 export function writeFileAtomically(path: string, text: string, { flush = false }: { readonly flush?: boolean } = {}): void {
-  const unfinished = join(dirname(path), `.${basename(path)}.${randomUUID()}.tmp`)
+  const temporary = join(dirname(path), `.${basename(path)}.${randomUUID()}.tmp`)
   delaySignals()
   try {
-    writeFileSync(unfinished, text, { flush })
-    renameSync(unfinished, path)
+    writeFileSync(temporary, text, { flush })
+    renameSync(temporary, path)
   } catch (error) {
-    rmSync(unfinished, { force: true })
+    rmSync(temporary, { force: true })
     throw error
   }
   if (flush) syncDirectory(dirname(path))
@@ -35,28 +35,28 @@ function syncDirectory(path: string): void {
   }
 }
 
-const endings = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-let writes = 0
+let pendingWrites = 0
 
 /** Catches termination signals until the event loop has polled for them after the synchronous write, then lets them take effect. */
 function delaySignals(): void {
-  if (writes === 0) for (const signal of endings) process.on(signal, resume)
-  writes += 1
+  if (pendingWrites === 0) for (const signal of terminationSignals) process.on(signal, reraiseSignal)
+  pendingWrites += 1
   // Wait two turns, since the first may end before the loop polls for signals.
   setImmediate(() =>
     setImmediate(() => {
-      writes -= 1
-      if (writes === 0) stop()
+      pendingWrites -= 1
+      if (pendingWrites === 0) removeHandlers()
     }),
   )
 }
 
-function resume(signal: NodeJS.Signals): void {
-  stop()
+function reraiseSignal(signal: NodeJS.Signals): void {
+  removeHandlers()
   if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
 }
 
-function stop(): void {
-  for (const signal of endings) process.off(signal, resume)
+function removeHandlers(): void {
+  for (const signal of terminationSignals) process.off(signal, reraiseSignal)
 }

@@ -1,10 +1,10 @@
 /** The simulated clients of a run: their pending requests, and the history that they record. */
 import type { HistoryEvent, Value } from '../properties/index.ts'
-import { type Body, definiteErrors, errorText, NodeFault, refusals } from './message.ts'
+import { type Body, definiteErrors, errorText, NodeFault, refusalCodes } from './message.ts'
 import { BadAnswer, type ClientRequest, type ClientSession, errorCode, type Workload } from './workloads/workload.ts'
 
 /** The client timeout, in milliseconds of the cluster's clock. */
-const patience = 5000
+const clientTimeoutMs = 5000
 
 export interface SimulatedClient {
   readonly name: string
@@ -19,7 +19,7 @@ export interface SimulatedClient {
   open: { readonly operation: ClientRequest; readonly request: number; readonly until: number } | null
 }
 
-export class Clients {
+export class ClientPool {
   readonly all: SimulatedClient[] = []
   readonly history: HistoryEvent<Value>[] = []
   /** The node that each process sends its requests to. */
@@ -49,7 +49,7 @@ export class Clients {
   invoke(client: SimulatedClient, operation: ClientRequest, now: number): Body {
     const request = ++client.requests
     this.#record(client, 'invoke', operation, operation.value)
-    client.open = { operation, request, until: now + patience }
+    client.open = { operation, request, until: now + clientTimeoutMs }
     return { ...this.#workload.request(operation, client.session), msg_id: request }
   }
 
@@ -57,16 +57,16 @@ export class Clients {
    * Completes a client's pending operation with a node's reply. Ignores a reply to a request that is no longer pending.
    * @throws NodeFault if the workload cannot parse the reply
    */
-  answer(node: string, name: string, reply: Body): void {
+  handleReply(node: string, name: string, reply: Body): void {
     const client = this.find(name)
     if (client === undefined || client.open === null || client.open.request !== reply.in_reply_to) return
     const { operation } = client.open
     if (reply.type !== 'error') {
-      const value = read(node, operation, () => this.#workload.answer(operation, reply, client.session))
+      const value = parseReply(node, operation, () => this.#workload.answer(operation, reply, client.session))
       this.#complete(client, 'ok', value)
       return
     }
-    const code = read(node, operation, () => errorCode(reply))
+    const code = parseReply(node, operation, () => errorCode(reply))
     const result = this.#workload.resultOfError?.(operation, code) ?? null
     if (result !== null) {
       this.#complete(client, 'ok', result.value)
@@ -76,7 +76,7 @@ export class Clients {
     this.errors.set(text, (this.errors.get(text) ?? 0) + 1)
     const before = client.refusals
     this.#complete(client, definiteErrors.has(code) ? 'fail' : 'info', operation.value)
-    if (!refusals.has(code)) return
+    if (!refusalCodes.has(code)) return
     this.done--
     client.refusals = before + 1
   }
@@ -104,9 +104,9 @@ export class Clients {
   }
 }
 
-function read<T>(node: string, { f }: ClientRequest, answer: () => T): T {
+function parseReply<T>(node: string, { f }: ClientRequest, parse: () => T): T {
   try {
-    return answer()
+    return parse()
   } catch (error) {
     if (!(error instanceof BadAnswer)) throw error
     throw new NodeFault(node, 'bad-answer', `${node} sent an invalid answer to ${f}: ${error.message}`)

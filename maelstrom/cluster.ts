@@ -1,10 +1,10 @@
 /** A simulated cluster of nodes, clients, services and a network. It executes the steps of a schedule and logs them. */
 import type { Value } from '../properties/index.ts'
-import { Clients } from './clients.ts'
-import { type Body, bodyJson, type Message, NodeFault, readMessage, requireFields, shortened } from './message.ts'
+import { ClientPool } from './clients.ts'
+import { type Body, bodyJson, type Message, NodeFault, readMessage, requireFields, truncate } from './message.ts'
 import { type MessageInFlight, Network } from './network.ts'
 import type { NodeProgram, SimulatedNode } from './node-process.ts'
-import { newerOf, type ScheduleStep, type TakenStep } from './schedule.ts'
+import { countNewer, type ScheduleStep, type TakenStep } from './schedule.ts'
 import { startServices } from './services.ts'
 import type { Workload } from './workloads/workload.ts'
 
@@ -23,7 +23,7 @@ export interface ClusterOptions {
 
 export class SimulatedCluster {
   readonly nodes: readonly SimulatedNode[]
-  readonly clients: Clients
+  readonly clients: ClientPool
   readonly network: Network = new Network()
   readonly services: ReturnType<typeof startServices> = startServices()
   readonly isVirtual: boolean
@@ -35,7 +35,7 @@ export class SimulatedCluster {
   /** The milliseconds until each node's next timer. */
   readonly #timers = new Map<string, number | null>()
   /** The `msg_id`s that each sender has used. Any node may reply to them, not only the addressee. */
-  readonly #asked = new Map<string, Set<Value>>()
+  readonly #requestIds = new Map<string, Set<Value>>()
   /** The replies to `sendControlRequest`, by request ID. */
   readonly #replies = new Map<Value, Body>()
   readonly #started = performance.now()
@@ -44,11 +44,11 @@ export class SimulatedCluster {
   #chains = 0
   #cause = 0
   #isFirstOfChain = true
-  #answers = 0
+  #lastMessageId = 0
 
   constructor({ workload, nodes, clock }: ClusterOptions) {
     this.nodes = nodes
-    this.clients = new Clients(workload)
+    this.clients = new ClientPool(workload)
     this.isVirtual = clock === 'virtual'
   }
 
@@ -68,8 +68,8 @@ export class SimulatedCluster {
   }
 
   /** Sends a setup request, such as `init`, from the control client `c0`. Returns its `msg_id`. */
-  ask(node: string, body: Body): number {
-    const request = ++this.#answers
+  sendControlRequest(node: string, body: Body): number {
+    const request = ++this.#lastMessageId
     this.#send({ src: 'c0', dest: node, body: { ...body, msg_id: request } })
     return request
   }
@@ -79,9 +79,9 @@ export class SimulatedCluster {
   }
 
   async take(step: ScheduleStep): Promise<void> {
-    this.#follow(step)
+    this.#beginChain(step)
     const message = 'message' in step ? (this.network.pool.find(({ id }) => id === step.message) ?? null) : null
-    const newer = message === null ? 0 : newerOf(message, this.network.pool)
+    const newer = message === null ? 0 : countNewer(message, this.network.pool)
     this.log.push({ step, newer, cause: this.#cause, message, isClosing: this.isClosing })
     switch (step.do) {
       case 'invoke': {
@@ -102,7 +102,7 @@ export class SimulatedCluster {
         this.network.duplicate(step.message)
         break
       case 'partition':
-        this.network.part(step.groups)
+        this.network.partition(step.groups)
         break
       case 'heal':
         this.network.heal()
@@ -115,7 +115,7 @@ export class SimulatedCluster {
   /**
    * Sets the chain and cause for the messages that the step sends. The first continues the step's PCT chain, and the others start new ones.
    */
-  #follow(step: ScheduleStep): void {
+  #beginChain(step: ScheduleStep): void {
     const message = 'message' in step ? this.network.pool.find(({ id }) => id === step.message) : undefined
     this.#chain = message?.chain ?? (step.do === 'invoke' ? step.client : 'time')
     this.#isFirstOfChain = step.do !== 'advance'
@@ -124,7 +124,7 @@ export class SimulatedCluster {
 
   #send(message: Message): void {
     const { src, body } = message
-    if (body.msg_id !== undefined) this.#asked.set(src, (this.#asked.get(src) ?? new Set()).add(body.msg_id))
+    if (body.msg_id !== undefined) this.#requestIds.set(src, (this.#requestIds.get(src) ?? new Set()).add(body.msg_id))
     const chain = this.#isFirstOfChain ? this.#chain : `${this.#chain}.${++this.#chains}`
     this.#isFirstOfChain = false
     this.network.post(message, chain, this.#cause)
@@ -134,7 +134,7 @@ export class SimulatedCluster {
     const sent = this.network.take(id)
     if (sent === null) return
     const { src, dest, body } = sent
-    const node = this.nodes.find((one) => one.id === dest)
+    const node = this.nodes.find((candidate) => candidate.id === dest)
     if (node !== undefined) {
       const { next } = await node.send(bodyJson({ src, dest, body: body as Value }))
       this.#timers.set(node.id, next)
@@ -147,11 +147,11 @@ export class SimulatedCluster {
       if (this.services.has(src)) return
       const reply = service.apply(src, body, pick)
       const ids = body.msg_id === undefined ? {} : { in_reply_to: body.msg_id }
-      this.#send({ src: dest, dest: src, body: { ...reply, msg_id: ++this.#answers, ...ids } })
+      this.#send({ src: dest, dest: src, body: { ...reply, msg_id: ++this.#lastMessageId, ...ids } })
       return
     }
     if (dest === 'c0') this.#replies.set(body.in_reply_to ?? null, body)
-    else this.clients.answer(src, dest, body)
+    else this.clients.handleReply(src, dest, body)
   }
 
   async advance(ms: number): Promise<void> {
@@ -171,7 +171,7 @@ export class SimulatedCluster {
     for (const node of this.nodes) {
       for (const line of node.takeLines()) {
         const message = readMessage(node.id, line)
-        this.#require(node.id, message, line)
+        this.#validateMessage(node.id, message, line)
         if (message.dest === 'c0') this.ready.add(node.id)
         this.#send(message)
       }
@@ -184,11 +184,11 @@ export class SimulatedCluster {
    * Checks a message against the protocol.
    * @param node the node that wrote it. This may differ from `src`, because nodes may forward messages.
    */
-  #require(node: string, message: Message, line: string): void {
+  #validateMessage(node: string, message: Message, line: string): void {
     const { src, dest, body } = message
-    if (!this.#exists(src)) throw new NodeFault(node, 'unknown-sender', `${node} sent a message with src ${src}: ${shortened(line)}`)
+    if (!this.#exists(src)) throw new NodeFault(node, 'unknown-sender', `${node} sent a message with src ${src}: ${truncate(line)}`)
     if (!this.#exists(dest))
-      throw new NodeFault(node, 'unknown-receiver', `${node} sent a message to ${dest}, which does not exist: ${shortened(line)}`)
+      throw new NodeFault(node, 'unknown-receiver', `${node} sent a message to ${dest}, which does not exist: ${truncate(line)}`)
     if (this.names.includes(dest)) return
     if (this.services.has(dest)) {
       requireFields(node, message, 'service', line)
@@ -196,8 +196,8 @@ export class SimulatedCluster {
     }
     requireFields(node, message, 'client', line)
     const request = body.in_reply_to ?? null
-    if (this.#asked.get(dest)?.has(request)) return
-    throw new NodeFault(node, 'unasked', `${node} answered message ${request} of ${dest}, which ${dest} never sent: ${shortened(line)}`)
+    if (this.#requestIds.get(dest)?.has(request)) return
+    throw new NodeFault(node, 'unasked', `${node} answered message ${request} of ${dest}, which ${dest} never sent: ${truncate(line)}`)
   }
 
   #exists(name: string): boolean {

@@ -1,7 +1,7 @@
 /** The file format of a saved schedule. It holds the violation and everything needed to replay it, except the program itself. */
 import { z } from 'zod'
 import { UserError } from '../checker/index.ts'
-import { plainText } from '../io/text-file.ts'
+import { normalizeText } from '../io/text-file.ts'
 import type { Value } from '../properties/index.ts'
 import type { ScheduleStep } from './schedule.ts'
 
@@ -54,14 +54,14 @@ export function readSchedule(text: string, where: string): ScheduleDocument {
   const remedy = 'give a file saved with counterpoint maelstrom --out'
   let data: unknown
   try {
-    data = JSON.parse(plainText(text))
+    data = JSON.parse(normalizeText(text))
   } catch {
     throw new UserError('bad-trace', `${where}: not valid JSON; ${remedy}`)
   }
   const parsed = schema.safeParse(data)
   if (parsed.success) return parsed.data
-  const place = parsed.error.issues[0]?.path.join('.') || 'the document'
-  throw new UserError('bad-trace', `${where}: ${place} is not valid in a Maelstrom schedule; ${remedy}`)
+  const path = parsed.error.issues[0]?.path.join('.') || 'the document'
+  throw new UserError('bad-trace', `${where}: ${path} is not valid in a Maelstrom schedule; ${remedy}`)
 }
 
 // Everything that JSON.parse returns is a valid `Value`.

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../core/random.ts'
-import { explorer, strategies } from './explorer.ts'
+import { createScheduler, strategies } from './explorer.ts'
 import type { Faults } from './faults.ts'
 import { Network } from './network.ts'
 import type { SchedulerView, ScheduleStep } from './schedule.ts'
@@ -8,7 +8,7 @@ import type { SchedulerView, ScheduleStep } from './schedule.ts'
 const nodes = ['n1', 'n2', 'n3']
 
 /** Returns the schedule that a strategy generates for nodes that reply to each other forever. */
-function drawn(
+function generateSchedule(
   strategy: (typeof strategies)[number],
   seed: number,
   faults: Faults = { drops: 2, duplicates: 3, partitions: 1 },
@@ -16,7 +16,7 @@ function drawn(
   const network = new Network()
   for (const [i, src] of nodes.entries()) network.post({ src, dest: nodes[(i + 1) % 3] as string, body: { type: 'ping' } }, src)
   const random = seeded(seed)
-  const scheduler = explorer({ strategy, ...faults, ops: 20 }, random)
+  const scheduler = createScheduler({ strategy, ...faults, ops: 20 }, random)
   const steps: ScheduleStep[] = []
   for (;;) {
     const view: SchedulerView = {
@@ -35,7 +35,7 @@ function drawn(
     const step = scheduler.next(view)
     if (step === null) return steps
     steps.push(step)
-    if (step.do === 'partition') network.part(step.groups)
+    if (step.do === 'partition') network.partition(step.groups)
     if (step.do === 'heal') network.heal()
     if (step.do === 'duplicate') network.duplicate(step.message)
     if (step.do === 'drop') network.take(step.message)
@@ -47,14 +47,14 @@ function drawn(
 
 describe.each(strategies)('schedules of the %s strategy', (strategy) => {
   it('are determined by the seed', () => {
-    expect(drawn(strategy, 1)).toEqual(drawn(strategy, 1))
-    expect(drawn(strategy, 1)).not.toEqual(drawn(strategy, 2))
+    expect(generateSchedule(strategy, 1)).toEqual(generateSchedule(strategy, 1))
+    expect(generateSchedule(strategy, 1)).not.toEqual(generateSchedule(strategy, 2))
   })
 
   it('stay within the fault budgets and the step limit, and use every kind of fault', () => {
     const seen = new Set<string>()
     for (let seed = 1; seed <= 20; seed++) {
-      const steps = drawn(strategy, seed)
+      const steps = generateSchedule(strategy, seed)
       const count = (what: string): number => steps.filter((step) => step.do === what).length
       expect(steps).toHaveLength(strategy === 'delays' ? 330 : 630)
       expect([count('drop') <= 2, count('duplicate') <= 3, count('partition') <= 1]).toEqual([true, true, true])
@@ -64,7 +64,7 @@ describe.each(strategies)('schedules of the %s strategy', (strategy) => {
   })
 
   it('partition all nodes into two non-empty groups', () => {
-    const parted = Array.from({ length: 20 }, (_, i) => drawn(strategy, i))
+    const parted = Array.from({ length: 20 }, (_, i) => generateSchedule(strategy, i))
       .flat()
       .filter((step) => step.do === 'partition')
     expect(parted.length).toBeGreaterThan(10)
@@ -79,7 +79,7 @@ describe('pct', () => {
   it('follows one chain for longer than the random strategy does', () => {
     const longest = (strategy: (typeof strategies)[number]): number => {
       let [best, run, last] = [0, 0, '']
-      for (const step of drawn(strategy, 3, { drops: 0, duplicates: 0, partitions: 0 })) {
+      for (const step of generateSchedule(strategy, 3, { drops: 0, duplicates: 0, partitions: 0 })) {
         if (step.do !== 'deliver') continue
         const pair = step.message.split(' ')[0]?.split('>').sort().join() ?? ''
         run = pair === last ? run + 1 : 1

@@ -8,9 +8,9 @@
  * `random` and `pct` also advance time at random steps.
  */
 import type { Random } from '../core/random.ts'
-import { delays } from './delays.ts'
-import { type Faults, faultSource } from './faults.ts'
-import { arrival, type DeliveryScheduler, isOver, type SchedulerView, type ScheduleStep } from './schedule.ts'
+import { createDelayScheduler } from './delays.ts'
+import { type Faults, createFaultSource } from './faults.ts'
+import { deliveryStep, type DeliveryScheduler, isScheduleDone, type SchedulerView, type ScheduleStep } from './schedule.ts'
 
 export const strategies = ['delays', 'random', 'pct'] as const
 export type ScheduleStrategy = (typeof strategies)[number]
@@ -24,53 +24,53 @@ export interface ScheduleSearchOptions extends Faults {
 }
 
 /** The scheduled steps allowed per operation. After that, the remaining messages are delivered in order. */
-const stepsMax = { delays: 15, random: 30, pct: 30 } as const
+const stepsPerOperation = { delays: 15, random: 30, pct: 30 } as const
 /** Time advances on about one in this many steps. */
-const timeRarity = 16
+const advanceOneIn = 16
 /** PCT's bug depth: the number of ordering constraints that a bug may need in order to appear. */
 const bugDepth = 3
 
-export function explorer({ strategy, ops, isTimed = false, ...given }: ScheduleSearchOptions, random: Random): DeliveryScheduler {
-  const usual = stepsMax[strategy] * ops + 30
-  const most = isTimed ? Number.POSITIVE_INFINITY : usual
-  const faults = faultSource(given, random)
-  if (strategy === 'delays') return delays(faults, most, random)
-  const choose = strategy === 'pct' ? byPriority(usual, random) : (ready: readonly Ready[]) => random(ready.length)
+export function createScheduler({ strategy, ops, isTimed = false, ...faultBudgets }: ScheduleSearchOptions, random: Random): DeliveryScheduler {
+  const stepBudget = stepsPerOperation[strategy] * ops + 30
+  const maxSteps = isTimed ? Number.POSITIVE_INFINITY : stepBudget
+  const faults = createFaultSource(faultBudgets, random)
+  if (strategy === 'delays') return createDelayScheduler(faults, maxSteps, random)
+  const choose = strategy === 'pct' ? createPctChooser(stepBudget, random) : (ready: readonly EnabledStep[]) => random(ready.length)
   let steps = 0
   return {
     next: (view) => {
-      if (steps++ >= most || isOver(view, faults)) return null
+      if (steps++ >= maxSteps || isScheduleDone(view, faults)) return null
       const fault = faults.next(view)
       if (fault !== null) return fault
-      const ready = readyIn(view, random)
+      const ready = enabledSteps(view, random)
       // While other steps are enabled, advance only to a node's timer. A client timeout would make its operation uninformative.
-      const timer = ready.length === 0 ? view.timer : random(timeRarity) === 0 ? view.nodeTimer : null
+      const timer = ready.length === 0 ? view.timer : random(advanceOneIn) === 0 ? view.nodeTimer : null
       if (timer !== null) return { do: 'advance', ms: timer }
-      return ready.length === 0 ? null : (ready[choose(ready)] as Ready).step
+      return ready.length === 0 ? null : (ready[choose(ready)] as EnabledStep).step
     },
   }
 }
 
-interface Ready {
+interface EnabledStep {
   readonly chain: string
   readonly step: ScheduleStep
 }
 
-function readyIn(view: SchedulerView, random: Random): readonly Ready[] {
+function enabledSteps(view: SchedulerView, random: Random): readonly EnabledStep[] {
   const isQuiet = view.pool.length === 0
-  const calls = view.idle.flatMap(({ client, operation, refusals }): Ready[] =>
+  const calls = view.idle.flatMap(({ client, operation, refusals }): EnabledStep[] =>
     operation === null || (refusals > 0 && !isQuiet) ? [] : [{ chain: client, step: { do: 'invoke', client, ...operation } }],
   )
-  const arrivals = view.pool.map((sent): Ready => {
-    return { chain: sent.chain, step: arrival(sent, view, random) }
+  const arrivals = view.pool.map((sent): EnabledStep => {
+    return { chain: sent.chain, step: deliveryStep(sent, view, random) }
   })
   return [...calls, ...arrivals]
 }
 
-function byPriority(stepsMax: number, random: Random): (ready: readonly Ready[]) => number {
+function createPctChooser(expectedSteps: number, random: Random): (ready: readonly EnabledStep[]) => number {
   const priorities = new Map<string, number>()
   const changes = new Map<number, number>()
-  for (let i = 1; i < bugDepth; i++) changes.set(random(stepsMax), i)
+  for (let i = 1; i < bugDepth; i++) changes.set(random(expectedSteps), i)
   let step = 0
   const priorityOf = (chain: string): number => {
     const priority = priorities.get(chain) ?? bugDepth + random(2 ** 30)
@@ -81,7 +81,7 @@ function byPriority(stepsMax: number, random: Random): (ready: readonly Ready[])
     const ranks = ready.map(({ chain }) => priorityOf(chain))
     const best = ranks.indexOf(Math.max(...ranks))
     const lowered = changes.get(step++)
-    if (lowered !== undefined) priorities.set((ready[best] as Ready).chain, lowered)
+    if (lowered !== undefined) priorities.set((ready[best] as EnabledStep).chain, lowered)
     return best
   }
 }

@@ -18,14 +18,14 @@ import {
 import { rm } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
-import type { Guard } from '../io/reaper.ts'
+import type { ProcessReaper } from '../io/reaper.ts'
 import type { NodeProgram } from './node-process.ts'
-import { patientPython } from './patient-python.ts'
+import { pythonSiteCustomize } from './patient-python.ts'
 
 /**
  * Entries above these limits are symlinked: the bytes of a file, the entries of one subdirectory, and the entries of all subdirectories.
  */
-const largest = { bytes: 1_000_000, entries: 100, all: 1000 } as const
+const copyLimits = { bytes: 1_000_000, entries: 100, all: 1000 } as const
 
 interface Entry {
   readonly path: string
@@ -42,17 +42,17 @@ export class FreshFolders {
   #count = 0
 
   /** @param guard deletes the temporary directory when it ends */
-  constructor(program: NodeProgram, guard: Guard) {
-    guard.keep('folder', this.#root)
-    const own = [program.folder, dirname(program.source ?? join(program.folder, 'none'))] as const
+  constructor(program: NodeProgram, guard: ProcessReaper) {
+    guard.register('folder', this.#root)
+    const roots = [program.folder, dirname(program.source ?? join(program.folder, 'none'))] as const
     this.#program = program
-    this.#original = [own[0], ...foldersAbove(own[0])].find((folder) => isWithin(own[1], folder)) as string
-    this.#entries = contentsOf(this.#original, own)
+    this.#original = [roots[0], ...foldersAbove(roots[0])].find((folder) => isWithin(roots[1], folder)) as string
+    this.#entries = planCopy(this.#original, roots)
     // Node searches upwards for a package.json to determine the module type. Stop it from finding one above the temporary directory.
     writeFileSync(join(this.#root, 'package.json'), '{}')
     mkdirSync(this.#python)
-    writeFileSync(join(this.#python, 'sitecustomize.py'), patientPython)
-    this.#surround()
+    writeFileSync(join(this.#python, 'sitecustomize.py'), pythonSiteCustomize)
+    this.#mirrorAncestors()
   }
 
   /** Creates the directories for one schedule, and returns the program with its paths redirected to them. */
@@ -61,15 +61,15 @@ export class FreshFolders {
     const home = join(this.#root, `home-${number}`)
     mkdirSync(home)
     for (const { name } of entriesOf(homedir())) if (name.startsWith('.')) symlinkSync(join(homedir(), name), join(home, name))
-    const copy = this.#around(`${this.#original}.counterpoint-${number}`)
+    const copy = this.#mirrorPath(`${this.#original}.counterpoint-${number}`)
     const inCopy = (path: string): string => join(copy, relative(this.#original, path))
-    for (const { path, as } of this.#entries) place(path, inCopy(path), as)
+    for (const { path, as } of this.#entries) createEntry(path, inCopy(path), as)
     const { command, args, folder, source } = this.#program
-    const placed = (text: string): string => (text === source ? inCopy(text) : text)
+    const redirect = (text: string): string => (text === source ? inCopy(text) : text)
     return {
       ...this.#program,
       command,
-      args: args.map(placed),
+      args: args.map(redirect),
       folder: inCopy(folder),
       home,
       python: this.#python,
@@ -84,15 +84,15 @@ export class FreshFolders {
   }
 
   /** Mirrors the ancestors of the copied directory, with symlinks to all their other entries. */
-  #surround(): void {
+  #mirrorAncestors(): void {
     const above = foldersAbove(this.#original)
-    mkdirSync(this.#around(dirname(this.#original)), { recursive: true })
+    mkdirSync(this.#mirrorPath(dirname(this.#original)), { recursive: true })
     for (const path of above.flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name))))
-      if (!above.includes(path)) symlinkSync(path, this.#around(path))
+      if (!above.includes(path)) symlinkSync(path, this.#mirrorPath(path))
   }
 
   /** Maps an absolute path into the mirrored tree. */
-  #around(path: string): string {
+  #mirrorPath(path: string): string {
     return join(this.#root, 'root', path)
   }
 }
@@ -101,23 +101,23 @@ export class FreshFolders {
  * Plans the copy of a directory.
  * @param roots the directories whose files are copied regardless of their number. In their ancestors, all other entries are symlinked.
  */
-function contentsOf(folder: string, own: readonly string[]): readonly Entry[] {
-  const isOwn = own.includes(folder)
-  const isAbove = !isOwn && own.some((one) => isWithin(one, folder))
+function planCopy(folder: string, roots: readonly string[]): readonly Entry[] {
+  const isRoot = roots.includes(folder)
+  const isAbove = !isRoot && roots.some((root) => isWithin(root, folder))
   const entries: Entry[] = [{ path: folder, as: 'folder' }]
   for (const entry of entriesOf(folder)) {
     const path = join(folder, entry.name)
-    if (own.some((one) => isWithin(one, path))) entries.push(...contentsOf(path, own))
-    else if (isAbove || entry.name.startsWith('.') || (entry.isDirectory() && entries.length > largest.all))
+    if (roots.some((root) => isWithin(root, path))) entries.push(...planCopy(path, roots))
+    else if (isAbove || entry.name.startsWith('.') || (entry.isDirectory() && entries.length > copyLimits.all))
       entries.push({ path, as: 'link' })
-    else if (entry.isDirectory()) entries.push(...contentsOf(path, own))
-    else entries.push({ path, as: entry.isFile() && sizeOf(path) <= largest.bytes ? 'copy' : 'link' })
-    if (!isOwn && !isAbove && entries.length > largest.entries) return [{ path: folder, as: 'link' }]
+    else if (entry.isDirectory()) entries.push(...planCopy(path, roots))
+    else entries.push({ path, as: entry.isFile() && sizeOf(path) <= copyLimits.bytes ? 'copy' : 'link' })
+    if (!isRoot && !isAbove && entries.length > copyLimits.entries) return [{ path: folder, as: 'link' }]
   }
   return entries
 }
 
-function place(path: string, to: string, as: Entry['as']): void {
+function createEntry(path: string, to: string, as: Entry['as']): void {
   if (as === 'folder') {
     mkdirSync(to)
     return

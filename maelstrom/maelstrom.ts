@@ -8,17 +8,17 @@ import { type OptionNames, requireOptions } from '../core/history-options.ts'
 import { suggest } from '../core/names.ts'
 import { seeded } from '../core/random.ts'
 import { requirePosix } from '../io/posix.ts'
-import { Guard } from '../io/reaper.ts'
+import { ProcessReaper } from '../io/reaper.ts'
 import { isolationLevelOf, isolationLevels } from '../properties/index.ts'
 import { nodeNames, type ScheduleDocument, type ScheduleVersion, scheduleVersion } from './document.ts'
-import { explorer, type ScheduleStrategy } from './explorer.ts'
+import { createScheduler, type ScheduleStrategy } from './explorer.ts'
 import { type Faults, warnOfUnusedFaults } from './faults.ts'
 import { FreshFolders } from './fresh-folders.ts'
 import { NodeProcess, type NodeProgram } from './node-process.ts'
-import { type Clock, programOf } from './program.ts'
-import { type DeliveryScheduler, scripted, similar, type TakenStep } from './schedule.ts'
+import { type Clock, resolveProgram } from './program.ts'
+import { type DeliveryScheduler, replayExactly, replayApproximately, type TakenStep } from './schedule.ts'
 import { shrink } from './shrink.ts'
-import { type Simulated, type SimulationOptions, simulate } from './simulation.ts'
+import { type SimulationRecord, type SimulationOptions, simulate } from './simulation.ts'
 import { workloads } from './workloads/index.ts'
 import type { Workload, WorkloadResult } from './workloads/workload.ts'
 
@@ -77,7 +77,7 @@ export interface MaelstromResult {
 }
 
 /** A simulated run with the result of checking it. `judged` is null if a node fault or an interruption ended the run. */
-export interface JudgedRun extends Simulated {
+export interface JudgedRun extends SimulationRecord {
   readonly seed: number
   readonly judged: WorkloadResult | null
   /** The kind of failure: `consistency` or a `FaultKind`. Null if the run did not fail. */
@@ -112,11 +112,11 @@ const optionNames: OptionNames<MaelstromOptions> = {
 
 const defaults = { nodes: 3, ops: 20, schedules: 20, seed: 1, strategy: 'delays', shrinkRuns: { virtual: 300, real: 30 } } as const
 /** The number of concurrent schedules with real clocks: more if the workload mostly waits for final reads, fewer if nodes may be busy. */
-const overlapping = { waiting: 10, busy: 4 } as const
+const concurrentSchedules = { waiting: 10, busy: 4 } as const
 /** The time limit for shrinking, in milliseconds. With real clocks, each run takes seconds. */
-const shrinkMax = { virtual: Number.POSITIVE_INFINITY, real: 60_000 } as const
+const shrinkTimeoutMs = { virtual: Number.POSITIVE_INFINITY, real: 60_000 } as const
 /** The number of requests generated per wanted operation, since some may be refused. */
-const attempts = 10
+const requestsPerOperation = 10
 
 const nothingChecked = 'nothing was checked: no completed operation could reveal a violation'
 
@@ -129,8 +129,8 @@ const nothingChecked = 'nothing was checked: no completed operation could reveal
  */
 export async function runMaelstrom(options: MaelstromOptions): Promise<MaelstromResult> {
   const { seed: first = defaults.seed, schedules = defaults.schedules, ops = defaults.ops, strategy = defaults.strategy } = options
-  const lab = new Lab(options)
-  const { workload } = lab
+  const runner = new ScheduleRunner(options)
+  const { workload } = runner
   let operations = 0
   let checked = 0
   let unknown: string | null = null
@@ -139,22 +139,22 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
   const errors = new Map<string, number>()
   /** The runs in progress. They are consumed in seed order, whichever finishes first. */
   const running: Promise<JudgedRun>[] = []
-  const isOver = new AbortController()
+  const cancellation = new AbortController()
   const start = (index: number): Promise<JudgedRun> => {
     options.onRun?.({ kind: 'schedule', count: index })
     const seed = first + index
     const random = seeded(seed)
-    const operations = workload.operations(random, ops * attempts)
+    const operations = workload.operations(random, ops * requestsPerOperation)
     const { drops = 0, duplicates = 0, partitions = 0 } = options
-    const scheduler = explorer({ strategy, drops, duplicates, partitions, ops, isTimed: lab.clock === 'real' }, random)
-    const run = lab.run(scheduler, seed, { operations, wanted: ops, signal: isOver.signal }, seed + 1)
+    const scheduler = createScheduler({ strategy, drops, duplicates, partitions, ops, isTimed: runner.clock === 'real' }, random)
+    const run = runner.run(scheduler, seed, { operations, wanted: ops, signal: cancellation.signal }, seed + 1)
     // Avoid an unhandled rejection. The error is thrown when the run is awaited.
     run.catch(() => {})
     return run
   }
   try {
-    while (count < schedules && lab.mayGoOn()) {
-      while (running.length < lab.atOnce && count + running.length < schedules) running.push(start(count + running.length))
+    while (count < schedules && runner.canContinue()) {
+      while (running.length < runner.concurrency && count + running.length < schedules) running.push(start(count + running.length))
       last = (await running.shift()) as JudgedRun
       count++
       if (last.interrupted) break
@@ -163,46 +163,46 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
       if (last.fault !== null && !last.isSetUp) throw new UserError('bad-option', `--bin ${options.bin}: ${last.fault.message}`)
       if (last.wrong !== null) {
         await stopOthers()
-        return await violated(last)
+        return await shrinkViolation(last)
       }
       checked += last.judged?.checked ?? 0
       // A schedule without a successful operation does not make the whole result inconclusive.
       if (last.judged?.verdict === 'unknown' && last.history.some(({ type }) => type === 'ok')) unknown ??= last.judged.reason
     }
-    const isCut = count < schedules || last?.interrupted === true
+    const stoppedEarly = count < schedules || last?.interrupted === true
     const [error] = [...errors].sort((a, b) => b[1] - a[1])
-    const mostly = error === undefined ? '' : `; most frequent error: ${error[0]}`
-    if (isCut) return lab.result('inconclusive', lab.cutReason(count - (last?.interrupted ? 1 : 0), schedules), { count, operations, last })
-    if (operations === 0) return lab.result('inconclusive', `no operation completed${mostly}`, { count, operations, last })
-    if (unknown !== null) return lab.result('inconclusive', unknown, { count, operations, last })
-    if (checked === 0) return lab.result('inconclusive', `${nothingChecked}${mostly}`, { count, operations, last })
-    return lab.result('holds', `no violation in ${count} schedule${count === 1 ? '' : 's'}`, { count, operations, last })
+    const errorNote = error === undefined ? '' : `; most frequent error: ${error[0]}`
+    if (stoppedEarly) return runner.result('inconclusive', runner.describeEarlyStop(count - (last?.interrupted ? 1 : 0), schedules), { count, operations, last })
+    if (operations === 0) return runner.result('inconclusive', `no operation completed${errorNote}`, { count, operations, last })
+    if (unknown !== null) return runner.result('inconclusive', unknown, { count, operations, last })
+    if (checked === 0) return runner.result('inconclusive', `${nothingChecked}${errorNote}`, { count, operations, last })
+    return runner.result('holds', `no violation in ${count} schedule${count === 1 ? '' : 's'}`, { count, operations, last })
   } finally {
     await stopOthers()
-    await lab.close()
+    await runner.close()
   }
 
   async function stopOthers(): Promise<void> {
-    isOver.abort()
+    cancellation.abort()
     await Promise.allSettled(running)
   }
 
-  async function violated(found: JudgedRun): Promise<MaelstromResult> {
+  async function shrinkViolation(found: JudgedRun): Promise<MaelstromResult> {
     const attempt = async (steps: readonly TakenStep[]): Promise<JudgedRun | null> => {
       options.onRun?.({ kind: 'shrink', count: runs++ })
-      const run = await lab.run(similar(steps), found.seed, { operations: [] }, found.seed)
+      const run = await runner.run(replayApproximately(steps), found.seed, { operations: [] }, found.seed)
       return run.wrong === found.wrong ? run : null
     }
     let runs = 0
-    const until = hostClock.wall() + shrinkMax[lab.clock]
+    const until = hostClock.wall() + shrinkTimeoutMs[runner.clock]
     const shrunk = await shrink(found, attempt, {
-      runsMax: options.shrinkRuns ?? defaults.shrinkRuns[lab.clock],
-      mayGoOn: () => lab.mayGoOn() && hostClock.wall() < until,
+      maxRuns: options.shrinkRuns ?? defaults.shrinkRuns[runner.clock],
+      canContinue: () => runner.canContinue() && hostClock.wall() < until,
     })
     const { found: smallest } = shrunk
     return {
-      ...lab.result('violated', smallest.reason, { count, operations, last: smallest }),
-      document: lab.documentOf(smallest),
+      ...runner.result('violated', smallest.reason, { count, operations, last: smallest }),
+      document: runner.documentOf(smallest),
       shrunk: { from: found.steps.length, to: smallest.steps.length, runs: shrunk.runs, isMinimal: shrunk.isMinimal },
     }
   }
@@ -221,24 +221,24 @@ export async function replayMaelstrom(
 ): Promise<MaelstromResult> {
   requireOptions('replayMaelstrom', options, optionNames)
   const { workload, bin, args, nodes, clients, clock, level, seed, steps } = document
-  const lab = new Lab(
+  const runner = new ScheduleRunner(
     { bin, args, workload, nodes, clients, clock, ...(level === undefined ? {} : { level }), ...options },
     document.maelstrom,
   )
   try {
-    const run = await lab.run(scripted(steps), seed, { operations: [] }, null)
+    const run = await runner.run(replayExactly(steps), seed, { operations: [] }, null)
     const counts = { count: 1, operations: run.history.filter(({ type }) => type === 'ok').length, last: run }
-    if (run.interrupted) return lab.result('inconclusive', lab.cutReason(0, 1), counts)
-    if (run.wrong !== null) return { ...lab.result('violated', run.reason, counts), document: lab.documentOf(run) }
+    if (run.interrupted) return runner.result('inconclusive', runner.describeEarlyStop(0, 1), counts)
+    if (run.wrong !== null) return { ...runner.result('violated', run.reason, counts), document: runner.documentOf(run) }
     if (run.steps.length < steps.length) {
       const impossible = steps.length - run.steps.length
-      return lab.result('inconclusive', `${impossible} of ${steps.length} steps are no longer possible, and no violation occurred`, counts)
+      return runner.result('inconclusive', `${impossible} of ${steps.length} steps are no longer possible, and no violation occurred`, counts)
     }
-    if (run.judged?.verdict === 'unknown') return lab.result('inconclusive', run.judged.reason, counts)
-    if (run.judged?.checked === 0) return lab.result('inconclusive', nothingChecked, counts)
-    return lab.result('holds', 'not reproducible: no violation occurred in a second run', counts)
+    if (run.judged?.verdict === 'unknown') return runner.result('inconclusive', run.judged.reason, counts)
+    if (run.judged?.checked === 0) return runner.result('inconclusive', nothingChecked, counts)
+    return runner.result('holds', 'not reproducible: no violation occurred in a second run', counts)
   } finally {
-    await lab.close()
+    await runner.close()
   }
 }
 
@@ -250,23 +250,23 @@ interface StartedNodes {
 }
 
 /** Runs schedules for one invocation. It validates the options, and owns the node processes, temporary directories and time limit. */
-class Lab {
+class ScheduleRunner {
   readonly workload: Workload
   readonly nodes: number
   readonly clients: number
   /** Aborts all runs when the caller's signal fires or the time limit is reached. */
-  readonly #end = new AbortController()
-  readonly #stop = (): void => this.#end.abort()
+  readonly #abort = new AbortController()
+  readonly #stop = (): void => this.#abort.abort()
   readonly #timer: NodeJS.Timeout | undefined
   readonly #options: MaelstromOptions
   readonly #version: ScheduleVersion
   readonly #program: NodeProgram
-  readonly #guard: Guard
+  readonly #guard: ProcessReaper
   readonly #started = performance.now()
   readonly #folders: FreshFolders
   /** The kinds of steps that any run has taken. */
   readonly #stepKinds = new Set<string>()
-  #spare: StartedNodes | null = null
+  #prestarted: StartedNodes | null = null
 
   /** @param version the format version of the schedule being replayed */
   constructor(options: MaelstromOptions, version: ScheduleVersion = scheduleVersion) {
@@ -280,7 +280,7 @@ class Lab {
       throw new UserError('bad-option', `workload ${workload.name} has no isolation levels; remove level`)
     if (level !== undefined && isolationLevelOf(level) === null)
       throw new UserError('bad-option', `unknown isolation level "${level}"${suggest(level, isolationLevels)}`)
-    this.#program = programOf({
+    this.#program = resolveProgram({
       bin,
       folder: options.folder ?? process.cwd(),
       ...(args === undefined ? {} : { args }),
@@ -296,12 +296,12 @@ class Lab {
     this.workload = workload
     this.nodes = nodes
     this.clients = clients
-    this.#guard = new Guard()
+    this.#guard = new ProcessReaper()
     this.#folders = new FreshFolders(this.#program, this.#guard)
   }
 
-  mayGoOn(): boolean {
-    return !this.#end.signal.aborted
+  canContinue(): boolean {
+    return !this.#abort.signal.aborted
   }
 
   get clock(): 'virtual' | 'real' {
@@ -309,9 +309,9 @@ class Lab {
   }
 
   /** The number of schedules to run concurrently. */
-  get atOnce(): number {
+  get concurrency(): number {
     if (this.clock === 'virtual') return 1
-    return this.workload.final.length > 0 ? overlapping.waiting : overlapping.busy
+    return this.workload.final.length > 0 ? concurrentSchedules.waiting : concurrentSchedules.busy
   }
 
   /**
@@ -329,7 +329,7 @@ class Lab {
     const { clock } = this.#program
     const { nodes, program } = this.#start(seed)
     // Start the next run's nodes now, to hide their startup time.
-    this.#spare = clock === 'virtual' && nextSeed !== null ? this.#start(nextSeed) : null
+    this.#prestarted = clock === 'virtual' && nextSeed !== null ? this.#start(nextSeed) : null
     const simulated = await simulate(
       {
         workload,
@@ -338,7 +338,7 @@ class Lab {
         clients,
         waitsLong: this.#version < 3,
         ...plan,
-        signal: AbortSignal.any([this.#end.signal, ...(signal ? [signal] : [])]),
+        signal: AbortSignal.any([this.#abort.signal, ...(signal ? [signal] : [])]),
       },
       scheduler,
     )
@@ -351,7 +351,7 @@ class Lab {
     return { ...simulated, seed, judged, wrong: judged.verdict === 'violated' ? 'consistency' : null, reason: judged.reason }
   }
 
-  cutReason(done: number, schedules: number): string {
+  describeEarlyStop(done: number, schedules: number): string {
     const why = this.#options.signal?.aborted ? 'it was interrupted' : 'the time limit was reached'
     return `${why} after ${done} of ${schedules} schedules, without a violation`
   }
@@ -398,13 +398,13 @@ class Lab {
   async close(): Promise<void> {
     clearTimeout(this.#timer)
     this.#options.signal?.removeEventListener('abort', this.#stop)
-    await Promise.all(this.#spare?.nodes.map((node) => node.kill()) ?? [])
+    await Promise.all(this.#prestarted?.nodes.map((node) => node.kill()) ?? [])
     await this.#guard.end()
   }
 
   #start(seed: number): StartedNodes {
-    const spare = this.#spare
-    this.#spare = null
+    const spare = this.#prestarted
+    this.#prestarted = null
     if (spare?.seed === seed) return spare
     if (spare !== null) void Promise.all(spare.nodes.map((node) => node.kill()))
     const program = { ...this.#folders.make(), chance: this.#version < 3 ? 'in-order' : 'by-time' } as const

@@ -51,7 +51,7 @@ export type FaultKind =
  */
 export function readMessage(node: string, line: string): Message {
   const data = parseJson(line, () => {
-    throw new NodeFault(node, 'not-json', `${node} sent invalid JSON: ${shortened(line)}`)
+    throw new NodeFault(node, 'not-json', `${node} sent invalid JSON: ${truncate(line)}`)
   })
   if (!isRecord(data)) throw malformed(node, 'form', line)
   const { src, dest, body } = data
@@ -72,8 +72,8 @@ export function requireFields(node: string, { body }: Message, receiver: 'client
   if (body.msg_id !== undefined && !isInteger(body.msg_id)) throw malformed(node, 'body.msg_id', line)
 }
 
-function malformed(node: string, place: string, line: string): NodeFault {
-  return new NodeFault(node, 'not-a-message', `${node} sent a message with an invalid ${place}: ${shortened(line)}`)
+function malformed(node: string, field: string, line: string): NodeFault {
+  return new NodeFault(node, 'not-a-message', `${node} sent a message with an invalid ${field}: ${truncate(line)}`)
 }
 
 function isInteger(value: Value | undefined): boolean {
@@ -84,9 +84,9 @@ function isInteger(value: Value | undefined): boolean {
 export const definiteErrors: ReadonlySet<Integer> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30])
 
 /** The error codes that only mean that the node cannot serve the request now, for example because it is not the leader. */
-export const refusals: ReadonlySet<Integer> = new Set([1, 11, 14, 30])
+export const refusalCodes: ReadonlySet<Integer> = new Set([1, 11, 14, 30])
 
-const names: Readonly<Record<number, string>> = {
+const errorNames: Readonly<Record<number, string>> = {
   0: 'timeout',
   1: 'node not found',
   10: 'not supported',
@@ -102,12 +102,12 @@ const names: Readonly<Record<number, string>> = {
 
 /** Describes an error reply, such as `error 20, key does not exist`. */
 export function errorText({ code, text }: Body): string {
-  const name = typeof code === 'number' ? names[code] : undefined
-  const words = name ?? (typeof text === 'string' ? shortened(text, 60) : '')
+  const name = typeof code === 'number' ? errorNames[code] : undefined
+  const words = name ?? (typeof text === 'string' ? truncate(text, 60) : '')
   return `error ${String(code)}${words === '' ? '' : `, ${words}`}`
 }
 
-export function shortened(text: string, max: number = 120): string {
+export function truncate(text: string, max: number = 120): string {
   return text.length > max ? `${text.slice(0, max - 1)}…` : text
 }
 
@@ -117,5 +117,5 @@ export function bodyJson(body: Body): string {
 
 /** Formats a body for an error message, truncating it if necessary. */
 export function bodyText(body: Body): string {
-  return shortened(bodyJson(body))
+  return truncate(bodyJson(body))
 }

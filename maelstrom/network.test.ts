@@ -24,7 +24,7 @@ describe('the network', () => {
     const network = new Network()
     network.post(message('n1', 'n2'), '')
     network.post(message('n2', 'n3'), '')
-    network.part([['n1'], ['n2', 'n3']])
+    network.partition([['n1'], ['n2', 'n3']])
     expect(network.post(message('n3', 'n1'), '')).toBeNull()
     for (const one of [message('n3', 'n2'), message('n1', 'lin-kv'), message('c1', 'n1')]) network.post(one, '')
     network.heal()

@@ -31,8 +31,8 @@ export class Network {
   post(message: Message, chain: string, cause: number = 0): MessageInFlight | null {
     const { type } = message.body
     const kind = `${message.src}>${message.dest} ${typeof type === 'string' ? type : 'message'}`
-    const sent = { ...message, id: `${kind} ${this.#next(kind)}`, kind, chain, cause }
-    if (this.#isCut(sent)) return null
+    const sent = { ...message, id: `${kind} ${this.#nextSequenceNumber(kind)}`, kind, chain, cause }
+    if (this.#crossesPartition(sent)) return null
     this.#pool.push(sent)
     return sent
   }
@@ -52,22 +52,22 @@ export class Network {
   }
 
   /** Partitions the network. Drops the messages in flight between groups, and all that are sent between them until `heal`. */
-  part(groups: readonly (readonly string[])[]): void {
+  partition(groups: readonly (readonly string[])[]): void {
     this.#groups = groups
-    this.#pool = this.#pool.filter((sent) => !this.#isCut(sent))
+    this.#pool = this.#pool.filter((sent) => !this.#crossesPartition(sent))
   }
 
   heal(): void {
     this.#groups = null
   }
 
-  #isCut({ src, dest }: Message): boolean {
+  #crossesPartition({ src, dest }: Message): boolean {
     if (this.#groups === null) return false
     const [from, to] = [src, dest].map((name) => this.#groups?.findIndex((group) => group.includes(name)))
     return from !== to && from !== -1 && to !== -1
   }
 
-  #next(name: string): number {
+  #nextSequenceNumber(name: string): number {
     const count = (this.#counts.get(name) ?? 0) + 1
     this.#counts.set(name, count)
     return count

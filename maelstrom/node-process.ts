@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { delimiter } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import type { Guard } from '../io/reaper.ts'
+import type { ProcessReaper } from '../io/reaper.ts'
 import { NodeFault } from './message.ts'
 
 /** The command and environment with which to start a node. */
@@ -29,7 +29,7 @@ export interface NodeProgram {
 }
 
 /** The state of a node that has become idle. */
-export interface Rest {
+export interface IdleStatus {
   /** The milliseconds until its next timer; null if it has none or uses a real clock. */
   readonly next: number | null
 }
@@ -42,32 +42,32 @@ export interface SimulatedNode {
   /** Returns a fault, including the node's last error output, if it has exited. */
   fault(): NodeFault | null
   /** Sends a line, and resolves when the node is idle again. */
-  send(line: string): Promise<Rest>
+  send(line: string): Promise<IdleStatus>
   /** Advances time, and resolves when the node has run the timers that became due. */
-  advance(milliseconds: number): Promise<Rest>
+  advance(milliseconds: number): Promise<IdleStatus>
   kill(): Promise<void>
 }
 
 /** How long a node may stay busy before it counts as hung, in real milliseconds. */
-const restMax = 30_000
+const busyTimeoutMs = 30_000
 /** How long to wait for output from a node with a real clock, in milliseconds. There is no way to detect that it is idle. */
-const answerMax = 15
+const outputTimeoutMs = 15
 
 export class NodeProcess implements SimulatedNode {
   readonly id: string
   readonly ended: Promise<void>
   readonly #program: NodeProgram
   readonly #child: ChildProcess
-  readonly #waiting = new Map<number, (rest: Rest | NodeFault) => void>()
+  readonly #waiting = new Map<number, (rest: IdleStatus | NodeFault) => void>()
   readonly #listeners = new Set<() => void>()
   #lines: string[] = []
   #partial = ''
-  #said = ''
-  #written = 0
+  #stderrTail = ''
+  #bytesWritten = 0
   #commands = 0
-  #end: string | null = null
+  #exitReason: string | null = null
 
-  constructor(id: string, program: NodeProgram, seed: number, guard: Guard) {
+  constructor(id: string, program: NodeProgram, seed: number, guard: ProcessReaper) {
     this.id = id
     this.#program = program
     const isVirtual = program.clock === 'virtual'
@@ -85,23 +85,23 @@ export class NodeProcess implements SimulatedNode {
       detached: true,
     })
     const { pid } = this.#child
-    if (pid !== undefined) guard.keep('pid', pid)
+    if (pid !== undefined) guard.register('pid', pid)
     this.ended = new Promise((resolve) => {
-      const end = (how: string): void => {
-        this.#end = how
+      const end = (reason: string): void => {
+        this.#exitReason = reason
         if (pid !== undefined) guard.release('pid', pid)
         const fault = this.fault()
-        for (const tell of this.#waiting.values()) if (fault !== null) tell(fault)
+        for (const notify of this.#waiting.values()) if (fault !== null) notify(fault)
         this.#waiting.clear()
-        this.#changed()
+        this.#notifyListeners()
         resolve()
       }
       this.#child.once('error', (error) => end(`could not be started: ${error.message}`))
       this.#child.once('close', (code, signal) => end(signal === null ? `exited with status ${code}` : `was ended by ${signal}`))
     })
-    this.#stream('stdout').on('data', (text: string) => this.#heard(text))
+    this.#stream('stdout').on('data', (text: string) => this.#onStdout(text))
     this.#stream('stderr').on('data', (text: string) => {
-      this.#said = `${this.#said}${text}`.slice(-2000)
+      this.#stderrTail = `${this.#stderrTail}${text}`.slice(-2000)
     })
     for (const stream of this.#child.stdio) stream?.on('error', () => {})
   }
@@ -117,27 +117,27 @@ export class NodeProcess implements SimulatedNode {
   }
 
   fault(): NodeFault | null {
-    if (this.#end === null) return null
-    const lines = this.#said.trim().split('\n')
-    const said = lines.findLast((line) => /^\w*(Error|Exception)\b.*:|: .*\([\w:]*(Error|Exception)\)$/.test(line)) ?? lines.at(-1) ?? ''
+    if (this.#exitReason === null) return null
+    const lines = this.#stderrTail.trim().split('\n')
+    const lastError = lines.findLast((line) => /^\w*(Error|Exception)\b.*:|: .*\([\w:]*(Error|Exception)\)$/.test(line)) ?? lines.at(-1) ?? ''
     const { copy } = this.#program
-    const why = copy === undefined ? said : said.replaceAll(copy.at, copy.of)
-    return new NodeFault(this.id, 'ended', `${this.id} ${this.#end}${why === '' ? '' : `: ${why.trim()}`}`)
+    const why = copy === undefined ? lastError : lastError.replaceAll(copy.at, copy.of)
+    return new NodeFault(this.id, 'ended', `${this.id} ${this.#exitReason}${why === '' ? '' : `: ${why.trim()}`}`)
   }
 
-  send(line: string): Promise<Rest> {
+  send(line: string): Promise<IdleStatus> {
     const text = `${line}\n`
-    this.#written += Buffer.byteLength(text)
+    this.#bytesWritten += Buffer.byteLength(text)
     this.#child.stdin?.write(text)
-    return this.#program.clock === 'virtual' ? this.#command(0) : this.#answers(answerMax)
+    return this.#program.clock === 'virtual' ? this.#command(0) : this.#waitForOutput(outputTimeoutMs)
   }
 
-  advance(milliseconds: number): Promise<Rest> {
-    return this.#program.clock === 'virtual' ? this.#command(milliseconds) : this.#answers(milliseconds)
+  advance(milliseconds: number): Promise<IdleStatus> {
+    return this.#program.clock === 'virtual' ? this.#command(milliseconds) : this.#waitForOutput(milliseconds)
   }
 
   async kill(): Promise<void> {
-    if (this.#end !== null || this.#child.pid === undefined) return
+    if (this.#exitReason !== null || this.#child.pid === undefined) return
     try {
       process.kill(-this.#child.pid, 'SIGKILL')
     } catch {
@@ -146,34 +146,34 @@ export class NodeProcess implements SimulatedNode {
     await this.ended
   }
 
-  #command(advance: number): Promise<Rest> {
+  #command(advance: number): Promise<IdleStatus> {
     const id = ++this.#commands
     const fault = this.fault()
     if (fault !== null) return Promise.reject(fault)
     return new Promise((resolve, reject) => {
-      const late = setTimeout(() => {
+      const timeout = setTimeout(() => {
         this.#waiting.delete(id)
-        reject(new NodeFault(this.id, 'no-rest', `${this.id} was still busy after ${restMax / 1000} s; it may be in an endless loop`))
-      }, restMax)
+        reject(new NodeFault(this.id, 'no-rest', `${this.id} was still busy after ${busyTimeoutMs / 1000} s; it may be in an endless loop`))
+      }, busyTimeoutMs)
       this.#waiting.set(id, (rest) => {
-        clearTimeout(late)
+        clearTimeout(timeout)
         if (rest instanceof NodeFault) reject(rest)
         else resolve(rest)
       })
       const control = this.#child.stdio[3] as Writable | undefined
-      control?.write(`${JSON.stringify({ id, read: this.#written, advance })}\n`)
+      control?.write(`${JSON.stringify({ id, read: this.#bytesWritten, advance })}\n`)
     })
   }
 
   /** Resolves as soon as the node has written output, or after the timeout. */
-  async #answers(milliseconds: number): Promise<Rest> {
-    if (this.#lines.length === 0 && this.#end === null) {
+  async #waitForOutput(milliseconds: number): Promise<IdleStatus> {
+    if (this.#lines.length === 0 && this.#exitReason === null) {
       await new Promise<void>((resolve) => {
-        const late = setTimeout(end, milliseconds)
+        const timeout = setTimeout(end, milliseconds)
         const listeners = this.#listeners
         listeners.add(end)
         function end(): void {
-          clearTimeout(late)
+          clearTimeout(timeout)
           listeners.delete(end)
           resolve()
         }
@@ -188,39 +188,39 @@ export class NodeProcess implements SimulatedNode {
     return (this.#child[name] as Readable).setEncoding('utf8')
   }
 
-  #heard(text: string): void {
+  #onStdout(text: string): void {
     const lines = `${this.#partial}${text}`.split('\n')
     this.#partial = lines.pop() ?? ''
     for (const line of lines) {
-      if (line.startsWith(mark)) this.#rested(line.slice(mark.length))
+      if (line.startsWith(controlPrefix)) this.#onIdleReport(line.slice(controlPrefix.length))
       else if (line.trim() !== '') this.#lines.push(line)
     }
-    this.#changed()
+    this.#notifyListeners()
   }
 
-  #rested(text: string): void {
+  #onIdleReport(text: string): void {
     const { id, hasRead, next } = JSON.parse(text) as { id: number; hasRead: boolean; next: number | null }
-    const tell = this.#waiting.get(id)
+    const notify = this.#waiting.get(id)
     this.#waiting.delete(id)
     const unread = `${this.id} does not read process.stdin, which the virtual clock needs; try --clock real`
-    tell?.(hasRead ? { next } : new NodeFault(this.id, 'no-rest', unread))
+    notify?.(hasRead ? { next } : new NodeFault(this.id, 'no-rest', unread))
   }
 
-  #changed(): void {
-    for (const tell of [...this.#listeners]) tell()
+  #notifyListeners(): void {
+    for (const notify of [...this.#listeners]) notify()
   }
 }
 
 /** The prefix of the virtual clock's control lines on stdout. No JSON text starts with it. */
-const mark = '\u0001counterpoint '
+const controlPrefix = '\u0001counterpoint '
 
 function virtualEnvironment(seed: number, chance: string): Readonly<Record<string, string>> {
-  const options = [process.env['NODE_OPTIONS'], `--require=${JSON.stringify(preload())}`]
-  return { COUNTERPOINT_NODE: JSON.stringify({ seed, chance, mark }), NODE_OPTIONS: options.filter(Boolean).join(' ') }
+  const options = [process.env['NODE_OPTIONS'], `--require=${JSON.stringify(preloadPath())}`]
+  return { COUNTERPOINT_NODE: JSON.stringify({ seed, chance, mark: controlPrefix }), NODE_OPTIONS: options.filter(Boolean).join(' ') }
 }
 
 /** Returns the path of virtual-clock.cjs, which ships with the sources rather than in the build output. */
-function preload(): string {
+function preloadPath(): string {
   const beside = fileURLToPath(new URL('./virtual-clock.cjs', import.meta.url))
   return existsSync(beside) ? beside : fileURLToPath(new URL('../../maelstrom/virtual-clock.cjs', import.meta.url))
 }

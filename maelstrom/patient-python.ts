@@ -2,7 +2,7 @@
  * A `sitecustomize` module for Python nodes. It gives non-blocking `select` calls a timeout of 2 ms, because nodes that busy-poll would
  * each occupy a core and starve the others. It then loads the system's own `sitecustomize`, if there is one.
  */
-export const patientPython: string = `
+export const pythonSiteCustomize: string = `
 import os, select, sys
 
 def patient(real):

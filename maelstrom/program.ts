@@ -21,8 +21,8 @@ export interface NodeProgramOptions {
  * Resolves the options to a command line and a clock mode.
  * @throws UserError `bad-option` if the program is not found or not executable
  */
-export function programOf({ bin, args = [], folder: given, clock = 'auto' }: NodeProgramOptions): NodeProgram {
-  const folder = existsSync(given) ? realpathSync(given) : given
+export function resolveProgram({ bin, args = [], folder: requestedFolder, clock = 'auto' }: NodeProgramOptions): NodeProgram {
+  const folder = existsSync(requestedFolder) ? realpathSync(requestedFolder) : requestedFolder
   const file = isFile(resolve(folder, bin)) ? realFile(folder, bin) : null
   if (file !== null && ['.js', '.mjs', '.cjs'].includes(extname(bin)))
     return { command: process.execPath, args: [file, ...args], source: file, folder, clock: clock === 'auto' ? 'virtual' : clock }

@@ -2,21 +2,21 @@
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../core/random.ts'
 import { isThorough } from '../core/testing/effort.ts'
-import { explorer } from './explorer.ts'
-import { type DeliveryScheduler, similar } from './schedule.ts'
+import { createScheduler } from './explorer.ts'
+import { type DeliveryScheduler, replayApproximately } from './schedule.ts'
 import { shrink } from './shrink.ts'
-import { type Simulated, simulate } from './simulation.ts'
-import { insideNodes } from './testing/inside-nodes.ts'
+import { type SimulationRecord, simulate } from './simulation.ts'
+import { inProcessNodes } from './testing/inside-nodes.ts'
 import { linKv } from './workloads/lin-kv.ts'
 
 const ops = 20
 
-function runner(program: string): (seed: number, scheduler?: DeliveryScheduler) => Promise<Simulated | null> {
-  const nodeOf = insideNodes(['raft.mjs', program])
+function runner(program: string): (seed: number, scheduler?: DeliveryScheduler) => Promise<SimulationRecord | null> {
+  const nodeOf = inProcessNodes(['raft.mjs', program])
   return async (seed, scheduler) => {
     const random = seeded(seed)
     const operations = linKv.operations(random, 10 * ops)
-    const explored = explorer({ strategy: 'delays', drops: 0, duplicates: 0, partitions: 0, ops }, random)
+    const explored = createScheduler({ strategy: 'delays', drops: 0, duplicates: 0, partitions: 0, ops }, random)
     const nodes = [0, 1, 2].map((i) => nodeOf(`n${i}`, seed * 1009 + i))
     const run = await simulate({ workload: linKv, nodes, clock: 'virtual', clients: 3, operations, wanted: ops }, scheduler ?? explored)
     expect(run.fault).toBeNull()
@@ -33,8 +33,8 @@ describe('the example Raft nodes', () => {
       let found = await run(seed)
       while (found === null && seed < first * 1000 + 99) found = await run(++seed)
       expect(found).not.toBeNull()
-      const options = { runsMax: 300, mayGoOn: () => true }
-      const smallest = await shrink(found as Simulated, (steps) => run(seed, similar(steps)), options)
+      const options = { maxRuns: 300, canContinue: () => true }
+      const smallest = await shrink(found as SimulationRecord, (steps) => run(seed, replayApproximately(steps)), options)
       expect(smallest.found.steps.length).toBeLessThanOrEqual(30)
     },
   )

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type MessageInFlight, Network } from './network.ts'
-import { type SchedulerView, similar, type TakenStep } from './schedule.ts'
+import { type SchedulerView, replayApproximately, type TakenStep } from './schedule.ts'
 
 /** Returns the ID of the message from `pool` that approximate replay delivers in place of `message`. */
 function arrivesFor(message: string, pool: readonly MessageInFlight[]): string | null {
@@ -9,7 +9,7 @@ function arrivesFor(message: string, pool: readonly MessageInFlight[]): string |
     { step: { do: 'deliver', message }, newer: 0, cause: 3 },
   ]
   const view = { pool, idle: [{ client: 'c1', operation: null, refusals: 0 }] } as unknown as SchedulerView
-  const scheduler = similar(steps)
+  const scheduler = replayApproximately(steps)
   expect(scheduler.next(view)).toEqual(steps[0]?.step)
   const step = scheduler.next(view)
   return step?.do === 'deliver' ? step.message : null

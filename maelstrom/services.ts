@@ -12,7 +12,7 @@ export interface Service<S> {
   /**
    * Returns the pick to use during recovery, after `before` such requests by the client. It is stale at first and reaches 0 after a few.
    */
-  settling(state: S, client: string, before: number): number
+  recoveryPick(state: S, client: string, before: number): number
   apply(state: S, client: string, request: Body, pick: number): { readonly state: S; readonly reply: Body }
 }
 
@@ -20,27 +20,27 @@ export interface Service<S> {
 export interface RunningService {
   picks(client: string): number
   /** Returns the pick for this client's next request during recovery, and counts that request. */
-  settling(client: string): number
+  recoveryPick(client: string): number
   apply(client: string, request: Body, pick: number): Body
 }
 
 /** Returns all services in their initial states, by name. */
 export function startServices(): ReadonlyMap<string, RunningService> {
   return new Map([
-    ['lin-kv', running(linearizable(emptyStore, changeStore))],
-    ['seq-kv', running(sequential(emptyStore, changeStore))],
-    ['lww-kv', running(lastWriterWins)],
-    ['lin-tso', running(linearizable(0, nextTimestamp))],
+    ['lin-kv', startService(linearizableService(emptyStore, changeStore))],
+    ['seq-kv', startService(sequentialService(emptyStore, changeStore))],
+    ['lww-kv', startService(lastWriterWins)],
+    ['lin-tso', startService(linearizableService(0, nextTimestamp))],
   ])
 }
 
-type Change<S> = (state: S, request: Body) => { readonly state: S; readonly reply: Body }
+type ServiceTransition<S> = (state: S, request: Body) => { readonly state: S; readonly reply: Body }
 type Store = ReadonlyMap<string, Value>
 
 const emptyStore: Store = new Map()
 
 /** Applies `read`, `write` or `cas`, as in the lin-kv workload. Returns the same state object if nothing changed. */
-export const changeStore: Change<Store> = (state, request) => {
+export const changeStore: ServiceTransition<Store> = (state, request) => {
   const { key = null, value = null, from = null, to = null, create_if_not_exists: creates } = request
   const at = keyOf(key)
   const found = state.get(at)
@@ -59,15 +59,15 @@ export const changeStore: Change<Store> = (state, request) => {
   }
 }
 
-const nextTimestamp: Change<number> = (state, { type }) =>
+const nextTimestamp: ServiceTransition<number> = (state, { type }) =>
   type === 'ts' ? { state: state + 1, reply: { type: 'ts_ok', ts: state } } : { state, reply: notSupported }
 
 const notFound: Body = { type: 'error', code: 20, text: 'key does not exist' }
 const mismatch: Body = { type: 'error', code: 22, text: 'the value is another one' }
 const notSupported: Body = { type: 'error', code: 10, text: 'not supported' }
 
-export function linearizable<S>(initial: S, change: Change<S>): Service<S> {
-  return { initial, picks: () => 1, settling: () => 0, apply: (state, _, request) => change(state, request) }
+export function linearizableService<S>(initial: S, change: ServiceTransition<S>): Service<S> {
+  return { initial, picks: () => 1, recoveryPick: () => 0, apply: (state, _, request) => change(state, request) }
 }
 
 /** All states of a service, oldest first, and the index of the latest one that each client has observed. */
@@ -76,19 +76,19 @@ export interface Timeline<S> {
   readonly seen: ReadonlyMap<string, number>
 }
 
-const statesMax = 32
+const maxStaleStates = 32
 
 /**
  * Makes a service sequentially consistent. A request that changes nothing may run on an earlier state, but not on one older than the client
  * has observed. All other requests run on the latest state. The pick is the number of states to go back.
  */
-export function sequential<S>(initial: S, change: Change<S>): Service<Timeline<S>> {
-  const oldest = ({ states, seen }: Timeline<S>, client: string): number => Math.max(seen.get(client) ?? 0, states.length - statesMax)
+export function sequentialService<S>(initial: S, change: ServiceTransition<S>): Service<Timeline<S>> {
+  const oldest = ({ states, seen }: Timeline<S>, client: string): number => Math.max(seen.get(client) ?? 0, states.length - maxStaleStates)
   const picks = (timeline: Timeline<S>, client: string): number => timeline.states.length - oldest(timeline, client)
   return {
     initial: { states: [initial], seen: new Map() },
     picks,
-    settling: (timeline, client, before) => Math.floor((picks(timeline, client) - 1) / 2 ** before),
+    recoveryPick: (timeline, client, before) => Math.floor((picks(timeline, client) - 1) / 2 ** before),
     apply: (timeline, client, request, pick) => {
       const { states, seen } = timeline
       const last = states.length - 1
@@ -119,11 +119,11 @@ export const lastWriterWins: Service<readonly Replica[]> = {
   initial: Array.from({ length: replicas }, () => ({ clock: 0, store: new Map() })),
   picks: () => 1 + replicas ** 3,
   // Use each replica once without merging, and then merge them all.
-  settling: (_state, _client, before) => (before < replicas ? 1 + before * (1 + replicas + replicas ** 2) : 0),
+  recoveryPick: (_state, _client, before) => (before < replicas ? 1 + before * (1 + replicas + replicas ** 2) : 0),
   apply: (state, _, request, pick) => {
-    const meeting = pick === 0 ? state.map(() => state.reduce(merged)) : state
-    const [source, target, at] = pick === 0 ? [0, 0, 0] : digits(pick - 1)
-    const learned = meeting.with(target, merged(meeting[source] as Replica, meeting[target] as Replica))
+    const meeting = pick === 0 ? state.map(() => state.reduce(mergeReplicas)) : state
+    const [source, target, at] = pick === 0 ? [0, 0, 0] : decodePick(pick - 1)
+    const learned = meeting.with(target, mergeReplicas(meeting[source] as Replica, meeting[target] as Replica))
     const { clock, store } = learned[at] as Replica
     const plain: Store = new Map([...store].map(([key, { value }]) => [key, value]))
     const { reply } = changeStore(plain, request)
@@ -134,12 +134,12 @@ export const lastWriterWins: Service<readonly Replica[]> = {
   },
 }
 
-function digits(number: number): [number, number, number] {
+function decodePick(number: number): [number, number, number] {
   return [number % replicas, Math.floor(number / replicas) % replicas, Math.floor(number / replicas ** 2) % replicas]
 }
 
 /** Merges two replicas. If timestamps are equal, the value with the greater key string wins. */
-function merged(a: Replica, b: Replica): Replica {
+function mergeReplicas(a: Replica, b: Replica): Replica {
   const store = new Map(a.store)
   for (const [key, theirs] of b.store) {
     const ours = store.get(key)
@@ -149,15 +149,15 @@ function merged(a: Replica, b: Replica): Replica {
   return { clock: Math.max(a.clock, b.clock), store }
 }
 
-function running<S>(service: Service<S>): RunningService {
+function startService<S>(service: Service<S>): RunningService {
   let state = service.initial
   const settled = new Map<string, number>()
   return {
     picks: (client) => service.picks(state, client),
-    settling: (client) => {
+    recoveryPick: (client) => {
       const before = settled.get(client) ?? 0
       settled.set(client, before + 1)
-      return service.settling(state, client, before)
+      return service.recoveryPick(state, client, before)
     },
     apply: (client, request, pick) => {
       const done = service.apply(state, client, request, pick)

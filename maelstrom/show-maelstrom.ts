@@ -1,7 +1,7 @@
 /** Formats the result of a Maelstrom test as text: the verdict, the checker's evidence and the failing schedule. */
 import { requireOptions } from '../core/history-options.ts'
 import { plural } from '../core/text/quantities.ts'
-import { clip, printed, type StyledText, span, textWidth, visible, wrap } from '../core/text/text.ts'
+import { clip, renderLines, type StyledText, span, textWidth, visible, wrap } from '../core/text/text.ts'
 import { showJson } from '../histories/formats/write.ts'
 import type { LogEntry } from './cluster.ts'
 import type { MaelstromResult } from './maelstrom.ts'
@@ -11,7 +11,7 @@ import type { TextOptions } from './workloads/workload.ts'
 
 const marks = { holds: ['✓', 'green'], violated: ['✗', 'red'], inconclusive: ['?', 'yellow'] } as const
 /** The maximum number of recovery steps to show after the schedule. */
-const closingMax = 12
+const maxRecoverySteps = 12
 
 export function showMaelstrom(result: MaelstromResult, options: TextOptions): string {
   requireOptions('showMaelstrom', options, { width: true, colours: true })
@@ -33,17 +33,17 @@ export function showMaelstrom(result: MaelstromResult, options: TextOptions): st
   ]
   const steps = run !== null && verdict === 'violated' ? [[], ...stepLines(result, run.log, width)] : []
   const evidence = run?.judged?.verdict === 'violated' ? `\n${run.judged.show(options)}` : ''
-  return `${printed(head, options.colours)}${evidence}${printed(steps, options.colours)}`
+  return `${renderLines(head, options.colours)}${evidence}${renderLines(steps, options.colours)}`
 }
 
 function stepLines({ shrunk, document }: MaelstromResult, log: readonly LogEntry[], width: number): StyledText[] {
   const decided = log.filter(({ isClosing }) => !isClosing)
   const closing = log.filter(({ isClosing }) => isClosing)
-  const small =
+  const heading =
     shrunk === null
       ? `the schedule, ${plural(decided.length, 'step')}:`
       : `the smallest schedule found, ${shrunk.to} of ${plural(shrunk.from, 'step')}${shrunk.isMinimal ? '; no step can be removed' : ''} (seed ${document?.seed}, ${plural(shrunk.runs, 'run')} to find it):`
-  const texts = [...decided, ...closing.slice(0, closingMax)].map(({ step }) => stepText(step))
+  const texts = [...decided, ...closing.slice(0, maxRecoverySteps)].map(({ step }) => stepText(step))
   const column = texts.reduce((column, text) => Math.min(Math.floor(width / 2), Math.max(column, textWidth(text))), 0)
   const line = ({ step, message }: LogEntry, number: string): StyledText => {
     const shown = clip(visible(stepText(step)), column)
@@ -56,16 +56,16 @@ function stepLines({ shrunk, document }: MaelstromResult, log: readonly LogEntry
     ]
   }
   return [
-    ...wrap([span(small, 'bold')], { width, indent: 2 }),
+    ...wrap([span(heading, 'bold')], { width, indent: 2 }),
     ...decided.map((entry, i) => line(entry, String(i + 1))),
     ...(closing.length === 0 ? [] : [[span('then all messages in flight are delivered, in order:', 'bold')]]),
-    ...closing.slice(0, closingMax).map((entry) => line(entry, '')),
-    ...(closing.length > closingMax ? [[span(`      and ${plural(closing.length - closingMax, 'step')} more`)]] : []),
+    ...closing.slice(0, maxRecoverySteps).map((entry) => line(entry, '')),
+    ...(closing.length > maxRecoverySteps ? [[span(`      and ${plural(closing.length - maxRecoverySteps, 'step')} more`)]] : []),
   ]
 }
 
 /** Formats the fields of a body, other than its type and message IDs. */
 function contentOf(body: Body): string {
-  const said = Object.entries(body).filter(([name]) => !['type', 'msg_id', 'in_reply_to'].includes(name))
-  return said.map(([name, value = null]) => `${name}: ${showJson(value)}`).join(', ')
+  const fields = Object.entries(body).filter(([name]) => !['type', 'msg_id', 'in_reply_to'].includes(name))
+  return fields.map(([name, value = null]) => `${name}: ${showJson(value)}`).join(', ')
 }

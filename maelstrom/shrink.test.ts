@@ -8,7 +8,7 @@ const step = (name: string): ScheduleStep =>
 /** Builds steps that are each their own cause. */
 const taken = (names: readonly string[]): readonly TakenStep[] => names.map((name, cause) => ({ step: step(name), newer: 0, cause }))
 const nameOf = ({ step: one }: TakenStep): string => (one.do === 'invoke' ? one.client : one.do === 'drop' ? one.message : '')
-const always = { runsMax: 10_000, mayGoOn: () => true }
+const always = { maxRuns: 10_000, canContinue: () => true }
 
 describe('shrinking', () => {
   it('keeps exactly the necessary steps, wherever they are in the schedule', async () => {
@@ -37,7 +37,7 @@ describe('shrinking', () => {
   it('stops at the run limit and reports that the result is not minimal', async () => {
     const { runs, isMinimal, found } = await shrink({ taken: taken(Array.from({ length: 50 }, (_, i) => `lost ${i}`)) }, async () => null, {
       ...always,
-      runsMax: 7,
+      maxRuns: 7,
     })
     expect([runs, isMinimal, found.taken.length]).toEqual([7, false, 50])
   })

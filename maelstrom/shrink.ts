@@ -2,14 +2,14 @@
  * Shrinks a failing schedule by removing steps for as long as the same kind of failure occurs. It first truncates the schedule by binary
  * search. It then runs several passes that remove operations (with all the steps that they cause), messages and time advances.
  */
-import { runsToLeaveOut } from '../core/shrink.ts'
+import { removalCandidates } from '../core/shrink.ts'
 import type { TakenStep } from './schedule.ts'
 
 export interface ShrinkOptions {
   /** The maximum number of runs. */
-  readonly runsMax: number
+  readonly maxRuns: number
   /** Called before each run. Shrinking stops if it returns false. */
-  readonly mayGoOn: () => boolean
+  readonly canContinue: () => boolean
 }
 
 export interface ShrunkSchedule<R> {
@@ -31,9 +31,9 @@ export async function shrink<R extends { readonly taken: readonly TakenStep[] }>
 ): Promise<ShrunkSchedule<R>> {
   let best = found
   let runs = 0
-  const mayGoOn = (): boolean => runs < options.runsMax && options.mayGoOn()
+  const hasBudget = (): boolean => runs < options.maxRuns && options.canContinue()
   const tried = new Set<string>()
-  const tries = async (steps: readonly TakenStep[]): Promise<boolean> => {
+  const tryCandidate = async (steps: readonly TakenStep[]): Promise<boolean> => {
     if (steps.length >= best.taken.length) return false
     // Different passes often produce the same candidate.
     const key = JSON.stringify(steps)
@@ -45,21 +45,21 @@ export async function shrink<R extends { readonly taken: readonly TakenStep[] }>
     best = smaller
     return true
   }
-  for (let [from, to] = [0, best.taken.length]; from + 1 < to && mayGoOn(); ) {
+  for (let [from, to] = [0, best.taken.length]; from + 1 < to && hasBudget(); ) {
     const half = Math.floor((from + to) / 2)
-    if (await tries(best.taken.slice(0, half))) to = Math.min(half, best.taken.length)
+    if (await tryCandidate(best.taken.slice(0, half))) to = Math.min(half, best.taken.length)
     else from = half
   }
   for (const { unitOf, without } of passes) {
     const units = (): readonly (readonly number[])[] => unitsOf(best.taken, unitOf)
-    const candidates = runsToLeaveOut(units().length)
+    const candidates = removalCandidates(units().length)
     for (let run = candidates.next(); !run.done; run = candidates.next(units().length)) {
-      if (!mayGoOn()) return { found: best, runs, isMinimal: false }
-      await tries(without(best.taken, new Set(units().slice(run.value.from, run.value.to).flat())))
+      if (!hasBudget()) return { found: best, runs, isMinimal: false }
+      await tryCandidate(without(best.taken, new Set(units().slice(run.value.from, run.value.to).flat())))
     }
   }
   // If the last run was interrupted, it does not prove minimality.
-  return { found: best, runs, isMinimal: options.mayGoOn() }
+  return { found: best, runs, isMinimal: options.canContinue() }
 }
 
 /** Assigns a step to a unit, whose steps are removed together. A step with the unit null is never removed. */
@@ -67,32 +67,32 @@ type UnitOf = (taken: TakenStep, at: number, steps: readonly TakenStep[]) => num
 
 interface Pass {
   readonly unitOf: UnitOf
-  readonly without: (steps: readonly TakenStep[], left: ReadonlySet<number>) => readonly TakenStep[]
+  readonly without: (steps: readonly TakenStep[], removed: ReadonlySet<number>) => readonly TakenStep[]
 }
 
 /** Removes an invocation with all the steps that it causes. */
-const operations: Pass = { unitOf: ({ cause }, _, steps) => (steps[cause]?.step.do === 'invoke' ? cause : null), without: leftOut }
+const operations: Pass = { unitOf: ({ cause }, _, steps) => (steps[cause]?.step.do === 'invoke' ? cause : null), without: removeSteps }
 /** Removes all message steps that share a cause, such as those triggered by one time advance. */
-const reactions: Pass = { unitOf: ({ step, cause }) => (step.do === 'advance' || step.do === 'invoke' ? null : cause), without: leftOut }
-const messages: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? null : at), without: leftOut }
-const timing: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? at : null), without: postponed }
-const single: Pass = { unitOf: (_, at) => at, without: leftOut }
+const reactions: Pass = { unitOf: ({ step, cause }) => (step.do === 'advance' || step.do === 'invoke' ? null : cause), without: removeSteps }
+const messages: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? null : at), without: removeSteps }
+const timing: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? at : null), without: postponeAdvances }
+const single: Pass = { unitOf: (_, at) => at, without: removeSteps }
 
 /** The operations pass is repeated, because other removals make operations unnecessary and each one takes many steps with it. */
 const passes: readonly Pass[] = [operations, reactions, timing, operations, messages, operations, timing, single]
 
-function leftOut(steps: readonly TakenStep[], left: ReadonlySet<number>): readonly TakenStep[] {
-  return steps.filter((_, i) => !left.has(i))
+function removeSteps(steps: readonly TakenStep[], removed: ReadonlySet<number>): readonly TakenStep[] {
+  return steps.filter((_, i) => !removed.has(i))
 }
 
 /** Removes time advances and adds their duration to the next remaining one, so that the steps after that keep their times. */
-function postponed(steps: readonly TakenStep[], left: ReadonlySet<number>): readonly TakenStep[] {
+function postponeAdvances(steps: readonly TakenStep[], removed: ReadonlySet<number>): readonly TakenStep[] {
   let owed = 0
   return steps.flatMap((taken, i) => {
     const { step } = taken
     if (step.do !== 'advance') return [taken]
     owed += step.ms
-    if (left.has(i)) return []
+    if (removed.has(i)) return []
     const ms = owed
     owed = 0
     return [{ ...taken, step: { do: 'advance', ms } }]

@@ -1,17 +1,17 @@
 /** Tests that a run with the virtual clock depends only on its seed. */
 import { afterAll, describe, expect, it } from 'vitest'
 import { seeded } from '../core/random.ts'
-import { Guard } from '../io/reaper.ts'
-import { explorer } from './explorer.ts'
+import { ProcessReaper } from '../io/reaper.ts'
+import { createScheduler } from './explorer.ts'
 import { NodeProcess } from './node-process.ts'
-import { programOf } from './program.ts'
-import { scripted } from './schedule.ts'
-import { type Simulated, simulate } from './simulation.ts'
+import { resolveProgram } from './program.ts'
+import { replayExactly } from './schedule.ts'
+import { type SimulationRecord, simulate } from './simulation.ts'
 import { Programs } from './testing/node-programs.ts'
 import { linKv } from './workloads/lin-kv.ts'
 
 const programs = new Programs()
-const guard = new Guard()
+const guard = new ProcessReaper()
 afterAll(async () => {
   programs.remove()
   await guard.end()
@@ -31,14 +31,14 @@ const bin = programs.node(`
     node.send('lww-kv', { type: 'write', key: node.id, value: said() })
   })
   setInterval(() => { for (const other of node.others) node.send(other, { type: 'note', said: said() }) }, 100)`)
-const program = programOf({ bin, folder: programs.folder })
+const program = resolveProgram({ bin, folder: programs.folder })
 
 const nodesOf = (seed: number): readonly NodeProcess[] => [1, 2, 3].map((i) => new NodeProcess(`n${i}`, program, seed * 10 + i, guard))
 
-function run(seed: number): Promise<Simulated> {
+function run(seed: number): Promise<SimulationRecord> {
   const random = seeded(seed)
   const operations = linKv.operations(random, 8)
-  const scheduler = explorer({ strategy: 'random', drops: 3, duplicates: 2, partitions: 1, ops: 8 }, random)
+  const scheduler = createScheduler({ strategy: 'random', drops: 3, duplicates: 2, partitions: 1, ops: 8 }, random)
   return simulate({ workload: linKv, nodes: nodesOf(seed), clock: 'virtual', clients: 3, operations }, scheduler)
 }
 
@@ -56,7 +56,7 @@ describe('a run with a virtual clock', () => {
     const first = await run(3)
     const again = await simulate(
       { workload: linKv, nodes: nodesOf(3), clock: 'virtual', clients: 3, operations: [] },
-      scripted(first.steps),
+      replayExactly(first.steps),
     )
     expect(again).toEqual(first)
   })
@@ -65,14 +65,14 @@ describe('a run with a virtual clock', () => {
     const slow = programs.node(`
       node.on('read', () => new Promise((resolve) => setTimeout(() => resolve({ type: 'read_ok', value: Date.now() }), 3_600_000)))
       node.on('write', () => ({ type: 'write_ok' }))`)
-    const nodes = [new NodeProcess('n1', programOf({ bin: slow, folder: programs.folder }), 1, guard)]
+    const nodes = [new NodeProcess('n1', resolveProgram({ bin: slow, folder: programs.folder }), 1, guard)]
     const steps = [
       { do: 'invoke', client: 'c1', f: 'read', key: 0, value: null },
       { do: 'deliver', message: 'c1>n1 read 1' },
       { do: 'advance', ms: 3_600_000 },
       { do: 'deliver', message: 'n1>c1 read_ok 1' },
     ] as const
-    const { log } = await simulate({ workload: linKv, nodes, clock: 'virtual', clients: 1, operations: [] }, scripted(steps))
+    const { log } = await simulate({ workload: linKv, nodes, clock: 'virtual', clients: 1, operations: [] }, replayExactly(steps))
     expect(log.at(-1)?.message?.body['value']).toBe(Date.UTC(2020, 0, 1) + 3_600_000)
   })
 })

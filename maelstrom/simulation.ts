@@ -27,7 +27,7 @@ export interface SimulationOptions extends ClusterOptions {
 }
 
 /** The record of one run. */
-export interface Simulated {
+export interface SimulationRecord {
   /** The steps that the scheduler chose. */
   readonly steps: readonly ScheduleStep[]
   /** The scheduler's steps, with the information that shrinking needs. */
@@ -47,24 +47,24 @@ export interface Simulated {
 }
 
 /** The timeout for a setup message, in milliseconds. It is longer with real clocks, because many nodes start concurrently. */
-const startingMax = { virtual: 15_000, real: 30_000 } as const
+const setupTimeoutMs = { virtual: 15_000, real: 30_000 } as const
 /** A schedule ends after this many milliseconds without a finished operation, so that a leaderless cluster cannot run forever. */
-const idleMax = { virtual: Number.POSITIVE_INFINITY, real: 12_000 } as const
+const idleTimeoutMs = { virtual: Number.POSITIVE_INFINITY, real: 12_000 } as const
 /** The length of recovery in milliseconds, as in Maelstrom. Many programs gossip only every 5 s. */
-const recoveryMax = 10_000
+const recoveryTimeoutMs = 10_000
 /** The minimum time advance during recovery, in milliseconds. */
-const recoveryStep = { virtual: 500, real: 50 } as const
+const recoveryStepMs = { virtual: 500, real: 50 } as const
 /** Recovery may end early after this many rounds that deliver only messages seen before. */
-const repetitionsMax = 8
+const maxRepetitions = 8
 /** The maximum number of deliveries without advancing time, in case the nodes never stop sending. */
-const pumpMax = 3000
+const maxDeliveries = 3000
 
 /** Returns a key for a message that ignores its message IDs. */
-function contentOf({ src, dest, body: { msg_id: _, in_reply_to: __, ...body } }: Message): string {
+function contentKey({ src, dest, body: { msg_id: _, in_reply_to: __, ...body } }: Message): string {
   return `${src} ${dest} ${bodyJson(body)}`
 }
 
-export async function simulate(options: SimulationOptions, scheduler: DeliveryScheduler): Promise<Simulated> {
+export async function simulate(options: SimulationOptions, scheduler: DeliveryScheduler): Promise<SimulationRecord> {
   const run = new NodeSimulation(options)
   return run.run(scheduler)
 }
@@ -73,14 +73,14 @@ class NodeSimulation {
   readonly #options: SimulationOptions
   readonly #cluster: SimulatedCluster
   /** The keys of the messages delivered during recovery. */
-  readonly #said = new Set<string>()
+  readonly #seenMessages = new Set<string>()
 
   constructor(options: SimulationOptions) {
     this.#options = options
     this.#cluster = new SimulatedCluster(options)
   }
 
-  async run(scheduler: DeliveryScheduler): Promise<Simulated> {
+  async run(scheduler: DeliveryScheduler): Promise<SimulationRecord> {
     let fault: NodeFault | null = null
     let isSetUp = false
     let finalFrom = Number.POSITIVE_INFINITY
@@ -89,18 +89,18 @@ class NodeSimulation {
     const stop = (): void => void this.#kill()
     signal?.addEventListener('abort', stop)
     try {
-      await this.#begin()
+      await this.#initialize()
       isSetUp = true
-      for (let [done, since] = [0, this.#cluster.now]; !this.#isInterrupted && this.#cluster.now < since + idleMax[clock]; ) {
+      for (let [done, since] = [0, this.#cluster.now]; !this.#isInterrupted && this.#cluster.now < since + idleTimeoutMs[clock]; ) {
         const step = scheduler.next(this.#view())
         if (step === null) break
         await this.#cluster.take(step)
         if (this.#cluster.clients.done > done) [done, since] = [this.#cluster.clients.done, this.#cluster.now]
       }
       this.#cluster.isClosing = true
-      await this.#close()
+      await this.#healAndRecover()
       finalFrom = this.#cluster.clients.history.length
-      await this.#readAll()
+      await this.#runFinalReads()
     } catch (error) {
       if (!(error instanceof NodeFault)) throw error
       if (!this.#isInterrupted) fault = error
@@ -131,7 +131,7 @@ class NodeSimulation {
   }
 
   /** Initializes the nodes and creates the clients. These steps are not part of the schedule. */
-  async #begin(): Promise<void> {
+  async #initialize(): Promise<void> {
     const { workload, clients } = this.#options
     const names = this.#cluster.names
     await this.#setUp(names.map((node) => ({ node, body: { type: 'init', node_id: node, node_ids: [...names] } })))
@@ -143,14 +143,14 @@ class NodeSimulation {
 
   /** Sends all requests before delivering any, so that no node receives a peer's message before its own `init`. */
   async #setUp(requests: readonly { readonly node: string; readonly body: Body }[]): Promise<void> {
-    const sent = requests.map(({ node, body }) => ({ node, type: body.type, request: this.#cluster.ask(node, body) }))
-    for (const { node, type, request } of sent) await this.#acknowledged(node, String(type), request)
+    const sent = requests.map(({ node, body }) => ({ node, type: body.type, request: this.#cluster.sendControlRequest(node, body) }))
+    for (const { node, type, request } of sent) await this.#awaitAcknowledgement(node, String(type), request)
   }
 
-  async #acknowledged(node: string, type: string, request: number): Promise<void> {
-    const until = this.#cluster.now + startingMax[this.#options.clock]
+  async #awaitAcknowledgement(node: string, type: string, request: number): Promise<void> {
+    const until = this.#cluster.now + setupTimeoutMs[this.#options.clock]
     for (;;) {
-      await this.#pump()
+      await this.#deliverAll()
       const reply = this.#cluster.replyTo(request)
       if (reply?.type === `${type}_ok`) return
       if (reply !== undefined)
@@ -193,7 +193,7 @@ class NodeSimulation {
 
   /** Returns the milliseconds until the next node timer or client timeout. With real clocks, returns a fixed polling interval. */
   #nextTimer(): number | null {
-    if (!this.#cluster.isVirtual) return recoveryStep.real
+    if (!this.#cluster.isVirtual) return recoveryStepMs.real
     const waits = this.#cluster.clients.all.flatMap(({ open }) =>
       open === null ? [] : [Math.max(1, Math.ceil(open.until - this.#cluster.now))],
     )
@@ -204,45 +204,45 @@ class NodeSimulation {
   }
 
   /** Delivers the messages in flight in send order, holding back those between nodes until the receiver is initialized. */
-  async #pump(): Promise<void> {
+  async #deliverAll(): Promise<void> {
     if (!this.#cluster.isVirtual) this.#cluster.collect()
-    for (let i = 0; i < pumpMax && !this.#isInterrupted; i++) {
+    for (let i = 0; i < maxDeliveries && !this.#isInterrupted; i++) {
       const isEarly = ({ src, dest }: MessageInFlight): boolean =>
         [src, dest].every((name) => this.#cluster.names.includes(name)) && !this.#cluster.ready.has(dest)
       const first = this.#cluster.network.pool.find((sent) => !isEarly(sent))
       if (first === undefined) return
-      if (this.#cluster.isClosing) this.#said.add(contentOf(first))
-      const pick = this.#cluster.isClosing ? (this.#cluster.services.get(first.dest)?.settling(first.src) ?? 0) : 0
+      if (this.#cluster.isClosing) this.#seenMessages.add(contentKey(first))
+      const pick = this.#cluster.isClosing ? (this.#cluster.services.get(first.dest)?.recoveryPick(first.src) ?? 0) : 0
       await this.#cluster.take({ do: 'deliver', message: first.id, ...(pick > 0 && { pick }) })
     }
   }
 
   /** Heals the network and runs the recovery phase. */
-  async #close(): Promise<void> {
+  async #healAndRecover(): Promise<void> {
     const { final } = this.#options.workload
     if (this.#cluster.network.isParted) await this.#cluster.take({ do: 'heal' })
     await this.#recover(() => final.length > 0 || this.#cluster.clients.all.some(({ open }) => open !== null))
   }
 
   async #recover(needsTime: () => boolean): Promise<void> {
-    const most = recoveryStep[this.#options.clock]
+    const stepMs = recoveryStepMs[this.#options.clock]
     const { workload, waitsLong = false } = this.#options
     const mayBeShort = workload.final.length === 0 && !waitsLong
-    const until = this.#cluster.now + recoveryMax
+    const until = this.#cluster.now + recoveryTimeoutMs
     let repetitions = 0
     for (;;) {
-      const [arrived, said] = [this.#cluster.log.length, this.#said.size]
-      await this.#pump()
-      if (this.#said.size > said) repetitions = 0
+      const [arrived, seenBefore] = [this.#cluster.log.length, this.#seenMessages.size]
+      await this.#deliverAll()
+      if (this.#seenMessages.size > seenBefore) repetitions = 0
       else if (this.#cluster.log.length > arrived) repetitions++
-      if (mayBeShort && repetitions > repetitionsMax) return
-      const timer = this.#cluster.isVirtual ? this.#nextTimer() : most
+      if (mayBeShort && repetitions > maxRepetitions) return
+      const timer = this.#cluster.isVirtual ? this.#nextTimer() : stepMs
       if (!needsTime() || timer === null || this.#cluster.now >= until || this.#isInterrupted) return
-      await this.#cluster.take({ do: 'advance', ms: Math.max(timer, most) })
+      await this.#cluster.take({ do: 'advance', ms: Math.max(timer, stepMs) })
     }
   }
 
-  async #readAll(): Promise<void> {
+  async #runFinalReads(): Promise<void> {
     const { workload } = this.#options
     if (workload.final.length === 0) return
     const readers = this.#cluster.names.map((node, i) => this.#cluster.clients.add(`c${this.#options.clients + i + 1}`, node))

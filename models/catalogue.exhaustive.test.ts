@@ -8,15 +8,15 @@ import { models } from './index.ts'
 import { auditTable } from './testing/table-audit.ts'
 
 const isFull = process.env['CATALOGUE'] === 'full'
-const isNow = ({ isSlow = false }: { readonly isSlow?: boolean }): boolean => isFull || !isSlow
-const left = models.flatMap(({ instances, tables }) => [...instances, ...Object.values(tables)].filter((one) => !isNow(one)))
+const shouldRun = ({ isSlow = false }: { readonly isSlow?: boolean }): boolean => isFull || !isSlow
+const skipped = models.flatMap(({ instances, tables }) => [...instances, ...Object.values(tables)].filter((one) => !shouldRun(one)))
 
-const taken: { readonly what: string; readonly seconds: number }[] = []
+const timings: { readonly what: string; readonly seconds: number }[] = []
 afterAll(() => {
-  const total = taken.reduce((sum, { seconds }) => sum + seconds, 0)
-  const slowest = sortBy(taken, ({ seconds }) => -seconds).slice(0, 5)
+  const total = timings.reduce((sum, { seconds }) => sum + seconds, 0)
+  const slowest = sortBy(timings, ({ seconds }) => -seconds).slice(0, 5)
   const lines = [
-    `${taken.length} instances and tables were checked in ${total.toFixed(0)} s; ${left.length} slow ones are left to npm run catalogue`,
+    `${timings.length} instances and tables were checked in ${total.toFixed(0)} s; ${skipped.length} slow ones are left to npm run catalogue`,
     ...slowest.map(({ what, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${what}`),
   ]
   console.info(lines.join('\n'))
@@ -29,11 +29,11 @@ describe('the catalogue', () => {
 })
 
 describe.each(models)('$name', (model) => {
-  it.each(model.instances.filter(isNow).map((instance) => [titleOf(instance), instance] as const))(
+  it.each(model.instances.filter(shouldRun).map((instance) => [titleOf(instance), instance] as const))(
     'matches its declared verdict and size: %s',
     (title, { constants = {}, bugs = [], expect: expected, distinct, generated, depth }) => {
       const result = check(model, { constants, bugs })
-      taken.push({ what: `${model.name} ${title}`, seconds: result.seconds })
+      timings.push({ what: `${model.name} ${title}`, seconds: result.seconds })
       const violated = result.violations[0]
       expect(violated?.property ?? result.verdict).toBe(expected)
       if (distinct !== undefined) expect(result.distinct).toBe(distinct)
@@ -42,11 +42,11 @@ describe.each(models)('$name', (model) => {
     },
   )
 
-  it.each(Object.keys(model.tables).filter((name) => isNow(model.tables[name] ?? {})))(
+  it.each(Object.keys(model.tables).filter((name) => shouldRun(model.tables[name] ?? {})))(
     'table %s matches the verdicts of the checker',
     (name) => {
       const { cells, seconds } = judgeTable(model, name)
-      taken.push({ what: `${model.name}, table ${name}`, seconds })
+      timings.push({ what: `${model.name}, table ${name}`, seconds })
       for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
     },
   )
@@ -64,17 +64,17 @@ describe.each(models)('$name', (model) => {
   it('has an instance that holds, and declares a size or a violation depth for every instance', () => {
     expect(model.instances.map(({ expect: expected }) => expected)).toContain('holds')
     for (const instance of model.instances) {
-      const told = instance.expect === 'holds' ? ['depth', 'distinct', 'generated'] : ['depth']
-      expect(Object.keys(instance), titleOf(instance)).toEqual(expect.arrayContaining(told))
+      const requiredKeys = instance.expect === 'holds' ? ['depth', 'distinct', 'generated'] : ['depth']
+      expect(Object.keys(instance), titleOf(instance)).toEqual(expect.arrayContaining(requiredKeys))
     }
   })
 
   it.each(Object.keys(model.bugs))("has instances with and without the bug %s at that bug's constants", (bug) => {
-    const shown = program(model, { bugs: [bug] }).constants
-    const isThere = ({ constants = {}, bugs = [] }: Instance): boolean => isEqual(program(model, { constants, bugs }).constants, shown)
-    const there = model.instances.filter(isThere)
-    expect(there.map(({ bugs }) => bugs)).toContainEqual([bug])
-    expect(there.filter(({ bugs = [] }) => bugs.length === 0).map(({ expect: expected }) => expected)).toContain('holds')
+    const bugConstants = program(model, { bugs: [bug] }).constants
+    const hasBugConstants = ({ constants = {}, bugs = [] }: Instance): boolean => isEqual(program(model, { constants, bugs }).constants, bugConstants)
+    const matching = model.instances.filter(hasBugConstants)
+    expect(matching.map(({ bugs }) => bugs)).toContainEqual([bug])
+    expect(matching.filter(({ bugs = [] }) => bugs.length === 0).map(({ expect: expected }) => expected)).toContain('holds')
   })
 
   it('describes every property with a sentence', () => {

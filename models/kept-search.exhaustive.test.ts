@@ -1,7 +1,7 @@
 /** Interrupts and resumes searches, covering the compiled loop, limits, several kinds of violations and liveness. */
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
-import { checkInParts, foundIn, KeptSearch } from '../checker/testing/kept-search.ts'
+import { checkWithResumes, comparableResult, MemoryJournal } from '../checker/testing/kept-search.ts'
 import { setForFile } from '../checker/testing/settings.ts'
 import { tuning } from '../checker/wasm/tuning.ts'
 import { chubby } from './chubby/chubby.ts'
@@ -19,12 +19,12 @@ describe('a resumed search gives the same result as an uninterrupted one', () =>
     ['after a violated step property', raft, { bugs: ['leader-ignores-higher-term'], maxViolations: 5 }, [200, 2000]],
     ['after one of several violations', raft, { bugs: ['vote-without-log-check'], maxViolations: 3 }, [2000, 7000]],
   ])('%s', (_, model, options, ends) => {
-    expect(foundIn(checkInParts(model, options, ends))).toEqual(foundIn(check(model, options)))
+    expect(comparableResult(checkWithResumes(model, options, ends))).toEqual(comparableResult(check(model, options)))
   })
 })
 
 it('raft uses under 9 bytes of memory per state, instead of 12, when its states are stored in the journal', () => {
-  const { verdict, distinct, generated, bytesPerState } = check(raft, { journal: new KeptSearch(true) })
+  const { verdict, distinct, generated, bytesPerState } = check(raft, { journal: new MemoryJournal(true) })
   expect([verdict, distinct, generated]).toEqual(['holds', 4_259_001, 19_514_725])
   expect(bytesPerState).toBeLessThan(9)
 })

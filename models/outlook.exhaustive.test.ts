@@ -13,7 +13,7 @@ setForFile(sampling, { after: 0, share: 1e6 })
 /** Smaller searches finish before their progress matters. */
 const [smallest, largest] = [5000, isThorough ? 40_000 : 10_000]
 
-const known = models.flatMap((model) =>
+const sizedInstances = models.flatMap((model) =>
   model.instances.flatMap(({ expect: expected, distinct = 0, constants = {}, bugs = [] }) =>
     expected === 'holds' && distinct >= smallest && distinct <= largest ? [{ model, distinct, variant: { constants, bugs } }] : [],
   ),
@@ -29,12 +29,12 @@ it('halfway through a search, the estimated range contains the true size for 90%
   let time = 0
   // Advance the clock on every read, so that progress is reported as often as possible.
   vi.spyOn(clock, 'wall').mockImplementation(() => (time += 1000))
-  const wrong = known.flatMap(({ model, distinct, variant }) => {
+  const wrong = sizedInstances.flatMap(({ model, distinct, variant }) => {
     const { least, most } = progressAt(distinct / 2, model, variant)?.expected ?? { least: 0, most: 0 }
     expect(most).toBeLessThanOrEqual(10 * least)
     return least <= distinct && distinct <= most ? [] : [`${model.name}: ${distinct} states, not ${least} to ${most}`]
   })
   vi.restoreAllMocks()
-  expect(known.length).toBeGreaterThan(isThorough ? 40 : 10)
-  expect(wrong.length, wrong.join('\n')).toBeLessThanOrEqual(known.length / 10)
+  expect(sizedInstances.length).toBeGreaterThan(isThorough ? 40 : 10)
+  expect(wrong.length, wrong.join('\n')).toBeLessThanOrEqual(sizedInstances.length / 10)
 })

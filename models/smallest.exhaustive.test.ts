@@ -10,14 +10,14 @@ const isFull = process.env['CATALOGUE'] === 'full'
 /** Maximum number of states of the correct model for a bug to be included in the ordinary run. */
 const quickStates = 500
 
-const asked = models.flatMap((model) =>
+const cases = models.flatMap((model) =>
   Object.keys(model.bugs)
     .filter((bug) => isFull || correctedStates(model, bug) <= quickStates)
     .map((bug) => ({ model, name: model.name, bug })),
 )
 
 describe('no smaller constants', () => {
-  it.each(asked)('reproduce the bug $bug of $name', ({ model, bug }) => {
+  it.each(cases)('reproduce the bug $bug of $name', ({ model, bug }) => {
     expect(smallerConstants(model, bug)).toMatchObject({ found: [], undecided: [] })
   })
 })

@@ -21,9 +21,9 @@ describe.each(symmetric)('$name', (model) => {
   it('gives the same results with and without symmetry reduction', () => {
     const instances = [...model.instances, ...(small[model.name] ? [small[model.name] as Instance] : [])]
     const compared = instances.filter((instance) => {
-      const whole = judged(model, instance, false)
+      const whole = checkSafety(model, instance, false)
       if (whole.limit !== null) return false
-      const reduced = judged(model, instance, true)
+      const reduced = checkSafety(model, instance, true)
       expect(outcome(reduced), JSON.stringify(instance)).toEqual(outcome(whole))
       // A violation stops a search in the middle of a level, so the counts can differ.
       if (whole.violations.length === 0) expect(statesSeen(reduced), JSON.stringify(instance)).toBe(whole.distinct)
@@ -44,7 +44,7 @@ describe('two-phase commit', () => {
   })
 })
 
-function judged(model: Model, { constants = {}, bugs = [] }: Instance, symmetry: boolean): CheckResult {
+function checkSafety(model: Model, { constants = {}, bugs = [] }: Instance, symmetry: boolean): CheckResult {
   const options = { constants, bugs }
   const { properties, done } = program(model, options)
   const safety = [...properties].flatMap(([name, property]) => (isLiveness(property) ? [] : [name]))

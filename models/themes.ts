@@ -127,7 +127,7 @@ export const themes: Readonly<Record<string, Readonly<Record<string, readonly st
 
 /** Returns whether `text` contains `words`, ignoring case and treating hyphens as spaces. */
 export function mentions(text: string, words: string): boolean {
-  const [all, wanted] = [text, words].map((one) => one.toLowerCase().replaceAll('-', ' ')) as [string, string]
+  const [all, wanted] = [text, words].map((phrase) => phrase.toLowerCase().replaceAll('-', ' ')) as [string, string]
   return all.includes(wanted)
 }
 
@@ -136,6 +136,6 @@ export function modelsCalled(text: string): string[] {
   const theme = Object.entries(themes).find(([heading]) => heading === text.toLowerCase())
   if (theme !== undefined) return Object.keys(theme[1])
   return Object.values(themes).flatMap((models) =>
-    Object.entries(models).flatMap(([name, others]) => ([name, ...others].some((one) => mentions(one, text)) ? [name] : [])),
+    Object.entries(models).flatMap(([name, others]) => ([name, ...others].some((phrase) => mentions(phrase, text)) ? [name] : [])),
   )
 }

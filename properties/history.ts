@@ -46,29 +46,29 @@ export interface HistoryOperation<V = unknown> {
  * previous operation is pending, or the indexes do not increase
  */
 export function operations<V>(history: History<V>): HistoryOperation<V>[] {
-  const found: { invocation: HistoryEvent<V>; completion: HistoryEvent<V> | null }[] = []
+  const pairs: { invocation: HistoryEvent<V>; completion: HistoryEvent<V> | null }[] = []
   const open = new Map<number | string, { invocation: HistoryEvent<V>; completion: HistoryEvent<V> | null }>()
   let last = -1
   for (const event of history) {
-    if (!(event.index > last)) throw misplaced(event, `its index does not increase; number the events of a history from 0`)
+    if (!(event.index > last)) throw eventError(event, `its index does not increase; number the events of a history from 0`)
     last = event.index
-    requireEvent(event)
+    validateEvent(event)
     const pending = open.get(event.process)
     if (event.type === 'invoke') {
       if (pending !== undefined)
-        throw misplaced(event, `process ${event.process} invokes ${event.f} while its ${pending.invocation.f} is open`)
+        throw eventError(event, `process ${event.process} invokes ${event.f} while its ${pending.invocation.f} is open`)
       const operation = { invocation: event, completion: null }
       open.set(event.process, operation)
-      found.push(operation)
+      pairs.push(operation)
       continue
     }
     if (pending === undefined || pending.completion !== null)
-      throw misplaced(event, `process ${event.process} completes ${event.f}, which it did not invoke`)
+      throw eventError(event, `process ${event.process} completes ${event.f}, which it did not invoke`)
     pending.completion = event
     // After `info` the process stays occupied: the operation may still take effect.
     if (event.type !== 'info') open.delete(event.process)
   }
-  return found
+  return pairs
 }
 
 /**
@@ -76,18 +76,18 @@ export function operations<V>(history: History<V>): HistoryOperation<V>[] {
  * @throws HistoryError `history-events` if the type is unknown, the result is in a field other than `value`, or an `ok` event has a field
  * that reports a failure
  */
-export function requireEvent(event: HistoryEvent): void {
+export function validateEvent(event: HistoryEvent): void {
   const { type, value } = event
-  if (!types.includes(type))
-    throw misplaced(event, `its type is ${JSON.stringify(type)}; expected ${types.slice(0, -1).join(', ')} or info`)
-  const other = value === undefined ? Object.keys(event).find((name) => results.test(name)) : undefined
-  if (other !== undefined) throw misplaced(event, `it has no value, but ${JSON.stringify(other)}; rename that to value`)
+  if (!eventTypes.includes(type))
+    throw eventError(event, `its type is ${JSON.stringify(type)}; expected ${eventTypes.slice(0, -1).join(', ')} or info`)
+  const other = value === undefined ? Object.keys(event).find((name) => resultFieldPattern.test(name)) : undefined
+  if (other !== undefined) throw eventError(event, `it has no value, but ${JSON.stringify(other)}; rename that to value`)
   if (type !== 'ok') return
   for (const name in event) {
     if (isEventField(name)) continue
     const field = (event as unknown as Record<string, Value | undefined>)[name] ?? null
     const signal = classifyField(name, field)
-    if (signal !== null && isFailure(signal)) throw misplaced(event, describeFailedOk(name, field))
+    if (signal !== null && isFailure(signal)) throw eventError(event, describeFailedOk(name, field))
   }
 }
 
@@ -102,9 +102,9 @@ export function describeFailedOk(name: string, value: Value): string {
   return `the type is ok, but the field ${JSON.stringify(name)} (${showValue(value, 40)}) reports a failure; ${remedy}`
 }
 
-const types = ['invoke', 'ok', 'fail', 'info']
-const results = /^(result|output|returned?|response|ret|val)$/
+const eventTypes = ['invoke', 'ok', 'fail', 'info']
+const resultFieldPattern = /^(result|output|returned?|response|ret|val)$/
 
-function misplaced({ index }: HistoryEvent, what: string): HistoryError {
-  return new HistoryError('history-events', `event ${index}: ${what}`)
+function eventError({ index }: HistoryEvent, problem: string): HistoryError {
+  return new HistoryError('history-events', `event ${index}: ${problem}`)
 }

@@ -11,17 +11,17 @@ const fields: Readonly<Record<keyof Outcome, true>> = { state: true, returns: tr
  * Normalizes the return value of a specification's operation to a list of outcomes, or to the reason why the operation is illegal.
  * @throws HistoryError `specification` if an outcome is malformed
  */
-export function outcomesOf(given: unknown, f: string, spec: Spec): readonly Outcome[] | string {
-  if (typeof given === 'string') return given
-  const outcomes: readonly unknown[] = Array.isArray(given) ? given : [given]
+export function validateOutcomes(result: unknown, f: string, spec: Spec): readonly Outcome[] | string {
+  if (typeof result === 'string') return result
+  const outcomes: readonly unknown[] = Array.isArray(result) ? result : [result]
   for (const outcome of outcomes) {
-    const fault = faultOf(outcome)
+    const fault = describeDefect(outcome)
     if (fault !== null) throw new HistoryError('specification', `${spec.name}: ${f} gives ${fault}`)
   }
   return outcomes as readonly Outcome[]
 }
 
-function faultOf(outcome: unknown): string | null {
+function describeDefect(outcome: unknown): string | null {
   const kind = Object.prototype.toString.call(outcome).slice('[object '.length, -1)
   if (kind !== 'Object') {
     const isPlain = outcome === undefined || outcome === null || typeof outcome === 'string'
@@ -43,7 +43,7 @@ function faultOf(outcome: unknown): string | null {
  * Whether the outcome allows the recorded result.
  * @throws HistoryError `specification` if the `returns` predicate throws or does not return a truth value
  */
-export function allows({ returns }: Outcome, output: Value, f: string, spec: Spec): boolean {
+export function allowsOutput({ returns }: Outcome, output: Value, f: string, spec: Spec): boolean {
   if (returns === undefined) return true
   if (typeof returns !== 'function') return equal(returns, output)
   const refuse = (why: string): HistoryError =>

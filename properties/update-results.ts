@@ -7,7 +7,7 @@ import { equal, isList, keyOf, showValue, type Value } from '../core/value.ts'
 import { type HistoryJudgement, withAmbiguity } from './decision.ts'
 import type { HistoryEvent } from './history.ts'
 import { classifyText, reportsFailure } from './outcome-fields.ts'
-import { outcomesOf } from './outcomes.ts'
+import { validateOutcomes } from './outcomes.ts'
 import { acknowledgement, isDone } from './signature.ts'
 import type { Apply, Operation, Shape, Spec } from './spec.ts'
 
@@ -167,7 +167,7 @@ function withCheckedResults(spec: Spec, names: readonly string[], appendResult: 
   const isAbsent = (value: Value): boolean => value === null || value === ''
   const checked = (f: string, apply: Apply): Apply => {
     return (state, input: never, operation: Operation) => {
-      const outcomes = outcomesOf(apply(state, input, operation), f, spec)
+      const outcomes = validateOutcomes(apply(state, input, operation), f, spec)
       if (typeof outcomes === 'string') return outcomes
       return outcomes.map((outcome) => {
         const expected = f === 'append' && appendResult === 'new' ? (outcome.state ?? state) : state

@@ -6,7 +6,7 @@ import type { HistoryEvent } from './history.ts'
 import { type LevelName, levelNames } from './levels/names.ts'
 import { casRegister, queue, register, stack } from './specs/index.ts'
 import { eventsOf } from './testing/histories.ts'
-import { recorded } from './testing/recorded.ts'
+import { parseHistoryLine } from './testing/recorded.ts'
 import { describeLevel, judge, verify } from './verify.ts'
 
 type Row = readonly [process: number, type: HistoryEvent['type'], f: string, value?: Value, key?: Value]
@@ -23,7 +23,7 @@ function events(...rows: readonly Row[]): HistoryEvent[] {
   }))
 }
 
-const stale = eventsOf(recorded('0 write 1, 0 ok, 1 read, 1 ok null, 1 read, 1 ok 1'))
+const stale = eventsOf(parseHistoryLine('0 write 1, 0 ok, 1 read, 1 ok null, 1 read, 1 ok 1'))
 
 describe('consistency levels', () => {
   const levelsOfStale: Readonly<Record<string, string>> = {
@@ -116,7 +116,7 @@ describe('the result of verify', () => {
   })
 
   it("comes from the type's monitor unless the general search is requested", () => {
-    const operations = recorded('0 push 1, 0 ok, 0 pop, 0 ok 1')
+    const operations = parseHistoryLine('0 push 1, 0 ok, 0 pop, 0 ok 1')
     expect(judge(operations, stack).algorithm).toContain('Lee & Mathur')
     expect(judge(operations, stack, { algorithm: 'general' }).algorithm).toBe('just-in-time linearization')
   })

@@ -11,7 +11,7 @@ import { pathToFileURL } from 'node:url'
 import { recorder, transactionRecorder } from '../api/traces.ts'
 import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
-import { type CommandRun, exportsOf, fieldsOf, namesOf, optionsOf, type Surface } from './surface.ts'
+import { type CommandRun, generateExportsModule, collectFieldTypes, listModelNames, listOptions, type Surface } from './surface.ts'
 
 const [version] = process.argv.slice(2)
 if (version === undefined) throw new Error('usage: npx tsx released/record.ts VERSION')
@@ -39,7 +39,7 @@ for (const entry of Object.keys(entries)) {
   const name = entry === '.' ? 'checker' : entry.slice(2)
   const source = [join(root, name, 'index.ts'), join(root, 'api', `${name}.ts`)].find((file) => existsSync(file))
   if (source === undefined) throw new Error(`${entry}: its source is not found`)
-  writeFileSync(join(folder, 'exports', `${name}.ts`), exportsOf(source, entry === '.' ? 'counterpoint' : `counterpoint/${name}`))
+  writeFileSync(join(folder, 'exports', `${name}.ts`), generateExportsModule(source, entry === '.' ? 'counterpoint' : `counterpoint/${name}`))
 }
 
 const register = recorder()
@@ -109,7 +109,7 @@ const runs: CommandRun[] = []
 for (const command of commands) {
   const { status, stdout, stderr } = await runCli(command.split(' '), { cwd: folder })
   console.log(`${command}: ${status} ${stderr}`)
-  runs.push({ command, status, fields: stdout.startsWith('{') && command.endsWith('--json') ? fieldsOf(JSON.parse(stdout)) : {} })
+  runs.push({ command, status, fields: stdout.startsWith('{') && command.endsWith('--json') ? collectFieldTypes(JSON.parse(stdout)) : {} })
 }
 
 /** Each search is saved where the limit stops it, or at its end if there is no limit. */
@@ -138,5 +138,5 @@ const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
 cpSync(join(outside, 'checkpoints'), join(folder, 'checkpoints'), { recursive: true })
 rmSync(outside, { recursive: true })
 
-const surface: Surface = { options: await optionsOf(runCli), names: await namesOf(runCli), runs, checkpoints }
+const surface: Surface = { options: await listOptions(runCli), names: await listModelNames(runCli), runs, checkpoints }
 writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, null, 1)}\n`)

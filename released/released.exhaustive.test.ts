@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runCli } from '../cli/testing/io.ts'
-import { fieldsOf, namesOf, optionsOf, type Surface } from './surface.ts'
+import { collectFieldTypes, listModelNames, listOptions, type Surface } from './surface.ts'
 
 const versions = readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, 'surface.json')))
 
@@ -20,7 +20,7 @@ describe.each(versions)('compatibility with %s', (version) => {
   afterAll(() => rmSync(cwd, { recursive: true }))
 
   it('keeps every option of every command', async () => {
-    const now = await optionsOf((argv) => runCli(argv))
+    const now = await listOptions((argv) => runCli(argv))
     const lost = Object.entries(surface.options).flatMap(([command, options]) =>
       options.filter((option) => !now[command]?.includes(option)).map((option) => `${command} ${option}`),
     )
@@ -28,14 +28,14 @@ describe.each(versions)('compatibility with %s', (version) => {
   })
 
   it('keeps every constant, bug, property and table of every model', async () => {
-    const now = new Set(await namesOf((argv) => runCli(argv)))
+    const now = new Set(await listModelNames((argv) => runCli(argv)))
     expect(surface.names.filter((name) => !now.has(name))).toEqual([])
   })
 
   it.each(surface.runs)('$command exits with $status and keeps its JSON fields', async ({ command, status, fields }) => {
     const ran = await runCli(command.split(' '), { cwd })
     expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([status, status === 2])
-    if (Object.keys(fields).length > 0) expect(lostFields(fields, fieldsOf(JSON.parse(ran.stdout)))).toEqual([])
+    if (Object.keys(fields).length > 0) expect(findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))).toEqual([])
   })
 
   it.for(surface.checkpoints ?? [])(
@@ -61,16 +61,16 @@ describe.each(versions)('compatibility with %s', (version) => {
 })
 
 /** Returns the fields that are missing or have changed type. A field that was always null may have any type. */
-function lostFields(then: Surface['runs'][number]['fields'], now: Surface['runs'][number]['fields']): string[] {
+function findBrokenFields(then: Surface['runs'][number]['fields'], now: Surface['runs'][number]['fields']): string[] {
   return Object.entries(then).flatMap(([path, types]) => {
     const found = now[path]?.split(' ') ?? []
-    const isServed = found.length > 0 && (types === 'null' || found.every((type) => type === 'null' || types.split(' ').includes(type)))
-    return isServed ? [] : [`${path}: ${types}, now ${now[path]}`]
+    const isCompatible = found.length > 0 && (types === 'null' || found.every((type) => type === 'null' || types.split(' ').includes(type)))
+    return isCompatible ? [] : [`${path}: ${types}, now ${now[path]}`]
   })
 }
 
 it('the field comparison detects a missing field and a changed type', () => {
-  const then = fieldsOf({ a: 1, b: [{ c: 'x' }, { c: null }], d: null })
-  expect(lostFields(then, fieldsOf({ a: 2, b: [{ c: null }], d: 3, e: 4 }))).toEqual([])
-  expect(lostFields(then, fieldsOf({ a: '1', b: [{}], d: null }))).toEqual(['a: number, now string', 'b[].c: null string, now undefined'])
+  const then = collectFieldTypes({ a: 1, b: [{ c: 'x' }, { c: null }], d: null })
+  expect(findBrokenFields(then, collectFieldTypes({ a: 2, b: [{ c: null }], d: 3, e: 4 }))).toEqual([])
+  expect(findBrokenFields(then, collectFieldTypes({ a: '1', b: [{}], d: null }))).toEqual(['a: number, now string', 'b[].c: null string, now undefined'])
 })

@@ -22,7 +22,7 @@ export interface CommandRun {
 type Run = (argv: readonly string[]) => Promise<{ readonly stdout: string }>
 
 /** Returns the options of every command, parsed from its help. */
-export async function optionsOf(run: Run): Promise<Surface['options']> {
+export async function listOptions(run: Run): Promise<Surface['options']> {
   const { stdout } = await run(['--help'])
   const names = [...(stdout.split('\nCommands:\n')[1] ?? '').matchAll(/^ {2}([a-z]+) /gm)].map(([, name = '']) => name)
   const options: Record<string, string[]> = {}
@@ -34,7 +34,7 @@ export async function optionsOf(run: Run): Promise<Surface['options']> {
 }
 
 /** Returns the constants, bugs, properties and tables of every model, from `list --json`. */
-export async function namesOf(run: Run): Promise<Surface['names']> {
+export async function listModelNames(run: Run): Promise<Surface['names']> {
   const kinds = ['constants', 'bugs', 'properties', 'tables'] as const
   const { models } = JSON.parse((await run(['list', '--json'])).stdout) as {
     models: ({ readonly name: string } & Readonly<Record<(typeof kinds)[number], readonly { readonly name: string }[]>>)[]
@@ -46,7 +46,7 @@ export async function namesOf(run: Run): Promise<Surface['names']> {
  * Returns the types of every field of a JSON document, by paths such as `actions.receive.taken` and `levels[].verdict`. Does not descend
  * into `initial`, whose shape depends on the model.
  */
-export function fieldsOf(document: unknown): CommandRun['fields'] {
+export function collectFieldTypes(document: unknown): CommandRun['fields'] {
   const fields = new Map<string, Set<string>>()
   visit(document, '')
   return Object.fromEntries([...fields].map(([path, types]) => [path, [...types].sort().join(' ')]))
@@ -75,13 +75,13 @@ interface Statement {
 }
 
 /** Generates a module that re-exports the current exports of an entry point. It stops compiling if one of them is removed. */
-export function exportsOf(file: string, entry: string): string {
+export function generateExportsModule(file: string, entry: string): string {
   const { body } = parseAst(readFileSync(file, 'utf8'), { lang: 'ts' }, file) as unknown as { readonly body: readonly Statement[] }
   const names = body.flatMap((statement): string[] => {
     if (statement.type !== 'ExportNamedDeclaration') return []
     const { declaration, specifiers = [], exportKind } = statement
     const listed = specifiers.map(
-      ({ exported, exportKind: own }) => `${exportKind === 'type' || own === 'type' ? 'type ' : ''}${exported.name ?? exported.value}`,
+      ({ exported, exportKind: specifierKind }) => `${exportKind === 'type' || specifierKind === 'type' ? 'type ' : ''}${exported.name ?? exported.value}`,
     )
     if (!declaration) return listed
     const ids = declaration.declarations?.map(({ id }) => id) ?? (declaration.id ? [declaration.id] : [])

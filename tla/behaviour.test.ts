@@ -12,7 +12,7 @@ interface Itf {
   readonly states: readonly Readonly<Record<string, unknown>>[]
 }
 
-/** Processes that compete for a lock. `Enter` ignores the holder if `broken` is set. */
+/** Processes that compete for a lock. `Probe` ignores the holder if `broken` is set. */
 const lock = `
 CONSTANTS P, broken
 VARIABLES pc, holder

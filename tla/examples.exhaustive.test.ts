@@ -25,13 +25,13 @@ const examples = existsSync(list)
   : []
 
 /** Unsupported examples, with the expected error. */
-const refused: Readonly<Record<string, string>> = {
+const unsupported: Readonly<Record<string, string>> = {
   'DieHard/MCDieHardest': 'TLCGet("config") is not supported',
   'SpecifyingSystems/RealTime/MCRealTimeHourClock': 'temporal formulas inside one another are not supported here',
   'bcastFolklore/bcastFolklore': 'this formula behind [] is not supported',
 }
 /** Published as successes but inconclusive here, because a VIEW merges states or no behaviour is fair. */
-const open = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']
+const inconclusive = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']
 /** Their published depth is one greater: with several workers, TLC may first reach a state by a longer path. */
 const deeper = ['MultiCarElevator/ElevatorSafetySmall', 'Prisoners_Single_Switch/PrisonerLightUnknown', 'ewd840/EWD840']
 /** The CPU seconds of the examples that take more than ten. */
@@ -76,13 +76,13 @@ describe('published results of', () => {
 
   it.each(examples.filter(isTried).map((one) => [nameOf(one), one] as const))('%s', async (name, { module, config, ...published }) => {
     const run = async () => check(loadTla(join(folder, module), { config: join(folder, config) }))
-    const missing = refused[name]
+    const missing = unsupported[name]
     if (missing !== undefined) {
       await expect(run).rejects.toThrow(missing)
       return
     }
     const { verdict, distinct, depth } = await run()
-    expect(verdict).toBe(open.includes(name) ? 'inconclusive' : published.result === 'success' ? 'holds' : 'violated')
+    expect(verdict).toBe(inconclusive.includes(name) ? 'inconclusive' : published.result === 'success' ? 'holds' : 'violated')
     // A specification without a behaviour has no state count.
     if (!published.distinct) return
     expect(distinct).toBe(published.distinct)

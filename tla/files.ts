@@ -7,12 +7,12 @@ import { parseModule } from './syntax/parser.ts'
 import type { Module, Unit } from './syntax/tree.ts'
 
 /** Returns the default configuration file of a specification: `Spec.cfg` for `Spec.tla`. */
-export function configurationBeside(path: string): string {
+export function defaultConfigPath(path: string): string {
   return path.replace(/\.tla$/i, '.cfg')
 }
 
 /** Returns the file of module `name` in the directory of `path`, or null if it does not exist. */
-export function moduleBeside(path: string, name: string): string | null {
+export function findSiblingModule(path: string, name: string): string | null {
   const file = join(dirname(path), `${name}.tla`)
   return existsSync(file) ? file : null
 }
@@ -26,14 +26,14 @@ export function readText(path: string): string {
 }
 
 /** Returns the specification, its configuration and the sibling modules that it transitively extends or instantiates, in that order. */
-export function specificationFiles(path: string, config: string = configurationBeside(path)): readonly string[] {
+export function specificationFiles(path: string, config: string = defaultConfigPath(path)): readonly string[] {
   const files = new Set([path])
   // Iterating over a Set also visits the files added during the loop.
-  for (const file of files) for (const name of modulesNamedIn(file)) files.add(moduleBeside(path, name) ?? path)
+  for (const file of files) for (const name of importedModules(file)) files.add(findSiblingModule(path, name) ?? path)
   return [...files].toSpliced(1, 0, config)
 }
 
-function modulesNamedIn(file: string): readonly string[] {
+function importedModules(file: string): readonly string[] {
   const within = (node: unknown): string[] => {
     if (typeof node !== 'object' || node === null) return []
     const part = node as Unit | Module

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Model } from '../checker/index.ts'
 import { UserError } from '../core/errors.ts'
-import { configurationBeside, moduleBeside, readText } from './files.ts'
+import { defaultConfigPath, findSiblingModule, readText } from './files.ts'
 import { modelOf } from './model.ts'
 import { parseConfiguration } from './syntax/configuration.ts'
 import { parseModule } from './syntax/parser.ts'
@@ -21,12 +21,12 @@ export interface TlaOptions {
  * await expect(loadTla('specs/TwoPhase.tla')).toHold()
  */
 export function loadTla(path: string, options: TlaOptions = {}): Model {
-  const config = options.config ?? configurationBeside(path)
+  const config = options.config ?? defaultConfigPath(path)
   if (!existsSync(path)) throw new UserError('bad-file', `${path}: file not found; give the path of a .tla file`)
   if (!existsSync(config))
     throw new UserError('bad-file', `${config}: file not found; a specification needs a configuration, which says what to check`)
   const read = (name: string): { text: string; file: string } | null => {
-    const file = moduleBeside(path, name)
+    const file = findSiblingModule(path, name)
     return file === null ? null : { text: readText(file), file: basename(file) }
   }
   const text = readText(path)

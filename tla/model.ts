@@ -2,41 +2,41 @@
 import { assumptionsProperty } from '../checker/coverage.ts'
 import { defineModel, type Json, type Model, type Property } from '../checker/index.ts'
 import type { Action } from '../checker/language/actions.ts'
-import type { TlcWords } from '../checker/language/model.ts'
+import type { TlcFormat } from '../checker/language/model.ts'
 import type { LivenessProperty, PropertyBuilder, StateProperty, StepProperty } from '../checker/language/properties.ts'
 import type { Layout } from '../checker/language/state.ts'
 import type { Symmetry } from '../checker/language/symmetry.ts'
 import { memoize } from '../core/collections.ts'
 import { badModel, UserError } from '../core/errors.ts'
-import { fairnessOf, none, stepsOf } from './fairness.ts'
+import { fairnessOf, noFairness, compileFairSteps } from './fairness.ts'
 import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
 import type { ReadModule } from './semantics/modules.ts'
 import type { Cells } from './semantics/store.ts'
 import { symmetryOf } from './semantics/symmetry.ts'
 import { Specification } from './specification.ts'
-import type { Way } from './subactions.ts'
+import type { Subaction } from './subactions.ts'
 import { type ConfiguredValue, constantIn, type TlcConfiguration } from './syntax/configuration.ts'
 import type { Module } from './syntax/tree.ts'
 import { itfOf } from './values/itf.ts'
 import { tlcOf } from './values/tlc.ts'
 import { type Operand, textOf } from './values/value.ts'
 
-type Given = number | boolean | string
+type ConstantOverride = number | boolean | string
 
 /** Builds the model of a parsed module. The specification is compiled lazily, once per assignment of constants. */
 export function modelOf(module: Module, read: ReadModule, configuration: TlcConfiguration, file: string): Model {
-  refuseUnsupported(configuration, file)
-  const known = new Map<string, Specification>()
+  rejectUnsupported(configuration, file)
+  const specifications = new Map<string, Specification>()
   const isLive = (specification: Specification): boolean =>
     configuration.properties.some((name) => specification.claims(name).some(({ kind }) => !['begins', 'always', 'steps'].includes(kind)))
   // Fairness is compiled only if a liveness property needs it.
-  const fairnessAt = memoize((specification: Specification) => (isLive(specification) ? fairnessOf(specification) : none))
+  const fairnessAt = memoize((specification: Specification) => (isLive(specification) ? fairnessOf(specification) : noFairness))
   const processesAt = memoize((specification: Specification) => new Processes(specification))
   const at = memoize((c: object): Specification => {
     const key = JSON.stringify(c)
-    const found = known.get(key) ?? new Specification(module, read, withConstants(configuration, c as Readonly<Record<string, Given>>))
-    known.set(key, found)
+    const found = specifications.get(key) ?? new Specification(module, read, withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>))
+    specifications.set(key, found)
     return found
   })
   const boundaryAt = memoize((specification: Specification) => specification.boundary)
@@ -44,25 +44,25 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
     name: module.name,
     about: aboutOf(configuration, file),
     constants: Object.fromEntries(
-      configuration.constants.flatMap(({ name, value }) => (isOverridable(value) ? [[name, declared(value)]] : [])),
+      configuration.constants.flatMap(({ name, value }) => (isOverridable(value) ? [[name, constantDeclaration(value)]] : [])),
     ),
     state: (c) => at(c).storage.slots as Layout,
     itf: (s, c) => Object.fromEntries([...at(c).variables(s as Cells)].map(([name, value]) => [name, itfOf(value)])),
     tlc: (c) => ({
       variables: (s) => Object.fromEntries([...at(c).variables(s as Cells)].map(([name, value]) => [name, tlcOf(value)])),
-      action: ({ action, args }) => writtenAction(wayAt(at(c).actions.get(action) as readonly Way[], args[0]).written),
+      action: ({ action, args }) => describeAction(findSubaction(at(c).actions.get(action) as readonly Subaction[], args[0]).written),
       alias: configuration.alias === null ? null : aliasAt(at(c), configuration.alias),
       joined: (states) => at(c).storage.joined(states as readonly Cells[]),
     }),
-    initially: (s, c) => at(c).storage.beginsInAll || at(c).storage.isInitial(s as Cells),
+    initially: (s, c) => at(c).storage.initialStatesAreProduct || at(c).storage.isInitial(s as Cells),
     actions: (on, c) => {
       const specification = at(c)
       const { unitOf } = fairnessAt(specification)
       const processes = processesAt(specification)
       return Object.fromEntries(
-        [...specification.actions].map(([name, ways]) => [
+        [...specification.actions].map(([name, subactions]) => [
           name,
-          { ...actionOf(on, ways, processes), unit: (each: unknown) => unitOf(ways, each) },
+          { ...actionOf(on, subactions, processes), unit: (each: unknown) => unitOf(subactions, each) },
         ]),
       )
     },
@@ -71,14 +71,14 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
     properties: (on, c) => propertiesOf(on as PropertyBuilder<Layout>, at(c), configuration),
     ...(configuration.checkDeadlock &&
       (configuration.specification !== null || configuration.next !== null) && {
-        done: (s, c) => configuration.actionConstraints.length > 0 && at(c).canGoOn(s as Cells),
+        done: (s, c) => configuration.actionConstraints.length > 0 && at(c).hasSuccessor(s as Cells),
       }),
     ...(configuration.constraints.length > 0 && {
       boundary: (s, c) => boundaryAt(at(c))(s as Cells),
       ignoreOutside: `${configuration.constraints.join(' and ')} says which ones count, as in TLC`,
     }),
     ...(configuration.symmetry !== null && {
-      symmetry: (c) => exchangeable(at(c), processesAt(at(c)), configuration.symmetry as string),
+      symmetry: (c) => buildSymmetry(at(c), processesAt(at(c)), configuration.symmetry as string),
       isReduced: true,
     }),
     ...(configuration.view !== null && {
@@ -90,7 +90,7 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
   })
 }
 
-function aliasAt(specification: Specification, name: string): TlcWords['alias'] {
+function aliasAt(specification: Specification, name: string): TlcFormat['alias'] {
   let of: ReturnType<Specification['alias']>
   return {
     name,
@@ -102,9 +102,9 @@ function aliasAt(specification: Specification, name: string): TlcWords['alias'] 
   }
 }
 
-function exchangeable(specification: Specification, processes: Processes, name: string): Symmetry {
-  const sets = specification.permuted(name)
-  const isCertain = (isFixed: (value: Operand) => boolean): boolean => specification.treatsAlike(isFixed)
+function buildSymmetry(specification: Specification, processes: Processes, name: string): Symmetry {
+  const sets = specification.symmetrySets(name)
+  const isCertain = (isFixed: (value: Operand) => boolean): boolean => specification.isSymmetric(isFixed)
   if (sets !== null)
     return symmetryOf(sets, specification.storage, (value) => processes.numberOf(textOf(value)), isCertain, 'check without symmetry')
   throw badModel(
@@ -118,7 +118,7 @@ function aboutOf({ actionConstraints }: TlcConfiguration, file: string): string 
   return `The TLA+ specification ${file}${without}`
 }
 
-function refuseUnsupported({ postcondition, invariants, properties }: TlcConfiguration, file: string): void {
+function rejectUnsupported({ postcondition, invariants, properties }: TlcConfiguration, file: string): void {
   // Results are objects keyed by property name, and `__proto__` is not usable as a key.
   if ([...invariants, ...properties].includes('__proto__'))
     throw new UserError('bad-file', `${file}: a property cannot be called __proto__; give it another name`)
@@ -131,17 +131,17 @@ function isOverridable(value: ConfiguredValue): value is Extract<ConfiguredValue
   return value.kind === 'value' && value.module === null
 }
 
-function declared({ value }: Extract<ConfiguredValue, { kind: 'value' }>): number | boolean | { readonly default: string } {
+function constantDeclaration({ value }: Extract<ConfiguredValue, { kind: 'value' }>): number | boolean | { readonly default: string } {
   if (typeof value === 'boolean' || (typeof value === 'number' && value >= 0)) return value
   return { default: textOf(value) }
 }
 
-function withConstants(configuration: TlcConfiguration, c: Readonly<Record<string, Given>>): TlcConfiguration {
+function withConstants(configuration: TlcConfiguration, c: Readonly<Record<string, ConstantOverride>>): TlcConfiguration {
   return {
     ...configuration,
     constants: configuration.constants.map((constant) => {
       if (!isOverridable(constant.value)) return constant
-      const given = c[constant.name] as Given
+      const given = c[constant.name] as ConstantOverride
       return {
         name: constant.name,
         value: {
@@ -154,7 +154,7 @@ function withConstants(configuration: TlcConfiguration, c: Readonly<Record<strin
 }
 
 /** Describes an action in the JSON format of TLC's traces. */
-function writtenAction({ name, body, parameters }: Way['written']): Json {
+function describeAction({ name, body, parameters }: Subaction['written']): Json {
   const { place, end = place } = body
   const location = {
     beginLine: place.line,
@@ -169,10 +169,10 @@ function writtenAction({ name, body, parameters }: Way['written']): Json {
 }
 
 /** Returns a subaction's value in the model's `each` list: its sole argument, or else the list of arguments. */
-const textsOf = ({ args }: Way): string | readonly string[] => (args.length === 1 ? (args[0] as string) : args)
+const subactionKey = ({ args }: Subaction): string | readonly string[] => (args.length === 1 ? (args[0] as string) : args)
 
-function wayAt(ways: readonly Way[], each: unknown): Way {
-  return (ways.find((way) => way.args.length > 0 && JSON.stringify(textsOf(way)) === JSON.stringify(each)) ?? ways[0]) as Way
+function findSubaction(subactions: readonly Subaction[], each: unknown): Subaction {
+  return (subactions.find((way) => way.args.length > 0 && JSON.stringify(subactionKey(way)) === JSON.stringify(each)) ?? subactions[0]) as Subaction
 }
 
 /** Numbers the processes of a specification. The first argument of each subaction is treated as its process. */
@@ -195,24 +195,24 @@ class Processes {
   }
 }
 
-function actionOf(on: { action(spec: object): Action }, ways: readonly Way[], processes: Processes): Action {
-  const texts = ways.map(textsOf)
-  const byText = new Map(texts.map((text, i) => [JSON.stringify(text), ways[i] as Way]))
-  const [only] = ways
-  const isPlain = ways.length === 1 && only?.args.length === 0
-  const wayOf = (each: unknown): Way => (isPlain ? only : byText.get(JSON.stringify(each))) as Way
+function actionOf(on: { action(spec: object): Action }, subactions: readonly Subaction[], processes: Processes): Action {
+  const texts = subactions.map(subactionKey)
+  const byText = new Map(texts.map((text, i) => [JSON.stringify(text), subactions[i] as Subaction]))
+  const [only] = subactions
+  const isPlain = subactions.length === 1 && only?.args.length === 0
+  const subactionFor = (each: unknown): Subaction => (isPlain ? only : byText.get(JSON.stringify(each))) as Subaction
   const each = isPlain ? {} : { each: texts }
   const process = (one: unknown): number | null => (isPlain ? null : processes.numberOf(Array.isArray(one) ? one[0] : one))
-  const made = ways.some(({ isChoice }) => isChoice)
+  const made = subactions.some(({ isChoice }) => isChoice)
     ? on.action({
         ...each,
-        over: (s: Cells, ...args: readonly unknown[]) => wayOf(args[0]).outcomes(s),
-        then: (s: Cells, ...args: readonly unknown[]) => wayOf(args[0]).take(s, args.at(-1) as readonly string[]),
+        over: (s: Cells, ...args: readonly unknown[]) => subactionFor(args[0]).outcomes(s),
+        then: (s: Cells, ...args: readonly unknown[]) => subactionFor(args[0]).take(s, args.at(-1) as readonly string[]),
       })
     : on.action({
         ...each,
-        when: (s: Cells, one: unknown) => wayOf(one).outcomes(s).length > 0,
-        then: (s: Cells, one: unknown) => wayOf(one).take(s, []),
+        when: (s: Cells, one: unknown) => subactionFor(one).outcomes(s).length > 0,
+        then: (s: Cells, one: unknown) => subactionFor(one).take(s, []),
       })
   return { ...made, process }
 }
@@ -223,7 +223,7 @@ function propertiesOf(
   { invariants, properties }: TlcConfiguration,
 ): Record<string, Property> {
   const all: Record<string, Property> = {}
-  for (const name of invariants) all[name] = judgedBeyond(on.always(specification.sentence(name), specification.invariant(name)))
+  for (const name of invariants) all[name] = includeOutsideStates(on.always(specification.sentence(name), specification.invariant(name)))
   for (const name of properties) {
     const claims = specification.claims(name)
     // The property quantifies over an empty set, so it holds vacuously.
@@ -246,12 +246,12 @@ function propertiesOf(
 }
 
 /** Makes a property apply to states outside the CONSTRAINT too, since TLC checks a state before it discards it. */
-function judgedBeyond(property: Property): Property {
+function includeOutsideStates(property: Property): Property {
   return { ...(property as StateProperty), isOfExits: true }
 }
 
 /** Compiles `P => F` for a state predicate P, which restricts F to behaviours whose initial state satisfies P. */
-function beginningWith(
+function conditionalProperty(
   on: PropertyBuilder<Layout>,
   specification: Specification,
   name: string,
@@ -263,7 +263,7 @@ function beginningWith(
   const from = specification.holds(condition)
   if (then.kind === 'begins') {
     const isSo = specification.holds(then)
-    return judgedBeyond(on.always(name, (s) => !specification.isInitial(s as Cells) || !from(s as Cells) || isSo(s as Cells)))
+    return includeOutsideStates(on.always(name, (s) => !specification.isInitial(s as Cells) || !from(s as Cells) || isSo(s as Cells)))
   }
   if (then.kind === 'always') return on.remains(specification.sentence(name), from, specification.holds(then))
   if (then.kind === 'eventually')
@@ -278,15 +278,15 @@ function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, n
   const sentence = specification.sentence(name)
   switch (claim.kind) {
     case 'begins':
-      return judgedBeyond(on.always(sentence, specification.holdsAtFirst(claim)))
+      return includeOutsideStates(on.always(sentence, specification.holdsAtFirst(claim)))
     case 'always':
-      return judgedBeyond(on.always(sentence, specification.holds(claim)))
+      return includeOutsideStates(on.always(sentence, specification.holds(claim)))
     case 'steps':
       return { ...(on.step(sentence, specification.holdsOfSteps(claim) as never) as StepProperty), isOfExits: true }
     case 'leadsTo':
       return on.leadsTo(sentence, specification.holds(claim.from), specification.holds(claim.to))
     case 'from':
-      return beginningWith(on, specification, name, claim)
+      return conditionalProperty(on, specification, name, claim)
     case 'alwaysEventually':
       return on.alwaysEventually(
         sentence,
@@ -296,7 +296,7 @@ function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, n
     case 'takes':
       return on.alwaysEventually(sentence, () => false, specification.holdsOfSteps(claim) as never)
     case 'fair': {
-      const { takes, enabled } = stepsOf(specification, claim)
+      const { takes, enabled } = compileFairSteps(specification, claim)
       const isDisabled = (s: unknown): boolean => !enabled(s as Cells)
       return claim.strength === 'weak'
         ? on.alwaysEventually(sentence, isDisabled, takes as never)

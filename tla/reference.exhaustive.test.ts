@@ -22,7 +22,7 @@ describe('random specifications match the reference interpreter', () => {
       const drawn = randomSpecification(seeded(at))
       const reference = new Reference(`---- MODULE Test ----\n${drawn.text}\n====`)
       if (reference.states.length <= statesMax)
-        expect(found(drawn, at % 2 === 0), `${at}\n${drawn.text}`).toEqual(expected(drawn, reference))
+        expect(actual(drawn, at % 2 === 0), `${at}\n${drawn.text}`).toEqual(expected(drawn, reference))
     }
   })
 })
@@ -57,7 +57,7 @@ function expected({ promises }: RandomSpecification, reference: Reference): Reco
 }
 
 /** @param isInstance whether to check it through an INSTANCE that renames the variables */
-function found({ text, variables }: RandomSpecification, isInstance: boolean): Record<string, unknown> {
+function actual({ text, variables }: RandomSpecification, isInstance: boolean): Record<string, unknown> {
   const names = ['Spec', 'Typed', 'Always', 'Stepwise', 'Again', 'Unsettled', 'Finally', 'Leads']
   const around = [
     `VARIABLES ${variables.map((name) => `its_${name}`).join(', ')}`,

@@ -1,48 +1,48 @@
 /** Compiles a module and its configuration into initial states, actions and properties. */
-import type { Likeness } from '../checker/language/model.ts'
+import type { StateEquivalence } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
-import { Actions } from './semantics/actions.ts'
+import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
-import { opened, openedInvariant } from './semantics/calls.ts'
-import { early, failure, type Go } from './semantics/code.ts'
+import { expandDefinition, expandInvariant } from './semantics/calls.ts'
+import { tryEvaluate, failure, type Continuation } from './semantics/code.ts'
 import { Compiler } from './semantics/expressions.ts'
 import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
-import { partsOfInvariant } from './semantics/invariants.ts'
-import { stateOf, TlaMachine } from './semantics/machine.ts'
+import { splitInvariant } from './semantics/invariants.ts'
+import { storeFromValues, TlaMachine } from './semantics/machine.ts'
 import { Modules, type ReadModule } from './semantics/modules.ts'
 import type { Formula } from './semantics/scope.ts'
-import { treatsAlike } from './semantics/static-symmetry.ts'
+import { isSyntacticallySymmetric } from './semantics/static-symmetry.ts'
 import { type Cells, Storage } from './semantics/store.ts'
-import { permutedIn } from './semantics/symmetry.ts'
-import { type Way, waysOf } from './subactions.ts'
+import { symmetrySetsOf } from './semantics/symmetry.ts'
+import { type Subaction, compileSubactions } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import type { Expression, Module, SourcePlace } from './syntax/tree.ts'
 import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
 
-type Promised = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
+type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 
 export class Specification {
   readonly storage: Storage
-  readonly actions: ReadonlyMap<string, readonly Way[]>
+  readonly actions: ReadonlyMap<string, readonly Subaction[]>
   readonly #machine = new TlaMachine()
   readonly #compiler: Compiler
   readonly #initial: readonly (readonly TlaValue[])[]
-  readonly #search: Actions
+  readonly #search: ActionCompiler
   readonly #modules: Modules
   readonly #configuration: TlcConfiguration
   readonly #actionConstraints: readonly (() => boolean)[]
   /** The property conjuncts to check on steps that an ACTION_CONSTRAINT excludes. */
   readonly #claims: readonly TemporalClaim[]
   /** The conjuncts of the specification other than Init and [][Next]_vars. */
-  readonly promises: readonly Promised[]
+  readonly fairnessClaims: readonly FairnessClaim[]
 
   constructor(module: Module, read: ReadModule, configuration: TlcConfiguration) {
     this.#configuration = configuration
     this.#modules = new Modules(this.#machine, read, configuration)
     const modules = this.#modules
     this.#compiler = new Compiler(this.#machine, {
-      enabled: (action, scope) => ({ run: this.#finds(action, scope, true), level: 1, from: 0 }),
-      taken: (action, scope) => ({ run: this.#finds(action, scope, false), level: 2, from: 0 }),
+      enabled: (action, scope) => ({ run: this.#compileActionTest(action, scope, true), level: 1, from: 0 }),
+      taken: (action, scope) => ({ run: this.#compileActionTest(action, scope, false), level: 2, from: 0 }),
       instance: (binding, args, scope, place) => modules.instance(binding, args, scope, place),
       define: (definitions, scope) => {
         const inner = scope.with([])
@@ -50,45 +50,45 @@ export class Specification {
         return inner
       },
     })
-    this.#search = new Actions(this.#compiler)
+    this.#search = new ActionCompiler(this.#compiler)
     modules.load(module)
     this.#checkAssumptions()
-    const { init, next, promises } = this.#behaviour(module)
-    this.promises = promises
+    const { init, next, fairnessClaims: promises } = this.#behaviour(module)
+    this.fairnessClaims = promises
     const initial = this.#initialStates(init)
     this.#initial = initial
     if (initial.length === 0) throw failure(init[0]?.body.place, 'there is no initial state')
     this.#findRanges()
     this.storage = new Storage(this.#machine.names, initial, this.#machine.ranges)
     this.#actionConstraints = configuration.actionConstraints.map((name) => this.#compiler.formula(this.#named(name)))
-    const judged = this.leavesOutSteps ? configuration.properties : []
-    this.#claims = judged.flatMap((name) => this.claims(name).map((claim) => this.#unconditional(claim)))
-    this.actions = waysOf(next, {
+    const propertyNames = this.hasActionConstraints ? configuration.properties : []
+    this.#claims = propertyNames.flatMap((name) => this.claims(name).map((claim) => this.#unconditional(claim)))
+    this.actions = compileSubactions(next, {
       compiler: this.#compiler,
       search: this.#search,
       storage: this.storage,
-      isKept: () => !this.#isConstrained || this.#isKept(),
+      shouldExplore: () => !this.#isConstrained || this.#shouldExploreStep(),
     })
   }
 
   /** Returns the symmetry sets of a SYMMETRY definition, or null if its form is unsupported. */
-  permuted(name: string): readonly (readonly ModelValue[])[] | null {
+  symmetrySets(name: string): readonly (readonly ModelValue[])[] | null {
     const { body, scope } = this.#named(name)
-    return permutedIn(this.#compiler.code(body, scope, 'now').run() as Operand)
+    return symmetrySetsOf(this.#compiler.code(body, scope, 'now').run() as Operand)
   }
 
   /** Returns true if the behaviour, properties and constraints are all syntactically symmetric. */
-  treatsAlike(isFixed: (value: Operand) => boolean): boolean {
+  isSymmetric(isFixed: (value: Operand) => boolean): boolean {
     const { specification, init, next, invariants, properties, constraints, actionConstraints } = this.#configuration
     const names = [specification, init, next, ...invariants, ...properties, ...constraints, ...actionConstraints]
     const formulas = names.flatMap((name) => (name === null ? [] : [this.#named(name)]))
-    return treatsAlike(this.#compiler, formulas, isFixed)
+    return isSyntacticallySymmetric(this.#compiler, formulas, isFixed)
   }
 
   /** Infers the ranges of set variables from type invariants such as `open \subseteq Clients`. */
   #findRanges(): void {
     const look = (formula: Formula): void => {
-      const { body, scope, fresh } = openedInvariant(this.#compiler, formula)
+      const { body, scope, fresh } = expandInvariant(this.#compiler, formula)
       if (body.kind === 'and') for (const part of body.parts) look({ body: part, scope, fresh })
       if (body.kind !== 'name' || !['\\in', '\\subseteq'].includes(body.name)) return
       const [element, set] = body.args as [Expression, Expression]
@@ -96,7 +96,7 @@ export class Specification {
       const { binding } = element.kind === 'name' ? this.#compiler.resolve(element, scope) : { binding: null }
       if (range === undefined || binding?.kind !== 'variable') return
       const code = this.#compiler.code(range, scope, 'now')
-      const value = code.level === 0 && code.from === Number.POSITIVE_INFINITY ? early(code.run) : null
+      const value = code.level === 0 && code.from === Number.POSITIVE_INFINITY ? tryEvaluate(code.run) : null
       if (value instanceof ListedSet || value instanceof LazySet) this.#machine.ranges.set(binding.index, value)
     }
     for (const name of this.#configuration.invariants) look(this.#named(name))
@@ -115,7 +115,7 @@ export class Specification {
   #behaviour(module: Module): {
     readonly init: readonly Formula[]
     readonly next: Formula
-    readonly promises: readonly Promised[]
+    readonly fairnessClaims: readonly FairnessClaim[]
   } {
     const { specification, init, next } = this.#configuration
     const { root } = this.#modules
@@ -124,20 +124,20 @@ export class Specification {
     // A module without variables or a behaviour only has its assumptions checked.
     if (specification === null && init === null && next === null && this.#machine.names.length === 0) {
       const nothing = (value: boolean): Formula => ({ body: { place, kind: 'literal', value }, scope: root, fresh: [] })
-      return { init: [nothing(true)], next: nothing(false), promises: [] }
+      return { init: [nothing(true)], next: nothing(false), fairnessClaims: [] }
     }
     if (specification === null) {
       if (init === null || next === null)
         throw new UserError('bad-file', 'the configuration names no behaviour; add SPECIFICATION Spec, or INIT and NEXT')
-      return { init: [named(init)], next: named(next), promises: [] }
+      return { init: [named(init)], next: named(next), fairnessClaims: [] }
     }
     if (init !== null || next !== null)
       throw new UserError('bad-file', 'the configuration names two behaviours; remove SPECIFICATION, or INIT and NEXT')
-    const claims = claimsOf(this.#compiler, named(specification)).flatMap((claim) => this.#promised(claim))
+    const claims = claimsOf(this.#compiler, named(specification)).flatMap((claim) => this.#resolveConstantCondition(claim))
     const steps = claims.flatMap((claim) => (claim.kind === 'steps' ? [claim] : []))
     const [step] = steps
     if (step?.body.kind !== 'box' || steps.length > 1) throw failure(place, `${specification} must have one part [][Next]_vars`)
-    const [free] = this.#outside({ ...step, body: step.body.variables })
+    const [free] = this.#uncoveredVariables({ ...step, body: step.body.variables })
     if (free !== undefined)
       throw failure(
         step.body.variables.place,
@@ -152,20 +152,20 @@ export class Specification {
     return {
       init: claims.flatMap((claim) => (claim.kind === 'begins' ? [claim] : [])),
       next: { body: step.body.action, scope: step.scope, fresh: step.fresh },
-      promises: claims.flatMap((claim) => (claim.kind === 'fair' || claim.kind === 'last' ? [claim] : [])),
+      fairnessClaims: claims.flatMap((claim) => (claim.kind === 'fair' || claim.kind === 'last' ? [claim] : [])),
     }
   }
 
   /** Resolves a constant condition, as in `IsFair => WF_vars(Next)`, to the consequent or to nothing. */
-  #promised(claim: TemporalClaim): TemporalClaim[] {
+  #resolveConstantCondition(claim: TemporalClaim): TemporalClaim[] {
     if (claim.kind !== 'from' || this.#compiler.code(claim.condition.body, claim.condition.scope, 'now').level > 0) return [claim]
-    return this.#compiler.formula(claim.condition)() ? this.#promised(claim.then) : []
+    return this.#compiler.formula(claim.condition)() ? this.#resolveConstantCondition(claim.then) : []
   }
 
   #initialStates(init: readonly Formula[]): (readonly TlaValue[])[] {
     const machine = this.#machine
     const found = new Map<TlaValue, readonly TlaValue[]>()
-    const end: Go = () => {
+    const end: Continuation = () => {
       const state = machine.names.map((name, variable) => {
         if (machine.next[variable] === undefined) throw failure(init[0]?.body.place, `Init gives ${name} no value`)
         return machine.nextOf(variable)
@@ -176,19 +176,19 @@ export class Specification {
     }
     machine.next = machine.names.map(() => undefined)
     for (const { fresh } of init) for (const slot of fresh) machine.locals[slot] = undefined
-    init.reduceRight<Go>((go, { body, scope }) => this.#search.search(body, scope, 'next', go), end)()
+    init.reduceRight<Continuation>((go, { body, scope }) => this.#search.search(body, scope, 'next', go), end)()
     return [...found.values()]
   }
 
-  get leavesOutSteps(): boolean {
+  get hasActionConstraints(): boolean {
     return this.#actionConstraints.length > 0
   }
 
   /** Returns true if the state has a successor, ignoring ACTION_CONSTRAINT. */
-  canGoOn(s: Cells): boolean {
+  hasSuccessor(s: Cells): boolean {
     this.#isConstrained = false
     try {
-      return [...this.actions.values()].some((ways) => ways.some((way) => way.outcomes(s).length > 0))
+      return [...this.actions.values()].some((subactions) => subactions.some((subaction) => subaction.outcomes(s).length > 0))
     } finally {
       this.#isConstrained = true
     }
@@ -196,7 +196,7 @@ export class Specification {
   #isConstrained = true
 
   /** Compiles `ENABLED action` if `isAny` is set, and otherwise a test that `action` allows the assigned next state. */
-  #finds(action: Expression, scope: Formula['scope'], isAny: boolean): () => boolean {
+  #compileActionTest(action: Expression, scope: Formula['scope'], isAny: boolean): () => boolean {
     const machine = this.#machine
     const { choices } = this.#search
     const before = choices.count
@@ -232,22 +232,22 @@ export class Specification {
     return this.#inState(this.#compiler.formula(formula))
   }
 
-  #inState<T>(ask: () => T): (s: Cells) => T {
+  #inState<T>(evaluate: () => T): (s: Cells) => T {
     return (s) => {
       this.#machine.store = this.storage.of(s)
       this.#machine.after = null
       this.#machine.next = []
-      return ask()
+      return evaluate()
     }
   }
 
   /** Compiles a VIEW to its tuple components, so that each has a small read set. */
-  view(name: string): Likeness['parts'] {
-    const partsOf = (formula: Formula): Likeness['parts'] => {
-      const { body, ...inside } = opened(this.#compiler, formula)
+  view(name: string): StateEquivalence['parts'] {
+    const partsOf = (formula: Formula): StateEquivalence['parts'] => {
+      const { body, ...inside } = expandDefinition(this.#compiler, formula)
       if (body.kind === 'tuple') return body.elements.flatMap((element) => partsOf({ ...inside, body: element }))
       const binding = body.kind === 'name' && body.args.length === 0 ? this.#compiler.resolve(body, inside.scope).binding : null
-      const place = binding?.kind === 'variable' ? this.storage.placeOf(binding.index) : null
+      const place = binding?.kind === 'variable' ? this.storage.layoutOf(binding.index) : null
       return place?.isSet === false ? place.part.slots : [this.#inState(this.#compiler.value({ ...inside, body }))]
     }
     return partsOf(this.#named(name))
@@ -263,28 +263,28 @@ export class Specification {
    * Returns true if the step just generated should be explored. TLC also checks steps that ACTION_CONSTRAINT excludes, so an excluded step
    * is explored if it violates a property.
    */
-  #isKept(): boolean {
-    return this.#actionConstraints.every((test) => test()) || !this.#isGoodStep() || this.#machine.inNext(() => !this.#isGood(), [])
+  #shouldExploreStep(): boolean {
+    return this.#actionConstraints.every((test) => test()) || !this.#actionPropertiesHold() || this.#machine.inNext(() => !this.#invariantsHold(), [])
   }
 
   /** Returns true if the machine's current state satisfies every invariant. */
-  #isGood(): boolean {
+  #invariantsHold(): boolean {
     this.#invariants ??= [
       ...this.#configuration.invariants.flatMap((name) => [...this.#parts(name).values()]),
-      ...this.#claimed('always').map((formula) => this.#compiler.formula(formula)),
+      ...this.#claimsOfKind('always').map((formula) => this.#compiler.formula(formula)),
     ]
     return this.#invariants.every((test) => test())
   }
   #invariants: readonly (() => boolean)[] | null = null
 
   /** Returns true if the step just generated satisfies every action property. */
-  #isGoodStep(): boolean {
-    this.#steps ??= this.#claimed('steps').map((formula) => this.#compiler.formula(formula))
+  #actionPropertiesHold(): boolean {
+    this.#steps ??= this.#claimsOfKind('steps').map((formula) => this.#compiler.formula(formula))
     return this.#steps.every((test) => test())
   }
   #steps: readonly (() => boolean)[] | null = null
 
-  #claimed(kind: 'always' | 'steps'): Formula[] {
+  #claimsOfKind(kind: 'always' | 'steps'): Formula[] {
     return this.#claims.flatMap((claim) => (claim.kind === kind ? [claim] : []))
   }
 
@@ -296,8 +296,8 @@ export class Specification {
   /** A predicate per subaction that checks its `Assert` calls, or null if there are none. */
   get asserts(): Readonly<Record<string, (s: Cells) => true | string>> | null {
     if (!this.#modules.uses('Assert')) return null
-    const ways = [...this.actions].flatMap(([name, all]) => all.map((way) => [[name, ...way.args].join(' '), way.keepsAsserts] as const))
-    return ways.length === 0 ? null : Object.fromEntries(ways)
+    const subactions = [...this.actions].flatMap(([name, all]) => all.map((subaction) => [[name, ...subaction.args].join(' '), subaction.checkAsserts] as const))
+    return subactions.length === 0 ? null : Object.fromEntries(subactions)
   }
 
   /** Returns the source text of a definition, shortened to fit a line. */
@@ -315,7 +315,7 @@ export class Specification {
   }
 
   #parts(name: string): ReadonlyMap<string, () => boolean> {
-    return partsOfInvariant(this.#compiler, name, this.#named(name), (variable) => this.storage.partsOf(variable))
+    return splitInvariant(this.#compiler, name, this.#named(name), (variable) => this.storage.partsOf(variable))
   }
 
   claims(name: string): TemporalClaim[] {
@@ -330,7 +330,7 @@ export class Specification {
   holdsInitially(formula: Formula): 'all' | 'some' | 'none' {
     const test = this.#compiler.formula(formula)
     const count = this.#initial.filter((state) => {
-      this.#machine.store = stateOf(state)
+      this.#machine.store = storeFromValues(state)
       this.#machine.after = null
       return test()
     }).length
@@ -362,18 +362,18 @@ export class Specification {
     return this.#inStep(this.#compiler.value(this.#named(name)))
   }
 
-  #inStep<T>(ask: () => T): (before: Cells, after: Cells) => T {
+  #inStep<T>(evaluate: () => T): (before: Cells, after: Cells) => T {
     return (before, after) => {
       this.#machine.store = this.storage.of(before)
       this.#machine.after = this.storage.of(after)
-      return ask()
+      return evaluate()
     }
   }
 
   /** Returns the variables that can change while a subscript such as `vars` stays unchanged. */
-  #outside(formula: Formula): readonly string[] {
+  #uncoveredVariables(formula: Formula): readonly string[] {
     const variablesIn = (one: Formula, isJoined = false): readonly string[] => {
-      const { body, ...inside } = opened(this.#compiler, one)
+      const { body, ...inside } = expandDefinition(this.#compiler, one)
       const into = (parts: readonly Expression[], areJoined: boolean): readonly string[] =>
         parts.flatMap((part) => variablesIn({ ...inside, body: part }, areJoined))
       if (body.kind === 'tuple') return into(body.elements, false)
@@ -388,13 +388,13 @@ export class Specification {
       const { binding } = this.#compiler.resolve(body, inside.scope)
       return binding.kind === 'variable' && !isJoined ? [binding.name] : []
     }
-    const known = variablesIn(formula)
-    return this.#machine.names.filter((name) => !known.includes(name))
+    const covered = variablesIn(formula)
+    return this.#machine.names.filter((name) => !covered.includes(name))
   }
 
   /** Returns the alternatives of a fairness condition's action, or null if its subscript omits a variable. */
   alternativesIn({ steps, ...formula }: Extract<TemporalClaim, { kind: 'fair' }>): readonly Alternative[] | null {
-    if (steps.kind !== 'angle' || this.#outside({ ...formula, body: steps.variables }).length > 0) return null
+    if (steps.kind !== 'angle' || this.#uncoveredVariables({ ...formula, body: steps.variables }).length > 0) return null
     return alternativesOf(this.#compiler, formula, { name: '', args: [] })
   }
 }

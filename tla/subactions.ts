@@ -1,17 +1,17 @@
 /** Compiles the disjuncts of Next into subactions, which become the actions of the model. */
-import type { Actions } from './semantics/actions.ts'
+import type { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
-import { FailedAssert, failure, type Go } from './semantics/code.ts'
+import { FailedAssert, failure, type Continuation } from './semantics/code.ts'
 import type { Compiler } from './semantics/expressions.ts'
-import { afresh } from './semantics/locals.ts'
+import { withClearedSlots } from './semantics/locals.ts'
 import type { TlaMachine } from './semantics/machine.ts'
 import type { Formula } from './semantics/scope.ts'
-import { answers, type Cells, type Storage, type StoreReads } from './semantics/store.ts'
+import { matchesReads, type Cells, type Storage, type StoreReads } from './semantics/store.ts'
 import type { SourcePlace } from './syntax/tree.ts'
 import { textOf } from './values/value.ts'
 
 /** The compiled alternatives of Next that share a name and arguments. */
-export interface Way {
+export interface Subaction {
   readonly args: readonly string[]
   readonly alternatives: readonly Alternative[]
   /** The source of the first alternative. */
@@ -22,11 +22,11 @@ export interface Way {
   outcomes(s: Cells): string[][]
   take(s: Cells, outcome: readonly string[]): void
   /** Returns the message of a failing `Assert`, or true if none fails. */
-  keepsAsserts(s: Cells): true | string
+  checkAsserts(s: Cells): true | string
 }
 
 /** The successors of a subaction, valid for every state that matches `reads`. */
-interface Found {
+interface CachedSuccessors {
   readonly reads: StoreReads
   readonly outcomes: string[][]
   readonly changes: ReadonlyMap<string, TlaMachine['next']>
@@ -34,14 +34,14 @@ interface Found {
 
 interface Context {
   readonly compiler: Compiler
-  readonly search: Actions
+  readonly search: ActionCompiler
   readonly storage: Storage
   /** Returns true if the step just generated should be explored. */
-  readonly isKept: () => boolean
+  readonly shouldExplore: () => boolean
 }
 
 /** Returns the subactions of Next, grouped by operator name. */
-export function waysOf(next: Formula, context: Context): ReadonlyMap<string, readonly Way[]> {
+export function compileSubactions(next: Formula, context: Context): ReadonlyMap<string, readonly Subaction[]> {
   const byName = new Map<string, Map<string, Alternative[]>>()
   for (const alternative of alternativesOf(context.compiler, next, { name: 'Next', args: [] })) {
     const named = byName.get(alternative.name) ?? new Map<string, Alternative[]>()
@@ -49,31 +49,31 @@ export function waysOf(next: Formula, context: Context): ReadonlyMap<string, rea
     const args = alternative.args.join(', ')
     named.set(args, [...(named.get(args) ?? []), alternative])
   }
-  return new Map([...byName].map(([name, instances]) => [name, [...instances.values()].map((all) => wayOf(all, context))]))
+  return new Map([...byName].map(([name, instances]) => [name, [...instances.values()].map((all) => compileSubaction(all, context))]))
 }
 
-function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, search, storage, isKept }: Context): Way {
+function compileSubaction(alternatives: readonly Alternative[], { compiler: { machine }, search, storage, shouldExplore: isKept }: Context): Subaction {
   const { names } = machine
   const { choices } = search
   let found: () => boolean = () => false
   const end =
-    (place: SourcePlace): Go =>
+    (place: SourcePlace): Continuation =>
     () => {
       for (const [variable, name] of names.entries())
         if (machine.next[variable] === undefined) throw failure(place, `this action gives ${name}' no value; add UNCHANGED ${name}`)
       return isKept() && found()
     }
   const before = choices.count
-  const gos = alternatives.map(({ body, scope, fresh, guards }) => {
+  const searches = alternatives.map(({ body, scope, fresh, guards }) => {
     const go = guards.reduceRight(
       (then, guard) => search.search(guard.body, guard.scope, 'now', then),
       search.search(body, scope, 'now', end(body.place)),
     )
-    return afresh(machine, fresh, go)
+    return withClearedSlots(machine, fresh, go)
   })
   const isChoice = alternatives.length > 1 || choices.count > before
-  let last: Found | null = null
-  const lookAt = (s: Cells): Found => {
+  let last: CachedSuccessors | null = null
+  const computeSuccessors = (s: Cells): CachedSuccessors => {
     const outcomes: string[][] = []
     const changes = new Map<string, TlaMachine['next']>()
     const state = storage.of(s)
@@ -90,7 +90,7 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       changes.set(keyOf(outcome), [...machine.next])
       return false
     }
-    for (const go of gos) go()
+    for (const go of searches) go()
     if (!isChoice && outcomes.length > 1) throw failure(alternatives[0]?.body.place, hiddenChoice)
     last = { reads: state.reads, outcomes, changes }
     return last
@@ -102,14 +102,14 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     isChoice,
     outcomes: (s) => {
       try {
-        return lookAt(s).outcomes
+        return computeSuccessors(s).outcomes
       } catch (error) {
         throw error instanceof FailedAssert ? failure(undefined, `${error.message}; ${beyondAssert}`) : error
       }
     },
-    keepsAsserts: (s) => {
+    checkAsserts: (s) => {
       try {
-        lookAt(s)
+        computeSuccessors(s)
       } catch (error) {
         // Other errors are reported when the action itself runs.
         if (error instanceof FailedAssert) return error.message
@@ -118,8 +118,8 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     },
     // Performs the same reads in the same order on a cache hit and on a miss.
     take: (s, outcome) => {
-      const known = last !== null && answers(s, last.reads) ? last : lookAt(s)
-      storage.write(s, known.changes.get(keyOf(outcome)) as TlaMachine['next'])
+      const successors = last !== null && matchesReads(s, last.reads) ? last : computeSuccessors(s)
+      storage.write(s, successors.changes.get(keyOf(outcome)) as TlaMachine['next'])
     },
   }
 }

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { type Simulation, UserError } from '../checker/index.ts'
 import { groupBy } from '../core/collections.ts'
-import { beginning, continuations, initialPaths, type StatePath, shorter } from './fuzz/path.ts'
+import { pathPrefix, continuations, initialPaths, type StatePath, shrinkPath } from './fuzz/path.ts'
 
 export interface PathOptions {
   /** The maximum number of steps. */
@@ -29,12 +29,12 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
   }
 
   override generate(random: fc.Random): fc.Value<StatePath> {
-    const one = <T>(among: readonly T[]): T | undefined => (among.length === 0 ? undefined : among[random.nextInt(0, among.length - 1)])
-    const initial = one(this.#initial)
+    const pick = <T>(among: readonly T[]): T | undefined => (among.length === 0 ? undefined : among[random.nextInt(0, among.length - 1)])
+    const initial = pick(this.#initial)
     if (initial === undefined) throw new UserError('bad-model', 'no initial state of the model is within its boundary')
     let path: StatePath = initial
     while (path.transitions.length < this.#options.maxLength) {
-      const next: StatePath | undefined = one(one(byAction(continuations(this.#sim, path))) ?? [])
+      const next: StatePath | undefined = pick(pick(groupByAction(continuations(this.#sim, path))) ?? [])
       if (next === undefined) break
       path = next
     }
@@ -46,19 +46,19 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
   }
 
   override shrink(path: StatePath): fc.Stream<fc.Value<StatePath>> {
-    return fc.stream(this.#smaller(path)).map((candidate) => new fc.Value(candidate, undefined))
+    return fc.stream(this.#shrinkCandidates(path)).map((candidate) => new fc.Value(candidate, undefined))
   }
 
-  *#smaller(path: StatePath): Generator<StatePath, void, undefined> {
+  *#shrinkCandidates(path: StatePath): Generator<StatePath, void, undefined> {
     const { needed = () => undefined, isThorough = false } = this.#options
     const steps = needed(path) ?? path.transitions.length
-    if (steps < path.transitions.length) yield beginning(path, steps)
-    yield* shorter(this.#sim, path, isThorough)
+    if (steps < path.transitions.length) yield pathPrefix(path, steps)
+    yield* shrinkPath(this.#sim, path, isThorough)
   }
 }
 
 /** A shrunk path on which the test fails. */
-export interface Failing {
+export interface ShrunkPath {
   readonly path: StatePath
   /** The number of successful shrinks. */
   readonly shrinks: number
@@ -69,16 +69,16 @@ export interface Failing {
  *
  * @param test Resolves to true if the implementation conforms on the path.
  */
-export async function failingPath(
+export async function findFailingPath(
   paths: PathArbitrary,
   seed: number,
   test: (path: StatePath) => Promise<boolean>,
-): Promise<Failing | null> {
+): Promise<ShrunkPath | null> {
   const { counterexample, numShrinks } = await fc.check(fc.asyncProperty(paths, test), { seed, numRuns: 1 })
   return counterexample === null ? null : { path: counterexample[0], shrinks: numShrinks }
 }
 
 /** Groups paths by their last action, so that an action with many instances does not dominate the random choice. */
-function byAction(paths: readonly StatePath[]): readonly (readonly StatePath[])[] {
+function groupByAction(paths: readonly StatePath[]): readonly (readonly StatePath[])[] {
   return Object.values(groupBy(paths, ({ transitions }) => transitions.at(-1)?.action ?? ''))
 }

@@ -1,7 +1,7 @@
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import type { Program } from '../language/program.ts'
-import { type Judgement, requireJudgement, type StepProperty, wrongText } from '../language/properties.ts'
+import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
 import type { SlotAccess } from '../language/slots.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { Probes } from '../memo/projections.ts'
@@ -10,7 +10,7 @@ import { Trie } from '../memo/trie.ts'
 import type { SlotValues } from './slot-values.ts'
 import type { StepFailure } from './step-checks.ts'
 
-interface WholeStepCheck {
+interface ActionPropertyCheck {
   readonly property: string
   readonly sentence: string
   readonly judgement: MemoizedFunction<Judgement>
@@ -20,14 +20,14 @@ interface WholeStepCheck {
  * Evaluates action properties: predicates over the whole state before and after a step. The two states are treated as one state with twice
  * as many slots, so a predicate is memoized by its read set like any other function of the model.
  */
-export class WholeSteps {
-  readonly #checks: readonly WholeStepCheck[]
+export class ActionPropertyChecker {
+  readonly #checks: readonly ActionPropertyCheck[]
   readonly #probes: Probes
   readonly #slots: number
   readonly #pair: Int32Array
   /** Caches, per probe, whether it compares the same path of the same slot before and after the step. */
-  readonly #comparesTwins: boolean[] = []
-  readonly #judging: (what: string, check: StepProperty['check']) => MemoizedFunction<Judgement>
+  readonly #comparesSamePath: boolean[] = []
+  readonly #memoize: (label: string, check: StepProperty['check']) => MemoizedFunction<Judgement>
 
   constructor(program: Program, memo: MemoContext, values: SlotValues) {
     const { slots } = program.shape
@@ -35,7 +35,7 @@ export class WholeSteps {
     this.#slots = count
     this.#pair = new Int32Array(2 * count)
     const impossible = (): never => invariant(false, 'a check of steps changes nothing') as never
-    const seen: TrackedValues = {
+    const pairValues: TrackedValues = {
       terms: values.terms,
       nameOf: (slot) => `${values.nameOf(slot % count)} ${slot < count ? 'before' : 'after'} the step`,
       valueOf: (slot, id) => values.valueOf(slot % count, id),
@@ -52,27 +52,27 @@ export class WholeSteps {
       domainOf: (slot) => values.familyOf[slot % count] as number,
       termOf: (slot, id) => values.termOf(slot % count, id),
       sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
-      ...seen,
+      ...pairValues,
     })
-    const tracker = new Tracker(seen, this.#probes, memo.tracker.missing, count)
-    const own: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, runs: 0 }
-    const later = shifted(tracker, count)
-    this.#judging = (what, check) => {
+    const tracker = new Tracker(pairValues, this.#probes, memo.tracker.missing, count)
+    const pairContext: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, runs: 0 }
+    const afterAccess = shiftAccess(tracker, count)
+    this.#memoize = (label, check) => {
       const run = (): Judgement => {
         memo.runs++
-        return requireJudgement(check(...program.shape.buildStep(tracker, later, tracker.isUnchanged)), 'step')
+        return requireJudgement(check(...program.shape.buildStep(tracker, afterAccess, tracker.isUnchanged)), 'step')
       }
-      return new MemoizedFunction(own, new MemoPolicy(true), `${what} of model ${program.model.name}`, run, Object.is)
+      return new MemoizedFunction(pairContext, new MemoPolicy(true), `${label} of model ${program.model.name}`, run, Object.is)
     }
     this.#checks = [...program.properties].flatMap(([property, definition]) => {
       if (definition.kind !== 'step' || definition.slot !== null) return []
-      return [{ property, sentence: definition.sentence, judgement: this.#judging(`property ${property}`, definition.check) }]
+      return [{ property, sentence: definition.sentence, judgement: this.#memoize(`property ${property}`, definition.check) }]
     })
   }
 
   /** Returns a memoized version of a two-state predicate. `label` names it in error messages. */
-  test(what: string, check: StepProperty['check']): (before: Int32Array, after: Int32Array) => boolean {
-    const judgement = this.#judging(what, (before, after) => requireJudgement(check(before, after), 'eventually'))
+  memoizePredicate(label: string, check: StepProperty['check']): (before: Int32Array, after: Int32Array) => boolean {
+    const judgement = this.#memoize(label, (before, after) => requireJudgement(check(before, after), 'eventually'))
     return (before, after) => {
       this.#pair.set(before)
       this.#pair.set(after, this.#slots)
@@ -80,7 +80,7 @@ export class WholeSteps {
     }
   }
 
-  get areAsked(): boolean {
+  get hasProperties(): boolean {
     return this.#checks.length > 0
   }
 
@@ -89,16 +89,16 @@ export class WholeSteps {
    * @param changes the new value of each slot that the step changes
    * @param reads receives the slots that the result depends on
    */
-  judge(before: Int32Array, changes: readonly (readonly [slot: number, value: number])[], reads: number[]): StepFailure[] {
+  check(before: Int32Array, changes: readonly (readonly [slot: number, value: number])[], reads: number[]): StepFailure[] {
     this.#pair.set(before)
     this.#pair.set(before, this.#slots)
     for (const [slot, value] of changes) this.#pair[this.#slots + slot] = value
-    const seen: number[] = []
+    const probesRead: number[] = []
     const failed = this.#checks.flatMap(({ property, sentence, judgement }) => {
-      const result = judgement.call(this.#pair, seen)
-      return result === true ? [] : [{ property, message: wrongText(result, sentence) }]
+      const result = judgement.call(this.#pair, probesRead)
+      return result === true ? [] : [{ property, message: violationMessage(result, sentence) }]
     })
-    for (const slot of this.#probes.slotsOf(seen.filter((probe) => !this.#isAlwaysEqual(probe)))) reads.push(slot % this.#slots)
+    for (const slot of this.#probes.slotsOf(probesRead.filter((probe) => !this.#isAlwaysEqual(probe)))) reads.push(slot % this.#slots)
     return failed
   }
 
@@ -109,17 +109,17 @@ export class WholeSteps {
   #isAlwaysEqual(probe: number): boolean {
     const { slot, part } = this.#probes.partOf(probe)
     if (part?.kind !== 'equals') return false
-    this.#comparesTwins[probe] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
-    return this.#comparesTwins[probe] && this.#pair[slot] === this.#pair[part.otherSlot]
+    this.#comparesSamePath[probe] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
+    return this.#comparesSamePath[probe] && this.#pair[slot] === this.#pair[part.otherSlot]
   }
 }
 
 /** Returns a view of `access` with all slot indexes shifted by `offset`, to address the state after the step. */
-function shifted(access: SlotAccess, by: number): SlotAccess {
+function shiftAccess(access: SlotAccess, offset: number): SlotAccess {
   return {
-    get: (slot) => access.get(slot + by),
-    set: (slot, value) => access.set(slot + by, value),
-    operate: (slot, operation, argument) => access.operate(slot + by, operation, argument),
-    query: (slot, query, argument) => access.query(slot + by, query, argument),
+    get: (slot) => access.get(slot + offset),
+    set: (slot, value) => access.set(slot + offset, value),
+    operate: (slot, operation, argument) => access.operate(slot + offset, operation, argument),
+    query: (slot, query, argument) => access.query(slot + offset, query, argument),
   }
 }

@@ -1,6 +1,6 @@
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Machine } from './machine.ts'
-import { Judge } from './state-properties.ts'
+import { StatePropertyChecker } from './state-properties.ts'
 
 /**
  * Decides which states the search stores: those inside the model's boundary, and those outside that violate a property which also applies
@@ -8,11 +8,11 @@ import { Judge } from './state-properties.ts'
  */
 export class Boundary {
   readonly #inside: MemoizedFunction<boolean>
-  readonly #beyond: Judge | null
+  readonly #outsideChecker: StatePropertyChecker | null
 
-  private constructor(inside: MemoizedFunction<boolean>, beyond: Judge | null) {
+  private constructor(inside: MemoizedFunction<boolean>, outsideChecker: StatePropertyChecker | null) {
     this.#inside = inside
-    this.#beyond = beyond
+    this.#outsideChecker = outsideChecker
   }
 
   /** Returns the model's boundary, or `null` if it has none. */
@@ -23,12 +23,12 @@ export class Boundary {
     const { inside, unless } = keeps
     return new Boundary(
       machine.predicate('boundary', () => inside(machine.view)),
-      unless.size === 0 ? null : new Judge(machine, machine.memoizes, unless),
+      unless.size === 0 ? null : new StatePropertyChecker(machine, machine.memoizes, unless),
     )
   }
 
   get bytes(): number {
-    return this.#beyond?.bytes ?? 0
+    return this.#outsideChecker?.bytes ?? 0
   }
 
   isInside(state: Int32Array): boolean {
@@ -36,15 +36,15 @@ export class Boundary {
   }
 
   /** Returns whether the search should store a state. */
-  ask(state: Int32Array): boolean {
-    return this.#inside.ask(state) || (this.#beyond !== null && this.#beyond.judge(state).length > 0)
+  admits(state: Int32Array): boolean {
+    return this.#inside.ask(state) || (this.#outsideChecker !== null && this.#outsideChecker.check(state).length > 0)
   }
 
   /** Like `admits`, but also appends the probes that the result depends on to `reads`. */
-  call(state: Int32Array, reads: number[]): boolean {
+  admitsWithReads(state: Int32Array, reads: number[]): boolean {
     if (this.#inside.call(state, reads)) return true
-    if (this.#beyond === null) return false
-    const verdict = this.#beyond.verdict(state)
+    if (this.#outsideChecker === null) return false
+    const verdict = this.#outsideChecker.verdict(state)
     reads.push(...verdict.reads)
     return verdict.findings.length > 0
   }

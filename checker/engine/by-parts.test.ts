@@ -4,12 +4,12 @@ import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { cells, ids } from '../language/slots.ts'
-import { parting } from '../memo/lookup.ts'
-import { representing } from '../memo/representatives.ts'
+import { partLookupTuning } from '../memo/lookup.ts'
+import { representativeTuning } from '../memo/representatives.ts'
 import { setForFile } from '../testing/settings.ts'
 
-setForFile(parting, { leaves: 1 })
-setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
+setForFile(partLookupTuning, { leaves: 1 })
+setForFile(representativeTuning, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 function findings(model: Model, memoize: boolean): string[] {
   const { violations } = check(model, { maxViolations: Number.POSITIVE_INFINITY, memoize })

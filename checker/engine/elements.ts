@@ -9,31 +9,31 @@ import { type AccumulatorSlot, cell, type SlotAccess } from '../language/slots.t
 import type { FlatSlot, StateShape } from '../language/state.ts'
 import type { Symmetry } from '../language/symmetry.ts'
 
-interface Bit {
+interface ElementSlot {
   readonly element: Json
   readonly slot: number
 }
 
 /** The boolean slots of one set, indexed by element. */
-class Bits {
-  readonly all: Bit[] = []
-  readonly #byKey: Map<string, Bit> = new Map()
+class ElementSlots {
+  readonly all: ElementSlot[] = []
+  readonly #byKey: Map<string, ElementSlot> = new Map()
   /** Fast path for string elements, which need no canonical key. */
-  readonly #texts: Map<string, Bit> = new Map()
+  readonly #byString: Map<string, ElementSlot> = new Map()
 
-  add(bit: Bit): void {
+  add(bit: ElementSlot): void {
     this.all.push(bit)
-    if (typeof bit.element === 'string') this.#texts.set(bit.element, bit)
+    if (typeof bit.element === 'string') this.#byString.set(bit.element, bit)
     else this.#byKey.set(canonicalKey(bit.element), bit)
   }
 
-  of(element: unknown): Bit | undefined {
-    return typeof element === 'string' ? this.#texts.get(element) : this.#byKey.get(canonicalKey(element))
+  of(element: unknown): ElementSlot | undefined {
+    return typeof element === 'string' ? this.#byString.get(element) : this.#byKey.get(canonicalKey(element))
   }
 }
 
 /** A state shape whose declared set elements have slots of their own. */
-export interface SpreadShape extends StateShape {
+export interface ExpandedShape extends StateShape {
   /** Reassembles the value of a model slot from the engine's slots. */
   readonly gather: (slot: number, valueOf: (slot: number) => Json) => Json
   /** The number of model slots. The element slots follow them. */
@@ -43,25 +43,25 @@ export interface SpreadShape extends StateShape {
 }
 
 /** Adds a boolean slot for each declared element of each set. The model's functions still see whole sets. */
-export function spread(shape: StateShape): SpreadShape {
+export function expandSets(shape: StateShape): ExpandedShape {
   const slots: FlatSlot[] = [...shape.slots]
-  const sets = new Map<number, Bits>()
+  const sets = new Map<number, ElementSlots>()
   for (const [at, { name, slot }] of shape.slots.entries()) {
     if (slot.kind !== 'accumulator' || slot.among === undefined) continue
     const initial = slot.initial() as readonly Json[]
-    const held = new Set(initial.map((element) => canonicalKey(element)))
-    const bits = new Bits()
+    const initialKeys = new Set(initial.map((element) => canonicalKey(element)))
+    const bits = new ElementSlots()
     for (const element of slot.among) {
       if (bits.of(element) !== undefined) continue
       const key = canonicalKey(element)
       const title = `${key} in ${name}`
-      bits.add({ element, slot: slots.push({ name: title, family: title, index: null, slot: cell(held.has(key)) }) - 1 })
+      bits.add({ element, slot: slots.push({ name: title, family: title, index: null, slot: cell(initialKeys.has(key)) }) - 1 })
     }
     const rest = initial.filter((element) => bits.of(element) === undefined)
     slots[at] = { ...(shape.slots[at] as FlatSlot), slot: { ...(slot as AccumulatorSlot<unknown, unknown>), initial: () => rest } }
     sets.set(at, bits)
   }
-  const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ByElement(access, sets))
+  const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ElementAccess(access, sets))
   return {
     slots,
     own: shape.slots.length,
@@ -80,8 +80,8 @@ export function spread(shape: StateShape): SpreadShape {
   }
 }
 
-function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: ReadonlyMap<number, Bits>): Symmetry {
-  const single = new Map([...sets].flatMap(([set, { all }]) => all.map(({ element, slot }) => [slot, { set, element }] as const)))
+function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: ReadonlyMap<number, ElementSlots>): Symmetry {
+  const elementSlots = new Map([...sets].flatMap(([set, { all }]) => all.map(({ element, slot }) => [slot, { set, element }] as const)))
   return {
     ids: symmetry.ids,
     nameOf: (id) => symmetry.nameOf(id),
@@ -89,32 +89,32 @@ function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: Read
     isCertain: symmetry.isCertain === true,
     findUnusedAnnotations: () => symmetry.findUnusedAnnotations?.() ?? [],
     slot: (slot, to) => {
-      const known = single.get(slot)
-      if (known === undefined) return symmetry.slot(slot, to)
-      const { set, element } = known
+      const origin = elementSlots.get(slot)
+      if (origin === undefined) return symmetry.slot(slot, to)
+      const { set, element } = origin
       const after = symmetry.element(set, element, to)
-      const there = sets.get(symmetry.slot(set, to))?.of(after)
-      if (there !== undefined) return there.slot
+      const target = sets.get(symmetry.slot(set, to))?.of(after)
+      if (target !== undefined) return target.slot
       const [one, other] = [element, after].map((each) => JSON.stringify(each))
       throw badModel(`symmetry: ${slots[set]?.name} is expected to have ${one}, but not ${other}; ${symmetry.remedy}`)
     },
-    value: (slot, value, to) => (single.has(slot) ? value : symmetry.value(slot, value, to)),
+    value: (slot, value, to) => (elementSlots.has(slot) ? value : symmetry.value(slot, value, to)),
     element: (slot, element, to) => symmetry.element(slot, element, to),
-    collection: (slot) => (single.has(slot) ? null : symmetry.collection(slot)),
+    collection: (slot) => (elementSlots.has(slot) ? null : symmetry.collection(slot)),
   }
 }
 
 /** Returns a set's sorted members: its undeclared elements and the declared ones whose slot is true. */
-function members({ all }: Bits, others: Json, isSet: (slot: number) => boolean): readonly Json[] {
+function members({ all }: ElementSlots, others: Json, isSet: (slot: number) => boolean): readonly Json[] {
   return sorted([...(others as readonly Json[]), ...all.filter(({ slot }) => isSet(slot)).map(({ element }) => element)])
 }
 
 /** Redirects operations and queries on a set's declared elements to their boolean slots. */
-class ByElement implements SlotAccess {
+class ElementAccess implements SlotAccess {
   readonly #access: SlotAccess
-  readonly #sets: ReadonlyMap<number, Bits>
+  readonly #sets: ReadonlyMap<number, ElementSlots>
 
-  constructor(access: SlotAccess, sets: ReadonlyMap<number, Bits>) {
+  constructor(access: SlotAccess, sets: ReadonlyMap<number, ElementSlots>) {
     this.#access = access
     this.#sets = sets
   }

@@ -1,15 +1,15 @@
 import { PairMap } from '../../core/pair-map.ts'
-import type { Recorded } from '../memo/tracking.ts'
-import { WholeSteps } from './action-properties.ts'
+import type { RecordedEffect } from '../memo/tracking.ts'
+import { ActionPropertyChecker } from './action-properties.ts'
 import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { SuccessorEntry } from './lists.ts'
 import { changeDependsOn } from './operations.ts'
-import { StepChecks } from './step-checks.ts'
+import { StepPropertyChecker } from './step-checks.ts'
 
 /** One outcome of an enabled action instance. */
-export interface Enabled {
+export interface EnabledOutcome {
   readonly instance: number
-  readonly done: Recorded
+  readonly done: RecordedEffect
   /** The outcome ID assigned by `Independence`. */
   readonly number: number
 }
@@ -22,7 +22,7 @@ interface EntryOptions {
 }
 
 /** The slots that a successor list depends on. */
-interface Dependence extends Pick<EntryOptions, 'isJudged'> {
+interface ListDependencies extends Pick<EntryOptions, 'isJudged'> {
   /** Slots for which the list records whether a step changes them. */
   readonly compared: ReadonlySet<number>
   /** Slots that were read whole, and so have the same value in every state that shares the list. */
@@ -31,52 +31,52 @@ interface Dependence extends Pick<EntryOptions, 'isJudged'> {
 
 /** The writes and operations to store in an entry. `changes` holds the new values of the compared slots that change. */
 interface EntryEffect extends Pick<SuccessorEntry, 'writes' | 'operations'> {
-  readonly changes: Recorded['writes']
+  readonly changes: RecordedEffect['writes']
 }
 
 /**
  * Builds the entries of a successor list: each step's writes and operations, and the step properties that it violates. The list is reused
  * for all states that agree on its read set, so anything read here must be added to that set.
  */
-export class Entries {
-  readonly steps: StepChecks
-  readonly wholeSteps: WholeSteps
+export class EntryBuilder {
+  readonly steps: StepPropertyChecker
+  readonly actionProperties: ActionPropertyChecker
   /** The actions that have, or may have, changed a state. Writes to unread slots count, since they are not compared with the old value. */
-  readonly effective: Set<number> = new Set()
+  readonly effectiveActions: Set<number> = new Set()
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   /** Caches of the probes that test whether a slot changes, by slot and value and by slot and operation. */
-  readonly #ofValues: PairMap = new PairMap()
-  readonly #ofOperations: PairMap = new PairMap()
+  readonly #valueProbes: PairMap = new PairMap()
+  readonly #operationProbes: PairMap = new PairMap()
 
   constructor(runtime: Runtime, actions: ActionTable) {
     this.#runtime = runtime
     this.#actions = actions
     const { program, memo, values } = runtime
-    this.steps = new StepChecks(program, memo, values)
-    this.wholeSteps = new WholeSteps(program, memo, values)
+    this.steps = new StepPropertyChecker(program, memo, values)
+    this.actionProperties = new ActionPropertyChecker(program, memo, values)
   }
 
   /**
    * Returns one entry per enabled outcome.
    * @param reads the read set of the guards and effects; receives the further probes that the entries depend on
    */
-  of(enabled: readonly Enabled[], state: Int32Array, reads: number[], { goesByParts, isJudged }: EntryOptions): SuccessorEntry[] {
+  build(enabled: readonly EnabledOutcome[], state: Int32Array, reads: number[], { goesByParts, isJudged }: EntryOptions): SuccessorEntry[] {
     if (enabled.length === 0) return []
     const { probes } = this.#runtime.memo
     const compared = new Set(probes.slotsOf(reads))
-    for (const { done } of enabled) this.#compare(done, compared, reads, goesByParts)
+    for (const { done } of enabled) this.#addChangeProbes(done, compared, reads, goesByParts)
     const whole = goesByParts ? new Set(reads.filter((probe) => probes.isWhole(probe))) : compared
     return enabled.map((step) => this.#entry(step, state, reads, { compared, whole, isJudged }))
   }
 
   /** Adds probes to `reads` so that all states sharing the list agree on whether the step changes each compared slot. */
-  #compare({ writes, operations, altered }: Recorded, compared: Set<number>, reads: number[], goesByParts: boolean): void {
-    const { areAsked } = this.wholeSteps
+  #addChangeProbes({ writes, operations, altered }: RecordedEffect, compared: Set<number>, reads: number[], goesByParts: boolean): void {
+    const { hasProperties: areAsked } = this.actionProperties
     const isWhole = areAsked || !goesByParts
     for (const [slot, value] of writes) {
       if (areAsked || this.steps.watches(slot)) compared.add(slot)
-      if (compared.has(slot)) reads.push(isWhole ? slot : this.#isProbe(slot, value))
+      if (compared.has(slot)) reads.push(isWhole ? slot : this.#equalityProbe(slot, value))
     }
     for (const [slot, operation] of operations) {
       if (areAsked) compared.add(slot)
@@ -88,57 +88,57 @@ export class Entries {
   }
 
   /** Returns the probe that tests whether a slot equals `value`. */
-  #isProbe(slot: number, value: number): number {
-    const known = this.#ofValues.get(slot, value)
-    if (known >= 0) return known
+  #equalityProbe(slot: number, value: number): number {
+    const cached = this.#valueProbes.get(slot, value)
+    if (cached >= 0) return cached
     const probe = this.#runtime.memo.probes.of(slot, { kind: 'is', value })
-    this.#ofValues.set(slot, value, probe)
+    this.#valueProbes.set(slot, value, probe)
     return probe
   }
 
   /** Returns the probe that determines whether an operation changes a slot, or `null` if that does not depend on the slot's value. */
   #changeProbe(slot: number, operation: number, isAlone: boolean): number | null {
-    const known = this.#ofOperations.get(2 * slot + Number(isAlone), operation)
-    if (known >= -1) return known < 0 ? null : known
+    const cached = this.#operationProbes.get(2 * slot + Number(isAlone), operation)
+    if (cached >= -1) return cached < 0 ? null : cached
     const part = changeDependsOn(this.#runtime.values.operationAt(operation), isAlone)
     const probe = part === 'nothing' ? -1 : part === 'all' ? slot : this.#runtime.memo.probes.of(slot, part)
-    this.#ofOperations.set(2 * slot + Number(isAlone), operation, probe)
+    this.#operationProbes.set(2 * slot + Number(isAlone), operation, probe)
     return probe < 0 ? null : probe
   }
 
   #entry(
-    { instance, done, number }: Enabled,
+    { instance, done, number }: EnabledOutcome,
     state: Int32Array,
     reads: number[],
-    { compared, whole, isJudged }: Dependence,
+    { compared, whole, isJudged }: ListDependencies,
   ): SuccessorEntry {
     const { changes, writes, operations } =
       done.operations.length === 0 ? effectOfWrites(done, state, compared) : this.#effectOf(instance, done, state, compared, whole)
     const { action } = this.#actions.instances[instance] as ActionInstance
-    if (writes.length + operations.length > 0) this.effective.add(action)
-    const violated = isJudged && this.wholeSteps.areAsked && changes.length > 0 ? this.wholeSteps.judge(state, changes, reads) : []
-    const failed = isJudged ? this.steps.judge(changes, state, violated, reads) : -1
+    if (writes.length + operations.length > 0) this.effectiveActions.add(action)
+    const violated = isJudged && this.actionProperties.hasProperties && changes.length > 0 ? this.actionProperties.check(state, changes, reads) : []
+    const failed = isJudged ? this.steps.check(changes, state, violated, reads) : -1
     return { instance, outcome: number, action, failed, writes, operations }
   }
 
-  #effectOf(instance: number, done: Recorded, state: Int32Array, compared: ReadonlySet<number>, whole: ReadonlySet<number>): EntryEffect {
+  #effectOf(instance: number, done: RecordedEffect, state: Int32Array, compared: ReadonlySet<number>, whole: ReadonlySet<number>): EntryEffect {
     const after = new Map<number, number>()
     for (const [slot, value] of done.writes) if (compared.has(slot)) after.set(slot, value)
     for (const [slot, operation] of done.operations) {
       if (compared.has(slot)) after.set(slot, this.#actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
     }
     const changes = [...after].filter(([slot, value]) => state[slot] !== value)
-    const isKept = (slot: number): boolean => after.get(slot) === state[slot]
+    const isUnchanged = (slot: number): boolean => after.get(slot) === state[slot]
     const written = new Set(done.writes.map(([slot]) => slot))
     // If a slot was read whole, its new value is a constant, so its operations become a plain write.
-    const writes = [...done.writes.filter(([slot]) => !isKept(slot)), ...changes.filter(([slot]) => whole.has(slot) && !written.has(slot))]
-    const operations = done.operations.filter(([slot]) => !isKept(slot) && !(whole.has(slot) && after.has(slot)))
+    const writes = [...done.writes.filter(([slot]) => !isUnchanged(slot)), ...changes.filter(([slot]) => whole.has(slot) && !written.has(slot))]
+    const operations = done.operations.filter(([slot]) => !isUnchanged(slot) && !(whole.has(slot) && after.has(slot)))
     return { changes, writes, operations }
   }
 }
 
 /** Fast path of `#effectOf` for a step without operations, which writes each slot at most once. */
-function effectOfWrites({ writes, operations }: Recorded, state: Int32Array, compared: ReadonlySet<number>): EntryEffect {
+function effectOfWrites({ writes, operations }: RecordedEffect, state: Int32Array, compared: ReadonlySet<number>): EntryEffect {
   const needed = writes.filter((write) => state[write[0]] !== write[1] || !compared.has(write[0]))
   return { changes: needed.filter((write) => compared.has(write[0])), writes: needed, operations }
 }

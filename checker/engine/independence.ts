@@ -9,9 +9,9 @@ import type { Json } from '../../core/json.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { bagKind, fifoKind, setKind } from '../language/collections.ts'
 import type { Probes, ReadPart } from '../memo/projections.ts'
-import { type Recorded, sameRecord } from '../memo/tracking.ts'
+import { type RecordedEffect, isSameEffect } from '../memo/tracking.ts'
 import type { Source } from './action-table.ts'
-import { affects, type EngineOperation, swap } from './operations.ts'
+import { affects, type EngineOperation, operationsCommute } from './operations.ts'
 import type { SlotValues } from './slot-values.ts'
 
 /** The reads and effects of an outcome, decoded for the commutativity test. */
@@ -32,7 +32,7 @@ interface InstanceEffect {
 interface ObservedStep {
   readonly instance: number
   readonly reads: readonly number[]
-  readonly done: Recorded
+  readonly done: RecordedEffect
   readonly source: Source | null
   effect: InstanceEffect | null
 }
@@ -44,7 +44,7 @@ export class Independence {
   readonly #elementOf: (instance: number) => number
   readonly #outcomes: ObservedStep[] = []
   /** Outcome IDs by hash. */
-  readonly #numbers: Map<number, readonly number[]> = new Map()
+  readonly #idsByHash: Map<number, readonly number[]> = new Map()
 
   /** @param elementOf returns the argument ID of the element that an instance takes from its source */
   constructor(probes: Probes, values: SlotValues, elementOf: (instance: number) => number) {
@@ -59,28 +59,28 @@ export class Independence {
   }
 
   /** Interns an outcome and returns its ID. `source` is the collection that supplies the instance's argument, if any. */
-  numberOf(instance: number, reads: readonly number[], done: Recorded, source: Source | null): number {
+  internOutcome(instance: number, reads: readonly number[], done: RecordedEffect, source: Source | null): number {
     const hash = hashOf(instance, reads, done)
-    const alike = this.#numbers.get(hash)
-    const known = alike?.find((number) => isSame(this.#outcomes[number] as ObservedStep, instance, reads, done))
-    if (known !== undefined) return known
-    const number = this.#outcomes.push({ instance, reads: this.#probes.kept(reads), done, source, effect: null }) - 1
-    this.#numbers.set(hash, [...(alike ?? []), number])
-    return number
+    const bucket = this.#idsByHash.get(hash)
+    const existing = bucket?.find((id) => isSameOutcome(this.#outcomes[id] as ObservedStep, instance, reads, done))
+    if (existing !== undefined) return existing
+    const id = this.#outcomes.push({ instance, reads: this.#probes.internReadSet(reads), done, source, effect: null }) - 1
+    this.#idsByHash.set(hash, [...(bucket ?? []), id])
+    return id
   }
 
   commute(one: number, other: number): boolean {
     const a = this.#effectOf(one)
     const b = this.#effectOf(other)
     // The common case: the steps belong to different processes and share no slot.
-    if (!meet(a.slots, b.slots)) return true
+    if (!intersects(a.slots, b.slots)) return true
     const valueOf = (argument: number): Json => this.#values.argumentValue(argument)
-    if (disturbs(a, b, valueOf) || disturbs(b, a, valueOf)) return false
-    return a.operations.every((x) => b.operations.every((y) => x.slot !== y.slot || swap(x, y)))
+    if (interferes(a, b, valueOf) || interferes(b, a, valueOf)) return false
+    return a.operations.every((x) => b.operations.every((y) => x.slot !== y.slot || operationsCommute(x, y)))
   }
 
-  #effectOf(number: number): InstanceEffect {
-    const outcome = this.#outcomes[number] as ObservedStep
+  #effectOf(id: number): InstanceEffect {
+    const outcome = this.#outcomes[id] as ObservedStep
     if (outcome.effect !== null) return outcome.effect
     const { instance, reads, done, source } = outcome
     const writes = done.writes.map(([slot]) => slot)
@@ -99,7 +99,7 @@ export class Independence {
 }
 
 /** Hashes an outcome into V8's small-integer range. */
-function hashOf(instance: number, reads: readonly number[], { writes, operations }: Recorded): number {
+function hashOf(instance: number, reads: readonly number[], { writes, operations }: RecordedEffect): number {
   let hash = instance
   for (const probe of reads) hash = hashPair(hash, probe)
   for (const [, value] of writes) hash = hashPair(hash, value)
@@ -107,28 +107,28 @@ function hashOf(instance: number, reads: readonly number[], { writes, operations
   return hash >> 2
 }
 
-function isSame(known: ObservedStep, instance: number, reads: readonly number[], done: Recorded): boolean {
-  if (known.instance !== instance || known.reads.length !== reads.length) return false
-  return known.reads.every((probe, i) => probe === reads[i]) && sameRecord(known.done, done)
+function isSameOutcome(existing: ObservedStep, instance: number, reads: readonly number[], done: RecordedEffect): boolean {
+  if (existing.instance !== instance || existing.reads.length !== reads.length) return false
+  return existing.reads.every((probe, i) => probe === reads[i]) && isSameEffect(existing.done, done)
 }
 
-function meet(slots: readonly number[], others: readonly number[]): boolean {
+function intersects(slots: readonly number[], others: readonly number[]): boolean {
   for (let i = 0; i < slots.length; i++) if (others.includes(slots[i] as number)) return true
   return false
 }
 
 /** Returns whether a step may change something that `other` reads or writes, or remove the element that `other` takes. */
-function disturbs({ writes, operations }: InstanceEffect, other: InstanceEffect, valueOf: (argument: number) => Json): boolean {
-  if (meet(writes, other.slots)) return true
+function interferes({ writes, operations }: InstanceEffect, other: InstanceEffect, valueOf: (argument: number) => Json): boolean {
+  if (intersects(writes, other.slots)) return true
   return operations.some((operation) => {
     const { taken, reads } = other
-    if (taken?.slot === operation.slot && !keeps(operation, taken.element)) return true
+    if (taken?.slot === operation.slot && !preservesElement(operation, taken.element)) return true
     return reads.some(({ slot, part }) => slot === operation.slot && affects(operation, part, valueOf))
   })
 }
 
 /** Returns whether an operation is certain to leave `element` in its collection, or at the front of its queue. */
-function keeps({ kind, name, argument }: EngineOperation, element: number): boolean {
+function preservesElement({ kind, name, argument }: EngineOperation, element: number): boolean {
   if (kind === fifoKind) return name === 'push'
   return (kind === bagKind || kind === setKind) && (name === 'add' || argument !== element)
 }

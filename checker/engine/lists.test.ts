@@ -45,8 +45,8 @@ describe('successor lists', () => {
             (_, action) => ((lists.data[list + 3 + (action >> 5)] as number) >>> (action & 31)) & 1,
           )
           expect(masks).toEqual(masks.map((_, action) => (entries.some((each) => each.action === action) ? 1 : 0)))
-          expect(lists.uses(list)).toBe(0)
-          expect(lists.isKept(list)).toBe(true)
+          expect(lists.hitCount(list)).toBe(0)
+          expect(lists.isCached(list)).toBe(true)
         }
       }),
     )
@@ -65,7 +65,7 @@ describe('successor lists', () => {
           }
           expect([...lists.all()]).toEqual(there.map(({ at }) => at))
           for (const { at, keep: kept, instances } of there) {
-            expect(lists.isKept(at)).toBe(kept)
+            expect(lists.isCached(at)).toBe(kept)
             expect(lists.positions(at).map((position) => lists.instanceAt(position))).toEqual(instances)
           }
         }

@@ -47,13 +47,13 @@ export class SuccessorLists {
   /**
    * Starts a list that depends on `slots`, and returns its offset. Unless `cache` is set, the list is temporary and valid for one state.
    */
-  begin(keep: boolean, slots: readonly number[]): number {
-    this.#makeRoom(this.header)
+  begin(cache: boolean, slots: readonly number[]): number {
+    this.#ensureCapacity(this.header)
     const list = this.#end
     this.#end += this.header
     this.data.fill(0, list, this.#end)
     this.data[list] = this.#end
-    if (keep) {
+    if (cache) {
       this.data[list + 2] = this.#slotSets.id(slots)
       this.count++
     } else this.#temporary.push(list)
@@ -62,7 +62,7 @@ export class SuccessorLists {
 
   /** Appends an entry. `list` must be the most recently started list. */
   add(list: number, { instance, outcome, action, failed, writes, operations }: SuccessorEntry): void {
-    this.#makeRoom(5 + 2 * (writes.length + operations.length))
+    this.#ensureCapacity(5 + 2 * (writes.length + operations.length))
     const { data } = this
     let end = this.#end
     data[end++] = instance
@@ -85,7 +85,7 @@ export class SuccessorLists {
     return this.data[list] === list + this.header
   }
 
-  isKept(list: number): boolean {
+  isCached(list: number): boolean {
     return this.#temporary.length === 0 || !this.#temporary.includes(list)
   }
 
@@ -102,7 +102,7 @@ export class SuccessorLists {
     for (let list = 0; list < this.#end; list = this.data[list] as number) yield list
   }
 
-  uses(list: number): number {
+  hitCount(list: number): number {
     return this.data[list + 1] as number
   }
 
@@ -113,7 +113,7 @@ export class SuccessorLists {
 
   /** Returns the only slot that a cached list depends on, or -1 if the list is temporary or does not depend on exactly one. */
   onlySlotOf(list: number): number {
-    if (!this.isKept(list)) return -1
+    if (!this.isCached(list)) return -1
     const slots = this.slotsOf(list)
     return slots.length === 1 ? (slots[0] as number) : -1
   }
@@ -121,7 +121,7 @@ export class SuccessorLists {
   /** Returns the offsets of a list's entries. */
   positions(list: number): number[] {
     const found: number[] = []
-    for (let at = list + this.header; at < (this.data[list] as number); at = this.after(at)) found.push(at)
+    for (let at = list + this.header; at < (this.data[list] as number); at = this.entryEnd(at)) found.push(at)
     return found
   }
 
@@ -139,13 +139,13 @@ export class SuccessorLists {
   }
 
   /** Returns the offset just past the entry at `at`. */
-  after(at: number): number {
+  entryEnd(at: number): number {
     const { data } = this
     const operations = at + entryHead + 1 + 2 * (data[at + entryHead] as number)
     return operations + 1 + 2 * (data[operations] as number)
   }
 
-  #makeRoom(needed: number): void {
+  #ensureCapacity(needed: number): void {
     if (this.#end + needed <= this.data.length) return
     this.data = extended(this.data, 2 * (this.data.length + needed))
   }

@@ -15,7 +15,7 @@ import { Probes } from '../memo/projections.ts'
 import { Tracker } from '../memo/tracking.ts'
 import { Trie } from '../memo/trie.ts'
 import { ActionTable } from './action-table.ts'
-import { type SpreadShape, spread } from './elements.ts'
+import { type ExpandedShape, expandSets } from './elements.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
 import { SlotValues } from './slot-values.ts'
 import { Successors } from './successors.ts'
@@ -37,14 +37,14 @@ export class Machine {
   /** Whether the results of actions are cached. */
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
-  readonly #shape: SpreadShape
+  readonly #shape: ExpandedShape
   /** `null` without `checkPurity`, which permits extra calls, and for a TLA+ specification, whose values have no identity. */
   readonly #audit: IdentityAudit | null
 
   constructor(given: Program, { checkPurity, memoize }: MachineOptions) {
     this.given = given
     this.#audit = checkPurity && given.tlc === null ? new IdentityAudit(given) : null
-    this.#shape = spread(given.shape)
+    this.#shape = expandSets(given.shape)
     const { symmetry } = given
     const program = {
       ...given,

@@ -35,7 +35,7 @@ function alters(change: DraftChange, { kind, path }: ReadPart & { readonly path:
 }
 
 /** Returns whether two operations on the same slot are certain to give the same result in either order. */
-export function swap(a: EngineOperation, b: EngineOperation): boolean {
+export function operationsCommute(a: EngineOperation, b: EngineOperation): boolean {
   if (a.name === patchOperation && b.name === patchOperation) return !overlap(changesOf(a.given), changesOf(b.given))
   if (a.kind !== b.kind || a.kind === null) return false
   if (a.kind === bagKind || a.kind.name === 'set') return a.argument !== b.argument || (a.name === 'add' && b.name === 'add')
@@ -52,17 +52,17 @@ export function changeDependsOn({ kind, name, argument, given }: EngineOperation
   return name === patchOperation ? { kind: 'keeps', changes: changesOf(given) } : 'all'
 }
 
-function overlap(some: readonly DraftChange[], others: readonly DraftChange[]): boolean {
-  return some.some((x) => others.some((y) => isPrefix(x.path, y.path) || isPrefix(y.path, x.path)))
+function overlap(changes: readonly DraftChange[], others: readonly DraftChange[]): boolean {
+  return changes.some((x) => others.some((y) => isPrefix(x.path, y.path) || isPrefix(y.path, x.path)))
 }
 
 /** Casts the argument of a patch operation to its list of changes. */
-export function changesOf(given: unknown): readonly DraftChange[] {
-  return given as readonly DraftChange[]
+export function changesOf(argument: unknown): readonly DraftChange[] {
+  return argument as readonly DraftChange[]
 }
 
-function isPrefix(path: readonly string[], of: readonly string[]): boolean {
+function isPrefix(path: readonly string[], fullPath: readonly string[]): boolean {
   // Paths are frozen, and `every` is slow on frozen arrays.
-  for (let i = 0; i < path.length; i++) if (path[i] !== of[i]) return false
+  for (let i = 0; i < path.length; i++) if (path[i] !== fullPath[i]) return false
   return true
 }

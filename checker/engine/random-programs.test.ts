@@ -61,7 +61,7 @@ const arrayOr = <T>(v: unknown, run: (v: readonly unknown[]) => T): T | 'no arra
 const objectOr = <T>(v: unknown, run: (v: Record<string, unknown>) => T): T | 'no object' => (isObject(v) ? run(v) : 'no object')
 const kind = (v: unknown): string => (v === null ? 'null' : Array.isArray(v) ? `array ${v.length}` : typeof v)
 
-const looks: Record<string, Reader> = {
+const readers: Record<string, Reader> = {
   kind,
   typeof: (v) => typeof v,
   isNull: (v) => v === null,
@@ -167,20 +167,20 @@ const looks: Record<string, Reader> = {
 const step = fc.constantFrom(...names, '1')
 const at = (v: unknown, path: readonly string[]): unknown =>
   path.reduce<unknown>((inner, key) => (isObject(inner) ? inner[key] : undefined), v)
-const look = fc.record({ path: fc.array(step, { maxLength: 3 }), name: fc.constantFrom(...Object.keys(looks)) }).map(
+const singleReader = fc.record({ path: fc.array(step, { maxLength: 3 }), name: fc.constantFrom(...Object.keys(readers)) }).map(
   ({ path, name }): Program<Reader> => ({
     text: `${name}(${['v', ...path].join('.')})`,
-    run: (v) => String((looks[name] as Reader)(at(v, path))),
+    run: (v) => String((readers[name] as Reader)(at(v, path))),
   }),
 )
 const { reader } = fc.letrec<{ reader: Program<Reader> }>((tie) => ({
   reader: fc.oneof(
     { maxDepth: 3, withCrossShrink: true },
-    { weight: 3, arbitrary: look },
+    { weight: 3, arbitrary: singleReader },
     // A conditional, whose read set depends on the values read.
     {
       weight: 1,
-      arbitrary: fc.tuple(look, tie('reader'), tie('reader')).map(([test, yes, no]) => ({
+      arbitrary: fc.tuple(singleReader, tie('reader'), tie('reader')).map(([test, yes, no]) => ({
         text: `(${test.text} ? ${yes.text} : ${no.text})`,
         run: (v: unknown) => (String(test.run(v)).length % 2 === 1 ? yes.run(v) : no.run(v)),
       })),
@@ -210,7 +210,7 @@ type Out = { out: string | null }
 
 describe('a random reader gives the same result with and without memoization', () => {
   it('in a property', () => {
-    everyProgram(reader, (all, { run }) => {
+    forRandomPrograms(reader, (all, { run }) => {
       const model = defineModel({
         name: 'random',
         about: '',
@@ -226,7 +226,7 @@ describe('a random reader gives the same result with and without memoization', (
   })
 
   it('in a guard, when another slot has the same value', () => {
-    everyProgram(reader, (all, { run }) => {
+    forRandomPrograms(reader, (all, { run }) => {
       const isOdd = (v: unknown): boolean => String(run(v)).length % 2 === 1
       const model = defineModel({
         name: 'random',
@@ -251,7 +251,7 @@ describe('a random reader gives the same result with and without memoization', (
   })
 
   it('in an action domain that is computed from the value', () => {
-    everyProgram(reader, (all, { run }) => {
+    forRandomPrograms(reader, (all, { run }) => {
       expectRightOutcomes(
         run,
         defineModel({
@@ -273,7 +273,7 @@ describe('a random reader gives the same result with and without memoization', (
   })
 
   it('in an action', () => {
-    everyProgram(reader, (all, { run }) => {
+    forRandomPrograms(reader, (all, { run }) => {
       expectRightOutcomes(
         run,
         defineModel({
@@ -296,12 +296,12 @@ describe('a random reader gives the same result with and without memoization', (
 })
 
 type Writer = (v: Holder, other: Holder) => void
-type Place = Record<string, unknown>
+type Container = Record<string, unknown>
 
 /** Returns the object or array at a path of the draft, or the draft itself if there is none. */
-const place = (v: Holder, path: readonly string[]): Place => {
+const containerAt = (v: Holder, path: readonly string[]): Container => {
   const found = at(v, path)
-  return isObject(found) ? found : (v as unknown as Place)
+  return isObject(found) ? found : (v as unknown as Container)
 }
 const listAt = (v: Holder, path: readonly string[]): unknown[] => {
   const found = at(v, path)
@@ -311,34 +311,34 @@ const path = fc.array(step, { maxLength: 2 }).map((inner) => ['value', ...inner]
 const key = fc.constantFrom('a', 'b', '0')
 const write = (
   name: string,
-  of: (p: readonly string[], k: string, given: Json, q: readonly string[]) => Writer,
+  of: (p: readonly string[], k: string, newValue: Json, q: readonly string[]) => Writer,
 ): fc.Arbitrary<Program<Writer>> =>
   fc
     .tuple(path, key, value, path)
-    .map(([p, k, given, q]) => ({ text: `${name}(${p.join('.')}, ${k}, ${text(given)}, ${q.join('.')})`, run: of(p, k, given, q) }))
+    .map(([p, k, newValue, q]) => ({ text: `${name}(${p.join('.')}, ${k}, ${text(newValue)}, ${q.join('.')})`, run: of(p, k, newValue, q) }))
 /** Assigns to a key. An array is only written at index 0, so that it stays valid JSON. */
-const put = (target: Place, k: string, given: unknown): void => {
-  if (!Array.isArray(target)) target[k] = given
-  else if (target.length > 0) target[0] = given
+const put = (target: Container, k: string, newValue: unknown): void => {
+  if (!Array.isArray(target)) target[k] = newValue
+  else if (target.length > 0) target[0] = newValue
 }
 
 const writes = fc.oneof(
-  write('set', (p, k, given) => (v) => put(place(v, p), k, structuredClone(given))),
-  write('replace', (_p, _k, given) => (v) => {
-    v.value = structuredClone(given)
+  write('set', (p, k, newValue) => (v) => put(containerAt(v, p), k, structuredClone(newValue))),
+  write('replace', (_p, _k, newValue) => (v) => {
+    v.value = structuredClone(newValue)
   }),
   write('delete', (p, k) => (v) => {
-    const target = place(v, p)
-    if (!Array.isArray(target) && target !== (v as unknown as Place)) delete target[k]
+    const target = containerAt(v, p)
+    if (!Array.isArray(target) && target !== (v as unknown as Container)) delete target[k]
   }),
   write('increment', (p, k) => (v) => {
-    const target = place(v, p)
+    const target = containerAt(v, p)
     if (typeof target[k] === 'number') target[k] = ((target[k] as number) + 1) % 3
   }),
-  write('copy', (p, k, _given, q) => (v) => put(place(v, p), k, JSON.parse(text(at(v, q) ?? null)))),
-  write('push', (p, _k, given) => (v) => {
+  write('copy', (p, k, _given, q) => (v) => put(containerAt(v, p), k, JSON.parse(text(at(v, q) ?? null)))),
+  write('push', (p, _k, newValue) => (v) => {
     const list = listAt(v, p)
-    if (list.length < 4) list.push(structuredClone(given))
+    if (list.length < 4) list.push(structuredClone(newValue))
   }),
   write('pop', (p) => (v) => {
     listAt(v, p).pop()
@@ -346,9 +346,9 @@ const writes = fc.oneof(
   write('shift', (p) => (v) => {
     listAt(v, p).shift()
   }),
-  write('unshift', (p, _k, given) => (v) => {
+  write('unshift', (p, _k, newValue) => (v) => {
     const list = listAt(v, p)
-    if (list.length < 4) list.unshift(structuredClone(given))
+    if (list.length < 4) list.unshift(structuredClone(newValue))
   }),
   write('splice', (p) => (v) => {
     listAt(v, p).splice(1, 1)
@@ -366,18 +366,18 @@ const writes = fc.oneof(
     listAt(v, p).fill(0)
   }),
   write('filter', (p, k) => (v) => {
-    const target = place(v, p)
+    const target = containerAt(v, p)
     const list = target[k]
     if (Array.isArray(list)) target[k] = list.filter((x) => x !== 0)
   }),
-  write('spread', (p, k, given) => (v) => {
-    const target = place(v, p)
+  write('spread', (p, k, newValue) => (v) => {
+    const target = containerAt(v, p)
     const inner = target[k]
-    if (isObject(inner) && !Array.isArray(inner)) target[k] = { ...inner, c: structuredClone(given) }
+    if (isObject(inner) && !Array.isArray(inner)) target[k] = { ...inner, c: structuredClone(newValue) }
   }),
   write('assign', (p) => (v) => {
-    const target = place(v, p)
-    if (!Array.isArray(target) && target !== (v as unknown as Place)) Object.assign(target, { b: 1 })
+    const target = containerAt(v, p)
+    if (!Array.isArray(target) && target !== (v as unknown as Container)) Object.assign(target, { b: 1 })
   }),
   write('eachElement', (p) => (v) => {
     for (const x of listAt(v, p)) if (isObject(x) && !Array.isArray(x)) x['a'] = 2
@@ -392,20 +392,20 @@ const writes = fc.oneof(
     const list = listAt(v, p)
     if (list.length > 1) [list[0], list[1]] = [list[1], list[0]]
   }),
-  write('fromOther', (p, k, _given, q) => (v, other) => put(place(v, p), k, JSON.parse(text(at(other, q) ?? null)))),
-  write('ifA', (p, k, given) => (v) => {
-    if (at(v, [...p, 'a']) === 1) put(place(v, p), k, structuredClone(given))
+  write('fromOther', (p, k, _given, q) => (v, other) => put(containerAt(v, p), k, JSON.parse(text(at(other, q) ?? null)))),
+  write('ifA', (p, k, newValue) => (v) => {
+    if (at(v, [...p, 'a']) === 1) put(containerAt(v, p), k, structuredClone(newValue))
   }),
-  write('ifIn', (p, k, given) => (v) => {
-    if (k in place(v, p)) put(place(v, p), 'b', structuredClone(given))
+  write('ifIn', (p, k, newValue) => (v) => {
+    if (k in containerAt(v, p)) put(containerAt(v, p), 'b', structuredClone(newValue))
   }),
-  write('ifLength', (p, k, given) => (v) => {
-    if (listAt(v, p).length > 1) put(place(v, p), k, structuredClone(given))
+  write('ifLength', (p, k, newValue) => (v) => {
+    if (listAt(v, p).length > 1) put(containerAt(v, p), k, structuredClone(newValue))
   }),
-  write('json', (p, k, _given, q) => (v) => put(place(v, p), k, text(at(v, q)).length % 3)),
+  write('json', (p, k, _given, q) => (v) => put(containerAt(v, p), k, text(at(v, q)).length % 3)),
 )
 /** Assigns part of the other cell without copying it, which aliases the object for the rest of the action. */
-const alias = write('alias', (p, k, _given, q) => (v, other) => put(place(v, p), k, at(other, q) ?? null))
+const alias = write('alias', (p, k, _given, q) => (v, other) => put(containerAt(v, p), k, at(other, q) ?? null))
 
 const programs = (statement: fc.Arbitrary<Program<Writer>>): fc.Arbitrary<Program<Writer>> =>
   fc.array(statement, { minLength: 1, maxLength: 4, size: 'max' }).map((all) => ({
@@ -417,7 +417,7 @@ const programs = (statement: fc.Arbitrary<Program<Writer>>): fc.Arbitrary<Progra
 
 describe('a random writer has the same effect with and without memoization', () => {
   it('on one cell', () => {
-    everyProgram(programs(fc.oneof({ weight: 4, arbitrary: writes }, { weight: 1, arbitrary: alias })), (all, { run }) => {
+    forRandomPrograms(programs(fc.oneof({ weight: 4, arbitrary: writes }, { weight: 1, arbitrary: alias })), (all, { run }) => {
       const holders = all.map((each) => ({ value: each }))
       const model = defineModel({
         name: 'random',
@@ -439,7 +439,7 @@ describe('a random writer has the same effect with and without memoization', () 
   })
 
   it('on two cells of a family, when two processes alternate', () => {
-    everyProgram(
+    forRandomPrograms(
       programs(writes),
       (all, { run }) => {
         const model = defineModel({
@@ -476,29 +476,29 @@ function expectRightOutcomes(run: Reader, model: Model): void {
 
 /** Asserts that the checker reaches the same final states as the unmemoized simulation. */
 function expectRightEnds(model: Model): void {
-  const plainly = simulation(program(model))
+  const interpreter = simulation(program(model))
   const ends = new Set<string>()
-  const known = new Set<string>()
-  const queue = plainly.initialStates()
+  const visited = new Set<string>()
+  const queue = interpreter.initialStates()
   for (const state of queue) {
-    if (known.has(canonicalKey(state))) continue
-    known.add(canonicalKey(state))
-    for (const { message } of plainly.judge(state)) ends.add(message)
-    queue.push(...plainly.transitions(state).map(({ after }) => after))
+    if (visited.has(canonicalKey(state))) continue
+    visited.add(canonicalKey(state))
+    for (const { message } of interpreter.judge(state)) ends.add(message)
+    queue.push(...interpreter.transitions(state).map(({ after }) => after))
   }
   const result = check(model, { maxViolations: Number.POSITIVE_INFINITY })
   expect(new Set(result.violations.map(({ message }) => message))).toEqual(ends)
-  expect(result.distinct).toBe(known.size)
+  expect(result.distinct).toBe(visited.size)
 }
 
-function everyProgram<F>(
+function forRandomPrograms<F>(
   written: fc.Arbitrary<Program<F>>,
   test: (all: Json[], program: Program<F>) => void,
   runs: number = numRuns,
 ): void {
-  const shown = written.map((each) => ({ ...each, [fc.toStringMethod]: () => each.text }))
+  const printable = written.map((each) => ({ ...each, [fc.toStringMethod]: () => each.text }))
   fc.assert(
-    fc.property(values, shown, (all, each) => test(all, each)),
+    fc.property(values, printable, (all, each) => test(all, each)),
     { seed, numRuns: runs },
   )
 }

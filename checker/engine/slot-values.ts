@@ -12,15 +12,15 @@ import { TermTable } from '../memo/terms.ts'
 import { patchOperation, type TrackedValues } from '../memo/tracking.ts'
 import { affects, changesOf, type EngineOperation } from './operations.ts'
 
-interface KnownOperation extends EngineOperation {
+interface InternedOperation extends EngineOperation {
   readonly family: number
   /** Maps a value ID to the ID of the result. `where` names the slot in error messages. */
   readonly apply: (value: number, where: string) => number
 }
 
-type FamilyValues = CollectionInterner | PlainInterner | TermInterner
+type FamilyInterner = CollectionInterner | PlainInterner | TermInterner
 
-function valuesFor(kind: AccumulatorKind | null, terms: TermTable, elements: PlainInterner): FamilyValues {
+function createInterner(kind: AccumulatorKind | null, terms: TermTable, elements: PlainInterner): FamilyInterner {
   if (kind === null) return new TermInterner(terms)
   return isCollection(kind) ? new CollectionInterner(elements) : new PlainInterner()
 }
@@ -38,18 +38,18 @@ export class SlotValues implements TrackedValues {
   fresh = true
   readonly #slots: StateShape['slots']
   /** The interner of each family. */
-  readonly #values: readonly FamilyValues[]
+  readonly #values: readonly FamilyInterner[]
   readonly #kinds: readonly (AccumulatorKind | null)[]
   readonly #arguments: PlainInterner = new PlainInterner()
-  readonly #operations: KnownOperation[] = []
+  readonly #operations: InternedOperation[] = []
   readonly #operationIds: Map<string, number> = new Map()
-  readonly #applied: PairMap = new PairMap()
+  readonly #resultCache: PairMap = new PairMap()
   readonly #collections: PairMap = new PairMap()
   readonly #members: (readonly number[])[] = []
   /** For each accumulator value, by family and ID: the operation that first produced it, and the value that it was applied to. */
   readonly #origins: readonly (readonly [operation: number, before: number][])[]
   /** For each family, the power of two that covered its values at the last call of `needsMoreBits`. */
-  readonly #rooms: number[] = []
+  readonly #capacities: number[] = []
 
   constructor({ slots }: StateShape) {
     this.#slots = slots
@@ -60,11 +60,11 @@ export class SlotValues implements TrackedValues {
       const slot = slots.find((candidate) => candidate.family === family)?.slot
       return slot?.kind === 'accumulator' ? slot.type : null
     })
-    this.#values = this.#kinds.map((kind) => valuesFor(kind, this.terms, this.#arguments))
+    this.#values = this.#kinds.map((kind) => createInterner(kind, this.terms, this.#arguments))
   }
 
   get bytes(): number {
-    return this.terms.bytes + this.#applied.bytes + this.#collections.bytes
+    return this.terms.bytes + this.#resultCache.bytes + this.#collections.bytes
   }
 
   /** Returns the number of distinct values in each family, in the order of `families`. */
@@ -76,9 +76,9 @@ export class SlotValues implements TrackedValues {
   needsMoreBits(): boolean {
     let isOutgrown = false
     for (let family = 0; family < this.#values.length; family++) {
-      const { size } = this.#values[family] as FamilyValues
-      if (size <= (this.#rooms[family] ?? 0)) continue
-      this.#rooms[family] = 2 ** Math.ceil(Math.log2(size))
+      const { size } = this.#values[family] as FamilyInterner
+      if (size <= (this.#capacities[family] ?? 0)) continue
+      this.#capacities[family] = 2 ** Math.ceil(Math.log2(size))
       isOutgrown = true
     }
     return isOutgrown
@@ -86,7 +86,7 @@ export class SlotValues implements TrackedValues {
 
   /** Returns the number of distinct values in a slot's family so far. */
   sizeOf(slot: number): number {
-    return this.#of(slot).size
+    return this.#internerOf(slot).size
   }
 
   /** Yields every interned slot value, message and argument. */
@@ -97,7 +97,7 @@ export class SlotValues implements TrackedValues {
 
   /** Yields a family's values with IDs of at least `from`. */
   *valuesOf(family: number, from: number): Generator<Json, void, void> {
-    const values = this.#values[family] as FamilyValues
+    const values = this.#values[family] as FamilyInterner
     for (let id = from; id < values.size; id++) yield values.value(id)
   }
 
@@ -106,16 +106,16 @@ export class SlotValues implements TrackedValues {
   }
 
   valueOf(slot: number, id: number): Json {
-    return this.#of(slot).value(id)
+    return this.#internerOf(slot).value(id)
   }
 
   /** Returns the term ID of a cell's value. */
   termOf(slot: number, id: number): number {
-    return this.#ofCell(slot).termOf(id)
+    return this.#cellInternerOf(slot).termOf(id)
   }
 
   intern(slot: number, value: unknown, reveal?: Reveal): number {
-    return this.#of(slot).idOf(value, this.nameOf(slot), reveal)
+    return this.#internerOf(slot).idOf(value, this.nameOf(slot), reveal)
   }
 
   argument(value: unknown, path?: string, reveal?: Reveal): number {
@@ -130,11 +130,11 @@ export class SlotValues implements TrackedValues {
     const family = this.familyOf[slot] as number
     const argument = this.argument(given)
     const key = `${family} ${name} ${argument}`
-    const known = this.#operationIds.get(key)
-    if (known !== undefined) return known
+    const cached = this.#operationIds.get(key)
+    if (cached !== undefined) return cached
     const value = this.argumentValue(argument)
     const kind = this.#kinds[family] ?? null
-    const apply = this.#applying(slot, name, value)
+    const apply = this.#compileOperation(slot, name, value)
     this.#operationIds.set(key, this.#operations.length)
     this.#operations.push({ family, name, argument, given: value, kind, apply })
     return this.#operations.length - 1
@@ -145,12 +145,12 @@ export class SlotValues implements TrackedValues {
   }
 
   apply(slot: number, operation: number, value: number): number {
-    const known = this.#applied.get(operation, value)
-    return known >= 0 ? known : this.#applyFirst(slot, operation, value)
+    const cached = this.#resultCache.get(operation, value)
+    return cached >= 0 ? cached : this.#applyUncached(slot, operation, value)
   }
 
   changed(slot: number, value: number, changes: readonly DraftChange[]): number {
-    return this.#ofCell(slot).patched(value, new TermPatch(this.terms, changes))
+    return this.#cellInternerOf(slot).patched(value, new TermPatch(this.terms, changes))
   }
 
   answer(slot: number, query: string, argument: number, value: number): Json {
@@ -162,12 +162,12 @@ export class SlotValues implements TrackedValues {
   /** Returns the distinct argument IDs of the elements that `query` selects from a collection value. */
   membersOf(slot: number, query: string, value: number): readonly number[] {
     const family = this.familyOf[slot] as number
-    const question = 2 * family + (query === 'front' ? 1 : 0)
-    const known = this.#collections.get(question, value)
-    if (known >= 0) return this.#members[known] as readonly number[]
+    const cacheKey = 2 * family + (query === 'front' ? 1 : 0)
+    const cached = this.#collections.get(cacheKey, value)
+    if (cached >= 0) return this.#members[cached] as readonly number[]
     const members = this.#kinds[family]?.queries[query]?.(this.valueOf(slot, value), null) as readonly Json[]
     const ids = [...new Set(members.map((element) => this.argument(element)))]
-    this.#collections.set(question, value, this.#members.length)
+    this.#collections.set(cacheKey, value, this.#members.length)
     this.#members.push(ids)
     return ids
   }
@@ -184,36 +184,36 @@ export class SlotValues implements TrackedValues {
     return affects(this.operationAt(operation), query, (argument) => this.argumentValue(argument))
   }
 
-  #of(slot: number): FamilyValues {
-    return this.#values[this.familyOf[slot] as number] as FamilyValues
+  #internerOf(slot: number): FamilyInterner {
+    return this.#values[this.familyOf[slot] as number] as FamilyInterner
   }
 
-  #ofCell(slot: number): TermInterner {
-    return this.#of(slot) as TermInterner
+  #cellInternerOf(slot: number): TermInterner {
+    return this.#internerOf(slot) as TermInterner
   }
 
-  #applying(slot: number, name: string, given: Json): KnownOperation['apply'] {
+  #compileOperation(slot: number, name: string, given: Json): InternedOperation['apply'] {
     if (name === patchOperation) {
       const patch = new TermPatch(this.terms, changesOf(given))
-      return (value) => this.#ofCell(slot).patched(value, patch)
+      return (value) => this.#cellInternerOf(slot).patched(value, patch)
     }
     const operation = this.#kinds[this.familyOf[slot] as number]?.operations[name]
     invariant(operation !== undefined, `handles do only operations that their kind has, not ${name}`)
-    return (value, where) => this.#of(slot).idOf(operation(this.valueOf(slot, value), given), where)
+    return (value, where) => this.#internerOf(slot).idOf(operation(this.valueOf(slot, value), given), where)
   }
 
-  #applyFirst(slot: number, operation: number, value: number): number {
-    const { family, kind, apply } = this.#operations[operation] as KnownOperation
+  #applyUncached(slot: number, operation: number, value: number): number {
+    const { family, kind, apply } = this.#operations[operation] as InternedOperation
     const name = this.nameOf(slot)
-    const known = this.sizeOf(slot)
+    const oldSize = this.sizeOf(slot)
     let result: number
     try {
       result = apply(value, name)
     } catch (error) {
       throw blame(error, name)
     }
-    this.#applied.set(operation, value, result)
-    if (kind !== null && result >= known) (this.#origins[family] as [number, number][])[result] = [operation, value]
+    this.#resultCache.set(operation, value, result)
+    if (kind !== null && result >= oldSize) (this.#origins[family] as [number, number][])[result] = [operation, value]
     this.fresh = true
     return result
   }

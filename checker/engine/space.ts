@@ -6,12 +6,12 @@
  */
 import { extended } from '../../core/growing-array.ts'
 import { StateLayout } from '../store/layout.ts'
-import { StateTable } from '../store/tree-compressed-set.ts'
+import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { Boundary } from './boundary.ts'
 import { entryHead } from './lists.ts'
 import type { Machine } from './machine.ts'
-import type { ListPart } from './successors.ts'
+import type { TransitionGroup } from './successors.ts'
 
 /** The ID reported for a state that the boundary prunes. */
 export const outside = -1
@@ -39,44 +39,44 @@ export class Space {
   readonly taken: Float64Array
   #words: Int32Array
   #next: Int32Array
-  readonly #other: Int32Array
+  readonly #scratch: Int32Array
   /** `null` if the model has no boundary. */
   readonly boundary: Boundary | null
-  readonly #mask: Int32Array
+  readonly #enabledMask: Int32Array
   #current = outside
 
   constructor(machine: Machine, reserve: (bytes: number) => void) {
     this.machine = machine
     this.values = new Int32Array(machine.slots)
-    this.#other = new Int32Array(machine.slots)
+    this.#scratch = new Int32Array(machine.slots)
     const { actions } = machine.program
     this.boundary = Boundary.of(machine)
-    this.table = new StateTable(new StateLayout({ familyOf: machine.values.familyOf, sizes: () => machine.values.sizes() }), reserve)
+    this.table = new TreeCompressedSet(new StateLayout({ familyOf: machine.values.familyOf, sizes: () => machine.values.sizes() }), reserve)
     this.#words = new Int32Array(this.table.layout.words)
     this.#next = new Int32Array(this.table.layout.words)
     this.enabled = new Float64Array(actions.length)
     this.taken = new Float64Array(actions.length)
-    this.#mask = new Int32Array(Math.ceil(actions.length / 32))
+    this.#enabledMask = new Int32Array(Math.ceil(actions.length / 32))
   }
 
   /** Adds an initial state and returns its ID, or `outside` if the boundary excludes it. */
   add(state: ArrayLike<number>): number {
     this.values.set(state)
-    if (this.boundary === null || this.boundary.ask(this.values)) return this.keep(state)
+    if (this.boundary === null || this.boundary.admits(this.values)) return this.addUnchecked(state)
     this.cut++
     this.startsOutside = true
     return outside
   }
 
   /** Adds a state without checking the boundary, and returns its ID. */
-  keep(state: ArrayLike<number>): number {
-    this.#makeRoom()
+  addUnchecked(state: ArrayLike<number>): number {
+    this.#widenIfNeeded()
     this.table.layout.pack(state, this.#words)
     return this.table.put(this.#words)
   }
 
   /** Replaces the visited set by one that holds the same states under the same IDs. Outside this class, only `StoragePolicy` calls it. */
-  moveTo(table: VisitedSet): void {
+  replaceVisitedSet(table: VisitedSet): void {
     const { layout } = table
     this.table = table
     this.#words = new Int32Array(layout.words)
@@ -94,17 +94,17 @@ export class Space {
   /** Returns the value IDs of a visited state, in a buffer that the next `peek` or `expand` overwrites. */
   peek(id: number): Int32Array {
     this.table.get(id, this.#next)
-    this.table.layout.unpack(this.#next, this.#other)
-    return this.#other
+    this.table.layout.unpack(this.#next, this.#scratch)
+    return this.#scratch
   }
 
   /** Expands the current state again, to build a trace or a graph, without updating statistics or checking step properties. */
   revisit(): number {
     const { cut } = this
     const { successors } = this.machine
-    successors.isJudging = false
+    successors.checksTemporaryLists = false
     const found = this.expand(false)
-    successors.isJudging = true
+    successors.checksTemporaryLists = true
     this.cut = cut
     return found
   }
@@ -118,27 +118,27 @@ export class Space {
     machine.successors.expansions++
     if (this.failed.length > 0) this.failed.length = 0
     if (this.beyond !== null) this.beyond.length = 0
-    for (let word = 0; word < this.#mask.length; word++) this.#mask[word] = 0
+    for (let word = 0; word < this.#enabledMask.length; word++) this.#enabledMask[word] = 0
     let found = 0
     const { successors } = machine
-    const parts = successors.parts(values)
+    const parts = successors.groups(values)
     // A group may be split during this loop. The split takes effect from the next state on.
     const { idle, lists } = successors
-    idle.lookAt(values)
-    for (let number = idle.nextBusy(0); number < parts.length; number = idle.nextBusy(number + 1)) {
-      const part = parts[number] as ListPart
+    idle.selectState(values)
+    for (let number = idle.nextCandidate(0); number < parts.length; number = idle.nextCandidate(number + 1)) {
+      const part = parts[number] as TransitionGroup
       if (part.source === null) {
-        const list = successors.of(part, values)
+        const list = successors.listOfGroup(part, values)
         const slot = lists.isEmpty(list) ? lists.onlySlotOf(list) : -1
         if (slot >= 0) idle.add(number, slot, values[slot] as number)
-        found = this.#offered(list, found, count)
+        found = this.#consumeList(list, found, count)
         continue
       }
-      const instances = successors.taking(part, part.source, values)
+      const instances = successors.instancesTaking(part, part.source, values)
       if (instances.length === 0) idle.add(number, part.source.slot, values[part.source.slot] as number)
-      for (const instance of instances) found = this.#offered(successors.by(instance, part, values), found, count)
+      for (const instance of instances) found = this.#consumeList(successors.listOfInstance(instance, part, values), found, count)
     }
-    if (machine.values.fresh) this.#makeRoom()
+    if (machine.values.fresh) this.#widenIfNeeded()
     if (count) this.#countEnabled()
     return found
   }
@@ -146,17 +146,17 @@ export class Space {
   /** Applies the transition at this position of a list to the current state, and returns the successor's ID. */
   fire(position: number): number {
     const { lists } = this.machine.successors
-    while (this.#write(lists.data, position + entryHead, lists.instanceAt(position)) < 0) this.#makeRoom()
-    const state = this.#put()
-    if (this.machine.values.fresh) this.#makeRoom()
+    while (this.#write(lists.data, position + entryHead, lists.instanceAt(position)) < 0) this.#widenIfNeeded()
+    const state = this.#addSuccessor()
+    if (this.machine.values.fresh) this.#widenIfNeeded()
     return state
   }
 
   /** Returns a list of the transitions of these actions whose instances pass `wanted`. The list is valid until the next call. */
-  some(actions: ReadonlySet<number>, wanted: (instance: number) => boolean): number {
+  selectTransitions(actions: ReadonlySet<number>, wanted: (instance: number) => boolean): number {
     this.machine.successors.lists.discard()
-    const list = this.machine.successors.some(actions, wanted, this.values)
-    if (this.machine.values.fresh) this.#makeRoom()
+    const list = this.machine.successors.listOfSelected(actions, wanted, this.values)
+    if (this.machine.values.fresh) this.#widenIfNeeded()
     return list
   }
 
@@ -166,13 +166,13 @@ export class Space {
     const { successors } = this.machine
     successors.expansions++
     const found = successors
-      .parts(values)
+      .groups(values)
       .flatMap((part) =>
         part.source === null
-          ? [successors.of(part, values)]
-          : successors.taking(part, part.source, values).map((instance) => successors.by(instance, part, values)),
+          ? [successors.listOfGroup(part, values)]
+          : successors.instancesTaking(part, part.source, values).map((instance) => successors.listOfInstance(instance, part, values)),
       )
-    if (this.machine.values.fresh) this.#makeRoom()
+    if (this.machine.values.fresh) this.#widenIfNeeded()
     return found
   }
 
@@ -184,7 +184,7 @@ export class Space {
     const { instances } = this.machine.actions
     const taken = this.taken.slice()
     for (const list of lists.all()) {
-      const uses = lists.uses(list)
+      const uses = lists.hitCount(list)
       for (const at of lists.positions(list)) {
         const action = instances[lists.instanceAt(at)]?.action as number
         taken[action] = (taken[action] as number) + uses
@@ -194,18 +194,18 @@ export class Space {
   }
 
   /** Applies a list that was just looked up, and discards it unless it is cached. Returns the new number of successors. */
-  #offered(list: number, from: number, count: boolean): number {
+  #consumeList(list: number, from: number, count: boolean): number {
     const { values, successors } = this.machine
     const { lists } = successors
-    if (values.fresh) this.#makeRoom()
-    const found = this.#follow(list, from)
+    if (values.fresh) this.#widenIfNeeded()
+    const found = this.#applyList(list, from)
     if (count) this.#count(list)
-    if (!lists.isKept(list)) lists.discard()
+    if (!lists.isCached(list)) lists.discard()
     return found
   }
 
   /** Appends the successors of a list at index `from`, and returns the new number of successors. */
-  #follow(list: number, from: number): number {
+  #applyList(list: number, from: number): number {
     const { data, header } = this.machine.successors.lists
     const end = data[list] as number
     const { cut } = this
@@ -215,10 +215,10 @@ export class Space {
       const instance = data[at] as number
       const failure = data[at + 2] as number
       at = this.#write(data, at + entryHead, instance)
-      if (at < 0) return this.#again(list, from, cut)
+      if (at < 0) return this.#widenAndRetry(list, from, cut)
       if (failure >= 0) this.failed.push({ at: found, failure })
       this.instances[found] = instance
-      this.successors[found++] = this.#put()
+      this.successors[found++] = this.#addSuccessor()
     }
     return found
   }
@@ -226,12 +226,12 @@ export class Space {
   /**
    * Undoes the bookkeeping for a partly applied list, widens the layout and applies the list again. States added meanwhile keep their IDs.
    */
-  #again(list: number, from: number, cut: number): number {
+  #widenAndRetry(list: number, from: number, cut: number): number {
     if (this.beyond !== null) this.beyond.length -= this.cut - cut
     this.cut = cut
     while ((this.failed.at(-1)?.at ?? -1) >= from) this.failed.pop()
-    this.#makeRoom()
-    return this.#follow(list, from)
+    this.#widenIfNeeded()
+    return this.#applyList(list, from)
   }
 
   /**
@@ -262,17 +262,17 @@ export class Space {
     return this.machine.values.fresh && this.table.hasRoom?.() === false ? -1 : at
   }
 
-  #put(): number {
+  #addSuccessor(): number {
     if (this.#isCurrent()) return this.#current
     if (this.boundary !== null) {
       // A visited state has already passed the boundary, and the lookup is cheaper than evaluating it.
-      const known = this.table.find(this.#next)
-      if (known >= 0) return known
-      this.table.layout.unpack(this.#next, this.#other)
-      if (!this.boundary.ask(this.#other)) {
+      const visitedId = this.table.find(this.#next)
+      if (visitedId >= 0) return visitedId
+      this.table.layout.unpack(this.#next, this.#scratch)
+      if (!this.boundary.admits(this.#scratch)) {
         this.cut++
         if (this.edge === outside) this.edge = this.#current
-        this.beyond?.push(this.#other.slice())
+        this.beyond?.push(this.#scratch.slice())
         return outside
       }
     }
@@ -291,19 +291,19 @@ export class Space {
     const { instances } = this.machine.actions
     const { data } = lists
     data[list + 1] = (data[list + 1] as number) + 1
-    if (!lists.isKept(list)) {
+    if (!lists.isCached(list)) {
       for (const at of lists.positions(list)) {
         const action = instances[lists.instanceAt(at)]?.action as number
         this.taken[action] = (this.taken[action] as number) + 1
       }
     }
-    const masks = list + lists.header - this.#mask.length
-    for (let i = 0; i < this.#mask.length; i++) this.#mask[i] = (this.#mask[i] as number) | (data[masks + i] as number)
+    const masks = list + lists.header - this.#enabledMask.length
+    for (let i = 0; i < this.#enabledMask.length; i++) this.#enabledMask[i] = (this.#enabledMask[i] as number) | (data[masks + i] as number)
   }
 
   #countEnabled(): void {
-    for (let i = 0; i < this.#mask.length; i++) {
-      for (let bits = this.#mask[i] as number; bits !== 0; bits &= bits - 1) {
+    for (let i = 0; i < this.#enabledMask.length; i++) {
+      for (let bits = this.#enabledMask[i] as number; bits !== 0; bits &= bits - 1) {
         const action = 32 * i + 31 - Math.clz32(bits & -bits)
         this.enabled[action] = (this.enabled[action] as number) + 1
       }
@@ -311,10 +311,10 @@ export class Space {
   }
 
   /** Widens the layout if newly interned values need more bits. */
-  #makeRoom(): void {
+  #widenIfNeeded(): void {
     this.machine.adapt()
     if (this.table.layout.fits()) return
-    this.moveTo(this.table.widen())
+    this.replaceVisitedSet(this.table.widen())
   }
 
   #growSuccessors(): void {

@@ -1,8 +1,8 @@
 import type { Program } from '../language/program.ts'
-import { isLiveness, requireJudgement, wrongText } from '../language/properties.ts'
+import { isLiveness, requireJudgement, violationMessage } from '../language/properties.ts'
 import type { Lookup } from '../memo/lookup.ts'
 import { type MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
-import { grouped, togetherness } from '../memo/read-groups.ts'
+import { groupByReads, createSplitPolicy } from '../memo/read-groups.ts'
 import { Representatives } from '../memo/representatives.ts'
 import { Trie } from '../memo/trie.ts'
 import type { Machine } from './machine.ts'
@@ -16,7 +16,7 @@ export interface StateFinding {
 }
 
 /** A state property, or one named part of it. */
-interface Part {
+interface PropertyPart {
   readonly property: string
   readonly kind: 'always' | 'sometimes'
   readonly part: string | null
@@ -24,7 +24,7 @@ interface Part {
   readonly judgement: MemoizedFunction<boolean | string>
 }
 
-const nothing: readonly StateFinding[] = []
+const noFindings: readonly StateFinding[] = []
 
 /** The findings in a state, and the probes that they depend on. */
 export interface StateVerdict {
@@ -33,8 +33,8 @@ export interface StateVerdict {
 }
 
 /** Properties that share one cache entry per read set. `useful` decides whether to cache them, and `together` when to split the group. */
-export interface JudgedGroup {
-  readonly parts: readonly Part[]
+export interface PropertyGroup {
+  readonly parts: readonly PropertyPart[]
   readonly known: Lookup
   readonly useful: MemoPolicy
   together: MemoPolicy
@@ -42,11 +42,11 @@ export interface JudgedGroup {
 }
 
 /** Encodes a cache value: twice the verdict's index, plus 1 if it has findings. Most hits then do not need to load the verdict. */
-function leafOf(place: number, { findings }: StateVerdict): number {
-  return 2 * place + Math.sign(findings.length)
+function leafOf(index: number, { findings }: StateVerdict): number {
+  return 2 * index + Math.sign(findings.length)
 }
 
-function placeOf(leaf: number): number {
+function verdictIndexOf(leaf: number): number {
   return leaf >> 1
 }
 
@@ -58,14 +58,14 @@ function isClean(leaf: number): boolean {
  * Evaluates all `always` and `sometimes` properties in a state, caching the result by read set. The properties start in one group with a
  * single cache. A group that misses too often is split into groups that read fewer slots.
  */
-export class Judge {
+export class StatePropertyChecker {
   readonly #trie: Trie = new Trie()
   readonly #machine: Machine
   readonly #memoize: boolean
   readonly #representatives: Representatives
-  #parts: readonly Part[]
+  #parts: readonly PropertyPart[]
   /** A partition of `#parts`. */
-  #groups: readonly JudgedGroup[]
+  #groups: readonly PropertyGroup[]
 
   constructor(machine: Machine, memoize: boolean, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
@@ -80,7 +80,7 @@ export class Judge {
         return { property, kind, part: part || null, sentence, judgement }
       })
     })
-    this.#groups = [this.#group(this.#parts)]
+    this.#groups = [this.#createGroup(this.#parts)]
   }
 
   get bytes(): number {
@@ -93,36 +93,36 @@ export class Judge {
   }
 
   /** The current partition of the properties. The array is replaced whenever a group is split or a property is retired. */
-  get groups(): readonly JudgedGroup[] {
+  get groups(): readonly PropertyGroup[] {
     return this.#groups
   }
 
-  judge(state: Int32Array): readonly StateFinding[] {
+  check(state: Int32Array): readonly StateFinding[] {
     return this.#findings(this.#groups, 0, this.#representatives.of(state), state)
   }
 
   /** Evaluates a state in which the groups before `groupIndex` have no findings. The returned `reads` cover only that one group. */
-  verdictFrom(place: number, state: Int32Array): StateVerdict {
-    const like = this.#representatives.of(state)
+  verdictFrom(groupIndex: number, state: Int32Array): StateVerdict {
+    const representative = this.#representatives.of(state)
     const groups = this.#groups
-    const group = groups[place] as JudgedGroup
-    const { findings, reads } = this.#verdictOf(group, this.#find(group, like), state)
-    return { findings: this.#findings(groups, findings.length > 0 ? place : place + 1, like, state), reads }
+    const group = groups[groupIndex] as PropertyGroup
+    const { findings, reads } = this.#verdictOf(group, this.#find(group, representative), state)
+    return { findings: this.#findings(groups, findings.length > 0 ? groupIndex : groupIndex + 1, representative, state), reads }
   }
 
   verdict(state: Int32Array): StateVerdict {
-    const like = this.#representatives.of(state)
+    const representative = this.#representatives.of(state)
     const groups = this.#groups
-    const ask = (group: JudgedGroup): StateVerdict => this.#verdictOf(group, this.#find(group, like), state)
-    if (groups.length === 1) return ask(groups[0] as JudgedGroup)
+    const evaluateGroup = (group: PropertyGroup): StateVerdict => this.#verdictOf(group, this.#find(group, representative), state)
+    if (groups.length === 1) return evaluateGroup(groups[0] as PropertyGroup)
     const reads: number[] = []
     let isFound = false
     for (const group of groups) {
-      const verdict = ask(group)
+      const verdict = evaluateGroup(group)
       for (const probe of verdict.reads) reads.push(probe)
       isFound ||= verdict.findings.length > 0
     }
-    return { findings: isFound ? this.#evaluate(this.#parts, state).findings : nothing, reads }
+    return { findings: isFound ? this.#evaluate(this.#parts, state).findings : noFindings, reads }
   }
 
   /** Stops evaluating a property, for example once it has a witness. */
@@ -131,65 +131,65 @@ export class Judge {
     if (parts.length === this.#parts.length) return
     this.#parts = parts
     this.#groups = this.#groups.map((group) => {
-      const left = group.parts.filter((part) => part.property !== property)
-      return left.length === group.parts.length ? group : this.#group(left)
+      const remaining = group.parts.filter((part) => part.property !== property)
+      return remaining.length === group.parts.length ? group : this.#createGroup(remaining)
     })
   }
 
-  #group(parts: readonly Part[]): JudgedGroup {
+  #createGroup(parts: readonly PropertyPart[]): PropertyGroup {
     const known = this.#machine.lookup(this.#trie)
-    return { parts, known, useful: new MemoPolicy(this.#memoize), together: togetherness(), verdicts: [] }
+    return { parts, known, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), verdicts: [] }
   }
 
   /** Returns the findings of the groups from index `from` on. Cache lookups use the state's `representative`. */
-  #findings(groups: readonly JudgedGroup[], from: number, like: Int32Array, state: Int32Array): readonly StateFinding[] {
-    for (let place = from; place < groups.length; place++) {
-      const group = groups[place] as JudgedGroup
-      const leaf = this.#find(group, like)
+  #findings(groups: readonly PropertyGroup[], from: number, representative: Int32Array, state: Int32Array): readonly StateFinding[] {
+    for (let groupIndex = from; groupIndex < groups.length; groupIndex++) {
+      const group = groups[groupIndex] as PropertyGroup
+      const leaf = this.#find(group, representative)
       if (leaf >= 0 && isClean(leaf)) continue
       const { findings } = this.#verdictOf(group, leaf, state)
       // Reevaluate all properties, to report the findings in declaration order.
       if (findings.length > 0) return groups.length === 1 ? findings : this.#evaluate(this.#parts, state).findings
     }
-    return nothing
+    return noFindings
   }
 
   /** Returns the cached leaf for a state, or -1 on a miss. */
-  #find({ known, useful }: JudgedGroup, state: Int32Array): number {
+  #find({ known, useful }: PropertyGroup, state: Int32Array): number {
     useful.lookups++
     return useful.on ? known.find(state) : -1
   }
 
-  #verdictOf(group: JudgedGroup, leaf: number, state: Int32Array): StateVerdict {
+  #verdictOf(group: PropertyGroup, leaf: number, state: Int32Array): StateVerdict {
     const { parts, known, useful, verdicts } = group
-    if (leaf >= 0) return verdicts[placeOf(leaf)] as StateVerdict
+    if (leaf >= 0) return verdicts[verdictIndexOf(leaf)] as StateVerdict
     if (!useful.on) return this.#evaluate(parts, state)
     useful.miss(useful.lookups)
     group.together.miss(useful.lookups)
     const verdict = this.#evaluate(parts, state)
     this.#representatives.add(verdict.reads)
     known.record(verdict.reads, this.#representatives.of(state), leafOf(verdicts.push(verdict) - 1, verdict))
-    if (!group.together.on) this.#divide(group)
+    if (!group.together.on) this.#split(group)
     return verdict
   }
 
   /** Splits a group by the slots that its properties read, if they differ enough. */
-  #divide(group: JudgedGroup): void {
-    group.together = togetherness()
-    const groups = grouped(group.parts, ({ judgement }) => judgement.slots, false)
+  #split(group: PropertyGroup): void {
+    group.together = createSplitPolicy()
+    const groups = groupByReads(group.parts, ({ judgement }) => judgement.slots, false)
     if (groups.length === 1) return
-    this.#groups = this.#groups.flatMap((known) => (known === group ? groups.map((parts) => this.#group(parts)) : [known]))
+    this.#groups = this.#groups.flatMap((existing) => (existing === group ? groups.map((parts) => this.#createGroup(parts)) : [existing]))
   }
 
-  #evaluate(parts: readonly Part[], state: Int32Array): StateVerdict {
+  #evaluate(parts: readonly PropertyPart[], state: Int32Array): StateVerdict {
     const reads: number[] = []
     const findings: StateFinding[] = []
     for (const { property, kind, part, sentence, judgement } of parts) {
       const result = judgement.call(state, reads)
       if (kind === 'sometimes' ? result !== true : result === true) continue
-      findings.push({ property, kind, part, message: kind === 'sometimes' ? sentence : wrongText(result, sentence) })
+      findings.push({ property, kind, part, message: kind === 'sometimes' ? sentence : violationMessage(result, sentence) })
     }
     const { probes } = this.#machine.memo
-    return { findings: findings.length === 0 ? nothing : findings, reads: probes.kept(probes.distinct(reads)) }
+    return { findings: findings.length === 0 ? noFindings : findings, reads: probes.internReadSet(probes.distinct(reads)) }
   }
 }

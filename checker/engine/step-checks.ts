@@ -1,7 +1,7 @@
 import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'
-import { type Judgement, requireJudgement, type StepProperty, wrongText } from '../language/properties.ts'
+import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { Probes } from '../memo/projections.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
@@ -22,7 +22,7 @@ interface StepCheck {
   /** Probes into the pair of old and new values. */
   readonly probes: Probes
   /** Maps a state slot and a probe into the pair to the equivalent probe into that slot. */
-  readonly alike: PairMap
+  readonly stateProbes: PairMap
 }
 
 const [before, after] = [0, 1]
@@ -31,12 +31,12 @@ const [before, after] = [0, 1]
  * Evaluates step properties about a single cell while successor lists are built. The old and new values are treated as a state of two
  * slots, so each property is memoized by its read set.
  */
-export class StepChecks {
+export class StepPropertyChecker {
   /** The distinct sets of failures found so far. List entries refer to them by index. */
   readonly failures: (readonly StepFailure[])[] = []
   readonly #checks: readonly StepCheck[]
   readonly #program: Program
-  readonly #sets: Map<string, number> = new Map()
+  readonly #failureIds: Map<string, number> = new Map()
   readonly #pair: Int32Array = new Int32Array(2)
   readonly #probes: Probes
 
@@ -47,7 +47,7 @@ export class StepChecks {
     this.#checks = [...program.properties].flatMap(([name, property]) => {
       if (property.kind !== 'step' || property.slot === null) return []
       const slot = slots.findIndex(({ family }) => family === property.slot)
-      return [stepCheck(program, memo, name, { ...property, slot: property.slot }, values, slot)]
+      return [createStepCheck(program, memo, name, { ...property, slot: property.slot }, values, slot)]
     })
   }
 
@@ -61,7 +61,7 @@ export class StepChecks {
    * @param others violations already found for this step
    * @param reads receives the probes that the result depends on
    */
-  judge(
+  check(
     changes: readonly (readonly [slot: number, value: number])[],
     state: Int32Array,
     others: readonly StepFailure[],
@@ -76,22 +76,22 @@ export class StepChecks {
       for (const check of this.#checks) {
         const { property, family, sentence } = check
         if (family !== written) continue
-        const seen: number[] = []
-        const result = check.judgement.call(this.#pair, seen)
+        const probesRead: number[] = []
+        const result = check.judgement.call(this.#pair, probesRead)
         // Translate each read, even of the new value, to a read of the old state: the parts that the step does not write come from there.
-        for (const probe of seen) {
-          const read = this.#ofState(slot, probe, check)
+        for (const probe of probesRead) {
+          const read = this.#toStateProbe(slot, probe, check)
           if (read !== null) reads.push(read)
         }
-        if (result !== true) failed.push({ property, message: `${name}: ${wrongText(result, sentence)}` })
+        if (result !== true) failed.push({ property, message: `${name}: ${violationMessage(result, sentence)}` })
       }
     }
-    return failed.length === 0 ? -1 : this.#numberOf(failed)
+    return failed.length === 0 ? -1 : this.#internFailures(failed)
   }
 
-  #ofState(slot: number, probe: number, { probes, alike }: StepCheck): number | null {
-    const known = alike.get(slot, probe)
-    if (known >= 0) return known
+  #toStateProbe(slot: number, probe: number, { probes, stateProbes: alike }: StepCheck): number | null {
+    const cached = alike.get(slot, probe)
+    if (cached >= 0) return cached
     const { part } = probes.partOf(probe)
     // Comparing the whole values needs no probe. The check runs only if the slot changes, and the caller has recorded that dependency.
     if (part?.kind === 'equals' && part.path.length + part.otherPath.length === 0) return null
@@ -100,11 +100,11 @@ export class StepChecks {
     return found
   }
 
-  #numberOf(failed: readonly StepFailure[]): number {
+  #internFailures(failed: readonly StepFailure[]): number {
     const key = JSON.stringify(failed)
-    const known = this.#sets.get(key)
-    if (known !== undefined) return known
-    this.#sets.set(key, this.failures.length)
+    const cached = this.#failureIds.get(key)
+    if (cached !== undefined) return cached
+    this.#failureIds.set(key, this.failures.length)
     this.failures.push(failed)
     return this.failures.length - 1
   }
@@ -114,19 +114,19 @@ export class StepChecks {
  * Creates the memoized check for one property.
  * @param member any slot of the family that the property applies to
  */
-function stepCheck(
+function createStepCheck(
   program: Program,
   memo: MemoContext,
   name: string,
   property: StepProperty & { slot: string },
-  known: SlotValues,
+  slotValues: SlotValues,
   member: number,
 ): StepCheck {
   const impossible = (): never => invariant(false, 'a step check is given values, not slots') as never
   const values: TrackedValues = {
     nameOf: (slot) => `${property.slot} ${slot === before ? 'before' : 'after'} the step`,
-    terms: known.terms,
-    valueOf: (_, id) => known.valueOf(member, id),
+    terms: slotValues.terms,
+    valueOf: (_, id) => slotValues.valueOf(member, id),
     intern: impossible,
     operation: impossible,
     apply: impossible,
@@ -135,13 +135,13 @@ function stepCheck(
     argument: impossible,
     answer: impossible,
   }
-  const probes = new Probes({ slots: 2, domainOf: () => 0, termOf: (_, id) => known.termOf(member, id), sameBefore: () => -1, ...values })
+  const probes = new Probes({ slots: 2, domainOf: () => 0, termOf: (_, id) => slotValues.termOf(member, id), sameBefore: () => -1, ...values })
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
-  const own: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes, tracker, runs: 0 }
+  const pairContext: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes, tracker, runs: 0 }
   const run = (): Judgement => {
     memo.runs++
     return requireJudgement(property.check(tracker.get(before), tracker.get(after)), 'step')
   }
-  const judgement = new MemoizedFunction(own, new MemoPolicy(true), `property ${name} of model ${program.model.name}`, run, Object.is)
-  return { property: name, family: property.slot, sentence: property.sentence, judgement, probes, alike: new PairMap() }
+  const judgement = new MemoizedFunction(pairContext, new MemoPolicy(true), `property ${name} of model ${program.model.name}`, run, Object.is)
+  return { property: name, family: property.slot, sentence: property.sentence, judgement, probes, stateProbes: new PairMap() }
 }

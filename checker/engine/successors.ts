@@ -7,11 +7,11 @@
 
 import type { Lookup } from '../memo/lookup.ts'
 import { MemoPolicy } from '../memo/memo.ts'
-import { grouped, groupedAlike, togetherness } from '../memo/read-groups.ts'
+import { groupByReads, groupByEqualReads, createSplitPolicy } from '../memo/read-groups.ts'
 import { Trie, wholeSlots } from '../memo/trie.ts'
 import type { ActionTable, Runtime, Source } from './action-table.ts'
-import { IdleParts } from './disabled-groups.ts'
-import { type Enabled, Entries } from './entries.ts'
+import { DisabledGroups } from './disabled-groups.ts'
+import { type EnabledOutcome, EntryBuilder } from './entries.ts'
 import { Independence } from './independence.ts'
 import { SuccessorLists } from './lists.ts'
 
@@ -22,7 +22,7 @@ import { SuccessorLists } from './lists.ts'
  * whose argument comes from a collection, such as an inbox, forms a group by itself. It has one list per element, independent of the rest
  * of the collection.
  */
-export interface ListPart {
+export interface TransitionGroup {
   readonly members: readonly number[]
   readonly useful: MemoPolicy
   /** Tracks the miss rate at which the group is split. */
@@ -43,18 +43,18 @@ interface ListOptions {
 /** Computes and caches the successor lists of each transition group. */
 export class Successors {
   readonly lists: SuccessorLists
-  readonly entries: Entries
+  readonly entries: EntryBuilder
   readonly independence: Independence
   /** The number of states expanded, which is also the number of lookups of each group without a source. */
   expansions = 0
   /** The disabled groups, by their index in the current grouping. */
-  idle: IdleParts = new IdleParts(0)
+  idle: DisabledGroups = new DisabledGroups(0)
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   readonly #memoize: boolean
   readonly #lookup: (trie: Trie) => Lookup
   readonly #trie: Trie = new Trie()
-  #parts: readonly ListPart[] | null = null
+  #groups: readonly TransitionGroup[] | null = null
   /** The trie root for each instance that takes its argument from a source. */
   readonly #roots: number[] = []
 
@@ -64,13 +64,13 @@ export class Successors {
     this.#memoize = memoize
     this.#lookup = lookup
     const { program, memo, values } = runtime
-    this.entries = new Entries(runtime, actions)
+    this.entries = new EntryBuilder(runtime, actions)
     this.lists = new SuccessorLists(program.actions.length)
     this.independence = new Independence(memo.probes, values, (instance) => actions.elementOf(instance))
   }
 
   /** Whether step properties are also checked for temporary lists. Cached lists are always checked. */
-  isJudging = true
+  checksTemporaryLists = true
 
   get bytes(): number {
     return this.#trie.bytes + this.lists.bytes + this.idle.bytes
@@ -78,27 +78,27 @@ export class Successors {
 
   /** The number of distinct slot combinations whose successors are cached. */
   get combinations(): number {
-    return (this.#parts ?? []).reduce((sum, { known }) => sum + known.foundByParts, this.lists.count)
+    return (this.#groups ?? []).reduce((sum, { known }) => sum + known.foundByParts, this.lists.count)
   }
 
   /** Returns the transition groups in the model's order. The grouping does not depend on `state`, so any state will do. */
-  parts(state: Int32Array): readonly ListPart[] {
-    return this.#parts ?? this.#setParts(this.#actions.groups.flatMap((members) => this.#cut(members, state)))
+  groups(state: Int32Array): readonly TransitionGroup[] {
+    return this.#groups ?? this.#setGroups(this.#actions.groups.flatMap((members) => this.#initialGroups(members, state)))
   }
 
   /** Returns the offset in `lists` of the successors of a group without a source. */
-  of(part: ListPart, state: Int32Array): number {
-    const { members, useful, known } = part
+  listOfGroup(group: TransitionGroup, state: Int32Array): number {
+    const { members, useful, known } = group
     const keep = useful.on
     if (keep) {
       const list = known.find(state)
       if (list >= 0) return list
       useful.miss(this.expansions)
-      part.together.miss(this.expansions)
-      if (!part.together.on || !useful.on) this.#divide(part)
+      group.together.miss(this.expansions)
+      if (!group.together.on || !useful.on) this.#split(group)
     }
     const reads: number[] = []
-    const list = this.#list(this.#actions.instancesOf(members, state, reads), reads, state, {
+    const list = this.#buildList(this.#actions.instancesOf(members, state, reads), reads, state, {
       keep,
       goesByParts: keep && known.goesByParts,
     })
@@ -107,17 +107,17 @@ export class Successors {
   }
 
   /** Returns the instances that take an element of the group's source collection in `state`. */
-  taking({ members: [member = 0], instances }: ListPart, source: Source, state: Int32Array): readonly number[] {
+  instancesTaking({ members: [member = 0], instances }: TransitionGroup, source: Source, state: Int32Array): readonly number[] {
     const value = state[source.slot] as number
-    const known = instances[value]
-    if (known !== undefined) return known
+    const cached = instances[value]
+    if (cached !== undefined) return cached
     const found = this.#actions.instancesFrom(member, source, value)
     instances[value] = found
     return found
   }
 
   /** Returns the offset in `lists` of the successors of one instance from `instancesTaking`. */
-  by(instance: number, { useful, source }: ListPart, state: Int32Array): number {
+  listOfInstance(instance: number, { useful, source }: TransitionGroup, state: Int32Array): number {
     const keep = useful.on
     if (keep) {
       useful.lookups++
@@ -126,47 +126,47 @@ export class Successors {
       if (list >= 0) return list
       useful.miss(useful.lookups)
     }
-    const list = this.#list([instance], [], state, { keep, source })
+    const list = this.#buildList([instance], [], state, { keep, source })
     if (keep) this.#trie.record(this.#roots[instance] as number, this.lists.slotsOf(list), wholeSlots, state, list)
     return list
   }
 
   /** Builds a temporary list for only the instances of `actions` that `wanted` accepts, and returns its offset. */
-  some(actions: ReadonlySet<number>, wanted: (instance: number) => boolean, state: Int32Array): number {
+  listOfSelected(actions: ReadonlySet<number>, wanted: (instance: number) => boolean, state: Int32Array): number {
     const members = [...actions].flatMap((action) => this.#actions.membersOf(action))
     const reads: number[] = []
-    return this.#list(this.#actions.instancesOf(members, state, reads).filter(wanted), reads, state, { keep: false })
+    return this.#buildList(this.#actions.instancesOf(members, state, reads).filter(wanted), reads, state, { keep: false })
   }
 
   /**
    * Builds the list of the enabled outcomes of `instances`, and returns its offset.
    * @param reads the probes that selected the instances (none if they come from a source); receives the rest of the list's read set
    */
-  #list(
+  #buildList(
     instances: readonly number[],
     reads: number[],
     state: Int32Array,
     { keep, source = null, goesByParts = false }: ListOptions,
   ): number {
-    const enabled: Enabled[] = []
+    const enabled: EnabledOutcome[] = []
     const common = keep ? reads.slice() : reads
     for (const instance of instances) {
       const before = reads.length
       if (!this.#actions.isEnabled(instance, state, reads)) continue
       this.#actions.eachOutcome(instance, state, reads, (chosen, done) => {
-        const number = keep ? this.independence.numberOf(chosen, [...common, ...reads.slice(before)], done, source) : 0
+        const number = keep ? this.independence.internOutcome(chosen, [...common, ...reads.slice(before)], done, source) : 0
         enabled.push({ instance: chosen, done, number })
       })
     }
     const { memo, values } = this.#runtime
-    const entries = this.entries.of(enabled, state, reads, { goesByParts, isJudged: keep || this.isJudging })
+    const entries = this.entries.build(enabled, state, reads, { goesByParts, isJudged: keep || this.checksTemporaryLists })
     const list = this.lists.begin(keep, keep ? memo.probes.slotsOf(reads) : [])
     for (const entry of entries) this.lists.add(list, entry)
     values.fresh = true
     return list
   }
 
-  #cut(members: readonly number[], state: Int32Array): ListPart[] {
+  #initialGroups(members: readonly number[], state: Int32Array): TransitionGroup[] {
     const parts: { members: number[]; source: Source | null }[] = []
     for (const member of members) {
       const source = this.#actions.sourceOf(member, state)
@@ -174,27 +174,27 @@ export class Successors {
       if (source === null && last?.source === null) last.members.push(member)
       else parts.push({ members: [member], source })
     }
-    return parts.map(({ members, source }) => this.#part(members, source))
+    return parts.map(({ members, source }) => this.#createGroup(members, source))
   }
 
-  #part(members: readonly number[], source: Source | null): ListPart {
+  #createGroup(members: readonly number[], source: Source | null): TransitionGroup {
     const known = this.#lookup(this.#trie)
-    return { members, source, useful: new MemoPolicy(this.#memoize), together: togetherness(), known, instances: [] }
+    return { members, source, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), known, instances: [] }
   }
 
   /** Splits a group by the slots that its members read, if they differ enough. */
-  #divide(part: ListPart): void {
-    part.together = togetherness()
+  #split(group: TransitionGroup): void {
+    group.together = createSplitPolicy()
     const slotsOf = (member: number): ReadonlySet<number> => this.#actions.slotsOf(member)
     // Before caching is disabled for the whole group, split it more finely. A single guard over all servers may be causing the misses.
-    const groups = part.useful.on ? grouped(part.members, slotsOf, true) : groupedAlike(part.members, slotsOf)
-    if (groups.length === 1) return
-    this.#setParts((this.#parts ?? []).flatMap((known) => (known === part ? groups.map((members) => this.#part(members, null)) : [known])))
+    const subgroups = group.useful.on ? groupByReads(group.members, slotsOf, true) : groupByEqualReads(group.members, slotsOf)
+    if (subgroups.length === 1) return
+    this.#setGroups((this.#groups ?? []).flatMap((existing) => (existing === group ? subgroups.map((members) => this.#createGroup(members, null)) : [existing])))
   }
 
-  #setParts(parts: readonly ListPart[]): readonly ListPart[] {
-    this.#parts = parts
-    this.idle = new IdleParts(parts.length)
+  #setGroups(parts: readonly TransitionGroup[]): readonly TransitionGroup[] {
+    this.#groups = parts
+    this.idle = new DisabledGroups(parts.length)
     return parts
   }
 }

@@ -21,18 +21,18 @@ export interface LassoRun {
 }
 
 /** Returns the violation that a lasso demonstrates, or the reason why it is not a valid counterexample. */
-export function judgeLasso(sim: Simulation, property: string, run: LassoRun): Finding | { readonly refused: string } {
+export function checkLasso(sim: Simulation, property: string, run: LassoRun): Finding | { readonly refused: string } {
   const definition = sim.program.properties.get(property)
   if (definition === undefined || !isLiveness(definition)) return { refused: `${property} is not a liveness property` }
   const { states, loop } = run
-  if (!same(states[loop], states.at(-1))) return { refused: `its last state differs from the state after step ${loop}` }
+  if (!isSameState(states[loop], states.at(-1))) return { refused: `its last state differs from the state after step ${loop}` }
   const starved = fairnessViolation(sim, run)
   if (starved !== null) return { refused: `it is unfair: ${starved}` }
-  const message = broken(sim, property, definition, run)
+  const message = describeViolation(sim, property, definition, run)
   return message === null ? { refused: 'it satisfies the property' } : { property, kind: definition.kind, part: null, message }
 }
 
-function same(a: State | undefined, b: State | undefined): boolean {
+function isSameState(a: State | undefined, b: State | undefined): boolean {
   return a !== undefined && b !== undefined && sameJson(a, b)
 }
 
@@ -42,12 +42,12 @@ export function fairnessViolation(sim: Simulation, { states, steps, loop }: Lass
   const taken = new Set(
     steps.slice(loop).flatMap((step, i) => {
       const [before, after] = [states[loop + i] as State, states[loop + i + 1] as State]
-      return same(before, after) ? [] : unitsOf(sim, step, before, after).map(({ key }) => key)
+      return isSameState(before, after) ? [] : unitsOf(sim, step, before, after).map(({ key }) => key)
     }),
   )
   const enabled = new Map<string, { readonly unit: FairUnit; times: number }>()
   for (const state of inLoop) {
-    for (const unit of enabledIn(sim, state)) {
+    for (const unit of enabledUnits(sim, state)) {
       const known = enabled.get(unit.key) ?? { unit, times: 0 }
       known.times++
       enabled.set(unit.key, known)
@@ -60,7 +60,7 @@ export function fairnessViolation(sim: Simulation, { states, steps, loop }: Lass
   }
   const changes = states.slice(loop + 1).flatMap((after, i) => {
     const before = states[loop + i] as State
-    return same(before, after) ? [] : [[before, after] as const]
+    return isSameState(before, after) ? [] : [[before, after] as const]
   })
   const other = sim.program.fairSteps.find(
     ({ name, strength, test }) => strength === 'last' && !changes.every(([before, after]) => sim.testStep(before, after, name, test)),
@@ -69,11 +69,11 @@ export function fairnessViolation(sim: Simulation, { states, steps, loop }: Lass
 }
 
 /** Returns the distinct fairness units that are enabled in a state. A condition's own `enabled` overrides the transitions. */
-function enabledIn(sim: Simulation, state: State): Iterable<FairUnit> {
-  const told = sim.program.fairSteps.filter(({ enabled }) => enabled !== null)
-  const units = sim.transitions(state).flatMap((step) => (same(step.after, state) ? [] : unitsOf(sim, step, state, step.after)))
+function enabledUnits(sim: Simulation, state: State): Iterable<FairUnit> {
+  const explicit = sim.program.fairSteps.filter(({ enabled }) => enabled !== null)
+  const units = sim.transitions(state).flatMap((step) => (isSameState(step.after, state) ? [] : unitsOf(sim, step, state, step.after)))
   const found = new Map(units.map((unit) => [unit.key, unit]))
-  for (const { key, name, strength, enabled } of told) {
+  for (const { key, name, strength, enabled } of explicit) {
     if (strength !== 'last' && sim.test(state, name, enabled as LivenessProperty['check'])) found.set(key, { key, name, strength })
     else found.delete(key)
   }
@@ -91,14 +91,14 @@ function unitsOf(sim: Simulation, { action, args }: Pick<TraceStep, 'action' | '
 }
 
 /** Describes how the lasso violates the property, or returns `null` if it satisfies it. */
-function broken(
+function describeViolation(
   sim: Simulation,
   property: string,
   { kind, from, check, step }: LivenessProperty,
   { states, loop }: LassoRun,
 ): string | null {
   const takes = (before: State, after: State): boolean =>
-    step !== null && !same(before, after) && sim.testStep(before, after, property, step)
+    step !== null && !isSameState(before, after) && sim.testStep(before, after, property, step)
   if (states.slice(loop + 1).some((after, i) => takes(states[loop + i] as State, after))) return null
   const good = states.map((state) => sim.test(state, property, check))
   const last = good.lastIndexOf(true)
@@ -108,26 +108,26 @@ function broken(
   switch (kind) {
     case 'remains': {
       const lapse = good.indexOf(false)
-      return lapse < 0 ? null : `false ${place(lapse)}`
+      return lapse < 0 ? null : `false ${describePosition(lapse)}`
     }
     case 'eventually':
       return last < 0 ? 'no state of this execution satisfies it' : null
     case 'leadsTo': {
-      const asked = states.findIndex((state, i) => i > last && from !== null && sim.test(state, property, from))
-      return stays && asked >= 0 ? `triggered ${place(asked)}, never satisfied afterwards` : null
+      const triggered = states.findIndex((state, i) => i > last && from !== null && sim.test(state, property, from))
+      return stays && triggered >= 0 ? `triggered ${describePosition(triggered)}, never satisfied afterwards` : null
     }
     case 'alwaysEventually':
-      return stays ? (last < 0 ? 'never true in this execution' : `last true ${place(last)}`) : null
+      return stays ? (last < 0 ? 'never true in this execution' : `last true ${describePosition(last)}`) : null
     case 'stabilizes': {
       const lapse = good.indexOf(false, loop)
       if (lapse < 0) return null
       return good.indexOf(true, loop) < 0
-        ? `false ${place(last + 1)} and in every later state`
-        : `false infinitely often, first ${place(lapse)}`
+        ? `false ${describePosition(last + 1)} and in every later state`
+        : `false infinitely often, first ${describePosition(lapse)}`
     }
   }
 }
 
-function place(step: number): string {
+function describePosition(step: number): string {
   return step === 0 ? 'initially' : `after step ${step}`
 }

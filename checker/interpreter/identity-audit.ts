@@ -17,7 +17,7 @@ import type { ProgramAction } from '../language/actions.ts'
 import { errorWithCallers } from '../language/call.ts'
 import type { Program } from '../language/program.ts'
 import { isLiveness } from '../language/properties.ts'
-import { modelPlace } from '../language/source-location.ts'
+import { modelLocation } from '../language/source-location.ts'
 import { type StateObject, stateShape } from '../language/state.ts'
 import { createInterpreter, type Interpreter, type State, type Transition } from './simulation.ts'
 
@@ -165,7 +165,7 @@ export class IdentityAudit {
     const isRepeatable = [1, 2, 3, 4].every(() => evaluate(false)?.key === actual.key && evaluate(true)?.key === control.key)
     this.#accesses = null
     if (!isRepeatable) return undefined
-    const location = accesses.length === 0 ? '' : modelPlace(accesses.at(-1))
+    const location = accesses.length === 0 ? '' : modelLocation(accesses.at(-1))
     throw new UserError(
       'bad-model',
       `${location && `${location}: `}${what} of model ${this.#program.model.name} compares an object in a cell by identity (===, includes, Set or Map), but a state stores only values; compare a field, as in a.id === b.id, or store an id instead of the object`,

@@ -83,11 +83,11 @@ describe('initialStateOf', () => {
 })
 
 describe('a simulation', () => {
-  const plainly = simulation(program(model))
+  const interpreter = simulation(program(model))
 
   it('starts in every combination of initial values', () => {
-    expect(plainly.initialStates().map((state) => plainly.record(state)['n'])).toEqual([0, 1])
-    expect(plainly.record(first(plainly))).toEqual({
+    expect(interpreter.initialStates().map((state) => interpreter.record(state)['n'])).toEqual([0, 1])
+    expect(interpreter.record(first(interpreter))).toEqual({
       n: 0,
       rec: { a: { x: 0 }, list: [1] },
       'node[0]': 0,
@@ -99,7 +99,7 @@ describe('a simulation', () => {
   })
 
   it('lists transitions in the order of the model, with arguments, process and effects', () => {
-    const all = plainly.transitions(first(plainly))
+    const all = interpreter.transitions(first(interpreter))
     expect(all.map(({ action, args, process }) => [action, args, process])).toEqual([
       ['send', [0], 0],
       ['send', [1], 1],
@@ -111,26 +111,26 @@ describe('a simulation', () => {
       { kind: 'send', slot: 6, operation: 'add', argument: 'sent' },
       { kind: 'write', slot: 2, before: 0, after: 1 },
     ])
-    expect(all[2]).toMatchObject({ effects: [], after: first(plainly) })
+    expect(all[2]).toMatchObject({ effects: [], after: first(interpreter) })
   })
 
   it('does not mutate the state passed to take()', () => {
-    const before = first(plainly)
+    const before = first(interpreter)
     const copy = structuredClone(before)
-    const sent = plainly.take(before, { action: 'send', args: [1] })
+    const sent = interpreter.take(before, { action: 'send', args: [1] })
     if ('refused' in sent) throw new Error(sent.refused)
-    const received = plainly.take(sent.after, { action: 'receive', args: [{ k: 1 }] })
+    const received = interpreter.take(sent.after, { action: 'receive', args: [{ k: 1 }] })
     if ('refused' in received) throw new Error(received.refused)
     expect(before).toEqual(copy)
-    expect(plainly.record(sent.after)).toMatchObject({ inbox: [{ k: 1 }], rec: { a: { x: 0 } } })
-    expect(plainly.record(received.after)).toMatchObject({ inbox: [], queue: [], rec: { a: { x: 2 }, list: [1, 1] } })
+    expect(interpreter.record(sent.after)).toMatchObject({ inbox: [{ k: 1 }], rec: { a: { x: 0 } } })
+    expect(interpreter.record(received.after)).toMatchObject({ inbox: [], queue: [], rec: { a: { x: 2 }, list: [1, 1] } })
     expect(received.effects.map(({ kind }) => kind)).toEqual(['take', 'take', 'write'])
   })
 
   it('provides independent, read-only views of several states', () => {
-    const before = first(plainly)
-    const [sent] = plainly.transitions(before)
-    const [old, now] = [before, sent?.after ?? []].map((state) => plainly.view(state)) as unknown as [Seen, Seen]
+    const before = first(interpreter)
+    const [sent] = interpreter.transitions(before)
+    const [old, now] = [before, sent?.after ?? []].map((state) => interpreter.view(state)) as unknown as [Seen, Seen]
     expect([old.inbox.size, now.inbox.size, old.node[0], now.node[0]]).toEqual([0, 1, 0, 1])
     expect([...now.inbox]).toEqual([{ k: 0 }])
     expect(() => {
@@ -142,27 +142,27 @@ describe('a simulation', () => {
   })
 
   it('returns the reason when a step is not possible', () => {
-    const at = first(plainly)
-    expect(plainly.take(at, { action: 'fly', args: [] })).toEqual({ refused: 'unknown action fly' })
-    expect(plainly.take(at, { action: 'send', args: [5] })).toMatchObject({ refused: expect.stringContaining('send') })
-    expect(plainly.take(at, { action: 'receive', args: [{ k: 0 }] })).toMatchObject({ refused: expect.stringContaining('receive') })
-    expect(plainly.take(at, { action: 'nothing', args: [1] })).toMatchObject({ refused: expect.stringContaining('nothing') })
+    const at = first(interpreter)
+    expect(interpreter.take(at, { action: 'fly', args: [] })).toEqual({ refused: 'unknown action fly' })
+    expect(interpreter.take(at, { action: 'send', args: [5] })).toMatchObject({ refused: expect.stringContaining('send') })
+    expect(interpreter.take(at, { action: 'receive', args: [{ k: 0 }] })).toMatchObject({ refused: expect.stringContaining('receive') })
+    expect(interpreter.take(at, { action: 'nothing', args: [1] })).toMatchObject({ refused: expect.stringContaining('nothing') })
   })
 
   it('evaluates state properties, step properties and the boundary', () => {
     const state = (x: number, list: number[], node: [number, number]): State => [0, { a: { x }, list }, ...node, [], [], []]
-    expect(plainly.judge(state(2, [1], [1, 1]))).toEqual(
+    expect(interpreter.judge(state(2, [1], [1, 1]))).toEqual(
       [
         { property: 'small', kind: 'always', part: null, message: 'x is 2' },
         { property: 'both', kind: 'sometimes', part: null, message: '' },
       ].map((finding) => expect.objectContaining(finding.property === 'both' ? { property: 'both', kind: 'sometimes' } : finding)),
     )
-    expect(plainly.judge(state(0, [1], [0, 0]))).toEqual([])
-    expect(plainly.judgeStep(state(0, [1, 2], [0, 0]), state(0, [1, 2, 3], [0, 0]))).toEqual([
+    expect(interpreter.judge(state(0, [1], [0, 0]))).toEqual([])
+    expect(interpreter.judgeStep(state(0, [1, 2], [0, 0]), state(0, [1, 2, 3], [0, 0]))).toEqual([
       { property: 'grows', kind: 'step', part: null, message: 'rec: does not hold: the list grows slowly' },
     ])
-    expect(plainly.judgeStep(state(0, [1], [0, 0]), state(0, [1], [1, 0]))).toEqual([])
-    expect([plainly.inside(state(2, [], [0, 0])), plainly.inside(state(3, [], [0, 0]))]).toEqual([true, false])
+    expect(interpreter.judgeStep(state(0, [1], [0, 0]), state(0, [1], [1, 0]))).toEqual([])
+    expect([interpreter.inside(state(2, [], [0, 0])), interpreter.inside(state(3, [], [0, 0]))]).toEqual([true, false])
   })
 
   it('reports a deadlock unless done is true', () => {

@@ -6,7 +6,7 @@ import { uniqBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain, type Reveal, revealed, sameJson } from '../../core/json.ts'
-import { type ProgramAction, requireBoolean, requireList, requireNothing } from '../language/actions.ts'
+import { type ProgramAction, requireBoolean, requireList, checkEffectResult } from '../language/actions.ts'
 import { type ArgumentBinding, bindArgument, type CellPath, resolveArgument, sortKeys } from '../language/arguments.ts'
 import { blame, blameModel } from '../language/blame.ts'
 import { callModel } from '../language/call.ts'
@@ -16,7 +16,7 @@ import { type AccumulatorKind, domainOf, isCollection, type SlotAccess } from '.
 import { Combinations } from '../language/combinations.ts'
 import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
-import { type Judgement, type LivenessProperty, requireJudgement, wrongText } from '../language/properties.ts'
+import { type Judgement, type LivenessProperty, requireJudgement, violationMessage } from '../language/properties.ts'
 import type { StateObject } from '../language/state.ts'
 import type { PropertyKind, TraceStep } from '../language/trace.ts'
 import { View } from '../language/view.ts'
@@ -116,7 +116,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   /** Interned elements by canonical key. An element is the same object in every collection that contains it. */
   const elements = new Map<string, Json>()
   /** The cell and path that each copied object came from. */
-  const places = new WeakMap<object, CellPath>()
+  const cellPaths = new WeakMap<object, CellPath>()
 
   const kindOf = (slot: number): AccumulatorKind => {
     const flat = slots[slot]?.slot
@@ -127,17 +127,17 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     typeof element === 'object' && element !== null ? getOrMake(elements, canonicalKey(element), () => element) : element
   // `plain` freezes its argument, but an effect may go on changing a part of a cell after it has sent it.
   const reveal: Reveal = (value) => {
-    const copy = View.of(value)?.snapshot() ?? (places.has(value) ? (Array.isArray(value) ? [...value] : { ...value }) : undefined)
+    const copy = View.of(value)?.snapshot() ?? (cellPaths.has(value) ? (Array.isArray(value) ? [...value] : { ...value }) : undefined)
     return copy && revealed(copy, 'value', reveal)
   }
-  const answer = (slot: number, value: Json, query: string, argument: unknown): Json => {
+  const runQuery = (slot: number, value: Json, query: string, argument: unknown): Json => {
     const kind = kindOf(slot)
     const result = kind.queries[query]?.(value, plain(argument, `${slots[slot]?.name}.${query}(...)`, reveal)) ?? null
     return Array.isArray(result) && isCollection(kind) ? [...result].map(intern) : result
   }
   const copyOf = (at: State, slot: number, isFrozen: boolean): unknown =>
-    copyValue(at[slot] as Json, isFrozen, (part, path) => places.set(part, { slot, path }), references?.isShared)
-  const reading = (at: State, values: unknown[] = []): SlotAccess => ({
+    copyValue(at[slot] as Json, isFrozen, (part, path) => cellPaths.set(part, { slot, path }), references?.isShared)
+  const readAccess = (at: State, values: unknown[] = []): SlotAccess => ({
     get: (slot) => {
       reads.add(slot)
       values[slot] ??= copyOf(at, slot, true)
@@ -152,11 +152,11 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     },
     query: (slot, query, argument) => {
       reads.add(slot)
-      return answer(slot, at[slot] as Json, query, argument)
+      return runQuery(slot, at[slot] as Json, query, argument)
     },
   })
   /** `draft` receives the values of the slots that the effect uses, and `effects` its operations. */
-  const writing = (at: State, draft: Map<number, unknown>, effects: Effect[]): SlotAccess => ({
+  const writeAccess = (at: State, draft: Map<number, unknown>, effects: Effect[]): SlotAccess => ({
     get: (slot) => {
       if (!draft.has(slot)) draft.set(slot, copyOf(at, slot, false))
       references?.onAccess(draft.get(slot))
@@ -164,7 +164,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     },
     set: (slot, value) => {
       // A cell that is assigned a constant gets a copy, which the effect may change.
-      const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !places.has(value)
+      const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !cellPaths.has(value)
       if (!isConstant) draft.set(slot, value)
       else if (references) draft.set(slot, references.assign(value))
       else draft.set(slot, copyOf(at.with(slot, plain(value, slots[slot]?.name, reveal)), slot, false))
@@ -184,7 +184,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
         argument: given,
       })
     },
-    query: (slot, query, argument) => answer(slot, (draft.has(slot) ? draft.get(slot) : at[slot]) as Json, query, argument),
+    query: (slot, query, argument) => runQuery(slot, (draft.has(slot) ? draft.get(slot) : at[slot]) as Json, query, argument),
   })
 
   /** Calls a function of the model. `run` must create its state objects itself, because it may be repeated. */
@@ -197,12 +197,12 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
       throw blameModel(error, `${what} of model ${model}`)
     }
   }
-  const look = <T>(at: State, what: string, f: (s: StateObject) => T): T => call(what, () => f(shape.build(reading(at))))
-  const lookAtStep = <T>(before: State, after: State, what: string, f: (before: StateObject, after: StateObject) => T): T =>
+  const look = <T>(at: State, what: string, f: (s: StateObject) => T): T => call(what, () => f(shape.build(readAccess(at))))
+  const evaluateStep = <T>(before: State, after: State, what: string, f: (before: StateObject, after: StateObject) => T): T =>
     call(what, () => {
       const cells = (at: State): Json[] => at.map((value, slot) => (slots[slot]?.slot.kind === 'cell' ? value : null))
       const [old, now] = copyAcrossStep(cells(before), cells(after), references?.isShared)
-      return f(...shape.buildStep(reading(before, old), reading(after, now), (slot) => sameJson(before[slot], after[slot])))
+      return f(...shape.buildStep(readAccess(before, old), readAccess(after, now), (slot) => sameJson(before[slot], after[slot])))
     })
   const resolve = ({ over }: ProgramAction, { values, bindings }: Arguments, access: SlotAccess): readonly unknown[] =>
     bindings === null ? values : values.with(-1, resolveArgument(bindings, access.get, over as object) as Json)
@@ -216,7 +216,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
       for (const element of new Set(listed)) {
         const value = plain(sortKeys(element), 'value', reveal)
         const { bindings } = getOrMake(byValue, canonicalKey(value), () => ({ values: [...first, value], bindings: [] }))
-        bindings.push(bindArgument(element, (part) => places.get(part), reveal))
+        bindings.push(bindArgument(element, (part) => cellPaths.get(part), reveal))
       }
       return [...byValue.values()]
     })
@@ -224,24 +224,24 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   const isEnabled = (at: State, action: ProgramAction, args: Arguments): boolean =>
     action.when === null ||
     call(`when of action ${action.name}`, () => {
-      const access = reading(at)
+      const access = readAccess(at)
       return requireBoolean(action.when?.(shape.build(access), ...resolve(action, args, access)))
     })
   const runEffect = (at: State, action: ProgramAction, args: Arguments, chosen: readonly Json[]): EffectResult => {
     const draft = new Map<number, unknown>()
     const effects: Effect[] = []
-    const access = writing(at, draft, effects)
+    const access = writeAccess(at, draft, effects)
     const s = shape.build(access)
     let after = at
     const effect = (): void => {
       const returned: unknown = action.then(s, ...resolve(action, args, access))
       const stored = (slot: number): Json => (references ? (draft.get(slot) as Json) : plain(draft.get(slot), slots[slot]?.name, reveal))
       after = at.map((value, slot) => (draft.has(slot) ? stored(slot) : value))
-      requireNothing(returned, s, {
+      checkEffectResult(returned, s, {
         get isTouched() {
           return effects.length > 0 || !sameJson(at, after)
         },
-        holds: (value) => places.has(value) || holds([...draft.values()], value),
+        holds: (value) => cellPaths.has(value) || containsObject([...draft.values()], value),
       })
     }
     const offered = withChoices(chosen, 0, effect, reveal)?.map((element, i) => plain(element, `choose(...)[${i}]`, reveal))
@@ -302,7 +302,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
         for (const [part, check] of Object.entries(rest.parts)) {
           const judgement = look(at, `property ${property}`, (s) => requireJudgement(check(s), kind))
           if (kind === 'always' ? judgement === true : judgement !== true) continue
-          findings.push({ property, kind, part: part || null, message: kind === 'sometimes' ? sentence : wrongText(judgement, sentence) })
+          findings.push({ property, kind, part: part || null, message: kind === 'sometimes' ? sentence : violationMessage(judgement, sentence) })
         }
       }
       if (program.done && transitions(at).length === 0 && look(at, 'done', (s) => program.done?.(s)) !== true) {
@@ -321,8 +321,8 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
         const what = `property ${property}`
         const check = (one: unknown, other: unknown): Judgement => requireJudgement(definition.check(one, other), 'step')
         const report = (judgement: Judgement, prefix: string): Finding[] =>
-          judgement === true ? [] : [{ property, kind: 'step', part: null, message: prefix + wrongText(judgement, definition.sentence) }]
-        if (definition.slot === null) return sameJson(before, after) ? [] : report(lookAtStep(before, after, what, check), '')
+          judgement === true ? [] : [{ property, kind: 'step', part: null, message: prefix + violationMessage(judgement, definition.sentence) }]
+        if (definition.slot === null) return sameJson(before, after) ? [] : report(evaluateStep(before, after, what, check), '')
         return slots.flatMap((flat, slot) => {
           if (flat.family !== definition.slot || sameJson(before[slot], after[slot])) return []
           const [[old], [now]] = copyAcrossStep([before[slot] as Json], [after[slot] as Json], references?.isShared)
@@ -334,8 +334,8 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
       }),
     test: (at, property, part) => look(at, `property ${property}`, (s) => requireJudgement(part(s), 'eventually')) === true,
     testStep: (before, after, property, test) =>
-      lookAtStep(before, after, `property ${property}`, (one, other) => requireJudgement(test(one, other), 'eventually')) === true,
-    view: (at) => shape.build(reading(at)),
+      evaluateStep(before, after, `property ${property}`, (one, other) => requireJudgement(test(one, other), 'eventually')) === true,
+    view: (at) => shape.build(readAccess(at)),
     observe: (at, what, f) => {
       const result = look(at, what, f)
       return { result, reads: [...reads] }
@@ -365,6 +365,6 @@ function isSameOutcome(one: EffectResult, other: EffectResult): boolean {
   return keyOf(one) === keyOf(other)
 }
 
-function holds(value: unknown, part: object): boolean {
-  return typeof value === 'object' && value !== null && (value === part || Object.values(value).some((member) => holds(member, part)))
+function containsObject(value: unknown, part: object): boolean {
+  return typeof value === 'object' && value !== null && (value === part || Object.values(value).some((member) => containsObject(member, part)))
 }

@@ -2,7 +2,7 @@
  * The identity of arguments. A step is identified by the values of its arguments, but the functions of an action must receive the very objects that
  * `each`, `over` or `choose` listed: a constant stays that constant, and a part of a cell stays that part.
  */
-import { isInOrder, isPlainContainer } from '../../core/canonical-key.ts'
+import { isSorted, isPlainContainer } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { errorWithCallers, pickAmongEqual } from './call.ts'
@@ -65,7 +65,7 @@ export function sortKeys<T>(value: T, depth: number = 0): T {
   const record = value as Record<string, unknown>
   const names = Object.keys(record)
   for (const name of names) sortKeys(record[name], depth + 1)
-  if (Array.isArray(value) || isInOrder(names)) return value
+  if (Array.isArray(value) || isSorted(names)) return value
   for (const name of names.sort()) {
     const descriptor = Object.getOwnPropertyDescriptor(record, name) as PropertyDescriptor
     if (Reflect.deleteProperty(record, name)) Object.defineProperty(record, name, descriptor)

@@ -1,6 +1,6 @@
 /** Adds the name and source location of the responsible model function to errors. */
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
-import { modelPlace } from './source-location.ts'
+import { modelLocation } from './source-location.ts'
 
 /**
  * Like `blame`, but also prefixes the file, line and column in the model, and appends a hint for common mistakes.
@@ -10,25 +10,25 @@ export function blameModel(error: unknown, where: string, missing: () => string 
   const blamed = blame(error, where)
   if (!isUserError(blamed)) return blamed
   // A bad constant is the caller's mistake, so the model's line would mislead.
-  const place = blamed.code === 'bad-constant' ? '' : modelPlace(error)
-  const why = /\b(undefined|NaN)\b|is not (a function|iterable)/.test(blamed.message)
+  const location = blamed.code === 'bad-constant' ? '' : modelLocation(error)
+  const hint = /\b(undefined|NaN)\b|is not (a function|iterable)/.test(blamed.message)
     ? missing()
     : /not extensible|read only property|Cannot delete property/.test(blamed.message)
       ? 'what has been part of a state cannot be changed outside it; change a copy'
       : undefined
-  return new UserError(blamed.code, `${place && `${place}: `}${blamed.message}${why === undefined ? '' : `; ${why}`}`)
+  return new UserError(blamed.code, `${location && `${location}: `}${blamed.message}${hint === undefined ? '' : `; ${hint}`}`)
 }
 
 /** Converts an error into a `UserError` that names the function `where`. Only the first line of the model's own exception is kept. */
 export function blame(error: unknown, where: string): Error {
   if (isUserError(error)) {
-    const placed =
+    const hasContext =
       error.code === 'model-threw' ||
       error.code === 'bad-constant' ||
       error.code === 'unknown-constant' ||
       error.code === 'unknown-bug' ||
       error.message.startsWith(where)
-    return placed ? error : new UserError(error.code, `${where}: ${error.message}`)
+    return hasContext ? error : new UserError(error.code, `${where}: ${error.message}`)
   }
   const message = thrownText(error)
   return new UserError('model-threw', `${where} threw: ${message.split('\n')[0]}`)

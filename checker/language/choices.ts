@@ -8,7 +8,7 @@ import { calls, errorWithCallers, fail, pickAmongEqual } from './call.ts'
 import { membersOf } from './collection-views.ts'
 import { domainOf } from './collections.ts'
 
-interface Run {
+interface EffectRun {
   /** The arguments of the step. The trailing ones are the choices already made. */
   readonly args: readonly unknown[]
   /** The index in `args` of the next choice to return. */
@@ -23,7 +23,7 @@ const choicesMax = 100
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.choosing') as never
-const shared = globalThis as { [key]?: { run: Run | null } }
+const shared = globalThis as { [key]?: { run: EffectRun | null } }
 shared[key] ??= { run: null }
 /** Holds the effect that is currently running. */
 const running = shared[key]
@@ -69,7 +69,7 @@ const stopped = new Error('choose(...) stops `then` to try each element; let thi
  */
 export function withChoices(args: readonly unknown[], first: number, effect: () => void, reveal?: Reveal): readonly unknown[] | null {
   const outer = running.run
-  const run: Run = { args, next: first, offered: null, reveal }
+  const run: EffectRun = { args, next: first, offered: null, reveal }
   running.run = run
   try {
     effect()

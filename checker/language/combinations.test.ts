@@ -5,7 +5,7 @@ import { Combinations } from './combinations.ts'
 type Test = (at: (slot: number) => number) => boolean
 
 /** Searches slots with the given numbers of values. Returns the accepted states and the number of calls of the predicate. */
-function found(sizes: readonly number[], test: Test): { readonly states: readonly number[][]; readonly runs: number } {
+function searchAll(sizes: readonly number[], test: Test): { readonly states: readonly number[][]; readonly runs: number } {
   let runs = 0
   const accepts = (state: readonly number[], read: number[]): boolean => {
     runs++
@@ -19,7 +19,7 @@ function found(sizes: readonly number[], test: Test): { readonly states: readonl
   return { states: [...combinations], runs }
 }
 
-function all(sizes: readonly number[]): number[][] {
+function cartesianProduct(sizes: readonly number[]): number[][] {
   return sizes.reduce<number[][]>(
     (states, size) => states.flatMap((state) => [...Array(size).keys()].map((value) => [...state, value])),
     [[]],
@@ -50,9 +50,9 @@ describe('Combinations', () => {
           for (const { slot, least, ends } of rules) if (at(slot) >= least) return ends
           return otherwise
         }
-        const { states, runs } = found(sizes, test)
-        expect(states).toEqual(all(sizes).filter((state) => test((slot) => state[slot] as number)))
-        expect(runs).toBeLessThanOrEqual(all(sizes).length)
+        const { states, runs } = searchAll(sizes, test)
+        expect(states).toEqual(cartesianProduct(sizes).filter((state) => test((slot) => state[slot] as number)))
+        expect(runs).toBeLessThanOrEqual(cartesianProduct(sizes).length)
       }),
     )
   })
@@ -60,7 +60,7 @@ describe('Combinations', () => {
   it('prunes rejected combinations when the predicate reads slots forwards or backwards', () => {
     const slots = [...Array(30).keys()]
     for (const order of [slots, slots.toReversed()]) {
-      const { states, runs } = found(
+      const { states, runs } = searchAll(
         slots.map(() => 4),
         (at) => order.every((slot) => at(slot) === at(order[0] as number)),
       )

@@ -70,13 +70,13 @@ export function resolveConstants(
   overrides: Readonly<Record<string, unknown>>,
 ): Record<string, ConstantValue> {
   const values: Record<string, ConstantValue> = {}
-  for (const [name, decl] of Object.entries(decls)) values[name] = accept(model, name, decl, defaultOf(decl))
+  for (const [name, decl] of Object.entries(decls)) values[name] = parseConstant(model, name, decl, defaultOf(decl))
   for (const [name, given] of Object.entries(overrides)) {
     const decl = Object.hasOwn(decls, name) ? decls[name] : undefined
     if (decl === undefined) {
       throw new UserError('unknown-constant', `model ${model}: unknown constant "${name}"${suggest(name, Object.keys(decls))}`)
     }
-    values[name] = accept(model, name, decl, given)
+    values[name] = parseConstant(model, name, decl, given)
   }
   return values
 }
@@ -93,7 +93,7 @@ export function guardedConstants(model: string, values: Readonly<Record<string, 
 }
 
 /** Returns a few valid values of a constant, for probing the model's other configurations. */
-export function otherValues(decl: ConstantDecl): ConstantValue[] {
+export function sampleValues(decl: ConstantDecl): ConstantValue[] {
   if (isChoice(decl)) return [...(decl.oneOf ?? [decl.default])]
   if (typeof defaultOf(decl) === 'boolean') return [true, false]
   const { min, max } = numberRange(decl)
@@ -120,7 +120,7 @@ function numberRange(decl: ConstantDecl): { min: number; max: number } {
   return { min: range.min ?? 0, max: range.max ?? Number.POSITIVE_INFINITY }
 }
 
-function accept(model: string, name: string, decl: ConstantDecl, given: unknown): ConstantValue {
+function parseConstant(model: string, name: string, decl: ConstantDecl, given: unknown): ConstantValue {
   const refuse = () =>
     new UserError(
       'bad-constant',

@@ -4,7 +4,7 @@ import { requireOptions } from '../../core/options.ts'
 import { kindOf, requireFunction } from './actions.ts'
 import { isModel, type Model } from './model.ts'
 
-const functions = [
+const functionKeys = [
   'state',
   'initially',
   'actions',
@@ -19,7 +19,7 @@ const functions = [
   'itf',
   'tlc',
 ] as const
-const described = [
+const dataKeys = [
   'name',
   'about',
   'source',
@@ -35,16 +35,16 @@ const described = [
 ]
 
 /** Models that passed validation. A table creates hundreds of programs from one model. */
-const inOrder = new WeakSet<Model>()
+const validated = new WeakSet<Model>()
 
 /** @throws UserError `bad-model` if the value is not a model or has an unknown key */
 export function requireKnownKeys(model: Model): void {
-  if (inOrder.has(model)) return
+  if (validated.has(model)) return
   if (!isModel(model)) throw new UserError('bad-model', `expected a model, made by defineModel, not ${kindOf(model)}`)
   const { spec, constants, bugs, instances, tables } = model
   const of = `of model ${model.name}`
-  requireOptions(`model ${model.name}`, spec, [...described, ...functions], badModel)
-  for (const name of functions) requireFunction(spec[name], `\`${name}\` ${of}`)
+  requireOptions(`model ${model.name}`, spec, [...dataKeys, ...functionKeys], badModel)
+  for (const name of functionKeys) requireFunction(spec[name], `\`${name}\` ${of}`)
   for (const [name, constant] of Object.entries(constants)) {
     if (typeof constant === 'object')
       requireOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about'], badModel)
@@ -55,16 +55,16 @@ export function requireKnownKeys(model: Model): void {
     requireOptions(
       `instance ${i + 1} ${of}`,
       instance,
-      [...variant, 'expect', 'distinct', 'generated', 'depth', 'source', 'isSlow'],
+      [...variantKeys, 'expect', 'distinct', 'generated', 'depth', 'source', 'isSlow'],
       badModel,
     )
   for (const [name, table] of Object.entries(tables)) {
     requireOptions(`table ${name} ${of}`, table, ['about', 'source', 'rows', 'columns', 'expect', 'isSlow'], badModel)
-    for (const [row, given] of Object.entries(table.rows)) requireOptions(`row "${row}" of table ${name} ${of}`, given, variant, badModel)
+    for (const [row, given] of Object.entries(table.rows)) requireOptions(`row "${row}" of table ${name} ${of}`, given, variantKeys, badModel)
     for (const [column, given] of Object.entries(table.columns))
       requireOptions(`column "${column}" of table ${name} ${of}`, given, ['property', 'variants', 'words', 'scope'], badModel)
   }
-  inOrder.add(model)
+  validated.add(model)
 }
 
-const variant = ['constants', 'bugs']
+const variantKeys = ['constants', 'bugs']

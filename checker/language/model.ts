@@ -73,7 +73,7 @@ export interface Column {
 export type BugSwitch<B> = (name: keyof B & string) => boolean
 
 /** Supplies the variables and action descriptions with which traces of a TLA+ specification are written in TLC's format. */
-export interface TlcWords {
+export interface TlcFormat {
   readonly variables: (s: StateObject) => Readonly<Record<string, Json>>
   readonly action: (step: StepTaken) => Json
   /** The configuration's ALIAS: extra text for each state of a trace, computed from it and the next state. */
@@ -90,7 +90,7 @@ export interface JoinedSlots {
 }
 
 /** An equivalence on states: two states count as one if all parts have the same values according to `Object.is`. */
-export interface Likeness {
+export interface StateEquivalence {
   /** The name shown in results. */
   readonly name: string
   /** Functions of the state, or names of slots. */
@@ -164,7 +164,7 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
    * Merges states, like a VIEW in TLC: a breadth-first search explores only the first state of each equivalence class. The checker does not
    * verify that the others behave alike.
    */
-  readonly alikeBy?: (c: Constants<C>) => Likeness
+  readonly alikeBy?: (c: Constants<C>) => StateEquivalence
   /**
    * The lanes of diagrams, from left to right: the number of processes in each role, or `null` for a single unnumbered one. Process numbers
    * count through all roles unless an action names its role with `by`. Without roles, lanes are labelled with numbers.
@@ -175,7 +175,7 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   /** Returns the variables of a state for ITF traces. By default, they are the slots. */
   readonly itf?: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
   /** Set by TLA+ specifications, for traces in TLC's format. */
-  readonly tlc?: (c: Constants<C>) => TlcWords
+  readonly tlc?: (c: Constants<C>) => TlcFormat
   /** Configurations with their expected results. */
   readonly instances?: readonly Instance[]
   /** The modelled aspects, one sentence each, for the model's documentation. */
@@ -212,11 +212,11 @@ export interface ErasedSpec {
   readonly ignoreOutside?: string
   readonly symmetry?: (c: object, bug: (name: string) => boolean) => SymmetrySpec<Layout> | Symmetry
   readonly isReduced?: boolean
-  readonly alikeBy?: (c: object) => Likeness
+  readonly alikeBy?: (c: object) => StateEquivalence
   readonly roles?: (c: object, bug: (name: string) => boolean) => Roles
   readonly calls?: (before: StateObject, after: StateObject, step: StepTaken, c: object) => unknown
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
-  readonly tlc?: (c: object) => TlcWords
+  readonly tlc?: (c: object) => TlcFormat
 }
 
 /** Whether a value is a model, even one created by another copy of this package. */

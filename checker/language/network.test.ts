@@ -9,7 +9,7 @@ import { cell, fifo, ids } from './slots.ts'
 type Send = readonly [from: 0 | 1 | 2, to: 0 | 1 | 2, message: string]
 
 /** Sends all messages in the first step; what arrives is logged in order. */
-function mailing(options: NetworkOptions, sends: readonly Send[]): Model {
+function mailingModel(options: NetworkOptions, sends: readonly Send[]): Model {
   return defineModel({
     name: 'mailing',
     about: '',
@@ -35,7 +35,7 @@ function mailing(options: NetworkOptions, sends: readonly Send[]): Model {
 const whole = { maxViolations: Number.POSITIVE_INFINITY }
 const logs = ({ violations }: CheckResult): string[] => [...new Set(violations.map(({ message }) => message))].sort()
 /** Returns the logs that are not a prefix of another: the possible final deliveries. */
-const ends = (result: CheckResult): string[] => {
+const finalLogs = (result: CheckResult): string[] => {
   const all = logs(result)
   return all.filter((log) => !all.some((other) => other.startsWith(`${log}, `)))
 }
@@ -43,7 +43,7 @@ const ends = (result: CheckResult): string[] => {
 describe('an unordered network', () => {
   it('delivers in any order', () => {
     const result = check(
-      mailing({ nodes: 2 }, [
+      mailingModel({ nodes: 2 }, [
         [0, 1, 'a'],
         [0, 1, 'b'],
       ]),
@@ -51,12 +51,12 @@ describe('an unordered network', () => {
     )
     // Before, sent, a or b arrived first, ab, ba.
     expect(result.distinct).toBe(6)
-    expect(ends(result)).toEqual(['0>1 a, 0>1 b', '0>1 b, 0>1 a'])
+    expect(finalLogs(result)).toEqual(['0>1 a, 0>1 b', '0>1 b, 0>1 a'])
   })
 
   it('delivers each copy of equal messages, with one transition for all copies', () => {
     const result = check(
-      mailing({ nodes: 2 }, [
+      mailingModel({ nodes: 2 }, [
         [0, 1, 'a'],
         [0, 1, 'a'],
       ]),
@@ -68,9 +68,9 @@ describe('an unordered network', () => {
 
   it('distinguishes equal messages from different senders', () => {
     expect(
-      ends(
+      finalLogs(
         check(
-          mailing({ nodes: 3 }, [
+          mailingModel({ nodes: 3 }, [
             [0, 2, 'a'],
             [1, 2, 'a'],
           ]),
@@ -81,14 +81,14 @@ describe('an unordered network', () => {
   })
 
   it('delivers a message that a node sends to itself', () => {
-    expect(ends(check(mailing({ nodes: 2 }, [[1, 1, 'a']]), whole))).toEqual(['1>1 a'])
+    expect(finalLogs(check(mailingModel({ nodes: 2 }, [[1, 1, 'a']]), whole))).toEqual(['1>1 a'])
   })
 })
 
 describe('a fifo network', () => {
   it('keeps the order of a channel', () => {
     const result = check(
-      mailing({ nodes: 2, order: 'fifo' }, [
+      mailingModel({ nodes: 2, order: 'fifo' }, [
         [0, 1, 'a'],
         [0, 1, 'b'],
       ]),
@@ -96,14 +96,14 @@ describe('a fifo network', () => {
     )
     // Before, sent, a, ab.
     expect(result.distinct).toBe(4)
-    expect(ends(result)).toEqual(['0>1 a, 0>1 b'])
+    expect(finalLogs(result)).toEqual(['0>1 a, 0>1 b'])
   })
 
   it('keeps no order between channels', () => {
     expect(
-      ends(
+      finalLogs(
         check(
-          mailing({ nodes: 3, order: 'fifo' }, [
+          mailingModel({ nodes: 3, order: 'fifo' }, [
             [0, 2, 'a'],
             [1, 2, 'b'],
           ]),
@@ -114,14 +114,14 @@ describe('a fifo network', () => {
   })
 
   it('delivers a message that a node sends to itself', () => {
-    expect(ends(check(mailing({ nodes: 2, order: 'fifo' }, [[1, 1, 'a']]), whole))).toEqual(['1>1 a'])
+    expect(finalLogs(check(mailingModel({ nodes: 2, order: 'fifo' }, [[1, 1, 'a']]), whole))).toEqual(['1>1 a'])
   })
 })
 
 describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
   it('a drop loses one message and spends the budget', () => {
     const result = check(
-      mailing({ nodes: 2, order, drops: 1 }, [
+      mailingModel({ nodes: 2, order, drops: 1 }, [
         [0, 1, 'a'],
         [0, 1, 'b'],
       ]),
@@ -129,7 +129,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
     )
     const either = order === 'fifo' ? [] : ['0>1 b, 0>1 a']
     // `ends` omits a log that is a prefix of another, although an execution may also end after a alone.
-    expect(ends(result)).toEqual(['0>1 a, 0>1 b', ...(order === 'fifo' ? ['0>1 b'] : either)])
+    expect(finalLogs(result)).toEqual(['0>1 a, 0>1 b', ...(order === 'fifo' ? ['0>1 b'] : either)])
     // unordered: before; both in flight, budget 1: logs -, budget 0: a or b in flight; and so on, by hand:
     //   budget 1: {}, {a,b}/-, {b}/a, {a}/b, {}/ab, {}/ba = 6;  budget 0: {b}/-, {a}/-, {}/a, {}/b = 4
     // fifo: budget 1: before, ab/-, b/a, /ab = 4;  budget 0: b/- (a dropped), /b, /a (b dropped after a arrived) = 3
@@ -138,18 +138,18 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
   })
 
   it('a duplicate arrives a second time, within the budget', () => {
-    const result = check(mailing({ nodes: 2, order, duplicates: 1 }, [[0, 1, 'a']]), whole)
-    expect(ends(result)).toEqual(['0>1 a, 0>1 a'])
+    const result = check(mailingModel({ nodes: 2, order, duplicates: 1 }, [[0, 1, 'a']]), whole)
+    expect(finalLogs(result)).toEqual(['0>1 a, 0>1 a'])
     // budget 1: before, a/-, /a; budget 0: aa/-, a/a, /aa
     expect(result.distinct).toBe(6)
   })
 
   it('nothing is dropped or duplicated without a budget', () => {
-    expect(Object.keys(check(mailing({ nodes: 2, order }, [])).actions)).toEqual(['send', 'deliver'])
+    expect(Object.keys(check(mailingModel({ nodes: 2, order }, [])).actions)).toEqual(['send', 'deliver'])
   })
 
   it('messages across a cut wait until it heals, others pass', () => {
-    const model = mailing({ nodes: 3, order, partitions: 1 }, [
+    const model = mailingModel({ nodes: 3, order, partitions: 1 }, [
       [0, 1, 'a'],
       [1, 2, 'b'],
     ])
@@ -180,7 +180,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
       }),
     })
     expect(check(cutOff)).toMatchObject({ verdict: 'holds' })
-    expect(ends(check(model, whole))).toHaveLength(2)
+    expect(finalLogs(check(model, whole))).toHaveLength(2)
   })
 
   it('a partition takes every two-sided split, heals, and respects its budget', () => {
@@ -190,7 +190,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
       [4, 7],
     ] as const) {
       for (const partitions of [1, 2]) {
-        const result = check(mailing({ nodes, order, partitions }, []), whole)
+        const result = check(mailingModel({ nodes, order, partitions }, []), whole)
         // Sent or not; per budget spent, cut in one of the ways or healed.
         expect(result.distinct).toBe(2 * (1 + partitions * (ways + 1)))
       }
@@ -301,7 +301,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
     ['from', 3, 0],
     ['to', 0, -1],
   ])('a message %s an unknown node is rejected', (_, from, to) => {
-    const model = mailing({ nodes: 3, order }, [[from, to, 'a'] as unknown as Send])
+    const model = mailingModel({ nodes: 3, order }, [[from, to, 'a'] as unknown as Send])
     expect(() => check(model)).toThrow(/action send of model mailing.*node/)
   })
 })
@@ -327,7 +327,7 @@ describe('unlimited faults', () => {
   ]
 
   it('lose any of the messages of a channel, and keep the order of the others', () => {
-    expect(logs(check(mailing({ nodes: 2, order: 'fifo', drops: Number.POSITIVE_INFINITY }, sends), whole))).toEqual(
+    expect(logs(check(mailingModel({ nodes: 2, order: 'fifo', drops: Number.POSITIVE_INFINITY }, sends), whole))).toEqual(
       ['a', 'a b', 'a b c', 'a c', 'b', 'b c', 'c'].map((all) => all.replace(/\w/g, (one) => `0>1 ${one}`).replaceAll(/(\w) 0/g, '$1, 0')),
     )
   })
@@ -354,7 +354,7 @@ describe('unlimited faults', () => {
   })
 
   it('partition the network repeatedly', () => {
-    const { actions, distinct } = check(mailing({ nodes: 2, partitions: Number.POSITIVE_INFINITY }, []))
+    const { actions, distinct } = check(mailingModel({ nodes: 2, partitions: Number.POSITIVE_INFINITY }, []))
     // Sent or not, and partitioned or not.
     expect(distinct).toBe(4)
     expect(actions).toMatchObject({ partition: { taken: 2 }, heal: { taken: 2 } })
@@ -381,7 +381,7 @@ describe('a cut', () => {
     )
     expect(logs(heard)).toEqual(['false true', 'true false'])
     // Without healing, one may arrive and the other not; both may, too, before the cut.
-    expect(ends(check(mailing({ nodes: 2, cuts: 1 }, sends), whole))).toEqual(['0>1 a, 1>0 b', '1>0 b, 0>1 a'])
+    expect(finalLogs(check(mailingModel({ nodes: 2, cuts: 1 }, sends), whole))).toEqual(['0>1 a, 1>0 b', '1>0 b, 0>1 a'])
   })
 })
 
@@ -391,12 +391,12 @@ describe('messages in flight at the start', () => {
       { from: 0, to: 1, message: 'a' },
       { from: 0, to: 1, message: 'b' },
     ]
-    const result = check(mailing({ nodes: 2, order, initial } as NetworkOptions, []), whole)
-    expect(ends(result)).toEqual(order === 'fifo' ? ['0>1 a, 0>1 b'] : ['0>1 a, 0>1 b', '0>1 b, 0>1 a'])
+    const result = check(mailingModel({ nodes: 2, order, initial } as NetworkOptions, []), whole)
+    expect(finalLogs(result)).toEqual(order === 'fifo' ? ['0>1 a, 0>1 b'] : ['0>1 a, 0>1 b', '0>1 b, 0>1 a'])
   })
 
   it('are rejected if the recipient does not exist', () => {
-    expect(() => check(mailing({ nodes: 2, initial: [{ from: 0, to: 2, message: 'a' }] } as unknown as NetworkOptions, []))).toThrow(
+    expect(() => check(mailingModel({ nodes: 2, initial: [{ from: 0, to: 2, message: 'a' }] } as unknown as NetworkOptions, []))).toThrow(
       'unknown node 2; expected 0 to 1',
     )
   })
@@ -411,6 +411,6 @@ describe('invalid network options', () => {
     ['an unknown order', { nodes: 2, order: 'lifo' as 'fifo' }],
     ['any number of duplicates in a fifo network', { nodes: 2, order: 'fifo', duplicates: Number.POSITIVE_INFINITY }],
   ])('are rejected: %s', (_, options) => {
-    expect(() => check(mailing(options, []))).toThrow(/network|nodes|budget|drops|duplicates|order/)
+    expect(() => check(mailingModel(options, []))).toThrow(/network|nodes|budget|drops|duplicates|order/)
   })
 })

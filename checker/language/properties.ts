@@ -177,20 +177,20 @@ function requireChecks(kind: keyof PropertyBuilder<Layout>, checks: readonly unk
 }
 
 /** @throws UserError `bad-model` unless the result is a boolean, or a message for a kind of property that allows one */
-export function requireJudgement(answer: unknown, kind: Property['kind']): Judgement {
-  if (typeof answer === 'boolean' || (typeof answer === 'string' && judged.includes(kind))) return answer
-  const wanted = !judged.includes(kind) ? 'true or false' : 'true, false or a sentence that says what is wrong'
-  throw new UserError('bad-model', `it returned ${kindOf(answer)}; return ${wanted}`)
+export function requireJudgement(result: unknown, kind: Property['kind']): Judgement {
+  if (typeof result === 'boolean' || (typeof result === 'string' && kindsWithMessages.includes(kind))) return result
+  const wanted = !kindsWithMessages.includes(kind) ? 'true or false' : 'true, false or a sentence that says what is wrong'
+  throw new UserError('bad-model', `it returned ${kindOf(result)}; return ${wanted}`)
 }
 
 /** Returns the message for a check that did not return `true`. */
-export function wrongText(judgement: Judgement, sentence: string): string {
-  if (judgement === '') return `${falseText(sentence)} (the check returned an empty text; return true where nothing is wrong)`
-  return typeof judgement === 'string' ? judgement : falseText(sentence)
+export function violationMessage(judgement: Judgement, sentence: string): string {
+  if (judgement === '') return `${defaultViolationMessage(sentence)} (the check returned an empty text; return true where nothing is wrong)`
+  return typeof judgement === 'string' ? judgement : defaultViolationMessage(sentence)
 }
 
 /** Returns the message for a check that returned `false`, derived from the property's sentence. */
-export function falseText(sentence: string): string {
+export function defaultViolationMessage(sentence: string): string {
   return sentence.endsWith(doesNotHold) ? sentence : `does not hold: ${sentence}`
 }
 
@@ -198,4 +198,4 @@ export function falseText(sentence: string): string {
 export const doesNotHold = ' does not hold'
 
 /** The kinds of properties whose checks may return a message. */
-const judged: readonly Property['kind'][] = ['always', 'step']
+const kindsWithMessages: readonly Property['kind'][] = ['always', 'step']

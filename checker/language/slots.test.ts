@@ -36,7 +36,7 @@ const sorted = (all: Iterable<Json>): string =>
 const distinct = (all: Iterable<Json>): Json[] => [...new Map([...all].map((each) => [canonicalKey(each), each])).values()]
 
 /** Returns the observations made during the model's only transition, followed by that of its property. */
-function told(model: Model): string[] {
+function observationsOf(model: Model): string[] {
   const result = check(model)
   const of = simulation(program(model))
   const [start] = of.initialStates()
@@ -74,7 +74,7 @@ describe('a bag', () => {
         const expected = [naive, ...operations.map(([name, x]) => (naive = name === 'add' ? [...naive, x] : without(naive, x)))]
         const show = (all: readonly Json[]): string =>
           `${all.length} ${all.some(same(question))} ${all.filter(same(question)).length} ${sorted(all)}`
-        expect(told(model)).toEqual([...expected, naive].map(show))
+        expect(observationsOf(model)).toEqual([...expected, naive].map(show))
       }),
       { numRuns: effort(100) },
     )
@@ -111,7 +111,7 @@ describe('a fifo', () => {
         const normal = (x: Json | undefined): string => (x === undefined ? 'undefined' : canonicalKey(x))
         const show = (all: readonly Json[]): string =>
           `${all.length} ${normal(all[0])} ${canonicalKey(all.slice(0, 1))} ${canonicalKey(all)}`
-        expect(told(model)).toEqual([...expected, naive].map(show))
+        expect(observationsOf(model)).toEqual([...expected, naive].map(show))
       }),
       { numRuns: effort(100) },
     )
@@ -146,7 +146,7 @@ describe('a set', () => {
         let naive = distinct(initial)
         const expected = [naive, ...operations.map(([name, x]) => (naive = name === 'add' ? distinct([...naive, x]) : without(naive, x)))]
         const show = (all: readonly Json[]): string => `${all.length} ${all.some(same(question))} ${sorted(all)}`
-        expect(told(model)).toEqual([...expected, naive].map(show))
+        expect(observationsOf(model)).toEqual([...expected, naive].map(show))
       }),
       { numRuns: effort(100) },
     )

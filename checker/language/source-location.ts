@@ -29,15 +29,15 @@ export function framesOf(error: Error): Frame[] {
  * The folders whose frames are not model code. Monitors run in `properties`, typed-in predicates in the explorer, and implementation
  * adapters in `traces/fuzz`.
  */
-const own = ['checker/', 'core/', 'properties/', 'tla/', 'reports/explorer/', 'traces/fuzz/'].map((folder) =>
+const internalFolders = ['checker/', 'core/', 'properties/', 'tla/', 'reports/explorer/', 'traces/fuzz/'].map((folder) =>
   fileURLToPath(new URL(`../../${folder}`, import.meta.url)),
 )
 
 /** Returns `file:line:column` of the innermost frame of model code in an error's stack, or '' if there is none. */
-export function modelPlace(error: unknown): string {
+export function modelLocation(error: unknown): string {
   if (!(error instanceof Error)) return ''
   const frames = framesOf(error)
-  const isOwn = ({ file }: Frame): boolean => own.some((folder) => file.startsWith(folder))
+  const isOwn = ({ file }: Frame): boolean => internalFolders.some((folder) => file.startsWith(folder))
   // Skips libraries, which only run on behalf of the model.
   const at = frames.findIndex((frame) => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file))
   // Model code is always called by the checker. A frame without one of ours below it belongs to the checker's caller.

@@ -3,7 +3,7 @@ import { LimitReached } from '../../core/budget.ts'
 import { finish } from '../../core/in-slices.ts'
 import { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
-import { Judge } from '../engine/state-properties.ts'
+import { StatePropertyChecker } from '../engine/state-properties.ts'
 import { type CheckOptions, type CheckResult, cell, cells, check, choose, defineModel, ids, type Model, network } from '../index.ts'
 import { program } from '../language/program.ts'
 import { Findings } from '../search/findings.ts'
@@ -12,7 +12,7 @@ import { limits } from '../strategies/limits.ts'
 import { decideLiveness, type Liveness } from './decide.ts'
 
 /** A client that repeatedly sends requests to a server. The server toggles between busy and idle, and can answer only while idle. */
-function answering(fair: 'weak' | 'strong' | undefined): Model {
+function requestModel(fair: 'weak' | 'strong' | undefined): Model {
   return defineModel({
     name: 'answering',
     about: '',
@@ -49,7 +49,7 @@ function answering(fair: 'weak' | 'strong' | undefined): Model {
 }
 
 /** Node 0 sends one piece of news to node 1 over a faulty network. */
-function telling(options: { heals?: boolean; drops?: number; partitions?: number; fair?: 'weak' | 'strong'; again?: boolean }): Model {
+function newsModel(options: { heals?: boolean; drops?: number; partitions?: number; fair?: 'weak' | 'strong'; again?: boolean }): Model {
   const { fair, again, ...faults } = options
   return defineModel({
     name: 'telling',
@@ -81,9 +81,9 @@ function verdict(model: Model, options: CheckOptions = {}): string | undefined {
 
 describe('fairness', () => {
   it('forces an intermittently enabled action only when it is strong', () => {
-    expect(verdict(answering(undefined))).toBe('violated')
-    expect(verdict(answering('weak'))).toBe('violated')
-    expect(verdict(answering('strong'))).toBe('holds')
+    expect(verdict(requestModel(undefined))).toBe('violated')
+    expect(verdict(requestModel('weak'))).toBe('violated')
+    expect(verdict(requestModel('strong'))).toBe('holds')
   })
 
   it("with 'each' forces the delivery of every message, unlike strong fairness of the inbox", () => {
@@ -187,13 +187,13 @@ describe('fairness', () => {
   })
 
   it('is respected by the lasso, whose loop visits a state that disables the weakly fair action', () => {
-    const { trace } = check(answering('weak')).properties['answered'] as CheckResult['properties'][string]
+    const { trace } = check(requestModel('weak')).properties['answered'] as CheckResult['properties'][string]
     expect(trace?.steps.map(({ action }) => action)).toEqual(['ask', 'toggle', 'toggle'])
     expect(trace?.loop).toBe(1)
   })
 
   it('lets an execution stutter anywhere when it is turned off', () => {
-    const { properties } = check(answering('strong'), { fairness: false })
+    const { properties } = check(requestModel('strong'), { fairness: false })
     expect(properties['answered']).toMatchObject({ verdict: 'violated', trace: { loop: 1, steps: [{ action: 'ask' }], fairness: false } })
   })
 
@@ -240,18 +240,18 @@ describe('fairness', () => {
 
 describe('a network', () => {
   it('may delay a message forever unless delivery is fair', () => {
-    expect(verdict(telling({}))).toBe('violated')
-    expect(verdict(telling({ fair: 'weak' }))).toBe('holds')
+    expect(verdict(newsModel({}))).toBe('violated')
+    expect(verdict(newsModel({ fair: 'weak' }))).toBe('holds')
   })
 
   it('may drop messages, which retransmission overcomes within the drop budget', () => {
-    expect(verdict(telling({ fair: 'weak', drops: 2 }))).toBe('violated')
-    expect(verdict(telling({ fair: 'weak', drops: 2, again: true }))).toBe('holds')
+    expect(verdict(newsModel({ fair: 'weak', drops: 2 }))).toBe('violated')
+    expect(verdict(newsModel({ fair: 'weak', drops: 2, again: true }))).toBe('holds')
   })
 
   it('may stay partitioned forever unless it heals', () => {
-    expect(verdict(telling({ fair: 'weak', partitions: 2 }))).toBe('violated')
-    expect(verdict(telling({ fair: 'weak', partitions: 2, heals: true }))).toBe('holds')
+    expect(verdict(newsModel({ fair: 'weak', partitions: 2 }))).toBe('violated')
+    expect(verdict(newsModel({ fair: 'weak', partitions: 2, heals: true }))).toBe('holds')
   })
 })
 
@@ -370,13 +370,13 @@ describe('a limit reached during liveness checking', () => {
 
 describe('running out of memory', () => {
   it.each([1, 2, 3])('at allocation %d of liveness checking leaves the property undecided', (failing) => {
-    const machine = new Machine(program(answering('strong')), { checkPurity: true, memoize: true })
+    const machine = new Machine(program(requestModel('strong')), { checkPurity: true, memoize: true })
     const bounds = limits({})
     const space = new Space(machine, () => {})
     const findings = new Findings(1, () => {})
     const initial = machine.initialStates()
     finish(initial.search())
-    const search = { space, judge: new Judge(machine, true), findings, limits: bounds, done: null, initial }
+    const search = { space, judge: new StatePropertyChecker(machine, true), findings, limits: bounds, done: null, initial }
     const exploration = finish(bfs(search))
     let allocations = 0
     const reserve = (): void => {

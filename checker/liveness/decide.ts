@@ -21,9 +21,9 @@ import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration, Search } from '../search/search.ts'
 import { fairComponents } from './fair-components.ts'
-import { buildGraph, graphBytes, type StateGraph, type StepTest, without } from './graph.ts'
-import { Loops } from './loops.ts'
-import { beginning, type PhaseOf, type Prefix, Prefixes } from './prefixes.ts'
+import { buildGraph, graphBytes, type StateGraph, type StepTest, withoutEdges } from './graph.ts'
+import { LoopBuilder } from './loops.ts'
+import { initialPhase, type PhaseMonitor, type Prefix, PrefixSearch } from './prefixes.ts'
 
 /** A liveness counterexample: an initial state ID, then the action instances of the prefix and of the loop. */
 export interface Lasso {
@@ -70,9 +70,9 @@ export function* decideLiveness(
   const claims = claimsOf(search)
   let bytes = 0
   const result = (limit: Limit | null): Liveness => {
-    const stays = decided.get(anyExecution) !== null
-    const isVacuous = !stays && !leaving.has(anyExecution)
-    for (const found of [decided, leaving]) found.delete(anyExecution)
+    const stays = decided.get(fairExecutionClaim) !== null
+    const isVacuous = !stays && !leaving.has(fairExecutionClaim)
+    for (const found of [decided, leaving]) found.delete(fairExecutionClaim)
     return { limit, decided, leaving, unasked, isVacuous, stays, graphBytes: bytes }
   }
   try {
@@ -91,8 +91,8 @@ export function* decideLiveness(
       const steps =
         claim.step === null ? null : (graph.satisfying[claims.slice(0, i).filter(({ step }) => step !== null).length] as Uint8Array)
       if (steps !== null) limits.reserve(graphBytes(graph))
-      const lingering = steps === null ? graph : without(graph, steps)
-      const run = decide(graph, lingering, claim, graph.satisfied.slice(first, first + claim.tests.length), limits.reserve)
+      const loopGraph = steps === null ? graph : withoutEdges(graph, steps)
+      const run = checkClaim(graph, loopGraph, claim, graph.satisfied.slice(first, first + claim.tests.length), limits.reserve)
       for (let next = run.next(); ; next = run.next()) {
         const limit = limits.exceeded()
         if (limit !== null) return result(limit)
@@ -100,8 +100,8 @@ export function* decideLiveness(
           const { lasso, exit } = next.value
           decided.set(claim.property, lasso)
           if (exit !== null) leaving.set(claim.property, exit)
-          const isAsked = claim.kind !== 'leadsTo' || (graph.satisfied[first] as Uint8Array).subarray(0, graph.outside).includes(1)
-          if (lasso === null && exit === null && !isAsked) unasked.push(claim.property)
+          const isTriggered = claim.kind !== 'leadsTo' || (graph.satisfied[first] as Uint8Array).subarray(0, graph.outside).includes(1)
+          if (lasso === null && exit === null && !isTriggered) unasked.push(claim.property)
           break
         }
         const [distinct, seconds, memoryBytes] = [size, limits.seconds(), limits.memoryBytes()]
@@ -116,7 +116,7 @@ export function* decideLiveness(
 }
 
 /** A liveness property with its predicates memoized. */
-interface Claim {
+interface LivenessClaim {
   readonly property: string
   readonly kind: LivenessKind
   /** The state predicates: `[goal]` or `[trigger, goal]`. */
@@ -126,26 +126,26 @@ interface Claim {
 }
 
 /** The name of a synthetic claim that every fair execution violates. It detects whether one exists. */
-const anyExecution = ''
+const fairExecutionClaim = ''
 
-function claimsOf({ space: { machine, cut } }: Search): Claim[] {
+function claimsOf({ space: { machine, cut } }: Search): LivenessClaim[] {
   const { properties, fairSteps, ignoreOutside } = machine.program
-  const stepTest = (what: string, check: unknown): StepTest =>
-    machine.successors.entries.wholeSteps.test(what, check as StepProperty['check'])
+  const stepTest = (label: string, check: unknown): StepTest =>
+    machine.successors.entries.actionProperties.memoizePredicate(label, check as StepProperty['check'])
   const last = fairSteps.flatMap(({ name, strength, test }) => (strength === 'last' ? [stepTest(`fair steps ${name}`, test)] : []))
-  const ending = (step: StepTest | null): StepTest | null =>
+  const withFinalSteps = (step: StepTest | null): StepTest | null =>
     last.length === 0 ? step : (before, after) => last.some((isLast) => !isLast(before, after)) || step?.(before, after) === true
-  const never = (): Claim => {
+  const never = (): LivenessClaim => {
     const test = machine.predicate('fairness', () => false)
-    return { property: anyExecution, kind: 'alwaysEventually', tests: [test], step: ending(null) }
+    return { property: fairExecutionClaim, kind: 'alwaysEventually', tests: [test], step: withFinalSteps(null) }
   }
-  const claims = [...properties].flatMap(([property, definition]): Claim[] => {
+  const claims = [...properties].flatMap(([property, definition]): LivenessClaim[] => {
     if (!isLiveness(definition)) return []
     const { kind, from, check, step } = definition
-    const test = (asked: LivenessProperty['check']): MemoizedFunction<boolean> =>
-      machine.predicate(`property ${property}`, () => requireJudgement(asked(machine.view), kind) === true)
-    const taking = step === null ? null : stepTest(`property ${property}`, step)
-    return [{ property, kind, tests: from === null ? [test(check)] : [test(from), test(check)], step: ending(taking) }]
+    const test = (predicate: LivenessProperty['check']): MemoizedFunction<boolean> =>
+      machine.predicate(`property ${property}`, () => requireJudgement(predicate(machine.view), kind) === true)
+    const stepPredicate = step === null ? null : stepTest(`property ${property}`, step)
+    return [{ property, kind, tests: from === null ? [test(check)] : [test(from), test(check)], step: withFinalSteps(stepPredicate) }]
   })
   const mayBeVacuous = fairSteps.length > 0 || (ignoreOutside !== null && cut > 0)
   return mayBeVacuous ? [...claims, never()] : claims
@@ -156,52 +156,52 @@ function claimsOf({ space: { machine, cut } }: Search): Claim[] {
  * @param loopGraph `graph` without the steps that a violating loop must not contain
  * @param satisfied the truth values of the claim's state predicates, per state
  */
-function* decide(
+function* checkClaim(
   graph: StateGraph,
-  lingering: StateGraph,
-  { property, kind }: Claim,
+  loopGraph: StateGraph,
+  { property, kind }: LivenessClaim,
   satisfied: readonly Uint8Array[],
   reserve: (bytes: number) => void,
 ): Generator<void, { readonly lasso: Lasso | null; readonly exit: Prefix | null }, void> {
   const { outside } = graph
   const goal = satisfied.at(-1) as Uint8Array
-  const from = satisfied.length === 1 ? new Uint8Array(graph.size).fill(1) : (satisfied[0] as Uint8Array)
-  from[outside] = 1
-  const owes = (state: number): boolean => goal[state] === 0
-  const prefixes = (): Prefixes => new Prefixes(graph, monitorOf(kind, goal, from), reserve)
+  const trigger = satisfied.length === 1 ? new Uint8Array(graph.size).fill(1) : (satisfied[0] as Uint8Array)
+  trigger[outside] = 1
+  const missesGoal = (state: number): boolean => goal[state] === 0
+  const prefixes = (): PrefixSearch => new PrefixSearch(graph, monitorOf(kind, goal, trigger), reserve)
   // These two kinds have regions that do not depend on the prefix, so paths are only computed if they have to be reported.
-  const early = kind === 'alwaysEventually' || kind === 'stabilizes' ? null : prefixes()
-  const region = early?.region() ?? (kind === 'stabilizes' ? new Uint8Array(graph.size).fill(1) : goal.map((bit) => 1 - bit))
-  const wanted = kind === 'stabilizes' ? owes : () => true
-  const components = yield* fairComponents(lingering, { region, wanted, reserve })
+  const eagerPrefixes = kind === 'alwaysEventually' || kind === 'stabilizes' ? null : prefixes()
+  const region = eagerPrefixes?.region() ?? (kind === 'stabilizes' ? new Uint8Array(graph.size).fill(1) : goal.map((bit) => 1 - bit))
+  const wanted = kind === 'stabilizes' ? missesGoal : () => true
+  const components = yield* fairComponents(loopGraph, { region, wanted, reserve })
   const isViolated = components.subarray(0, outside).some((number) => number < 0)
   if (!isViolated && !graph.hasExits) return { lasso: null, exit: null }
-  const paths = early ?? prefixes()
-  if (!isViolated) return { lasso: null, exit: paths.reaches(outside) ? paths.to(outside) : null }
-  const loops = new Loops({ graph: lingering, components, wanted, reserve })
+  const paths = eagerPrefixes ?? prefixes()
+  if (!isViolated) return { lasso: null, exit: paths.reaches(outside) ? paths.pathTo(outside) : null }
+  const loops = new LoopBuilder({ graph: loopGraph, components, wanted, reserve })
   const lassos = paths
-    .nearest((state) => state !== outside && (components[state] as number) < 0, entriesMax)
+    .nearest((state) => state !== outside && (components[state] as number) < 0, maxLoopEntries)
     .map((state) => ({ state, loop: loops.through(state) }))
     .sort((a, b) => a.loop.length - b.loop.length)
   const { state, loop } = lassos[0] as { state: number; loop: number[] }
-  const { initial, instances: prefix } = paths.to(state)
+  const { initial, instances: prefix } = paths.pathTo(state)
   return { lasso: { property, kind, initial, prefix, loop }, exit: null }
 }
 
 /** The maximum number of equally near entry states whose loops are compared to find the shortest. */
-const entriesMax = 8
+const maxLoopEntries = 8
 
 /**
  * Returns the monitor for a kind of property. Phase 1 means that an execution which stays in the region from here on can be a violation.
  */
-function monitorOf(kind: LivenessKind, goal: Uint8Array, from: Uint8Array): PhaseOf {
+function monitorOf(kind: LivenessKind, goal: Uint8Array, trigger: Uint8Array): PhaseMonitor {
   switch (kind) {
     case 'eventually':
-      return (phase, state) => (goal[state] === 1 || (phase === beginning && from[state] === 0) ? -1 : 1)
+      return (phase, state) => (goal[state] === 1 || (phase === initialPhase && trigger[state] === 0) ? -1 : 1)
     case 'remains':
-      return (phase, state) => (phase === beginning && from[state] === 0 ? -1 : phase === 1 || goal[state] === 0 ? 1 : 0)
+      return (phase, state) => (phase === initialPhase && trigger[state] === 0 ? -1 : phase === 1 || goal[state] === 0 ? 1 : 0)
     case 'leadsTo':
-      return (phase, state) => (goal[state] === 1 ? 0 : phase === 1 || from[state] === 1 ? 1 : 0)
+      return (phase, state) => (goal[state] === 1 ? 0 : phase === 1 || trigger[state] === 1 ? 1 : 0)
     case 'alwaysEventually':
     case 'stabilizes':
       return () => 1

@@ -17,7 +17,7 @@
  */
 import type { StateGraph } from './graph.ts'
 
-export interface FairSearch {
+export interface FairComponentOptions {
   /** 1 for each state to include in the search. */
   readonly region: Uint8Array
   /** A component is accepted only if one of its states satisfies this predicate. By default, all states do. */
@@ -30,7 +30,7 @@ export interface FairSearch {
  * Finds all fair components in the region, yielding periodically so that the caller can check its limits.
  * @returns for each state, a negative ID of its fair component, or 0 if it is in none
  */
-export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: FairSearch): Generator<void, Int32Array, void> {
+export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: FairComponentOptions): Generator<void, Int32Array, void> {
   const { size, starts, targets } = graph
   reserve(4 * 5 * size)
   // Tarjan's discovery index: 0 if unvisited, positive while on the stack, and `done` if classified or outside the region.
@@ -41,15 +41,15 @@ export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: 
   const stack = new Int32Array(size)
   const path = new Int32Array(size)
   for (let state = 0; state < size; state++) if (region[state] === 1) order[state] = 0
-  const components = new Components(graph, low, wanted ?? (() => true))
+  const components = new ComponentClassifier(graph, low, wanted ?? (() => true))
   let ticks = 0
 
-  for (let part: Int32Array | undefined | null = null; part !== undefined; part = components.unsearched.pop()) {
-    const count = part?.length ?? size
-    if (part) for (const state of part) order[state] = 0
+  for (let remainder: Int32Array | undefined | null = null; remainder !== undefined; remainder = components.unsearched.pop()) {
+    const count = remainder?.length ?? size
+    if (remainder) for (const state of remainder) order[state] = 0
     let [clock, height, depth] = [0, 0, 0]
     for (let i = 0; i < count; i++) {
-      const root = part ? (part[i] as number) : i
+      const root = remainder ? (remainder[i] as number) : i
       if (order[root] !== 0) continue
       let found = root
       for (;;) {
@@ -62,15 +62,15 @@ export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: 
           path[depth++] = found
           found = -1
         }
-        if (++ticks % pauseInterval === 0) yield
+        if (++ticks % yieldInterval === 0) yield
         const state = path[depth - 1] as number
         const end = starts[state + 1] as number
         let edge = next[state] as number
         for (; edge < end && found < 0; edge++) {
           const target = targets[edge] as number
-          const met = order[target] as number
-          if (met === 0) found = target
-          else if (met > 0 && met < (low[state] as number)) low[state] = met
+          const targetOrder = order[target] as number
+          if (targetOrder === 0) found = target
+          else if (targetOrder > 0 && targetOrder < (low[state] as number)) low[state] = targetOrder
         }
         next[state] = edge
         if (found >= 0) continue
@@ -79,7 +79,7 @@ export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: 
           const top = height
           do order[stack[--height] as number] = done
           while (stack[height] !== state)
-          components.judge(stack, height, top)
+          components.classify(stack, height, top)
         } else {
           const parent = path[depth - 1] as number
           if ((low[state] as number) < (low[parent] as number)) low[parent] = low[state] as number
@@ -92,96 +92,96 @@ export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: 
 }
 
 const done = -1
-const pauseInterval = 1 << 16
+const yieldInterval = 1 << 16
 
 /** Classifies components, and labels the states of the fair ones. */
-class Components {
+class ComponentClassifier {
   /** Remainders of components that starved a strongly fair unit, waiting to be searched again. */
   readonly unsearched: Int32Array[] = []
   readonly #graph: StateGraph
-  readonly #numbers: Int32Array
+  readonly #componentIds: Int32Array
   readonly #wanted: (state: number) => boolean
   readonly #taken: Int32Array
-  readonly #always: Int32Array
-  readonly #ever: Int32Array
-  #last = 0
+  readonly #enabledEverywhere: Int32Array
+  readonly #enabledSomewhere: Int32Array
+  #lastId = 0
 
-  constructor(graph: StateGraph, numbers: Int32Array, wanted: (state: number) => boolean) {
+  constructor(graph: StateGraph, componentIds: Int32Array, wanted: (state: number) => boolean) {
     this.#graph = graph
-    this.#numbers = numbers
+    this.#componentIds = componentIds
     this.#wanted = wanted
     this.#taken = new Int32Array(graph.words)
-    this.#always = new Int32Array(graph.words)
-    this.#ever = new Int32Array(graph.words)
+    this.#enabledEverywhere = new Int32Array(graph.words)
+    this.#enabledSomewhere = new Int32Array(graph.words)
   }
 
   /**
    * Labels the component `stack[from..to)` with a new ID if it is fair, and with 0 if not. Most have one state, so this avoids allocating.
    */
-  judge(stack: Int32Array, from: number, to: number): void {
-    const number = --this.#last
+  classify(stack: Int32Array, from: number, to: number): void {
+    const componentId = --this.#lastId
     let isWanted = false
     for (let i = from; i < to; i++) {
       const state = stack[i] as number
-      this.#numbers[state] = number
+      this.#componentIds[state] = componentId
       isWanted ||= this.#wanted(state)
     }
-    if (isWanted && this.#isFair(stack, from, to, number)) return
-    for (let i = from; i < to; i++) this.#numbers[stack[i] as number] = 0
+    if (isWanted && this.#isFair(stack, from, to, componentId)) return
+    for (let i = from; i < to; i++) this.#componentIds[stack[i] as number] = 0
   }
 
-  #isFair(stack: Int32Array, from: number, to: number, number: number): boolean {
+  #isFair(stack: Int32Array, from: number, to: number, componentId: number): boolean {
     const { words, weak, strong } = this.#graph
-    this.#survey(stack, from, to, number)
+    this.#collectUnits(stack, from, to, componentId)
     let starved = false
     for (let word = 0; word < words; word++) {
-      const idle = ~(this.#taken[word] as number)
-      if (((weak[word] as number) & (this.#always[word] as number) & idle) !== 0) return false
+      const untaken = ~(this.#taken[word] as number)
+      if (((weak[word] as number) & (this.#enabledEverywhere[word] as number) & untaken) !== 0) return false
       // Reuse `#enabledSomewhere` for the strongly fair units that are starved.
-      this.#ever[word] = (strong[word] as number) & (this.#ever[word] as number) & idle
-      if (this.#ever[word] !== 0) starved = true
+      this.#enabledSomewhere[word] = (strong[word] as number) & (this.#enabledSomewhere[word] as number) & untaken
+      if (this.#enabledSomewhere[word] !== 0) starved = true
     }
     if (!starved) return true
     if (to - from === 1) return false
-    const rest = stack.subarray(from, to).filter((state) => !this.#enables(state))
+    const rest = stack.subarray(from, to).filter((state) => !this.#enablesStarved(state))
     if (rest.length > 0) this.unsearched.push(rest)
     return false
   }
 
   /** Computes which units are taken on an edge inside the component, enabled in all its states, and enabled in any. */
-  #survey(stack: Int32Array, from: number, to: number, number: number): void {
+  #collectUnits(stack: Int32Array, from: number, to: number, componentId: number): void {
     const { words, starts, targets, instances, unitOf, enabled, units, taking } = this.#graph
     const first = units.length - taking.length
     this.#taken.fill(0)
-    this.#always.fill(-1)
-    this.#ever.fill(0)
+    this.#enabledEverywhere.fill(-1)
+    this.#enabledSomewhere.fill(0)
     for (let i = from; i < to; i++) {
       const state = stack[i] as number
       for (let word = 0; word < words; word++) {
         const set = enabled[words * state + word] as number
-        this.#always[word] = (this.#always[word] as number) & set
-        this.#ever[word] = (this.#ever[word] as number) | set
+        this.#enabledEverywhere[word] = (this.#enabledEverywhere[word] as number) & set
+        this.#enabledSomewhere[word] = (this.#enabledSomewhere[word] as number) | set
       }
       if (to - from === 1) return
       const end = starts[state + 1] as number
       for (let edge = starts[state] as number; edge < end; edge++) {
-        if (this.#numbers[targets[edge] as number] !== number) continue
+        if (this.#componentIds[targets[edge] as number] !== componentId) continue
         const unit = unitOf[instances[edge] as number] as number
-        if (unit >= 0) this.#take(unit)
-        for (let i = 0; i < taking.length; i++) if ((taking[i] as Uint8Array)[edge] === 1) this.#take(first + i)
+        if (unit >= 0) this.#markTaken(unit)
+        for (let i = 0; i < taking.length; i++) if ((taking[i] as Uint8Array)[edge] === 1) this.#markTaken(first + i)
       }
     }
   }
 
-  #take(unit: number): void {
+  #markTaken(unit: number): void {
     this.#taken[unit >> 5] = (this.#taken[unit >> 5] as number) | (1 << (unit & 31))
   }
 
   /** Returns whether a state enables a starved unit. Valid only after `#isFair` has computed them. */
-  #enables(state: number): boolean {
+  #enablesStarved(state: number): boolean {
     const { words, enabled } = this.#graph
     for (let word = 0; word < words; word++) {
-      if (((this.#ever[word] as number) & (enabled[words * state + word] as number)) !== 0) return true
+      if (((this.#enabledSomewhere[word] as number) & (enabled[words * state + word] as number)) !== 0) return true
     }
     return false
   }

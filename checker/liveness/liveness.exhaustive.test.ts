@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
-import { judgeLasso } from '../interpreter/check-lasso.ts'
+import { checkLasso } from '../interpreter/check-lasso.ts'
 import { type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import type { Fairness } from '../language/actions.ts'
 import type { FairCondition } from '../language/fairness.ts'
@@ -18,7 +18,7 @@ import { program } from '../language/program.ts'
 import type { LivenessProperty, PropertyBuilder } from '../language/properties.ts'
 import { anyOf, cell } from '../language/slots.ts'
 import type { Trace } from '../language/trace.ts'
-import { brokenBy, hasFairExecution, type PlainSpace, plainSpace } from '../testing/liveness-by-definition.ts'
+import { findViolation, hasFairExecution, type PlainSpace, buildPlainSpace } from '../testing/liveness-by-definition.ts'
 import { randomLivenessModel } from '../testing/random-model.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
@@ -123,12 +123,12 @@ function graphModel({ initial, beyond, alike, actions, fairSteps, sets }: Random
           return [`a${i}`, action]
         }),
       ),
-    properties: (on) => livenessOf(on, (i) => (s) => (isWorst(s.at) ? i === asking : sets[i]?.[s.at] === true)),
+    properties: (on) => livenessOf(on, (i) => (s) => (isWorst(s.at) ? i === triggerIndex : sets[i]?.[s.at] === true)),
   })
 }
 
 /** Index in `sets` of the trigger predicate. */
-const asking = 1
+const triggerIndex = 1
 
 function livenessOf<L extends { at: ReturnType<typeof cell<number>> }>(
   on: PropertyBuilder<L>,
@@ -137,33 +137,33 @@ function livenessOf<L extends { at: ReturnType<typeof cell<number>> }>(
   const of = test as (i: number) => Parameters<PropertyBuilder<L>['eventually']>[1]
   return {
     once: on.eventually('once', of(0)),
-    answered: on.leadsTo('answered', of(asking), of(2)),
+    answered: on.leadsTo('answered', of(triggerIndex), of(2)),
     again: on.alwaysEventually('again', of(3)),
     stays: on.stabilizes('stays', of(4)),
-    remains: on.remains('remains', of(asking), of(5)),
-    reaches: { ...(on.eventually('reaches', of(3)) as LivenessProperty), from: of(asking) as LivenessProperty['from'] },
+    remains: on.remains('remains', of(triggerIndex), of(5)),
+    reaches: { ...(on.eventually('reaches', of(3)) as LivenessProperty), from: of(triggerIndex) as LivenessProperty['from'] },
   }
 }
 
 describe('on random graphs', () => {
   it('bfs and dfs give the brute-force verdict, with and without fairness', () => {
     const counts = { violated: 0, holds: 0, inconclusive: 0 }
-    everyGraph((model, graph) => {
+    forRandomGraphs((model, graph) => {
       for (const fairness of [true, false]) {
         const [space, explored, worst] = [model, graphModel(graph, 'explored'), graphModel(graph, 'worst')].map((each) =>
           spaceOf(each, fairness),
         ) as [PlainSpace, PlainSpace, PlainSpace]
         const results = (['bfs', 'dfs'] as const).map((strategy) => check(model, { fairness, strategy }))
         for (const name of program(model).properties.keys()) {
-          const broken = brokenBy(space, name)
-          const isOpen = brokenBy(worst, name) !== null || !hasFairExecution(worst)
+          const broken = findViolation(space, name)
+          const isOpen = findViolation(worst, name) !== null || !hasFairExecution(worst)
           const expected = broken !== null ? 'violated' : isOpen ? 'inconclusive' : 'holds'
           for (const { properties } of results) {
             expect(`${name} ${properties[name]?.verdict}`).toBe(`${name} ${expected}`)
             expect(properties[name]?.trace?.loop ?? null).toBe(broken?.stem ?? null)
           }
           // A definite verdict must still be correct when the boundary is removed.
-          if (expected !== 'inconclusive') expect(`${name} ${brokenBy(explored, name) === null}`).toBe(`${name} ${expected === 'holds'}`)
+          if (expected !== 'inconclusive') expect(`${name} ${findViolation(explored, name) === null}`).toBe(`${name} ${expected === 'holds'}`)
           counts[expected]++
         }
       }
@@ -173,12 +173,12 @@ describe('on random graphs', () => {
   })
 
   it('random walks find exactly the violated properties, and PCT walks report no false violation', () => {
-    everyGraph((model) => {
+    forRandomGraphs((model) => {
       const space = spaceOf(model, true)
       for (const strategy of ['random', 'pct'] as const) {
         const { properties } = check(model, { strategy, walks: 64, maxDepth: 30, maxViolations: Number.POSITIVE_INFINITY })
         for (const [name, { verdict, trace }] of Object.entries(properties)) {
-          const broken = brokenBy(space, name)
+          const broken = findViolation(space, name)
           // PCT walks can miss states, however many there are.
           if (broken === null || strategy === 'random') expect(`${name} ${verdict}`).toBe(`${name} ${broken ? 'violated' : 'inconclusive'}`)
           if (trace !== null) expectLasso(program(model), trace)
@@ -188,7 +188,7 @@ describe('on random graphs', () => {
   })
 
   it('every counterexample is a fair lasso that violates its property', () => {
-    everyGraph((model) => {
+    forRandomGraphs((model) => {
       const { properties } = check(model)
       for (const { trace } of Object.values(properties)) if (trace !== null) expectLasso(program(model), trace)
     })
@@ -204,7 +204,7 @@ describe('on random graphs', () => {
         for (let i = 0; i < 5; i++) {
           const run = randomLasso(sim, choices)
           for (const [name, { verdict }] of Object.entries(properties)) {
-            if ('refused' in judgeLasso(sim, name, run)) continue
+            if ('refused' in checkLasso(sim, name, run)) continue
             broken++
             expect(`${name} ${verdict}`).toBe(`${name} violated`)
           }
@@ -222,11 +222,11 @@ describe('on random models that use the whole modelling language', () => {
     fc.assert(
       fc.property(randomLivenessModel, ({ model }) => {
         const p = program(model)
-        const space = attempted(() => plainSpace(p, statesMax))
+        const space = tryOrNull(() => buildPlainSpace(p, statesMax))
         fc.pre(space !== null)
         const { properties, outside } = check(model, { maxViolations: Number.POSITIVE_INFINITY })
         for (const [name, { kind, verdict, trace }] of Object.entries(properties)) {
-          const broken = brokenBy(space, name)
+          const broken = findViolation(space, name)
           const unbroken = outside === 0 ? ['holds'] : kind === 'eventually' ? ['holds', 'inconclusive'] : ['inconclusive']
           expect(broken === null ? unbroken : ['violated'], name).toContain(verdict)
           if (trace !== null) expectLasso(p, trace)
@@ -239,7 +239,7 @@ describe('on random models that use the whole modelling language', () => {
   })
 })
 
-function everyGraph(test: (model: Model, graph: RandomGraph) => void): void {
+function forRandomGraphs(test: (model: Model, graph: RandomGraph) => void): void {
   fc.assert(
     fc.property(randomGraph, (graph) => test(graphModel(graph), graph)),
     { seed, numRuns },
@@ -247,13 +247,13 @@ function everyGraph(test: (model: Model, graph: RandomGraph) => void): void {
 }
 
 function spaceOf(model: Model, fairness: boolean): PlainSpace {
-  const space = plainSpace(program(model, { fairness }), size)
+  const space = buildPlainSpace(program(model, { fairness }), size)
   if (space === null) throw new Error('a graph has no more states than it was made of')
   return space
 }
 
 /** Returns `null` if `run` throws, to skip models whose own code fails. */
-function attempted<T>(run: () => T): T | null {
+function tryOrNull<T>(run: () => T): T | null {
   try {
     return run()
   } catch {
@@ -273,21 +273,21 @@ function expectLasso(p: ReturnType<typeof program>, trace: Trace): void {
     expect(sim.inside(taken.after)).toBe(true)
     states.push(taken.after)
   }
-  const judged = judgeLasso(sim, trace.property, { states, steps: trace.steps, loop: trace.loop ?? -1 })
+  const judged = checkLasso(sim, trace.property, { states, steps: trace.steps, loop: trace.loop ?? -1 })
   expect(judged).toEqual({ property: trace.property, kind: trace.kind, part: null, message: trace.message })
 }
 
 /** Returns a random walk of up to 12 steps, which ends in a loop or by stuttering. */
-function randomLasso(sim: Simulation, choices: Iterator<number>): Parameters<typeof judgeLasso>[2] {
+function randomLasso(sim: Simulation, choices: Iterator<number>): Parameters<typeof checkLasso>[2] {
   const choose = <T>(all: readonly T[]): T => all[(choices.next().value as number) % all.length] as T
   const states: State[] = [choose(sim.initialStates().filter((at) => sim.inside(at)))]
   const steps: { action: string; args: readonly never[] }[] = []
-  const met = (at: State): number => states.findIndex((known) => JSON.stringify(known) === JSON.stringify(at))
+  const indexOfState = (at: State): number => states.findIndex((visited) => JSON.stringify(visited) === JSON.stringify(at))
   for (let i = 0; i < 12; i++) {
     const out = sim.transitions(states.at(-1) as State).filter(({ after }) => sim.inside(after))
     if (out.length === 0) break
     const { action, args, after } = choose(out)
-    const before = met(after)
+    const before = indexOfState(after)
     steps.push({ action, args: args as readonly never[] })
     states.push(after)
     if (before >= 0 && i > 4) return { states, steps, loop: before }

@@ -14,7 +14,7 @@ export interface LoopSearch {
 type Walk = readonly number[]
 
 /** The requirements that a partial loop has not met yet. `take` holds the strongly fair units that it must take. */
-interface Debt {
+interface Obligations {
   readonly take: ReadonlySet<number>
   /** Weakly fair units that it must either take or visit a state that disables. */
   readonly disable: ReadonlySet<number>
@@ -22,33 +22,33 @@ interface Debt {
 }
 
 /** Builds short fair loops within a fair component. The loops are found greedily and are not always the shortest. */
-export class Loops {
+export class LoopBuilder {
   readonly #search: LoopSearch
   /** For each state, the edge by which the current BFS reached it, or -1. */
-  readonly #via: Int32Array
-  readonly #from: Int32Array
+  readonly #parentEdge: Int32Array
+  readonly #parentState: Int32Array
 
   constructor(search: LoopSearch) {
     this.#search = search
     search.reserve(4 * 2 * search.graph.size)
-    this.#via = new Int32Array(search.graph.size).fill(-1)
-    this.#from = new Int32Array(search.graph.size)
+    this.#parentEdge = new Int32Array(search.graph.size).fill(-1)
+    this.#parentState = new Int32Array(search.graph.size)
   }
 
   /** Returns a fair loop through `state`, as action instances. It is empty if stuttering in that state is already a counterexample. */
   through(state: number): number[] {
     const { instances } = this.#search.graph
-    return this.#shortened(state, this.#greedy(state)).map((edge) => instances[edge] as number)
+    return this.#shorten(state, this.#buildGreedily(state)).map((edge) => instances[edge] as number)
   }
 
   /** Repeatedly walks to the nearest edge that meets an open obligation, then returns to `entry`. */
-  #greedy(entry: number): Walk {
+  #buildGreedily(entry: number): Walk {
     const { targets } = this.#search.graph
     let walk: Walk = []
     for (;;) {
       const at = walk.length === 0 ? entry : (targets[walk.at(-1) as number] as number)
-      const debt = this.#debt(entry, walk)
-      if (debt !== null) walk = [...walk, ...this.#pathTo(at, (edge) => this.#pays(debt, edge))]
+      const obligations = this.#openObligations(entry, walk)
+      if (obligations !== null) walk = [...walk, ...this.#pathTo(at, (edge) => this.#meetsObligation(obligations, edge))]
       else if (at === entry) return walk
       // The path back may enable a strongly fair unit, so the obligations are checked again.
       else walk = [...walk, ...this.#pathTo(at, (edge) => targets[edge] === entry)]
@@ -56,21 +56,21 @@ export class Loops {
   }
 
   /** Removes inner cycles as long as the loop still meets all its obligations. */
-  #shortened(entry: number, walk: Walk): Walk {
+  #shorten(entry: number, walk: Walk): Walk {
     const { targets } = this.#search.graph
-    if (walk.length > shortenMax) return walk
+    if (walk.length > maxLengthToShorten) return walk
     const states = [entry, ...walk.map((edge) => targets[edge] as number)]
     for (let from = 0; from < walk.length; from++) {
       for (let to = walk.length; to > from; to--) {
         if (states[from] !== states[to] || to - from === walk.length) continue
         const rest = [...walk.slice(0, from), ...walk.slice(to)]
-        if (this.#debt(entry, rest) === null) return this.#shortened(entry, rest)
+        if (this.#openObligations(entry, rest) === null) return this.#shorten(entry, rest)
       }
     }
     return walk
   }
 
-  #debt(entry: number, walk: Walk): Debt | null {
+  #openObligations(entry: number, walk: Walk): Obligations | null {
     const { graph, wanted } = this.#search
     const states = new Set([entry, ...walk.map((edge) => graph.targets[edge] as number)])
     const taken = new Set(walk.flatMap((edge) => unitsOf(graph, edge)))
@@ -85,7 +85,7 @@ export class Loops {
     return take.size + disable.size === 0 && !seeWanted ? null : { take, disable, seeWanted }
   }
 
-  #pays({ take, disable, seeWanted }: Debt, edge: number): boolean {
+  #meetsObligation({ take, disable, seeWanted }: Obligations, edge: number): boolean {
     const target = this.#search.graph.targets[edge] as number
     if (unitsOf(this.#search.graph, edge).some((unit) => take.has(unit) || disable.has(unit))) return true
     if (seeWanted && this.#search.wanted(target)) return true
@@ -105,23 +105,23 @@ export class Loops {
       for (let edge = starts[state] as number; edge < end && path === null; edge++) {
         const target = targets[edge] as number
         if (components[target] !== components[start]) continue
-        if (isLast(edge)) path = [...this.#met(start, state), edge]
-        else if (target !== start && this.#via[target] === -1) {
-          this.#via[target] = edge
-          this.#from[target] = state
+        if (isLast(edge)) path = [...this.#reconstructPath(start, state), edge]
+        else if (target !== start && this.#parentEdge[target] === -1) {
+          this.#parentEdge[target] = edge
+          this.#parentState[target] = state
           queue.push(target)
         }
       }
     }
-    for (const state of queue) this.#via[state] = -1
+    for (const state of queue) this.#parentEdge[state] = -1
     invariant(path !== null, 'a fair component pays every debt, and its states reach each other')
     return path
   }
 
   /** Reconstructs the current BFS's path from `start` to `state`. */
-  #met(start: number, state: number): number[] {
+  #reconstructPath(start: number, state: number): number[] {
     const edges: number[] = []
-    for (let at = state; at !== start; at = this.#from[at] as number) edges.push(this.#via[at] as number)
+    for (let at = state; at !== start; at = this.#parentState[at] as number) edges.push(this.#parentEdge[at] as number)
     return edges.reverse()
   }
 
@@ -132,4 +132,4 @@ export class Loops {
 }
 
 // Longer loops are left as they are: shortening is at least quadratic, and they are too long to read anyway.
-const shortenMax = 200
+const maxLengthToShorten = 200

@@ -6,35 +6,35 @@ import { invariant } from '../../core/invariant.ts'
 import { Space } from '../engine/space.ts'
 import type { Trace } from '../language/trace.ts'
 import type { Limit, Progress } from '../search/result.ts'
-import { type Exploration, PerState, type Search } from '../search/search.ts'
-import type { How } from '../search/traces.ts'
+import { type Exploration, StateIntArray, type Search } from '../search/search.ts'
+import type { SearchProvenance } from '../search/traces.ts'
 import { decideLiveness } from './decide.ts'
 import { lassoTrace } from './lasso-trace.ts'
 
 /** Describes the walks that produced the stored states. */
-export interface Sample {
+export interface WalkSample {
   /** IDs of the visited initial states. */
   readonly initial: ReadonlySet<number>
   readonly depth: number
-  readonly how: How
+  readonly how: SearchProvenance
 }
 
-export interface Sampled {
+export interface SampledLassos {
   readonly limit: Limit | null
   /** One trace per violated property. */
   readonly lassos: readonly Trace[]
 }
 
 /** Finds a counterexample for each liveness property that is violated within the stored states. */
-export function* lassosAmong(search: Search, { initial, depth, how }: Sample): Generator<Progress, Sampled, void> {
-  const { space: met, limits } = search
-  const { size } = met.table
+export function* findSampledLassos(search: Search, { initial, depth, how }: WalkSample): Generator<Progress, SampledLassos, void> {
+  const { space: walkedSpace, limits } = search
+  const { size } = walkedSpace.table
   // Copy the states to a separate space, since expanding them also stores their successors.
-  const space = new Space(met.machine, limits.reserve)
+  const space = new Space(walkedSpace.machine, limits.reserve)
   limits.reserve(4 * size)
-  const parents = new PerState()
+  const parents = new StateIntArray()
   for (let state = 0; state < size; state++) {
-    invariant(space.add(met.peek(state)) === state, 'different states get the numbers that they have already, in order')
+    invariant(space.add(walkedSpace.peek(state)) === state, 'different states get the numbers that they have already, in order')
     parents.set(state, initial.has(state) ? -1 : 0)
   }
   let edges = 0
@@ -43,10 +43,10 @@ export function* lassosAmong(search: Search, { initial, depth, how }: Sample): G
     edges += space.revisit()
   }
   const generated = edges + search.initial.length
-  const exploration: Exploration = { ...nothing, generated, depth, parents }
+  const exploration: Exploration = { ...emptyExploration, generated, depth, parents }
   const sample = { ...search, space }
   const { limit, decided } = yield* decideLiveness(sample, exploration, size)
   return { limit, lassos: [...decided.values()].flatMap((lasso) => (lasso === null ? [] : [lassoTrace(lasso, sample, how)])) }
 }
 
-const nothing = { limit: null, levels: [], terminal: 0, walks: null, guarantee: null, lassos: [], parentBytes: 0 }
+const emptyExploration = { limit: null, levels: [], terminal: 0, walks: null, guarantee: null, lassos: [], parentBytes: 0 }

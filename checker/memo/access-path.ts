@@ -4,11 +4,11 @@
  */
 
 /** The slot number of data outside the state. Reads of such data are not recorded. */
-export const nobody = -1
+export const noSlot = -1
 
 const unknown = -1
 
-export class Place {
+export class AccessPath {
   /** Unique among the paths of one slot. */
   readonly id: number
   readonly slot: number
@@ -18,13 +18,13 @@ export class Place {
   keys: number = unknown
   whole: number = unknown
   /** Maps another path to the probe that compares the values at the two paths. */
-  equalities: Map<Place, number> | null = null
+  equalities: Map<AccessPath, number> | null = null
   /** In a step property, the same path on the other side of the step. */
-  twin: Place | null = null
+  twin: AccessPath | null = null
   #dotted: string | null = null
   /** The counter for `id`, shared by all paths of a slot. */
   readonly #count: { places: number }
-  readonly #members: Map<string, Place> = new Map()
+  readonly #members: Map<string, AccessPath> = new Map()
 
   constructor(slot: number, path: readonly string[] = [], count: { places: number } = { places: 0 }) {
     this.id = count.places++
@@ -39,10 +39,10 @@ export class Place {
     return this.#dotted
   }
 
-  member(key: string): Place {
+  member(key: string): AccessPath {
     const known = this.#members.get(key)
     if (known !== undefined) return known
-    const made = new Place(this.slot, [...this.path, key], this.#count)
+    const made = new AccessPath(this.slot, [...this.path, key], this.#count)
     this.#members.set(key, made)
     return made
   }

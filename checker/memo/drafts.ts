@@ -9,7 +9,7 @@ import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
-import { nobody, Place } from './access-path.ts'
+import { noSlot, AccessPath } from './access-path.ts'
 import type { TermTable } from './terms.ts'
 
 /** Sets the member at a path to a term, removes it, or sets the length of an array. */
@@ -30,14 +30,14 @@ export interface DraftChanges {
 /** Receives every read of the values that the state had when the effect began. */
 export interface DraftReads {
   /** Records a shallow read: a primitive's value, or the kind of an object and the length of an array. */
-  peek(place: Place): void
-  wasPeeked(place: Place): boolean
-  keys(place: Place): void
-  whole(place: Place): void
+  peek(place: AccessPath): void
+  wasPeeked(place: AccessPath): boolean
+  keys(place: AccessPath): void
+  whole(place: AccessPath): void
   /** See `SharingDetector.assumeUnshared`. */
   assumeUnshared(createError: () => Error): boolean
   /** Records the read of a member that the current value does not have. */
-  missing(place: Place, name: string, value: object): void
+  missing(place: AccessPath, name: string, value: object): void
 }
 
 type Members = Record<string, unknown>
@@ -46,9 +46,9 @@ type Members = Record<string, unknown>
 export class Drafts {
   readonly reads: DraftReads
   /** Maps each working copy to its draft. Copies contain other copies, never proxies of drafts. */
-  parts: Map<unknown, Part> = new Map()
+  parts: Map<unknown, DraftNode> = new Map()
   /** The drafts in which a member was assigned or deleted. */
-  readonly touched: Part[] = []
+  readonly touched: DraftNode[] = []
   /** Counts runs, so that a draft from an earlier run can be rejected. */
   run = 0
   /** The objects that were assigned to a cell or to a part of one in this run. */
@@ -69,13 +69,13 @@ export class Drafts {
   }
 
   /** Returns a draft of the value at a path. */
-  open(place: Place, value: object): object {
-    return new Part(this, place, value).proxy
+  open(place: AccessPath, value: object): object {
+    return new DraftNode(this, place, value).proxy
   }
 
   /** Returns a draft of data outside the state, such as a constant that an effect assigns and then changes. */
   adopt(value: object): object {
-    return this.open(new Place(nobody), value)
+    return this.open(new AccessPath(noSlot), value)
   }
 
   /** Whether any member was assigned or deleted. */
@@ -97,7 +97,7 @@ export class Drafts {
     for (const part of this.touched) {
       if (rootOf(part) !== root) continue
       key += this.#addChanges(part, where, all)
-      isEvident ||= this.#isSeenToChange(part)
+      isEvident ||= this.#isProvablyChanged(part)
     }
     return { all, key, isEvident }
   }
@@ -105,22 +105,22 @@ export class Drafts {
   /** Returns the current data behind a draft, and records a read of all of it. */
   readonly reveal: Reveal = (value) => {
     const part = this.#find(value)
-    return part === undefined ? undefined : this.#settled(part, new Set())
+    return part === undefined ? undefined : this.#currentValue(part, new Set())
   }
 
   /** Returns the node behind a draft proxy, or `undefined` for any other value. Fails for a draft of an earlier run. */
-  partOf(value: unknown): Part | undefined {
+  partOf(value: unknown): DraftNode | undefined {
     const part = View.of(value)
-    if (!(part instanceof Part) || part.drafts !== this) return undefined
+    if (!(part instanceof DraftNode) || part.drafts !== this) return undefined
     part.requireCurrent()
     return part
   }
 
-  #find(value: object): Part | undefined {
+  #find(value: object): DraftNode | undefined {
     return this.parts.get(value) ?? this.partOf(value)
   }
 
-  #isSeenToChange({ place, value, copy, assigned, isArray }: Part): boolean {
+  #isProvablyChanged({ place, value, copy, assigned, isArray }: DraftNode): boolean {
     if (isArray && copy.length !== (value as unknown[]).length) return true
     for (const key of assigned) {
       const before = (value as Members)[key]
@@ -130,7 +130,7 @@ export class Drafts {
   }
 
   /** Appends the changes to a node's direct members, and returns their key. */
-  #addChanges({ place, copy, assigned, isArray }: Part, where: string, changes: DraftChange[]): string {
+  #addChanges({ place, copy, assigned, isArray }: DraftNode, where: string, changes: DraftChange[]): string {
     let text = ''
     if (isArray) {
       const { length } = copy as unknown as unknown[]
@@ -155,15 +155,15 @@ export class Drafts {
     return text
   }
 
-  #settled(part: Part, inside: Set<Part>): Json {
+  #currentValue(part: DraftNode, inside: Set<DraftNode>): Json {
     if (inside.has(part))
       throw new UserError('not-plain-data', 'a value contains itself; states, messages and arguments hold plain JSON data only')
     this.reads.whole(part.place)
-    if (!part.isChanged && part.place.slot !== nobody) return part.value as Json
+    if (!part.isChanged && part.place.slot !== noSlot) return part.value as Json
     const within = new Set(inside).add(part)
     const reveal: Reveal = (value) => {
       const inner = this.#find(value)
-      return inner === undefined ? undefined : this.#settled(inner, within)
+      return inner === undefined ? undefined : this.#currentValue(inner, within)
     }
     return plain(part.isArray ? [...(part.copy as unknown as unknown[])] : { ...part.copy }, 'value', reveal)
   }
@@ -172,7 +172,7 @@ export class Drafts {
 const none: Set<string> = new Set()
 
 /** Returns the root draft of a node, or `null` if the node or an ancestor was moved or replaced. */
-function rootOf(part: Part): Part | null {
+function rootOf(part: DraftNode): DraftNode | null {
   let { parent } = part
   let inner = part
   while (parent !== null) {
@@ -184,13 +184,13 @@ function rootOf(part: Part): Part | null {
 }
 
 /** The draft of one object: its original path and value, and a shallow copy whose members are copied on first read. */
-class Part extends View {
+class DraftNode extends View {
   readonly drafts: Drafts
-  readonly place: Place
+  readonly place: AccessPath
   readonly value: object
   readonly copy: Members
   /** The node that originally contained it, under `name`. */
-  readonly parent: Part | null
+  readonly parent: DraftNode | null
   readonly name: string
   /** The members that were assigned or deleted. Reading them does not read the state. */
   assigned: Set<string> = none
@@ -198,7 +198,7 @@ class Part extends View {
   isChanged = false
   readonly #run: number
 
-  constructor(drafts: Drafts, place: Place, value: object, parent: Part | null = null, name = '') {
+  constructor(drafts: Drafts, place: AccessPath, value: object, parent: DraftNode | null = null, name = '') {
     super(Array.isArray(value))
     this.drafts = drafts
     this.parent = parent
@@ -216,7 +216,7 @@ class Part extends View {
   }
 
   override isDistinctFromCopies(list: View, createError: () => Error): boolean {
-    return list instanceof Part && this.drafts.reads.assumeUnshared(createError)
+    return list instanceof DraftNode && this.drafts.reads.assumeUnshared(createError)
   }
 
   protected read(key: string): unknown {
@@ -258,7 +258,7 @@ class Part extends View {
     const known = drafts.parts.get(value)
     if (known !== undefined) return known.proxy
     if (this.assigned.has(key)) return value
-    const inner = new Part(drafts, this.place.member(key), value, this, key)
+    const inner = new DraftNode(drafts, this.place.member(key), value, this, key)
     copy[key] = inner.copy
     return inner.proxy
   }
@@ -277,7 +277,7 @@ class Part extends View {
     if (this.assigned === none) {
       this.assigned = new Set()
       this.drafts.touched.push(this)
-      for (let part: Part | null = this; part !== null; part = part.parent) part.isChanged = true
+      for (let part: DraftNode | null = this; part !== null; part = part.parent) part.isChanged = true
     }
     this.assigned.add(key)
   }

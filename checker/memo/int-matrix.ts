@@ -1,7 +1,7 @@
 /** A row-major matrix of integers with a fixed width. Rows are allocated on demand, and unset entries are 0. */
 import { extended } from '../../core/growing-array.ts'
 
-export class Sheet {
+export class IntMatrix {
   readonly #width: number
   readonly #largest: number
   #columns = 0

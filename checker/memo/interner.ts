@@ -15,7 +15,7 @@ export class PlainInterner extends Interner<Json> {
     const data = revealed(value, path, reveal)
     const key = canonicalKey(data, path)
     // Most values are already interned, and freezing is slower than a lookup.
-    return this.known(key) ?? this.add(key, frozen(data, key))
+    return this.idForKey(key) ?? this.add(key, frozen(data, key))
   }
 }
 

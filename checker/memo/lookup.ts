@@ -18,7 +18,7 @@ import { type Trie, wholeSlots } from './trie.ts'
 const bitsMax = 18
 
 /** Tuning for level 3. Tests lower these values to exercise it with small models. */
-export const parting: { leaves: number; missesPerReview: number } = {
+export const partLookupTuning: { leaves: number; missesPerReview: number } = {
   /**
    * The number of leaves at which level 3 starts. More slows down the start of a search, while other threads wait; fewer costs
    * `raft-membership` time and memory.
@@ -29,7 +29,7 @@ export const parting: { leaves: number; missesPerReview: number } = {
 }
 
 /** The miss rate at which a level is switched off. It is high because a lookup costs far less than computing a leaf. */
-const nearlyNone = 0.85
+const missRateMax = 0.85
 
 export class Lookup {
   readonly #trie: Trie
@@ -50,10 +50,10 @@ export class Lookup {
   #leaves = 0
   #partsRoot = -1
   /** Decides whether the levels by whole slots are worth trying first. */
-  readonly #inFront: MemoPolicy = new MemoPolicy(true, nearlyNone, parting.missesPerReview)
-  readonly #byParts: MemoPolicy = new MemoPolicy(true, nearlyNone)
+  readonly #slotPolicy: MemoPolicy = new MemoPolicy(true, missRateMax, partLookupTuning.missesPerReview)
+  readonly #partPolicy: MemoPolicy = new MemoPolicy(true, missRateMax)
   /** The entries of level 3: pairs of a leaf and the ID of the list of slots that it depends on. */
-  readonly #parted: GrowingArray = new GrowingArray(Int32Array, 0)
+  readonly #partEntries: GrowingArray = new GrowingArray(Int32Array, 0)
   readonly #slotLists: Interner<readonly number[]> = new Interner((slots) => slots.join())
 
   /** @param sizeOf returns the number of distinct values that a slot has had so far */
@@ -72,25 +72,25 @@ export class Lookup {
    * Whether level 3 is active. A recorded leaf must then be valid for all states that agree on its probes, not only on their whole slots.
    */
   get goesByParts(): boolean {
-    return this.#partsRoot >= 0 && this.#byParts.on
+    return this.#partsRoot >= 0 && this.#partPolicy.on
   }
 
   get #goesBySlots(): boolean {
-    return this.#inFront.on || !this.#byParts.on
+    return this.#slotPolicy.on || !this.#partPolicy.on
   }
 
   /** Returns the leaf for a state, or -1. */
   find(state: Int32Array): number {
-    if (!this.#goesBySlots) return this.#behind(-1, state)
-    this.#inFront.lookups++
+    if (!this.#goesBySlots) return this.#findByParts(-1, state)
+    this.#slotPolicy.lookups++
     const table = this.#table
-    if (table === null) return this.#behind(this.#trie.find(this.#root, state), state)
+    if (table === null) return this.#findByParts(this.#trie.find(this.#root, state), state)
     const fields = this.#fields
     let key = state[this.#first] as number
     for (let i = 2; i < fields.length; i += 2) key |= (state[fields[i] as number] as number) << (fields[i + 1] as number)
     const known = table[key] as number
     if (known !== 0) return known - 1
-    const leaf = this.#behind(this.#trie.find(this.#root, state), state)
+    const leaf = this.#findByParts(this.#trie.find(this.#root, state), state)
     if (leaf >= 0) table[key] = leaf + 1
     return leaf
   }
@@ -98,38 +98,38 @@ export class Lookup {
   /** Caches a leaf under its read set. Each probe in `reads` must be determined by the values of the probes before it. */
   record(reads: readonly number[], state: Int32Array, leaf: number): void {
     const slots = this.#probes.slotsOf(reads)
-    this.#bySlots(slots, state, leaf)
+    this.#recordSlots(slots, state, leaf)
     if (this.goesByParts) this.#recordParts(reads, state, leaf, slots)
     // Level 3 starts with the next leaf, because this one may be valid only for whole slots.
-    if (++this.#leaves === parting.leaves) this.#partsRoot = this.#trie.root()
+    if (++this.#leaves === partLookupTuning.leaves) this.#partsRoot = this.#trie.root()
   }
 
   /** Resizes the table. Call it after new values are interned and before a state with one of them is looked up. */
   adapt(): void {
-    if (this.#slots.some((slot, i) => this.#sizeOf(slot) > 2 ** (this.#widths[i] as number))) this.#arrange()
+    if (this.#slots.some((slot, i) => this.#sizeOf(slot) > 2 ** (this.#widths[i] as number))) this.#rebuildTable()
   }
 
   /** Returns `found` if it is a hit by whole slots, and otherwise tries level 3. */
-  #behind(found: number, state: Int32Array): number {
+  #findByParts(found: number, state: Int32Array): number {
     if (found >= 0 || !this.goesByParts) return found
-    this.#inFront.miss(this.#inFront.lookups)
-    this.#byParts.lookups++
+    this.#slotPolicy.miss(this.#slotPolicy.lookups)
+    this.#partPolicy.lookups++
     const at = this.#trie.findBy(this.#partsRoot, this.#probes, state)
     if (at < 0) {
-      this.#byParts.miss(this.#byParts.lookups)
+      this.#partPolicy.miss(this.#partPolicy.lookups)
       return at
     }
     this.foundByParts++
-    const leaf = this.#parted.array[at] as number
+    const leaf = this.#partEntries.array[at] as number
     if (this.#goesBySlots)
-      this.#trie.record(this.#root, this.#slotLists.value(this.#parted.array[at + 1] as number), wholeSlots, state, leaf)
+      this.#trie.record(this.#root, this.#slotLists.value(this.#partEntries.array[at + 1] as number), wholeSlots, state, leaf)
     return leaf
   }
 
   #recordParts(reads: readonly number[], state: Int32Array, leaf: number, slots: readonly number[]): void {
-    const at = this.#parted.length
-    this.#parted.push(leaf)
-    this.#parted.push(this.#slotLists.id(slots))
+    const at = this.#partEntries.length
+    this.#partEntries.push(leaf)
+    this.#partEntries.push(this.#slotLists.id(slots))
     const path = this.#probes.distinct(reads)
     try {
       this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
@@ -141,14 +141,14 @@ export class Lookup {
     }
   }
 
-  #bySlots(slots: readonly number[], state: Int32Array, leaf: number): void {
+  #recordSlots(slots: readonly number[], state: Int32Array, leaf: number): void {
     if (this.#goesBySlots) this.#trie.record(this.#root, slots, wholeSlots, state, leaf)
     if (slots.every((slot) => this.#slots.includes(slot))) return
     this.#slots = [...new Set([...this.#slots, ...slots])]
-    this.#arrange()
+    this.#rebuildTable()
   }
 
-  #arrange(): void {
+  #rebuildTable(): void {
     this.#widths = this.#slots.map((slot) => Math.ceil(Math.log2(this.#sizeOf(slot) + 1)))
     const bits = this.#widths.reduce((sum, width) => sum + width, 0)
     this.#table = bits > bitsMax || this.#slots.length === 0 ? null : new Int32Array(2 ** bits)

@@ -15,7 +15,7 @@ import { isUserError, UserError } from '../../core/errors.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
 import type { Probes } from './projections.ts'
-import type { Coarse, Tracker } from './tracking.ts'
+import type { CoarseSlots, Tracker } from './tracking.ts'
 import { type Trie, wholeSlots } from './trie.ts'
 
 /** The tables and the tracker that a group of cached functions share. Only one of these functions can run at a time. */
@@ -45,7 +45,7 @@ export class MemoPolicy {
   #misses = 0
   #inputs = 0
 
-  constructor(on: boolean, missRateMax: number = nearlyUseless, missesPerReview: number = 2048) {
+  constructor(on: boolean, missRateMax: number = defaultMissRateMax, missesPerReview: number = 2048) {
     this.on = on
     this.#missRateMax = missRateMax
     this.#missesPerReview = missesPerReview
@@ -53,7 +53,7 @@ export class MemoPolicy {
 
   /** Counts a new input, and returns whether to run the function twice on it as a purity check. */
   isSampled(): boolean {
-    return this.#inputs++ < sampledFirst || this.#inputs % sampledLater === 0
+    return this.#inputs++ < sampledFirst || this.#inputs % sampleInterval === 0
   }
 
   /** Whether the current input is among the first, which are all sampled. */
@@ -71,15 +71,15 @@ export class MemoPolicy {
 }
 
 // A hit saves tens of microseconds, and a miss costs a few.
-const nearlyUseless = 0.75
+const defaultMissRateMax = 0.75
 // A miss in the front cache falls back to the trie by parts, which is not much slower.
-const hardlyBetter = 0.2
+const frontMissRateMax = 0.2
 // An impure function almost always shows on its first inputs, and checking every input would double the cost of a miss.
 const sampledFirst = 64
-const sampledLater = 16
+const sampleInterval = 16
 
 /** Tracks every slot as a whole, for runs whose result is not cached. */
-const everySlot: Coarse = { has: () => true, add: () => {} }
+const everySlot: CoarseSlots = { has: () => true, add: () => {} }
 
 interface MemoizedResult<T> {
   readonly result: T
@@ -92,17 +92,17 @@ export class MemoizedFunction<T> {
   /** The slots that cached results have depended on so far. */
   readonly slots: Set<number> = new Set()
   readonly #memo: MemoContext
-  readonly #useful: MemoPolicy
+  readonly #policy: MemoPolicy
   readonly #where: string
   readonly #host: CallHost<T>
   readonly #same: (a: T, b: T) => boolean
   /** The results of the trie by parts, indexed by leaf. The next field holds those of the front cache. */
   readonly #results: MemoizedResult<T>[] = []
-  readonly #fronts: MemoizedResult<T>[] = []
+  readonly #frontResults: MemoizedResult<T>[] = []
   readonly #coarse: Set<number> = new Set()
   #root: number
   readonly #frontRoot: number
-  readonly #front: MemoPolicy
+  readonly #frontPolicy: MemoPolicy
   #isWatched = false
 
   /**
@@ -120,69 +120,69 @@ export class MemoizedFunction<T> {
     isEquivalent: (a: T, b: T) => boolean = same,
   ) {
     this.#memo = memo
-    this.#useful = useful
+    this.#policy = useful
     this.#where = where
     this.#host = { isNative: false, run, rollBack: () => memo.tracker.rollBack(), isSame: isEquivalent }
     this.#same = same
     this.#root = memo.trie.root()
     this.#frontRoot = memo.front.root()
-    this.#front = new MemoPolicy(true, hardlyBetter)
+    this.#frontPolicy = new MemoPolicy(true, frontMissRateMax)
   }
 
   /** Returns the result in a state, without its read set. */
   ask(state: Int32Array): T {
-    if (!this.#useful.on) return this.call(state, [])
+    if (!this.#policy.on) return this.call(state, [])
     const leaf = this.#memo.trie.findBy(this.#root, this.#memo.probes, state)
-    if (leaf < 0) return this.#byParts(state).result
-    this.#useful.lookups++
+    if (leaf < 0) return this.#callByParts(state).result
+    this.#policy.lookups++
     return (this.#results[leaf] as MemoizedResult<T>).result
   }
 
   /** Returns the result in a state, and appends its read set to `reads`. */
   call(state: Int32Array, reads: number[]): T {
     const { front, probes, tracker, checkPurity } = this.#memo
-    if (!this.#useful.on) {
-      const result = this.#observe(state, checkPurity && this.#useful.isSampled())
+    if (!this.#policy.on) {
+      const result = this.#runChecked(state, checkPurity && this.#policy.isSampled())
       reads.push(...tracker.reads)
       return result
     }
-    if (!this.#front.on) return added(this.#byParts(state), reads)
-    this.#front.lookups++
+    if (!this.#frontPolicy.on) return unwrapResult(this.#callByParts(state), reads)
+    this.#frontPolicy.lookups++
     const leaf = front.find(this.#frontRoot, state)
     if (leaf >= 0) {
       // Hits in the front cache count too. Otherwise a function that rarely runs would seem to have a high miss rate.
-      this.#useful.lookups++
-      return added(this.#fronts[leaf] as MemoizedResult<T>, reads)
+      this.#policy.lookups++
+      return unwrapResult(this.#frontResults[leaf] as MemoizedResult<T>, reads)
     }
-    this.#front.miss(this.#front.lookups)
-    const outcome = this.#byParts(state)
-    if (this.#useful.on) {
-      front.record(this.#frontRoot, probes.slotsOf(outcome.reads), wholeSlots, state, this.#fronts.push(outcome) - 1)
+    this.#frontPolicy.miss(this.#frontPolicy.lookups)
+    const outcome = this.#callByParts(state)
+    if (this.#policy.on) {
+      front.record(this.#frontRoot, probes.slotsOf(outcome.reads), wholeSlots, state, this.#frontResults.push(outcome) - 1)
     }
-    return added(outcome, reads)
+    return unwrapResult(outcome, reads)
   }
 
-  #byParts(state: Int32Array): MemoizedResult<T> {
+  #callByParts(state: Int32Array): MemoizedResult<T> {
     const { trie, probes, tracker, checkPurity } = this.#memo
-    this.#useful.lookups++
+    this.#policy.lookups++
     const leaf = trie.findBy(this.#root, probes, state)
     if (leaf >= 0) return this.#results[leaf] as MemoizedResult<T>
-    this.#useful.miss(this.#useful.lookups)
-    const result = this.#observe(state, checkPurity && this.#useful.isSampled())
-    const outcome = { result, reads: probes.kept(tracker.reads) }
+    this.#policy.miss(this.#policy.lookups)
+    const result = this.#runChecked(state, checkPurity && this.#policy.isSampled())
+    const outcome = { result, reads: probes.internReadSet(tracker.reads) }
     for (const slot of probes.slotsOf(outcome.reads)) this.slots.add(slot)
-    if (!this.#useful.on) return outcome
+    if (!this.#policy.on) return outcome
     try {
       trie.record(this.#root, tracker.reads, probes, state, this.#results.push(outcome) - 1)
     } catch (error) {
-      throw isUserError(error) ? this.#impure(error.message) : error
+      throw isUserError(error) ? this.#impurityError(error.message) : error
     }
     return outcome
   }
 
-  #observe(state: Int32Array, twice: boolean): T {
+  #runChecked(state: Int32Array, twice: boolean): T {
     const { tracker } = this.#memo
-    if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#useful.isEarly))) {
+    if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))) {
       this.#isWatched = true
       const error = this.#watch(state)
       // In an ordinary run these objects are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one.
@@ -199,8 +199,8 @@ export class MemoizedFunction<T> {
       if (!twice) return result
       const reads = tracker.reads.join()
       const again = this.#attemptLater(state)
-      if (!this.#same(result, again)) throw this.#impure('it gave two different results for the same state')
-      if (tracker.reads.join() !== reads) throw this.#impure('it read different parts of the same state')
+      if (!this.#same(result, again)) throw this.#impurityError('it gave two different results for the same state')
+      if (tracker.reads.join() !== reads) throw this.#impurityError('it read different parts of the same state')
       return result
     }
   }
@@ -217,16 +217,16 @@ export class MemoizedFunction<T> {
   }
 
   #attempt(state: Int32Array): T {
-    this.#memo.tracker.begin(state, this.#useful.on ? this.#coarse : everySlot)
+    this.#memo.tracker.begin(state, this.#policy.on ? this.#coarse : everySlot)
     try {
       return callModel(this.#host)
     } catch (error) {
-      throw blameModel(error, this.#where, () => this.#missing(state))
+      throw blameModel(error, this.#where, () => this.#describeMissing(state))
     }
   }
 
   /** Reruns a failing function, and describes the missing member that most likely caused the failure. */
-  #missing(state: Int32Array): string | undefined {
+  #describeMissing(state: Int32Array): string | undefined {
     const { missing } = this.#memo.tracker
     missing.clear()
     this.#watch(state)
@@ -245,12 +245,12 @@ export class MemoizedFunction<T> {
     }
   }
 
-  #impure(what: string): UserError {
+  #impurityError(what: string): UserError {
     return new UserError('impure', `${this.#where} is impure: ${what} (does it use random numbers, the time, or variables outside?)`)
   }
 }
 
-function added<T>({ result, reads }: MemoizedResult<T>, to: number[]): T {
+function unwrapResult<T>({ result, reads }: MemoizedResult<T>, to: number[]): T {
   for (const probe of reads) to.push(probe)
   return result
 }

@@ -12,7 +12,7 @@ import { GrowingArray } from '../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { Occurrences } from '../../core/occurrences.ts'
 import type { DraftChange } from './drafts.ts'
-import { Sheet } from './int-matrix.ts'
+import { IntMatrix } from './int-matrix.ts'
 import { TermPatch } from './patches.ts'
 import { noTerm, type TermTable } from './terms.ts'
 
@@ -51,14 +51,14 @@ interface Probe {
 /** The cached values of one probe, shared by the slots of a family. */
 interface PartTable {
   /** Has one row per value ID of the slot, with the probe's value plus 1, or 0 if that is not computed yet or is too large to store. */
-  readonly sheet: Sheet
+  readonly sheet: IntMatrix
   readonly column: number
   /** Maps each key to the probe's value. */
   readonly idOf: Map<number | string, number>
 }
 
 /** The parts of a value are read in sequence, so their entries share a row of one cache line. */
-const partsPerSheet = 64
+const partsPerMatrix = 64
 
 export interface ProbeContext {
   readonly slots: number
@@ -75,16 +75,16 @@ export class Probes {
   readonly #context: ProbeContext
   readonly #probes: Probe[] = []
   /** The hot fields of each probe, packed as triples: its slot, the index of its matrix or -1, and its column. */
-  readonly #places: GrowingArray = new GrowingArray(Int32Array)
+  readonly #packed: GrowingArray = new GrowingArray(Int32Array)
   readonly #byKey: Map<string, number> = new Map()
   /** Interned read sets, by hash. */
-  readonly #kept: Map<number, readonly number[]> = new Map()
+  readonly #readSets: Map<number, readonly number[]> = new Map()
   readonly #seen: Occurrences = new Occurrences()
   /** Keyed by family and part. */
   readonly #shared: Map<string, Pick<Probe, 'keyOf' | 'table'>> = new Map()
   /** For each family, the matrix that receives new columns. */
-  readonly #filling: Sheet[] = []
-  readonly #sheets: Sheet[] = []
+  readonly #openMatrices: IntMatrix[] = []
+  readonly #matrices: IntMatrix[] = []
 
   constructor(context: ProbeContext) {
     this.#context = context
@@ -92,11 +92,11 @@ export class Probes {
   }
 
   get bytes(): number {
-    return this.#sheets.reduce((sum, { bytes }) => sum + bytes, 0)
+    return this.#matrices.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
   slotOf(probe: number): number {
-    return this.#places.array[3 * probe] as number
+    return this.#packed.array[3 * probe] as number
   }
 
   /** Returns the distinct slots of the probes, in order of first occurrence. */
@@ -121,14 +121,14 @@ export class Probes {
   }
 
   /** Returns a copy of a read set for long-term storage. Most results have the same read set as others, and share the copy. */
-  kept(probes: readonly number[]): readonly number[] {
+  internReadSet(probes: readonly number[]): readonly number[] {
     let hash = 0
     for (const probe of probes) hash = Math.imul(hash ^ (hash >>> 15) ^ probe, 0x9e3779b1) + 1
     // The shift keeps the key within V8's small integers.
-    const known = this.#kept.get(hash >> 2)
+    const known = this.#readSets.get(hash >> 2)
     if (known?.length === probes.length && known.every((probe, i) => probe === probes[i])) return known
     const copy = [...probes]
-    this.#kept.set(hash >> 2, copy)
+    this.#readSets.set(hash >> 2, copy)
     return copy
   }
 
@@ -149,8 +149,8 @@ export class Probes {
     const known = this.#byKey.get(key)
     if (known !== undefined) return known
     const { keyOf, table } = getOrMake(this.#shared, `${this.#context.domainOf(slot)} ${what}`, () => ({
-      keyOf: this.#keying(slot, part),
-      table: this.#table(slot, part),
+      keyOf: this.#createKeyFunction(slot, part),
+      table: this.#createTable(slot, part),
     }))
     const probe = this.#add({ slot, part, keyOf, table })
     this.#byKey.set(key, probe)
@@ -159,10 +159,10 @@ export class Probes {
 
   /** Returns the value of a probe in a state. */
   value(probe: number, state: Int32Array): number {
-    const places = this.#places.array
+    const places = this.#packed.array
     const id = state[places[3 * probe] as number] as number
     const sheet = places[3 * probe + 1] as number
-    const known = sheet < 0 ? 0 : (this.#sheets[sheet] as Sheet).get(id, places[3 * probe + 2] as number)
+    const known = sheet < 0 ? 0 : (this.#matrices[sheet] as IntMatrix).get(id, places[3 * probe + 2] as number)
     if (known > 0) return known - 1
     const asked = this.#probes[probe] as Probe
     return asked.table === null ? (asked.keyOf(id, state) as number) : this.#find(asked, asked.table, id, state)
@@ -170,9 +170,9 @@ export class Probes {
 
   #add(probe: Probe): number {
     const { slot, table } = probe
-    this.#places.push(slot)
-    this.#places.push(table === null ? -1 : this.#sheets.lastIndexOf(table.sheet))
-    this.#places.push(table?.column ?? 0)
+    this.#packed.push(slot)
+    this.#packed.push(table === null ? -1 : this.#matrices.lastIndexOf(table.sheet))
+    this.#packed.push(table?.column ?? 0)
     return this.#probes.push(probe) - 1
   }
 
@@ -182,13 +182,13 @@ export class Probes {
    */
   #find(probe: Probe, table: PartTable, value: number, state: Int32Array): number {
     const { slot, part } = probe
-    if (part?.kind !== 'query') return numbered(probe, table, value, state)
+    if (part?.kind !== 'query') return computeProbeValue(probe, table, value, state)
     const { sheet, column } = table
     const alike: number[] = []
     let found = -1
     for (let id = value; found < 0; ) {
       const before = this.#context.sameBefore(slot, id, part)
-      if (before < 0) found = numbered(probe, table, id, state)
+      if (before < 0) found = computeProbeValue(probe, table, id, state)
       else {
         alike.push(id)
         found = sheet.get(before, column) - 1
@@ -199,20 +199,20 @@ export class Probes {
     return found
   }
 
-  #table(slot: number, { kind }: ReadPart): PartTable | null {
+  #createTable(slot: number, { kind }: ReadPart): PartTable | null {
     if (kind === 'is' || kind === 'keeps' || kind === 'equals') return null
-    const sheet = kind === 'query' ? new Sheet(Int32Array, 1) : this.#sheetFor(this.#context.domainOf(slot))
+    const sheet = kind === 'query' ? new IntMatrix(Int32Array, 1) : this.#matrixFor(this.#context.domainOf(slot))
     const column = sheet.addColumn()
-    if (column === 0) this.#sheets.push(sheet)
+    if (column === 0) this.#matrices.push(sheet)
     return { sheet, column, idOf: new Map() }
   }
 
-  #sheetFor(family: number): Sheet {
-    if (this.#filling[family]?.isFull !== false) this.#filling[family] = new Sheet(Uint8Array, partsPerSheet)
-    return this.#filling[family] as Sheet
+  #matrixFor(family: number): IntMatrix {
+    if (this.#openMatrices[family]?.isFull !== false) this.#openMatrices[family] = new IntMatrix(Uint8Array, partsPerMatrix)
+    return this.#openMatrices[family] as IntMatrix
   }
 
-  #keying(slot: number, part: ReadPart): Probe['keyOf'] {
+  #createKeyFunction(slot: number, part: ReadPart): Probe['keyOf'] {
     const { answer, terms, termOf } = this.#context
     if (part.kind === 'query') return (id) => canonicalKey(answer(slot, part.name, part.argument, id))
     if (part.kind === 'is') return (id) => Number(id === part.value)
@@ -255,7 +255,7 @@ export class Probes {
 }
 
 /** Computes and caches the value of a probe for a value ID of its slot. */
-function numbered({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number, state: Int32Array): number {
+function computeProbeValue({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number, state: Int32Array): number {
   const key = keyOf(value, state)
   const id = idOf.get(key) ?? idOf.size
   if (id === idOf.size) idOf.set(key, id)

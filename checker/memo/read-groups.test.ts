@@ -5,23 +5,23 @@ import { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { program } from '../language/program.ts'
 import { cells, ids } from '../language/slots.ts'
-import { grouped, groupedAlike } from './read-groups.ts'
+import { groupByReads, groupByEqualReads } from './read-groups.ts'
 
 describe('grouping by read set', () => {
   const slots = [[0], [0, 1], [2], [1], [0, 1, 2]].map((all) => new Set(all))
   const slotsOf = (item: number): ReadonlySet<number> => slots[item] as ReadonlySet<number>
 
   it('groups items only if one read set contains the other', () => {
-    expect(grouped([0, 1, 2, 3], slotsOf, false)).toEqual([[0, 1, 3], [2]])
-    expect(grouped([0, 1, 2, 3, 4], slotsOf, false)).toEqual([[0, 1, 3, 4], [2]])
+    expect(groupByReads([0, 1, 2, 3], slotsOf, false)).toEqual([[0, 1, 3], [2]])
+    expect(groupByReads([0, 1, 2, 3, 4], slotsOf, false)).toEqual([[0, 1, 3, 4], [2]])
   })
 
   it('groups only adjacent items if order must be preserved', () => {
-    expect(grouped([0, 1, 2, 3], slotsOf, true)).toEqual([[0, 1], [2], [3]])
+    expect(groupByReads([0, 1, 2, 3], slotsOf, true)).toEqual([[0, 1], [2], [3]])
   })
 
   it('groups adjacent items with equal read sets at the finest level', () => {
-    expect(groupedAlike([0, 0, 1, 1, 0, 3], slotsOf)).toEqual([[0, 0], [1, 1], [0], [3]])
+    expect(groupByEqualReads([0, 0, 1, 1, 0, 3], slotsOf)).toEqual([[0, 0], [1, 1], [0], [3]])
   })
 
   it("keeps caching a process's other actions when one of them reads the whole state", () => {
@@ -56,7 +56,7 @@ describe('grouping by read set', () => {
       space.expand()
     }
     expect(space.table.size).toBe(9 ** 4)
-    expect(machine.successors.parts(space.values).map(({ useful }) => useful.on)).toEqual(ids(4).flatMap(() => [false, true]))
+    expect(machine.successors.groups(space.values).map(({ useful }) => useful.on)).toEqual(ids(4).flatMap(() => [false, true]))
   })
 
   it('reports violations in declaration order after properties are split into groups', () => {

@@ -5,15 +5,15 @@
 import { MemoPolicy } from './memo.ts'
 
 /** Tests lower this value to exercise splitting with small models. */
-export const dividing: { missesPerReview: number } = { missesPerReview: 256 }
+export const splitTuning: { missesPerReview: number } = { missesPerReview: 256 }
 
 /** Groups items so that a group reads no more slots than its largest member. With `inOrder`, an item can join only the latest group. */
-export function grouped<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>, inOrder: boolean): T[][] {
+export function groupByReads<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>, inOrder: boolean): T[][] {
   const groups: { items: T[]; slots: ReadonlySet<number> }[] = []
   for (const item of items) {
     const slots = slotsOf(item)
     const candidates = inOrder ? groups.slice(-1) : groups
-    const group = candidates.find((known) => isWithin(slots, known.slots) || isWithin(known.slots, slots))
+    const group = candidates.find((known) => isSubset(slots, known.slots) || isSubset(known.slots, slots))
     if (group === undefined) groups.push({ items: [item], slots })
     else {
       group.items.push(item)
@@ -24,12 +24,12 @@ export function grouped<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySe
 }
 
 /** Groups adjacent items that read exactly the same slots, which is the finest useful split. */
-export function groupedAlike<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>): T[][] {
+export function groupByEqualReads<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>): T[][] {
   const groups: T[][] = []
   let before: ReadonlySet<number> | null = null
   for (const item of items) {
     const slots = slotsOf(item)
-    if (before?.size === slots.size && isWithin(slots, before)) groups.at(-1)?.push(item)
+    if (before?.size === slots.size && isSubset(slots, before)) groups.at(-1)?.push(item)
     else groups.push([item])
     before = slots
   }
@@ -40,10 +40,10 @@ export function groupedAlike<T>(items: readonly T[], slotsOf: (item: T) => Reado
  * Creates the policy that triggers a split at a miss rate of about a third. Below that, looking up several groups can cost more than it
  * saves.
  */
-export function togetherness(): MemoPolicy {
-  return new MemoPolicy(true, 0.35, dividing.missesPerReview)
+export function createSplitPolicy(): MemoPolicy {
+  return new MemoPolicy(true, 0.35, splitTuning.missesPerReview)
 }
 
-function isWithin(some: ReadonlySet<number>, all: ReadonlySet<number>): boolean {
+function isSubset(some: ReadonlySet<number>, all: ReadonlySet<number>): boolean {
   return some.size <= all.size && [...some].every((slot) => all.has(slot))
 }

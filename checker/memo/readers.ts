@@ -1,7 +1,7 @@
 /** The values of cells as guards and properties receive them: read-only proxies that record every read. */
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
-import { nobody, type Place } from './access-path.ts'
+import { noSlot, type AccessPath } from './access-path.ts'
 
 /** The tracker's callbacks for readers. */
 export interface ReaderReads {
@@ -9,11 +9,11 @@ export interface ReaderReads {
   readonly run: number
   /** Whether the function compares the states before and after a step. */
   readonly isStep: boolean
-  look(kind: 'peek' | 'keys', place: Place): void
+  look(kind: 'peek' | 'keys', place: AccessPath): void
   /** Records the read of a member that a value does not have. */
-  miss(place: Place, name: string, value: object): void
+  miss(place: AccessPath, name: string, value: object): void
   /** Returns the reader for a member, on its first use in a run. */
-  open(place: Place, value: object): Reader
+  open(place: AccessPath, value: object): Reader
   /** See `SharingDetector.assumeUnshared`. */
   assumeUnshared(createError: () => Error): boolean
   rejectWrite(reader: Reader): never
@@ -21,13 +21,13 @@ export interface ReaderReads {
 
 export class Reader extends View {
   readonly reads: ReaderReads
-  readonly place: Place
+  readonly place: AccessPath
   readonly value: object
   readonly #run: number
   /** The readers of members, so that a path has one object throughout a run. */
   #members: Map<string, Reader> | null = null
 
-  constructor(reads: ReaderReads, place: Place, value: object) {
+  constructor(reads: ReaderReads, place: AccessPath, value: object) {
     super(Array.isArray(value))
     this.reads = reads
     this.place = place
@@ -44,7 +44,7 @@ export class Reader extends View {
   }
 
   override isDistinctFromCopies(list: View, createError: () => Error): boolean {
-    return list instanceof Reader && list.place.slot !== nobody && this.place.slot !== nobody && this.reads.assumeUnshared(createError)
+    return list instanceof Reader && list.place.slot !== noSlot && this.place.slot !== noSlot && this.reads.assumeUnshared(createError)
   }
 
   protected read(key: string): unknown {

@@ -9,7 +9,7 @@ import type { Probes } from './projections.ts'
 import { Trie } from './trie.ts'
 
 /** Tuning. Tests change these values to exercise representatives with small models. */
-export const representing: { from: number; foundByParts: number; partsPerRead: number } = {
+export const representativeTuning: { from: number; foundByParts: number; partsPerRead: number } = {
   /** The number of states before representatives are first considered. */
   from: 4096,
   /** The minimum number of cache hits by parts per state. */
@@ -41,7 +41,7 @@ export class Representatives {
   #reads = 0
   #verdicts = 0
   #states = 0
-  #due: number = representing.from
+  #due: number = representativeTuning.from
   #trie: Trie = new Trie()
   #slots: readonly RepresentedSlot[] = []
 
@@ -87,7 +87,7 @@ export class Representatives {
     const lookups = this.#lookups()
     const foundByParts = lookups.reduce((sum, known) => sum + known.foundByParts, 0)
     const readsPerState = (lookups.length * this.#reads) / Math.max(1, this.#verdicts)
-    if (foundByParts < representing.foundByParts * this.#states || this.#read.size > representing.partsPerRead * readsPerState) return
+    if (foundByParts < representativeTuning.foundByParts * this.#states || this.#read.size > representativeTuning.partsPerRead * readsPerState) return
     const bySlot = new Map<number, number[]>()
     for (const probe of this.#read) getOrMake(bySlot, this.#probes.slotOf(probe), () => []).push(probe)
     this.#trie = new Trie()

@@ -9,7 +9,7 @@
  * - Terms are immutable and never freed.
  */
 import { isDraft } from 'immer'
-import { isInOrder, isPlainContainer } from '../../core/canonical-key.ts'
+import { isSorted, isPlainContainer } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
 import { extended, GrowingArray } from '../../core/growing-array.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
@@ -28,10 +28,10 @@ export interface TermKey {
  * A cache of the decoded objects at one position within values. It is per position so that two equal parts of one value never share an
  * object.
  */
-interface Built {
+interface DecodeCache {
   readonly byTerm: Map<number, Json>
   /** The caches of the members, indexed by their word offset within the term. */
-  readonly members: Built[]
+  readonly members: DecodeCache[]
 }
 
 export class TermTable {
@@ -45,8 +45,8 @@ export class TermTable {
   readonly #primitives: Json[] = []
   readonly #ofPrimitives: Map<unknown, number> = new Map()
   /** Recently decoded values. */
-  #built: Built = nothingBuilt()
-  #builtWords = 0
+  #decoded: DecodeCache = createDecodeCache()
+  #decodedWords = 0
   /** The members of the lists and records under construction. */
   readonly #stack: GrowingArray = new GrowingArray(Int32Array)
 
@@ -59,10 +59,10 @@ export class TermTable {
    * @throws UserError `not-plain-data`, naming `path` and the offending member
    */
   of(value: unknown, path: string = 'value', reveal?: Reveal): number {
-    const term = this.#attempt(value, reveal)
+    const term = this.#tryEncode(value, reveal)
     if (term !== noTerm) return term
     // The slow path, for immer drafts and for locating an invalid member.
-    const checked = this.#attempt(plain(value, path, reveal), undefined)
+    const checked = this.#tryEncode(plain(value, path, reveal), undefined)
     if (checked === noTerm) throw new UserError('not-plain-data', `${path} is nested too deeply`)
     return checked
   }
@@ -72,11 +72,11 @@ export class TermTable {
    * because they end up in messages and traces, where `indexOf` or a `Set` would notice sharing.
    */
   value(term: number): Json {
-    if (this.#builtWords > builtWordsMax) {
-      this.#built = nothingBuilt()
-      this.#builtWords = 0
+    if (this.#decodedWords > decodedWordsMax) {
+      this.#decoded = createDecodeCache()
+      this.#decodedWords = 0
     }
-    return this.#data(term, this.#built, 0)
+    return this.#decode(term, this.#decoded, 0)
   }
 
   key(name: string): TermKey {
@@ -106,7 +106,7 @@ export class TermTable {
     const from = this.#stack.length
     const end = record + 1 + ((this.#words[record] as number) >> 1)
     for (let at = record + 1; at < end; at += 2) this.#stack.push(this.#words[at] as number)
-    return this.#close(from, 1)
+    return this.#internTop(from, 1)
   }
 
   /**
@@ -127,7 +127,7 @@ export class TermTable {
         if (index >= 0 && from + index < stack.length) stack.array[from + index] = members[i] as number
       }
     }
-    return this.#close(from, head & 1)
+    return this.#internTop(from, head & 1)
   }
 
   /** Sets or removes a member of the record that starts at offset `from` on the stack, keeping the names sorted. */
@@ -151,10 +151,10 @@ export class TermTable {
   }
 
   /** The fast path of `of`. Returns `noTerm` unless the value is evidently plain data. */
-  #attempt(value: unknown, reveal: Reveal | undefined): number {
+  #tryEncode(value: unknown, reveal: Reveal | undefined): number {
     this.#stack.length = 0
     try {
-      return this.#ofPlain(value, reveal)
+      return this.#encode(value, reveal)
     } catch (error) {
       // The value may be circular.
       if (error instanceof RangeError) return noTerm
@@ -162,29 +162,29 @@ export class TermTable {
     }
   }
 
-  #ofPlain(value: unknown, reveal: Reveal | undefined): number {
+  #encode(value: unknown, reveal: Reveal | undefined): number {
     if (typeof value !== 'object' || value === null) return this.#ofPrimitive(value)
     const stack = this.#stack
     const from = stack.length
     const revealed = reveal?.(value)
-    if (revealed !== undefined) return this.#ofPlain(revealed, undefined)
+    if (revealed !== undefined) return this.#encode(revealed, undefined)
     if (isDraft(value) || !isPlainContainer(value)) return noTerm
     const names = Array.isArray(value) ? null : Object.keys(value)
     if (names !== null && Object.getOwnPropertySymbols(value).length > 0) return noTerm
-    let isAsKept = names === null || isInOrder(names)
+    let isAsKept = names === null || isSorted(names)
     if (!isAsKept) names?.sort()
     const { length } = names ?? (value as unknown[])
     for (let i = 0; i < length; i++) {
       const name = names?.[i]
       if (name !== undefined) stack.push(this.#ofPrimitive(name))
       const member = name === undefined ? (value as unknown[])[i] : (value as Record<string, unknown>)[name]
-      const term = this.#ofPlain(member, reveal)
+      const term = this.#encode(member, reveal)
       if (term === noTerm) return noTerm
       stack.push(term)
       isAsKept &&= term < 0 || Object.isFrozen(member)
     }
     if (isAsKept) Object.freeze(value)
-    return this.#close(from, names === null ? 1 : 0)
+    return this.#internTop(from, names === null ? 1 : 0)
   }
 
   #ofPrimitive(value: unknown): number {
@@ -198,7 +198,7 @@ export class TermTable {
   }
 
   /** Pops the stack down to offset `from`, and returns the term of the popped words. */
-  #close(from: number, isList: number): number {
+  #internTop(from: number, isList: number): number {
     const { array, length: end } = this.#stack
     const head = 2 * (end - from) + isList
     let hash = head
@@ -243,21 +243,21 @@ export class TermTable {
     this.#index = index
   }
 
-  #data(term: number, built: Built | null, depth: number): Json {
+  #decode(term: number, built: DecodeCache | null, depth: number): Json {
     if (term < 0) return this.#primitives[~term] as Json
     const known = built?.byTerm.get(term)
     if (known !== undefined) return known
     const words = this.#words
     const size = (words[term] as number) >> 1
-    this.#builtWords += size + 1
+    this.#decodedWords += size + 1
     const isList = this.isList(term)
     const data: Json[] | Record<string, Json> = isList ? [] : {}
     const step = isList ? 1 : 2
     for (let place = step; place <= size; place += step) {
       const member = words[term + place] as number
-      const isKept = built !== null && member > 0 && depth < keptDepth
-      if (isKept) built.members[place] ??= nothingBuilt()
-      const value = this.#data(member, isKept ? (built.members[place] as Built) : null, depth + 1)
+      const isKept = built !== null && member > 0 && depth < cachedDepth
+      if (isKept) built.members[place] ??= createDecodeCache()
+      const value = this.#decode(member, isKept ? (built.members[place] as DecodeCache) : null, depth + 1)
       if (Array.isArray(data)) data.push(value)
       else setMember(data, this.#primitives[~(words[term + place - 1] as number)] as string, value)
     }
@@ -266,15 +266,15 @@ export class TermTable {
   }
 }
 
-function nothingBuilt(): Built {
+function createDecodeCache(): DecodeCache {
   return { byTerm: new Map(), members: [] }
 }
 
 /** Members below this depth are not cached, but decoded with their parent. */
-const keptDepth = 2
+const cachedDepth = 2
 const loadMax = 0.6
 /** Bounds the decode cache, because objects take many times the memory of terms. */
-const builtWordsMax = 2 ** 18
+const decodedWordsMax = 2 ** 18
 
 function setMember(record: Record<string, Json>, name: string, value: Json): void {
   if (name === '__proto__') Object.defineProperty(record, name, { value, enumerable: true })

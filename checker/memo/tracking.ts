@@ -16,28 +16,28 @@ import { Occurrences } from '../../core/occurrences.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { fail } from '../language/call.ts'
 import type { SlotAccess } from '../language/slots.ts'
-import { askedByTools } from '../language/strict-members.ts'
+import { probedByTools } from '../language/strict-members.ts'
 import { View } from '../language/view.ts'
-import { nobody, Place } from './access-path.ts'
+import { noSlot, AccessPath } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import type { Probes, Query } from './projections.ts'
 import { Reader, type ReaderReads } from './readers.ts'
 import { SharingDetector } from './sharing.ts'
-import { StepIdentity, type StepPlaces } from './step-identity.ts'
+import { StepIdentity, type StepPaths } from './step-identity.ts'
 import type { TermTable } from './terms.ts'
 
 /** The writes of an effect: new value IDs of cells, and operation IDs (see `SlotValues.operation`) in call order, each with its slot. */
-export interface Recorded {
+export interface RecordedEffect {
   readonly writes: readonly (readonly [slot: number, value: number])[]
   readonly operations: readonly (readonly [slot: number, operation: number])[]
   /** Slots that the effect provably changes in every state that agrees on its read set. May be incomplete. */
   readonly altered: readonly number[]
 }
 
-export const nothing: Recorded = { writes: [], operations: [], altered: [] }
+export const emptyEffect: RecordedEffect = { writes: [], operations: [], altered: [] }
 
 /** The slots that are tracked as a whole for a function. */
-export interface Coarse {
+export interface CoarseSlots {
   has(slot: number): boolean
   add(slot: number): void
 }
@@ -61,7 +61,7 @@ export interface TrackedValues {
 }
 
 /** A member that a function read but that does not exist. It is either optional or misspelt. */
-export interface Missing {
+export interface MissingMember {
   /** Names the object and the member, and suggests an existing one. */
   readonly text: string
   /** Whether the object has a field with a similar name. */
@@ -78,7 +78,7 @@ export class Tracker implements SlotAccess {
   /** Maps each field used in a `where` pattern to one of the slots that was queried with it. */
   readonly patterns: Map<string, number> = new Map()
   /** The first read of each missing member name, across all runs. */
-  readonly missing: Map<string, Missing>
+  readonly missing: Map<string, MissingMember>
   readonly sharing: SharingDetector = new SharingDetector()
   readonly #values: TrackedValues
   readonly #probes: Probes
@@ -91,7 +91,7 @@ export class Tracker implements SlotAccess {
   readonly #seen: Occurrences = new Occurrences()
   readonly #partsPerSlot: Occurrences = new Occurrences()
   /** The running function's set of slots to track as a whole. The tracker may add to it. */
-  #coarse: Coarse = new Set()
+  #coarse: CoarseSlots = new Set()
   /** By slot, the effect's current value of a cell: a draft, or an assigned value. */
   #drafts: Map<number, unknown> = new Map()
   /** By slot, the draft of the cell's original value. */
@@ -100,21 +100,21 @@ export class Tracker implements SlotAccess {
   /** Patch operation IDs, keyed by slot and by the key of their changes. */
   readonly #patches: Map<string, number> = new Map()
   #operations: (readonly [number, number])[] = []
-  readonly #looks: { run: number } & Omit<ReaderReads, 'run'>
+  readonly #readerCallbacks: { run: number } & Omit<ReaderReads, 'run'>
   /** The readers of the current run, by slot. */
   #readers: Map<number, Reader> = new Map()
   /** The root path of each slot. */
-  readonly #places: Place[] = []
+  readonly #rootPaths: AccessPath[] = []
 
   /** In a watching run, the readers of arguments and elements, by the object behind them. */
   #watchers: Map<object, Reader> = new Map()
-  readonly #stepPlaces: StepPlaces | null
+  readonly #stepPlaces: StepPaths | null
   #stepIdentity: StepIdentity | null = null
   /** Whether the function tried to change an argument or an element in this run. Only a watching run detects it. */
   hasChangedConstant = false
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
-  constructor(values: TrackedValues, probes: Probes, missing: Map<string, Missing> = new Map(), afterOffset: number | null = null) {
+  constructor(values: TrackedValues, probes: Probes, missing: Map<string, MissingMember> = new Map(), afterOffset: number | null = null) {
     this.#stepPlaces =
       afterOffset === null
         ? null
@@ -126,9 +126,9 @@ export class Tracker implements SlotAccess {
     this.missing = missing
     this.#values = values
     this.#probes = probes
-    this.#looks = {
+    this.#readerCallbacks = {
       run: 0,
-      look: (kind, place) => this.#look(kind, place),
+      look: (kind, place) => this.#readPath(kind, place),
       miss: (place, name, value) => this.#miss(place, name, value),
       isStep: afterOffset !== null,
       open: (place, value) => this.#open(place, value),
@@ -137,10 +137,10 @@ export class Tracker implements SlotAccess {
     }
     this.#parts = new Drafts(
       {
-        peek: (place) => this.#look('peek', place),
+        peek: (place) => this.#readPath('peek', place),
         wasPeeked: ({ peek }) => peek >= 0 && this.#seen.has(peek),
-        keys: (place) => this.#look('keys', place),
-        whole: (place) => this.#look('whole', place),
+        keys: (place) => this.#readPath('keys', place),
+        whole: (place) => this.#readPath('whole', place),
         assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
         missing: (place, name, value) => this.#miss(place, name, value),
       },
@@ -154,7 +154,7 @@ export class Tracker implements SlotAccess {
    * result.
    * @param watching whether arguments and elements also get proxies, to detect missing members and writes in them
    */
-  begin(state: Int32Array, coarse: Coarse, watching: boolean = false): void {
+  begin(state: Int32Array, coarse: CoarseSlots, watching: boolean = false): void {
     this.#state = state
     this.hasChangedConstant = false
     this.#watching = watching
@@ -167,7 +167,7 @@ export class Tracker implements SlotAccess {
 
   /** Discards the writes and the objects of the current run, so that the function can be called again. Its reads stay recorded. */
   rollBack(): void {
-    this.#looks.run++
+    this.#readerCallbacks.run++
     this.#writing = false
     this.#stepIdentity = null
     this.#operations = []
@@ -196,7 +196,7 @@ export class Tracker implements SlotAccess {
   }
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
-  finish(): Recorded {
+  finish(): RecordedEffect {
     const writes: (readonly [number, number])[] = []
     const operations = [...this.#operations]
     const altered: number[] = []
@@ -215,7 +215,7 @@ export class Tracker implements SlotAccess {
       if (changes.isEvident) altered.push(slot)
     }
     // Many results are cached, and copied arrays have no spare capacity.
-    return { writes: writes.length === 0 ? nothing.writes : [...writes], operations: [...operations], altered: [...altered] }
+    return { writes: writes.length === 0 ? emptyEffect.writes : [...writes], operations: [...operations], altered: [...altered] }
   }
 
   /** Whether the effect made any assignment or operation, even one that leaves the state unchanged. */
@@ -236,9 +236,9 @@ export class Tracker implements SlotAccess {
   /** Returns the data behind a proxy, and records a read of all of it. */
   readonly reveal: Reveal = (value) => {
     const view = View.of(value)
-    if (view instanceof Reader && view.reads === this.#looks) {
+    if (view instanceof Reader && view.reads === this.#readerCallbacks) {
       view.requireCurrent()
-      this.#look('whole', view.place)
+      this.#readPath('whole', view.place)
       return view.value
     }
     return this.#parts.reveal(value) ?? (view && revealed(view.snapshot(), 'value', this.reveal))
@@ -247,19 +247,19 @@ export class Tracker implements SlotAccess {
   /** Returns the position of an object that a read-only function got from a cell, or `undefined` for any other object. */
   readonly locate = (value: object): CellPath | undefined => {
     const view = View.of(value)
-    return view instanceof Reader && view.place.slot !== nobody ? view.place : undefined
+    return view instanceof Reader && view.place.slot !== noSlot ? view.place : undefined
   }
 
   /** In a step property, whether a slot has the same value before and after. */
   readonly isUnchanged = (slot: number): boolean => {
-    const { twinOf, areEqual } = this.#stepPlaces as StepPlaces
-    return areEqual(this.#placeOf(slot), twinOf(this.#placeOf(slot)))
+    const { twinOf, areEqual } = this.#stepPlaces as StepPaths
+    return areEqual(this.#rootPathOf(slot), twinOf(this.#rootPathOf(slot)))
   }
 
   /** Whether two effects lead to the same state from the current one. */
-  isSameOutcome(one: Recorded, other: Recorded): boolean {
-    if (sameRecord(one, other)) return true
-    const after = ({ writes, operations }: Recorded, slot: number): number =>
+  isSameOutcome(one: RecordedEffect, other: RecordedEffect): boolean {
+    if (isSameEffect(one, other)) return true
+    const after = ({ writes, operations }: RecordedEffect, slot: number): number =>
       operations.reduce(
         (value, [at, operation]) => (at === slot ? this.#values.apply(slot, operation, value) : value),
         writes.find(([at]) => at === slot)?.[1] ?? (this.#state[slot] as number),
@@ -271,14 +271,14 @@ export class Tracker implements SlotAccess {
   }
 
   /** Returns the arguments to pass to the function. A watching run wraps them in proxies. */
-  given(args: readonly unknown[]): readonly unknown[] {
-    return this.#watching ? args.map((argument) => (View.of(argument) ? argument : this.#watched(argument as Json, 'argument'))) : args
+  wrapArguments(args: readonly unknown[]): readonly unknown[] {
+    return this.#watching ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument'))) : args
   }
 
   get(slot: number): unknown {
     if (this.#drafts.size > 0 && this.#drafts.has(slot)) return this.#drafts.get(slot)
     if (this.#coarse.has(slot)) this.#readWhole(slot)
-    else this.#look('peek', this.#placeOf(slot))
+    else this.#readPath('peek', this.#rootPathOf(slot))
     const known = this.#writing || this.#readers.size === 0 ? undefined : this.#readers.get(slot)
     if (known !== undefined) return known.proxy
     const value = this.#values.valueOf(slot, this.#state[slot] as number)
@@ -287,7 +287,7 @@ export class Tracker implements SlotAccess {
   }
 
   set(slot: number, value: unknown): void {
-    this.#mustWrite(slot, 'assigns')
+    this.#requireWritable(slot, 'assigns')
     this.#assigned.add(value)
     if (typeof value === 'object' && value !== null) this.#parts.stored.push(value)
     const constant = this.#constantOf(value)
@@ -295,7 +295,7 @@ export class Tracker implements SlotAccess {
   }
 
   operate(slot: number, operation: string, argument: unknown): void {
-    this.#mustWrite(slot, `calls ${operation} on`)
+    this.#requireWritable(slot, `calls ${operation} on`)
     const given = plain(argument, `${this.#values.nameOf(slot)}.${operation}(...)`, this.reveal)
     this.#operations.push([slot, this.#values.operation(slot, operation, given)])
   }
@@ -308,12 +308,12 @@ export class Tracker implements SlotAccess {
     const part: Query = { kind: 'query', name: query, argument: given }
     if (!this.#coarse.has(slot) && !this.#operations.some(([at, operation]) => at === slot && this.#values.affects(operation, part))) {
       this.#read(slot, this.#probes.of(slot, part))
-      return this.#watched(this.#values.answer(slot, query, given, before), this.#values.nameOf(slot))
+      return this.#wrapIfWatching(this.#values.answer(slot, query, given, before), this.#values.nameOf(slot))
     }
     this.#readWhole(slot)
     let value = before
     for (const [at, operation] of this.#operations) if (at === slot) value = this.#values.apply(slot, operation, value)
-    return this.#watched(this.#values.answer(slot, query, given, value), this.#values.nameOf(slot))
+    return this.#wrapIfWatching(this.#values.answer(slot, query, given, value), this.#values.nameOf(slot))
   }
 
   /**
@@ -324,44 +324,44 @@ export class Tracker implements SlotAccess {
     if (typeof value !== 'object' || value === null) return undefined
     const view = View.of(value)
     if (view === undefined) return Object.isFrozen(value) && isPlainContainer(value) ? value : undefined
-    return view instanceof Reader && view.place.slot === nobody ? view.value : undefined
+    return view instanceof Reader && view.place.slot === noSlot ? view.value : undefined
   }
 
-  #open(place: Place, value: object): Reader {
-    if (place.slot === nobody) return getOrMake(this.#watchers, value, () => new Reader(this.#looks, place, value))
-    if (this.#stepPlaces === null) return new Reader(this.#looks, place, value)
+  #open(place: AccessPath, value: object): Reader {
+    if (place.slot === noSlot) return getOrMake(this.#watchers, value, () => new Reader(this.#readerCallbacks, place, value))
+    if (this.#stepPlaces === null) return new Reader(this.#readerCallbacks, place, value)
     this.#stepIdentity ??= new StepIdentity(this.#stepPlaces)
-    return this.#stepIdentity.open(place, () => new Reader(this.#looks, place, value))
+    return this.#stepIdentity.open(place, () => new Reader(this.#readerCallbacks, place, value))
   }
 
-  #twinOf(place: Place, offset: number): Place {
-    place.twin ??= place.path.reduce((outer, name) => outer.member(name), this.#placeOf((place.slot + offset) % (2 * offset)))
+  #twinOf(place: AccessPath, offset: number): AccessPath {
+    place.twin ??= place.path.reduce((outer, name) => outer.member(name), this.#rootPathOf((place.slot + offset) % (2 * offset)))
     return place.twin
   }
 
-  #areEqual(one: Place, other: Place): boolean {
+  #areEqual(one: AccessPath, other: AccessPath): boolean {
     this.#read(other.slot, this.#equalityProbe(other, one))
     const probe = this.#equalityProbe(one, other)
     this.#read(one.slot, probe)
     return this.#probes.value(probe, this.#state) === 1
   }
 
-  #equalityProbe(one: Place, other: Place): number {
+  #equalityProbe(one: AccessPath, other: AccessPath): number {
     one.equalities ??= new Map()
     return getOrMake(one.equalities, other, () =>
       this.#probes.of(one.slot, { kind: 'equals', path: one.path, otherSlot: other.slot, otherPath: other.path }),
     )
   }
 
-  #watched(value: Json, name: string): Json {
+  #wrapIfWatching(value: Json, name: string): Json {
     return this.#watching && typeof value === 'object' && value !== null
-      ? (this.#open(new Place(nobody, [name]), value).proxy as Json)
+      ? (this.#open(new AccessPath(noSlot, [name]), value).proxy as Json)
       : value
   }
 
-  #miss({ slot, path }: Place, name: string, value: object): void {
-    if (this.missing.has(name) || askedByTools.includes(name)) return
-    const place = [...(slot === nobody ? [] : [this.#values.nameOf(slot)]), ...path].join('.') || 'a value'
+  #miss({ slot, path }: AccessPath, name: string, value: object): void {
+    if (this.missing.has(name) || probedByTools.includes(name)) return
+    const place = [...(slot === noSlot ? [] : [this.#values.nameOf(slot)]), ...path].join('.') || 'a value'
     const known = Object.keys(value)
     const text = Array.isArray(value)
       ? `${place} has no element ${name}, its length is ${value.length}`
@@ -370,14 +370,14 @@ export class Tracker implements SlotAccess {
   }
 
   #draft(slot: number, value: object): object {
-    const draft = this.#parts.open(this.#placeOf(slot), value)
+    const draft = this.#parts.open(this.#rootPathOf(slot), value)
     this.#opened.set(slot, draft)
     this.#drafts.set(slot, draft)
     return draft
   }
 
   #reader(slot: number, value: object): unknown {
-    const reader = this.#open(this.#placeOf(slot), value)
+    const reader = this.#open(this.#rootPathOf(slot), value)
     this.#readers.set(slot, reader)
     return reader.proxy
   }
@@ -392,7 +392,7 @@ export class Tracker implements SlotAccess {
     return operation
   }
 
-  #mustWrite(slot: number, what: string): void {
+  #requireWritable(slot: number, what: string): void {
     if (this.#writing) return
     fail('bad-operation', `${what} ${this.#values.nameOf(slot)}; only \`then\` may change the state`)
   }
@@ -403,14 +403,14 @@ export class Tracker implements SlotAccess {
     this.#reads.push(slot)
   }
 
-  #placeOf(slot: number): Place {
-    this.#places[slot] ??= new Place(slot)
-    return this.#places[slot]
+  #rootPathOf(slot: number): AccessPath {
+    this.#rootPaths[slot] ??= new AccessPath(slot)
+    return this.#rootPaths[slot]
   }
 
-  #look(kind: 'peek' | 'keys' | 'whole', place: Place): void {
+  #readPath(kind: 'peek' | 'keys' | 'whole', place: AccessPath): void {
     const { slot } = place
-    if (slot === nobody || this.#seen.has(slot)) return
+    if (slot === noSlot || this.#seen.has(slot)) return
     if (place[kind] < 0) place[kind] = this.#probes.of(slot, { kind, path: place.path })
     this.#read(slot, place[kind])
   }
@@ -423,8 +423,8 @@ export class Tracker implements SlotAccess {
   }
 
   #rejectWrite({ place: { slot }, value }: Reader): never {
-    this.hasChangedConstant ||= slot === nobody && Object.isFrozen(value)
-    if (slot === nobody)
+    this.hasChangedConstant ||= slot === noSlot && Object.isFrozen(value)
+    if (slot === noSlot)
       fail('bad-operation', 'changes an argument or an element of a collection in place; change a copy, as in { ...x, field: value }')
     return fail('bad-operation', `changes ${this.#values.nameOf(slot)} in place; only \`then\` may change the state`)
   }
@@ -436,10 +436,10 @@ export function isField(name: string): boolean {
 }
 
 /** Whether two runs of an effect made the same writes. */
-export function sameRecord(a: Recorded, b: Recorded): boolean {
+export function isSameEffect(a: RecordedEffect, b: RecordedEffect): boolean {
   return a === b || (samePairs(a.writes, b.writes) && samePairs(a.operations, b.operations))
 }
 
-function samePairs(some: Recorded['writes'], others: Recorded['writes']): boolean {
+function samePairs(some: RecordedEffect['writes'], others: RecordedEffect['writes']): boolean {
   return some.length === others.length && some.every(([slot, id], i) => others[i]?.[0] === slot && others[i][1] === id)
 }

@@ -35,7 +35,7 @@ export class Trie {
 
   /** Creates an empty tree and returns its root. */
   root(): number {
-    return this.#node(unexplored)
+    return this.#createNode(unexplored)
   }
 
   /** Returns the leaf for a state, or -1. `values` is indexed by probe. */
@@ -77,15 +77,15 @@ export class Trie {
       const isLast = i + 1 === path.length
       let child = this.#child(node, value)
       if (child === 0) {
-        child = isLast ? ~leaf : this.#node(path[i + 1] as number)
-        this.#adopt(node, value, child)
+        child = isLast ? ~leaf : this.#createNode(path[i + 1] as number)
+        this.#addChild(node, value, child)
       } else if (child < 0 && isLast) this.#set(node, value, ~leaf)
       node = child
     }
     if (node > 0) throw new UserError('impure', 'given the same values, it read less of the state than before')
   }
 
-  #node(probe: number): number {
+  #createNode(probe: number): number {
     const node = this.#size++
     if (4 * node === this.#nodes.length) this.#nodes = extended(this.#nodes, 8 * node)
     this.#nodes[4 * node] = probe
@@ -110,13 +110,13 @@ export class Trie {
     return start + at
   }
 
-  #adopt(node: number, value: number, child: number): void {
+  #addChild(node: number, value: number, child: number): void {
     const nodes = this.#nodes
     const room = nodes[4 * node + 2] as number
     const children = (nodes[4 * node + 3] as number) + 1
     nodes[4 * node + 3] = children
     if (children === 1) nodes[4 * node + 2] = ~value
-    else if (room < 0 || ((room & 1) === 1 ? 3 * children > room : value >= room)) this.#move(node, value)
+    else if (room < 0 || ((room & 1) === 1 ? 3 * children > room : value >= room)) this.#growChildren(node, value)
     this.#set(node, value, child)
   }
 
@@ -134,7 +134,7 @@ export class Trie {
   }
 
   /** Moves a node's children to a new range of the pool that also has room for `value`. */
-  #move(node: number, value: number): void {
+  #growChildren(node: number, value: number): void {
     const nodes = this.#nodes
     const start = nodes[4 * node + 1] as number
     const room = nodes[4 * node + 2] as number

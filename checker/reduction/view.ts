@@ -3,46 +3,46 @@ import { badModel } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Boundary } from '../engine/boundary.ts'
 import type { Machine } from '../engine/machine.ts'
-import type { Likeness } from '../language/model.ts'
-import type { Forms } from '../store/canonical-set.ts'
+import type { StateEquivalence } from '../language/model.ts'
+import type { Canonicalizer } from '../store/canonical-set.ts'
 import { StateLayout } from '../store/layout.ts'
 
 /** Maps a state to a dense ID for the value of one view component. `size` returns the number of IDs so far. */
-interface Part {
+interface ViewComponent {
   readonly of: (state: Int32Array) => number
   readonly size: () => number
 }
 
-export class LikenessForms implements Forms {
+export class ViewCanonicalizer implements Canonicalizer {
   readonly layout: StateLayout
   readonly size = 1
-  readonly #parts: readonly Part[]
+  readonly #parts: readonly ViewComponent[]
   readonly #form: Int32Array
 
-  constructor(machine: Machine, boundary: Boundary | null, { name, parts }: Likeness) {
-    const asked = parts.map((part) => {
-      if (typeof part === 'string') return slotNamed(machine, part, name)
+  constructor(machine: Machine, boundary: Boundary | null, { name, parts }: StateEquivalence) {
+    const components = parts.map((part) => {
+      if (typeof part === 'string') return slotComponent(machine, part, name)
       const value = machine.predicate(name, () => part(machine.view))
-      return numbered((state) => value.ask(state))
+      return internedComponent((state) => value.ask(state))
     })
-    this.#parts = boundary === null ? asked : [...asked, numbered((state) => placeOf(boundary, state))]
+    this.#parts = boundary === null ? components : [...components, internedComponent((state) => boundaryKey(boundary, state))]
     this.#form = new Int32Array(this.#parts.length)
     this.layout = new StateLayout({ familyOf: [...this.#parts.keys()], sizes: () => this.#parts.map(({ size }) => size()) })
   }
 
-  formOf(state: Int32Array): Int32Array {
-    for (let i = 0; i < this.#form.length; i++) this.#form[i] = (this.#parts[i] as Part).of(state)
+  canonicalize(state: Int32Array): Int32Array {
+    for (let i = 0; i < this.#form.length; i++) this.#form[i] = (this.#parts[i] as ViewComponent).of(state)
     return this.#form
   }
 }
 
-function slotNamed({ program, values }: Machine, wanted: string, likeness: string): Part {
+function slotComponent({ program, values }: Machine, wanted: string, viewName: string): ViewComponent {
   const slot = program.shape.slots.findIndex(({ name }) => name === wanted)
-  if (slot < 0) throw badModel(`${likeness} of model ${program.model.name} names ${wanted}, which is no slot of its state`)
+  if (slot < 0) throw badModel(`${viewName} of model ${program.model.name} names ${wanted}, which is no slot of its state`)
   return { of: (state) => state[slot] as number, size: () => values.sizeOf(slot) }
 }
 
-function numbered(of: (state: Int32Array) => unknown): Part {
+function internedComponent(of: (state: Int32Array) => unknown): ViewComponent {
   const numbers = new Map<unknown, number>()
   return { of: (state) => getOrMake(numbers, of(state), () => numbers.size), size: () => numbers.size }
 }
@@ -51,7 +51,7 @@ function numbered(of: (state: Int32Array) => unknown): Part {
  * The extra component for a model with a boundary. A state outside it is stored only if it violates a property, so it must not be merged
  * with another.
  */
-function placeOf(boundary: Boundary, state: Int32Array): string {
+function boundaryKey(boundary: Boundary, state: Int32Array): string {
   if (boundary.isInside(state)) return 'inside'
-  return boundary.ask(state) ? state.join() : 'left out'
+  return boundary.admits(state) ? state.join() : 'left out'
 }

@@ -17,7 +17,7 @@ export interface PathEnd {
 }
 
 /** A violation, or the witness of a `sometimes` property. */
-export interface Found {
+export interface SearchFinding {
   readonly property: string
   readonly kind: PropertyKind
   readonly part: string | null
@@ -27,13 +27,13 @@ export interface Found {
 }
 
 export class Findings {
-  readonly violations: Found[] = []
+  readonly violations: SearchFinding[] = []
   /** The first violation or witness per property. */
-  readonly first: Map<string, Found> = new Map()
+  readonly first: Map<string, SearchFinding> = new Map()
   /** The target property of a witness search; `null` in an ordinary check. */
   readonly witness: string | null
   readonly #max: number
-  readonly #witnessed: (property: string) => void
+  readonly #onWitness: (property: string) => void
   readonly #space: Space | null
   /** The names of the properties in `violations`. */
   readonly #violated: Set<string> = new Set()
@@ -46,11 +46,11 @@ export class Findings {
    */
   constructor(
     max: number,
-    witnessed: (property: string) => void,
+    onWitness: (property: string) => void,
     { space = null, witness = null }: { readonly space?: Space | null; readonly witness?: string | null } = {},
   ) {
     this.#max = max
-    this.#witnessed = witnessed
+    this.#onWitness = onWitness
     this.#space = space
     this.witness = witness
   }
@@ -67,7 +67,7 @@ export class Findings {
   get enoughAt(): number {
     if (this.isWitnessed) return 0
     if (this.violations.length < this.#max) return Number.POSITIVE_INFINITY
-    if (this.#space === null || !this.#isRepeated || !this.#mayFail(this.#space)) return 0
+    if (this.#space === null || !this.#hasRepeats || !this.#hasUnviolatedProperty(this.#space)) return 0
     this.statesThen ??= this.#space.table.size
     return 2 * this.statesThen
   }
@@ -77,40 +77,40 @@ export class Findings {
     return this.witness !== null && this.first.has(this.witness)
   }
 
-  get #isRepeated(): boolean {
+  get #hasRepeats(): boolean {
     return this.violations.length > this.#violated.size
   }
 
   /** Whether any safety property, deadlock included, has not been violated yet. */
-  #mayFail({ machine }: Space): boolean {
+  #hasUnviolatedProperty({ machine }: Space): boolean {
     const { properties, done } = machine.program
     const others = [...properties].some(([name, { kind }]) => (kind === 'always' || kind === 'step') && !this.#violated.has(name))
     return others || (done !== null && !this.#violated.has(deadlockProperty))
   }
 
-  states(findings: readonly StateFinding[], depth: number, place: PathEnd): void {
+  addStateFindings(findings: readonly StateFinding[], depth: number, place: PathEnd): void {
     for (const finding of findings) this.add({ ...finding, depth, place })
   }
 
-  add(found: Found): void {
+  add(found: SearchFinding): void {
     if (!this.first.has(found.property)) this.first.set(found.property, found)
-    if (found.kind === 'sometimes') this.#witnessed(found.property)
-    else if (!this.#known(found) && this.#hasRoom(found)) {
+    if (found.kind === 'sometimes') this.#onWitness(found.property)
+    else if (!this.#isDuplicate(found) && this.#makeRoomFor(found)) {
       this.violations.push(found)
       this.#violated.add(found.property)
     }
   }
 
   /** Returns whether the violation can be recorded. If the list is full, a newly violated property evicts the last repeat of another. */
-  #hasRoom({ property }: Found): boolean {
+  #makeRoomFor({ property }: SearchFinding): boolean {
     if (this.violations.length < this.#max) return true
-    if (this.#violated.has(property) || !this.#isRepeated) return false
-    const isRepeated = (found: Found): boolean => found !== this.violations.find((other) => other.property === found.property)
+    if (this.#violated.has(property) || !this.#hasRepeats) return false
+    const isRepeated = (found: SearchFinding): boolean => found !== this.violations.find((other) => other.property === found.property)
     this.violations.splice(this.violations.findLastIndex(isRepeated), 1)
     return true
   }
 
-  #known({ property, part, message, place }: Found): boolean {
+  #isDuplicate({ property, part, message, place }: SearchFinding): boolean {
     return this.violations.some(
       (other) =>
         other.property === property &&

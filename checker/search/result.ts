@@ -127,12 +127,12 @@ export function statesSeen({ distinct, symmetry }: CheckResult): number {
 }
 
 /** Returns a clause to append to a state count if a VIEW was used, or else an empty string. */
-export function toldApart({ alikeBy }: CheckResult): string {
+export function viewQualifier({ alikeBy }: CheckResult): string {
   return alikeBy === null ? '' : ` that ${alikeBy} tells apart`
 }
 
 /** Returns the counterexamples of a check, or the witness of a witness search. */
-export function foundBy({ violations, witness, properties }: CheckResult): readonly Violation[] {
+export function reportedFindings({ violations, witness, properties }: CheckResult): readonly Violation[] {
   if (witness === null) return violations
   const trace = properties[witness]?.trace ?? null
   return trace === null ? [] : [{ property: witness, depth: trace.steps.length + 1, message: trace.message, part: null, trace }]

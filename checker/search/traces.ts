@@ -5,16 +5,16 @@ import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
 import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
-import type { Found, PathEnd } from './findings.ts'
-import type { PerState, Search } from './search.ts'
+import type { SearchFinding, PathEnd } from './findings.ts'
+import type { StateIntArray, Search } from './search.ts'
 
 /** The strategy and seed that produced a trace. */
-export interface How {
+export interface SearchProvenance {
   readonly strategy: Strategy
   readonly seed: number | null
 }
 
-export function traceOf(found: Found, search: Search, parents: PerState | null, how: How): Trace {
+export function traceOf(found: SearchFinding, search: Search, parents: StateIntArray | null, provenance: SearchProvenance): Trace {
   if (found.place.trace !== undefined) return found.place.trace
   const { model, constants, bugs } = search.space.machine.program
   const { initial, instances } = pathTo(found.place, search, parents)
@@ -23,7 +23,7 @@ export function traceOf(found: Found, search: Search, parents: PerState | null, 
     model: model.name,
     constants,
     bugs,
-    ...how,
+    ...provenance,
     property: found.property,
     kind: found.kind,
     message: found.part === null ? found.message : `${found.part}: ${found.message}`,
@@ -33,7 +33,7 @@ export function traceOf(found: Found, search: Search, parents: PerState | null, 
 }
 
 /** Returns the action instances of the first path that left the boundary. Empty if an initial state is outside, or no path left it. */
-export function pathOut(search: Search, parents: PerState | null): readonly number[] {
+export function firstBoundaryExit(search: Search, parents: StateIntArray | null): readonly number[] {
   const { space } = search
   if (space.startsOutside || space.edge === outside) return []
   space.load(space.edge)
@@ -41,9 +41,9 @@ export function pathOut(search: Search, parents: PerState | null): readonly numb
   return pathTo({ state: space.edge, instance: space.instances[at] as number }, search, parents).instances
 }
 
-function pathTo(place: PathEnd, search: Search, parents: PerState | null): { initial: Record<string, Json>; instances: number[] } {
+function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): { initial: Record<string, Json>; instances: number[] } {
   const { space } = search
-  if (place.walk) return { initial: record(search, search.initial.at(place.walk.initial)), instances: [...place.walk.instances] }
+  if (place.walk) return { initial: stateRecord(search, search.initial.at(place.walk.initial)), instances: [...place.walk.instances] }
   invariant(parents !== null, 'a search that does not record walks keeps parents')
   const instances = place.instance === undefined ? [] : [place.instance]
   let state = place.state
@@ -56,10 +56,10 @@ function pathTo(place: PathEnd, search: Search, parents: PerState | null): { ini
     instances.push(space.instances[at] as number)
     state = parent
   }
-  return { initial: record(search, space.peek(state)), instances: instances.reverse() }
+  return { initial: stateRecord(search, space.peek(state)), instances: instances.reverse() }
 }
 
-export function record({ space: { machine } }: Search, state: ArrayLike<number>): Record<string, Json> {
+export function stateRecord({ space: { machine } }: Search, state: ArrayLike<number>): Record<string, Json> {
   return machine.record(state)
 }
 

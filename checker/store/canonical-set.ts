@@ -3,45 +3,45 @@
  * representative is the first state reached. Paths between stored states are therefore real executions of the model.
  */
 import type { StateLayout } from './layout.ts'
-import { StateTable } from './tree-compressed-set.ts'
+import { TreeCompressedSet } from './tree-compressed-set.ts'
 import type { IndexedVisitedSet, StateList } from './visited-set.ts'
 
 /** Maps each state to a canonical form that is equal for exactly the states of one equivalence class. */
-export interface Forms {
+export interface Canonicalizer {
   readonly layout: StateLayout
   /** The class size of the state that was canonicalized last. */
   readonly size: number
   /** Returns the canonical form, in a buffer that the next call overwrites. */
-  formOf(state: Int32Array): Int32Array
+  canonicalize(state: Int32Array): Int32Array
 }
 
-export class FormTable implements IndexedVisitedSet {
+export class CanonicalSet implements IndexedVisitedSet {
   represented = 0
   readonly memoBytes = 0
   readonly isIndexed = true
   readonly isExternal: boolean = false
   readonly isCompiled = false
-  readonly #forms: Forms
+  readonly #canonicalizer: Canonicalizer
   readonly #states: StateList
   /** The canonical forms, under the same IDs as their representatives. */
-  readonly #known: StateList & Pick<IndexedVisitedSet, 'find'>
+  readonly #formSet: StateList & Pick<IndexedVisitedSet, 'find'>
   readonly #values: Int32Array
   #form: Int32Array
   /** The state whose canonical form is in `#form`. */
-  #packed: Int32Array = new Int32Array(0)
+  #lastState: Int32Array = new Int32Array(0)
   /** The class size of that state. It is saved because a lookup on disk may canonicalize other states. */
-  #alike = 0
+  #classSize = 0
 
-  protected constructor(forms: Forms, states: StateList, known: StateList & Pick<IndexedVisitedSet, 'find'>) {
-    this.#forms = forms
+  protected constructor(canonicalizer: Canonicalizer, states: StateList, formSet: StateList & Pick<IndexedVisitedSet, 'find'>) {
+    this.#canonicalizer = canonicalizer
     this.#states = states
-    this.#known = known
+    this.#formSet = formSet
     this.#values = new Int32Array(states.layout.wordOf.length)
-    this.#form = new Int32Array(known.layout.words)
+    this.#form = new Int32Array(formSet.layout.words)
   }
 
-  static inMemory(forms: Forms, layout: StateLayout, reserve: (bytes: number) => void): FormTable {
-    return new FormTable(forms, new StateTable(layout, reserve), new StateTable(forms.layout, reserve))
+  static inMemory(canonicalizer: Canonicalizer, layout: StateLayout, reserve: (bytes: number) => void): CanonicalSet {
+    return new CanonicalSet(canonicalizer, new TreeCompressedSet(layout, reserve), new TreeCompressedSet(canonicalizer.layout, reserve))
   }
 
   get layout(): StateLayout {
@@ -53,23 +53,23 @@ export class FormTable implements IndexedVisitedSet {
   }
 
   get bytes(): number {
-    return this.#states.bytes + this.#known.bytes
+    return this.#states.bytes + this.#formSet.bytes
   }
 
   put(words: Int32Array): number {
     this.#pack(words)
-    const { size } = this.#known
-    const form = this.#known.put(this.#form)
-    if (this.#known.size > size) {
+    const { size } = this.#formSet
+    const form = this.#formSet.put(this.#form)
+    if (this.#formSet.size > size) {
       this.#states.put(words)
-      this.represented += this.#alike
+      this.represented += this.#classSize
     }
     return form
   }
 
   find(words: Int32Array): number {
     this.#pack(words)
-    return this.#known.find(this.#form)
+    return this.#formSet.find(this.#form)
   }
 
   /** Writes the representative of a class. */
@@ -79,7 +79,7 @@ export class FormTable implements IndexedVisitedSet {
 
   widen(): this {
     this.#states.widen()
-    this.#packed = new Int32Array(0)
+    this.#lastState = new Int32Array(0)
     return this
   }
 
@@ -91,21 +91,21 @@ export class FormTable implements IndexedVisitedSet {
     // A failed `find` is usually followed by a `put` of the same state.
     if (this.#isPacked(words)) return
     this.layout.unpack(words, this.#values)
-    let form = this.#forms.formOf(this.#values)
-    this.#alike = this.#forms.size
-    if (!this.#known.layout.holds(form)) {
+    let form = this.#canonicalizer.canonicalize(this.#values)
+    this.#classSize = this.#canonicalizer.size
+    if (!this.#formSet.layout.canPack(form)) {
       // Widening may canonicalize other states, which overwrites the buffer.
       form = form.slice()
-      this.#known.widen()
-      this.#form = new Int32Array(this.#known.layout.words)
+      this.#formSet.widen()
+      this.#form = new Int32Array(this.#formSet.layout.words)
     }
-    this.#known.layout.pack(form, this.#form)
-    if (this.#packed.length !== words.length) this.#packed = new Int32Array(words.length)
-    for (let word = 0; word < words.length; word++) this.#packed[word] = words[word] as number
+    this.#formSet.layout.pack(form, this.#form)
+    if (this.#lastState.length !== words.length) this.#lastState = new Int32Array(words.length)
+    for (let word = 0; word < words.length; word++) this.#lastState[word] = words[word] as number
   }
 
   #isPacked(words: Int32Array): boolean {
-    const packed = this.#packed
+    const packed = this.#lastState
     for (let word = 0; word < words.length; word++) if (words[word] !== packed[word]) return false
     return true
   }

@@ -1,56 +1,56 @@
 /**
  * A `CanonicalSet` whose representatives are in a `ExternalStateLog`. Canonical forms are not stored; they are recomputed from the representatives.
  */
-import { type Forms, FormTable } from './canonical-set.ts'
-import { KeptTable, type StateStore } from './disk-set.ts'
-import type { KeptIndex } from './fingerprint-index.ts'
+import { type Canonicalizer, CanonicalSet } from './canonical-set.ts'
+import { DiskVisitedSet, type ExternalStateLog } from './disk-set.ts'
+import type { FingerprintIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
-import { KeptPages } from './page-cache.ts'
+import { StatePageCache } from './page-cache.ts'
 import { copyStates, type StateList, type VisitedSet } from './visited-set.ts'
 
-export class KeptFormTable extends FormTable {
+export class DiskCanonicalSet extends CanonicalSet {
   override readonly isExternal = true
-  readonly #states: KeptList
-  readonly #known: KeptTable
+  readonly #states: DiskStateList
+  readonly #formSet: DiskVisitedSet
 
   /** Starts with the states that are already in the log. */
-  constructor(forms: Forms, layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null) {
-    const states = new KeptList(layout, store)
-    const stored = new StoredForms(forms, states, store)
+  constructor(canonicalizer: Canonicalizer, layout: StateLayout, store: ExternalStateLog, reserve: (bytes: number) => void, recycled: FingerprintIndex | null) {
+    const states = new DiskStateList(layout, store)
+    const stored = new CanonicalFormLog(canonicalizer, states, store)
     // This must come first: canonicalizing may intern new values, and the layout below needs bits for them.
     const represented = stored.represented()
-    const known = new KeptTable(forms.layout.wider(), stored, reserve, before)
-    super(forms, states, known)
+    const formSet = new DiskVisitedSet(canonicalizer.layout.wider(), stored, reserve, recycled)
+    super(canonicalizer, states, formSet)
     this.#states = states
-    this.#known = known
+    this.#formSet = formSet
     this.represented = represented
   }
 
-  get index(): KeptIndex {
-    return this.#known.index
+  get index(): FingerprintIndex {
+    return this.#formSet.index
   }
 
   /** Evicts the recent states to the log. Every state must have its parent by then. */
   flush(): void {
-    this.#known.flush()
-    this.#states.pages.forgetRecent()
+    this.#formSet.flush()
+    this.#states.pages.dropRecent()
   }
 }
 
 /** Whether this is one of the JavaScript sets that are backed by a `ExternalStateLog`. */
-export function isKept(table: VisitedSet): table is KeptTable | KeptFormTable {
+export function isDiskSet(table: VisitedSet): table is DiskVisitedSet | DiskCanonicalSet {
   return table.isExternal && !table.isCompiled
 }
 
-class KeptList implements StateList {
+class DiskStateList implements StateList {
   layout: StateLayout
-  pages: KeptPages
+  pages: StatePageCache
   readonly bytes = 0
-  readonly #store: StateStore
+  readonly #store: ExternalStateLog
 
-  constructor(layout: StateLayout, store: StateStore) {
+  constructor(layout: StateLayout, store: ExternalStateLog) {
     this.layout = layout
-    this.pages = new KeptPages(layout.words, store.size, (from, to) => store.read(from, layout, to))
+    this.pages = new StatePageCache(layout.words, store.size, (from, to) => store.read(from, layout, to))
     this.#store = store
   }
 
@@ -67,7 +67,7 @@ class KeptList implements StateList {
   }
 
   widen(): this {
-    const wider = new KeptList(this.layout.wider(), this.#store)
+    const wider = new DiskStateList(this.layout.wider(), this.#store)
     copyStates(this, wider, wider.size)
     this.layout = wider.layout
     this.pages = wider.pages
@@ -76,13 +76,13 @@ class KeptList implements StateList {
 }
 
 /** Presents a log of states as a log of their canonical forms. */
-class StoredForms implements StateStore {
-  readonly #forms: Forms
+class CanonicalFormLog implements ExternalStateLog {
+  readonly #canonicalizer: Canonicalizer
   readonly #states: StateList
-  readonly #store: StateStore
+  readonly #store: ExternalStateLog
 
-  constructor(forms: Forms, states: StateList, store: StateStore) {
-    this.#forms = forms
+  constructor(canonicalizer: Canonicalizer, states: StateList, store: ExternalStateLog) {
+    this.#canonicalizer = canonicalizer
     this.#states = states
     this.#store = store
   }
@@ -98,7 +98,7 @@ class StoredForms implements StateStore {
   read(from: number, layout: StateLayout, to: Int32Array): number {
     const count = Math.min(to.length / layout.words, this.size - from)
     const words = new Int32Array(layout.words)
-    this.#each(from, count, (form, i) => {
+    this.#forEachForm(from, count, (form, i) => {
       layout.pack(form, words)
       to.set(words, i * words.length)
     })
@@ -108,19 +108,19 @@ class StoredForms implements StateStore {
   /** Returns the total class size of all logged states. */
   represented(): number {
     let states = 0
-    this.#each(0, this.size, () => {
-      states += this.#forms.size
+    this.#forEachForm(0, this.size, () => {
+      states += this.#canonicalizer.size
     })
     return states
   }
 
-  #each(from: number, count: number, take: (form: Int32Array, i: number) => void): void {
+  #forEachForm(from: number, count: number, visit: (form: Int32Array, i: number) => void): void {
     const { layout } = this.#states
     const [words, values] = [new Int32Array(layout.words), new Int32Array(layout.wordOf.length)]
     for (let i = 0; i < count; i++) {
       this.#states.get(from + i, words)
       layout.unpack(words, values)
-      take(this.#forms.formOf(values), i)
+      visit(this.#canonicalizer.canonicalize(values), i)
     }
   }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { cell, cells, check, defineModel, ids, perId } from '../index.ts'
-import { checkInParts, foundIn, KeptSearch } from '../testing/kept-search.ts'
+import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/kept-search.ts'
 import { setForTest } from '../testing/settings.ts'
 import { tuning } from '../wasm/tuning.ts'
 import { paging } from './page-cache.ts'
@@ -28,25 +28,25 @@ it.each([
   ['wide', 3],
   ['too wide for the compiled loop', 7],
 ])('uses at most 8 bytes of memory per spilled state when states are %s', (_, copies) => {
-  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, 38), { journal: new KeptSearch(true) })
+  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, 38), { journal: new MemoryJournal(true) })
   expect([verdict, distinct, generated]).toEqual(['holds', 38 ** 4, 4 * 38 ** 4 + 1])
   expect(bytesPerState).toBeLessThanOrEqual(8)
 })
 
 it('a resumed search of wide states returns the same counts and trace', () => {
   const model = mirrored(7, 24)
-  expect(foundIn(checkInParts(model, {}, [30_000, 200_000], true))).toEqual(foundIn(check(model)))
+  expect(comparableResult(checkWithResumes(model, {}, [30_000, 200_000], true))).toEqual(comparableResult(check(model)))
 })
 
 it('a parallel search spills to disk when it outgrows the shared memory', () => {
   setForTest(tuning, { threadsMax: 2, sharedBytesMax: 2 ** 23 })
   const model = mirrored(0, 38)
-  const alone = foundIn(check(model))
-  const shared = check(model, { workers: 2, journal: new KeptSearch(true) })
-  expect(foundIn(shared)).toEqual({ ...alone, workers: 2 })
+  const alone = comparableResult(check(model))
+  const shared = check(model, { workers: 2, journal: new MemoryJournal(true) })
+  expect(comparableResult(shared)).toEqual({ ...alone, workers: 2 })
   expect(shared.bytesPerState).toBeLessThanOrEqual(8)
   // Interrupt once before the spill and once after it.
-  expect(foundIn(checkInParts(model, { workers: 2 }, [200_000, 900_000], true))).toEqual(alone)
+  expect(comparableResult(checkWithResumes(model, { workers: 2 }, [200_000, 900_000], true))).toEqual(alone)
 })
 
 it('uses at most 8 bytes per orbit when there are too many processes for WebAssembly', () => {
@@ -69,7 +69,7 @@ it('uses at most 8 bytes per orbit when there are too many processes for WebAsse
     }),
     properties: (is) => ({ full: is.sometimes((s) => s.sum === 6 * 23) }),
   })
-  const { symmetry, bytesPerState, properties } = checkInParts(model, { symmetry: true }, [50_000], true)
+  const { symmetry, bytesPerState, properties } = checkWithResumes(model, { symmetry: true }, [50_000], true)
   // 29 choose 6: the multisets of six of 24 values.
   expect(symmetry).toEqual({ orbits: 475_020, states: 24 ** 6 })
   expect(properties['full']?.trace?.steps).toHaveLength(6 * 23)

@@ -1,10 +1,10 @@
 /** The JavaScript visited set for states on disk: a fingerprint index in memory over an append-only log. */
-import { KeptIndex } from './fingerprint-index.ts'
+import { FingerprintIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
 import { copyStates, type IndexedVisitedSet } from './visited-set.ts'
 
 /** An append-only log of a search's states, in ID order. */
-export interface StateStore {
+export interface ExternalStateLog {
   /** The number of states written so far. */
   readonly size: number
   /** Appends all states discovered since the last flush. */
@@ -13,22 +13,22 @@ export interface StateStore {
   read(from: number, layout: StateLayout, to: Int32Array): number
 }
 
-export class KeptTable implements IndexedVisitedSet {
+export class DiskVisitedSet implements IndexedVisitedSet {
   layout: StateLayout
   readonly memoBytes = 0
   readonly isIndexed = true
   readonly isExternal = true
   readonly isCompiled = false
-  index: KeptIndex
-  readonly #store: StateStore
+  index: FingerprintIndex
+  readonly #store: ExternalStateLog
   readonly #reserve: (bytes: number) => void
 
   /** Starts with the states that are already in the log. Reuses the memory of `recycled`. */
-  constructor(layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null) {
+  constructor(layout: StateLayout, store: ExternalStateLog, reserve: (bytes: number) => void, recycled: FingerprintIndex | null) {
     this.layout = layout
     this.#store = store
     this.#reserve = reserve
-    this.index = new KeptIndex(layout.words, store.size, (from, to) => store.read(from, layout, to), reserve, before)
+    this.index = new FingerprintIndex(layout.words, store.size, (from, to) => store.read(from, layout, to), reserve, recycled)
   }
 
   get size(): number {
@@ -56,7 +56,7 @@ export class KeptTable implements IndexedVisitedSet {
   }
 
   widen(): this {
-    const wider = new KeptTable(this.layout.wider(), this.#store, this.#reserve, this.index)
+    const wider = new DiskVisitedSet(this.layout.wider(), this.#store, this.#reserve, this.index)
     copyStates(this, wider, wider.size)
     this.layout = wider.layout
     this.index = wider.index
@@ -66,13 +66,13 @@ export class KeptTable implements IndexedVisitedSet {
   /** Evicts the recent states to the log. Every state must have its parent by then. */
   flush(): void {
     this.#store.flush()
-    this.index.states.forgetRecent()
+    this.index.states.dropRecent()
   }
 }
 
 /** A FIFO queue of byte chunks in external storage. */
 export interface ByteQueue {
-  push(piece: Uint8Array): void
+  push(chunk: Uint8Array): void
   /** Moves the oldest chunk to the start of `to`, and returns its length. */
   shift(to: Uint8Array): number
   clear(): void

@@ -2,7 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { hashPair } from '../../core/pair-table.ts'
 import { seeded } from '../../core/random.ts'
 import { setForTest } from '../testing/settings.ts'
-import { KeptIndex } from './fingerprint-index.ts'
+import { FingerprintIndex } from './fingerprint-index.ts'
 import { paging } from './page-cache.ts'
 
 vi.mock('../../core/pair-table.ts', { spy: true })
@@ -11,7 +11,7 @@ afterEach(() => {
 })
 
 /** Inserts random states into an index and a Map. Returns the index and the number of disagreements. */
-function filled(words: number, values: number, count: number, pages = 4): { index: KeptIndex; wrong: number } {
+function fillIndex(words: number, values: number, count: number, pages = 4): { index: FingerprintIndex; wrong: number } {
   setForTest(paging, { states: 8, pages })
   const random = seeded(words)
   const all: number[] = []
@@ -19,12 +19,12 @@ function filled(words: number, values: number, count: number, pages = 4): { inde
   let stored = 0
   // Returns short reads, as a real log does at the end of a block.
   const read = (from: number, to: Int32Array): number => {
-    const some = Math.min(to.length / words, 1 + random(500), stored - from)
-    if (some <= 0) throw new Error(`state ${from} is not stored`)
-    to.set(all.slice(from * words, (from + some) * words))
-    return some
+    const readCount = Math.min(to.length / words, 1 + random(500), stored - from)
+    if (readCount <= 0) throw new Error(`state ${from} is not stored`)
+    to.set(all.slice(from * words, (from + readCount) * words))
+    return readCount
   }
-  let index = new KeptIndex(words, 0, read, () => {}, null)
+  let index = new FingerprintIndex(words, 0, read, () => {}, null)
   let wrong = 0
   const got = new Int32Array(words)
   for (let i = 0; i < count; i++) {
@@ -41,8 +41,8 @@ function filled(words: number, values: number, count: number, pages = 4): { inde
     if (numbers.get(got.join()) !== any) wrong++
     if (random(300) > 0) continue
     stored = numbers.size
-    if (random(20) > 0) index.states.forgetRecent()
-    else index = new KeptIndex(words, stored, read, () => {}, index)
+    if (random(20) > 0) index.states.dropRecent()
+    else index = new FingerprintIndex(words, stored, read, () => {}, index)
   }
   return { index, wrong }
 }
@@ -51,14 +51,14 @@ it.each([
   [2, 300, 4],
   [7, 5, 2 ** 16],
 ])('assigns the same IDs as a Map to states of %i words while it grows', (words, values, pages) => {
-  const { index, wrong } = filled(words, values, 70_000, pages)
+  const { index, wrong } = fillIndex(words, values, 70_000, pages)
   expect(wrong).toBe(0)
   expect(index.size).toBeGreaterThan(40_000)
 })
 
 it('distinguishes states whose hashes collide', () => {
   vi.mocked(hashPair).mockImplementation((left) => -1 - (left & 3))
-  const { index, wrong } = filled(3, 8, 2000)
+  const { index, wrong } = fillIndex(3, 8, 2000)
   expect(wrong).toBe(0)
   expect(index.size).toBeGreaterThan(400)
 })

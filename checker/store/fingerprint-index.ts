@@ -5,7 +5,7 @@
  * Few confirmations reach the disk: states that are adjacent in BFS order have adjacent successors, so one cached page serves many lookups.
  */
 import { hashPair } from '../../core/pair-table.ts'
-import { KeptPages, type ReadStates } from './page-cache.ts'
+import { StatePageCache, type ReadStates } from './page-cache.ts'
 
 /** Parent IDs are signed 32-bit integers, which limits every search. */
 export const statesMax: number = 2 ** 31 - 1
@@ -15,8 +15,8 @@ export const statesMax: number = 2 ** 31 - 1
  */
 const entryBytes = 5
 /** The table is split into segments, so that growing it needs no second copy. */
-const partBits = 15
-const partEntries = 2 ** partBits
+const segmentBits = 15
+const segmentEntries = 2 ** segmentBits
 const loadMax = 0.85
 /** The growth factor. Each resize reads all states again. */
 const growth = 1.25
@@ -24,32 +24,32 @@ const growth = 1.25
 const batchStates = 256
 const batch = { parts: new Int32Array(batchStates), entries: new Int32Array(batchStates), tags: new Int32Array(batchStates) }
 
-export class KeptIndex {
-  readonly states: KeptPages
+export class FingerprintIndex {
+  readonly states: StatePageCache
   readonly #words: number
   readonly #reserve: (bytes: number) => void
-  readonly #parts: DataView[]
-  #room = 0
+  readonly #segments: DataView[]
+  #capacity = 0
   /** Selects the ID bits of an entry's word. */
-  #mask = 0
+  #idMask = 0
   /** The segment, probe position and fingerprint of the state that was hashed last. */
-  #part = 0
+  #segment = 0
   #entry = 0
   #tag = 0
   /** Receives the prefetch loads, so that the compiler cannot eliminate them. */
-  fetched = 0
+  prefetchSink = 0
 
   /**
    * @param size the number of states that `read` can supply
    * @param recycled an index whose memory is taken over. Afterwards only its `states` remain usable. Its capacity suffices for those
    * states, so no headroom is requested and construction cannot run out of memory.
    */
-  constructor(words: number, size: number, read: ReadStates, reserve: (bytes: number) => void, before: KeptIndex | null) {
-    this.states = new KeptPages(words, size, read)
+  constructor(words: number, size: number, read: ReadStates, reserve: (bytes: number) => void, recycled: FingerprintIndex | null) {
+    this.states = new StatePageCache(words, size, read)
     this.#words = words
     this.#reserve = reserve
-    this.#parts = before === null ? [] : before.#parts
-    this.#indexAll(before === null ? growth * size : size)
+    this.#segments = recycled === null ? [] : recycled.#segments
+    this.#rebuild(recycled === null ? growth * size : size)
   }
 
   get size(): number {
@@ -57,48 +57,48 @@ export class KeptIndex {
   }
 
   get bytes(): number {
-    return this.#parts.length * partEntries * entryBytes
+    return this.#segments.length * segmentEntries * entryBytes
   }
 
   /** Returns the ID of the state at offset `at` of `words`, or -1 if it is absent. */
   find(words: Int32Array, at: number): number {
     this.#hash(words, at)
-    const part = this.#parts[this.#part] as DataView
+    const segment = this.#segments[this.#segment] as DataView
     const tag = this.#tag
-    const mask = this.#mask
-    for (let entry = this.#entry; ; entry = (entry + 1) & (partEntries - 1)) {
-      const word = part.getInt32(entryBytes * entry, true)
+    const mask = this.#idMask
+    for (let entry = this.#entry; ; entry = (entry + 1) & (segmentEntries - 1)) {
+      const word = segment.getInt32(entryBytes * entry, true)
       if (word === 0) {
         this.#entry = entry
         return -1
       }
-      const isAlike = ((word ^ tag) & ~mask) === 0 && part.getUint8(entryBytes * entry + 4) === (tag & 0xff)
-      if (isAlike && this.states.is((word & mask) - 1, words, at)) return (word & mask) - 1
+      const tagMatches = ((word ^ tag) & ~mask) === 0 && segment.getUint8(entryBytes * entry + 4) === (tag & 0xff)
+      if (tagMatches && this.states.matches((word & mask) - 1, words, at)) return (word & mask) - 1
     }
   }
 
   /** Returns the ID of the state at offset `at`, adding it if it is absent. */
   put(words: Int32Array, at: number): number {
-    const known = this.find(words, at)
-    if (known >= 0) return known
-    if (this.size === this.#room) {
-      this.makeRoom(this.size + 1)
+    const existing = this.find(words, at)
+    if (existing >= 0) return existing
+    if (this.size === this.#capacity) {
+      this.ensureCapacity(this.size + 1)
       return this.put(words, at)
     }
     const id = this.states.add(words, at)
-    this.#write(this.#parts[this.#part] as DataView, this.#entry, this.#tag, id)
+    this.#write(this.#segments[this.#segment] as DataView, this.#entry, this.#tag, id)
     return id
   }
 
   /** Prefetches the entries of `count` states that are `stride` words apart. */
-  fetch(words: Int32Array, from: number, count: number, apart: number): void {
+  prefetch(words: Int32Array, from: number, count: number, stride: number): void {
     for (let done = 0; done < count; done += batchStates)
-      this.#prepare(words, from + done * apart, Math.min(batchStates, count - done), apart)
+      this.#hashBatch(words, from + done * stride, Math.min(batchStates, count - done), stride)
   }
 
   /** Ensures capacity for this many states in total. */
-  makeRoom(states: number): void {
-    if (states > this.#room) this.#indexAll(states > statesMax ? Number.POSITIVE_INFINITY : Math.max(states, growth * this.size))
+  ensureCapacity(states: number): void {
+    if (states > this.#capacity) this.#rebuild(states > statesMax ? Number.POSITIVE_INFINITY : Math.max(states, growth * this.size))
   }
 
   #hash(words: Int32Array, at: number): void {
@@ -110,52 +110,52 @@ export class KeptIndex {
       second = Math.imul(second + (words[at] as number), 0x85ebca6b)
       second ^= second >>> 13
     }
-    const home = ((hashPair(first, second) >>> 0) * this.#parts.length) / 2 ** (32 - partBits)
-    this.#part = home >>> partBits
-    this.#entry = home & (partEntries - 1)
+    const home = ((hashPair(first, second) >>> 0) * this.#segments.length) / 2 ** (32 - segmentBits)
+    this.#segment = home >>> segmentBits
+    this.#entry = home & (segmentEntries - 1)
     this.#tag = hashPair(second, first)
   }
 
   /** Hashes a batch of states into `batch` and prefetches their entries. */
-  #prepare(words: Int32Array, from: number, count: number, apart: number): void {
+  #hashBatch(words: Int32Array, from: number, count: number, stride: number): void {
     for (let i = 0; i < count; i++) {
-      this.#hash(words, from + i * apart)
-      batch.parts[i] = this.#part
+      this.#hash(words, from + i * stride)
+      batch.parts[i] = this.#segment
       batch.entries[i] = this.#entry
       batch.tags[i] = this.#tag
     }
     let touched = 0
     for (let i = 0; i < count; i++)
-      touched ^= (this.#parts[batch.parts[i] as number] as DataView).getUint8(entryBytes * (batch.entries[i] as number))
-    this.fetched = touched
+      touched ^= (this.#segments[batch.parts[i] as number] as DataView).getUint8(entryBytes * (batch.entries[i] as number))
+    this.prefetchSink = touched
   }
 
-  #write(part: DataView, entry: number, tag: number, id: number): void {
-    part.setInt32(entryBytes * entry, (tag & ~this.#mask) | (id + 1), true)
-    part.setUint8(entryBytes * entry + 4, tag)
+  #write(segment: DataView, entry: number, tag: number, id: number): void {
+    segment.setInt32(entryBytes * entry, (tag & ~this.#idMask) | (id + 1), true)
+    segment.setUint8(entryBytes * entry + 4, tag)
   }
 
   /** Rebuilds the table with at least this capacity. If the memory limit forbids that, throws and leaves the index unchanged. */
-  #indexAll(states: number): void {
-    const parts = Math.max(1, this.#parts.length, Math.ceil(states / loadMax / partEntries))
-    if (parts > this.#parts.length) this.#reserve(parts * partEntries * entryBytes - this.bytes)
-    for (const { buffer } of this.#parts) new Uint8Array(buffer).fill(0)
-    while (this.#parts.length < parts) this.#parts.push(new DataView(new ArrayBuffer(partEntries * entryBytes)))
-    this.#room = Math.min(Math.floor(loadMax * parts * partEntries), statesMax)
-    this.#mask = -1 >>> Math.clz32(this.#room)
-    this.states.readAll((some, first, count) => this.#enter(some, first, count))
+  #rebuild(states: number): void {
+    const parts = Math.max(1, this.#segments.length, Math.ceil(states / loadMax / segmentEntries))
+    if (parts > this.#segments.length) this.#reserve(parts * segmentEntries * entryBytes - this.bytes)
+    for (const { buffer } of this.#segments) new Uint8Array(buffer).fill(0)
+    while (this.#segments.length < parts) this.#segments.push(new DataView(new ArrayBuffer(segmentEntries * entryBytes)))
+    this.#capacity = Math.min(Math.floor(loadMax * parts * segmentEntries), statesMax)
+    this.#idMask = -1 >>> Math.clz32(this.#capacity)
+    this.states.readAll((chunk, first, count) => this.#insertDistinct(chunk, first, count))
   }
 
   /** Inserts distinct states with consecutive IDs, without looking for duplicates. */
-  #enter(states: Int32Array, first: number, count: number): void {
+  #insertDistinct(states: Int32Array, first: number, count: number): void {
     for (let done = 0; done < count; done += batchStates) {
-      const some = Math.min(batchStates, count - done)
-      this.#prepare(states, done * this.#words, some, this.#words)
-      for (let i = 0; i < some; i++) {
-        const part = this.#parts[batch.parts[i] as number] as DataView
+      const chunk = Math.min(batchStates, count - done)
+      this.#hashBatch(states, done * this.#words, chunk, this.#words)
+      for (let i = 0; i < chunk; i++) {
+        const segment = this.#segments[batch.parts[i] as number] as DataView
         let entry = batch.entries[i] as number
-        while (part.getInt32(entryBytes * entry, true) !== 0) entry = (entry + 1) & (partEntries - 1)
-        this.#write(part, entry, batch.tags[i] as number, first + done + i)
+        while (segment.getInt32(entryBytes * entry, true) !== 0) entry = (entry + 1) & (segmentEntries - 1)
+        this.#write(segment, entry, batch.tags[i] as number, first + done + i)
       }
     }
   }

@@ -7,7 +7,7 @@ const spare = { few: 2, many: 8 }
 const few = 16
 
 /** Determines the width of each slot. All slots of a family share their value IDs and their width. */
-export interface Widths {
+export interface SlotWidths {
   /** The family of each slot. */
   readonly familyOf: readonly number[]
   /** Returns the current number of distinct values per family. */
@@ -23,7 +23,7 @@ export class StateLayout {
   readonly maskOf: Int32Array
   /** The word, shift and mask of each slot, interleaved for locality. */
   readonly #fields: Int32Array
-  readonly #widths: Widths
+  readonly #widths: SlotWidths
   /** The bits per slot, for each family. */
   readonly bits: readonly number[]
 
@@ -31,18 +31,18 @@ export class StateLayout {
    * Creates a layout for the current values, with as many spare bits as fit without another word.
    * @param bits exact widths to use instead, for states that are already packed
    */
-  constructor(widths: Widths, bits?: readonly number[]) {
+  constructor(widths: SlotWidths, bits?: readonly number[]) {
     const { familyOf } = widths
     const sizes = widths.sizes()
     const least = bits ?? sizes.map(leastBits)
     this.words = Math.max(2, wordsNeeded(familyOf, least))
-    this.bits = bits ?? withSpare(least, sizes, (more) => wordsNeeded(familyOf, more) <= this.words)
+    this.bits = bits ?? addSpareBits(least, sizes, (more) => wordsNeeded(familyOf, more) <= this.words)
     this.#widths = widths
-    const places = placements(familyOf, this.bits)
-    this.wordOf = Int32Array.from(places, ({ word }) => word)
-    this.shiftOf = Int32Array.from(places, ({ shift }) => shift)
-    this.maskOf = Int32Array.from(places, ({ bits }) => 2 ** bits - 1)
-    this.#fields = Int32Array.from(places.flatMap(({ word, shift, bits }) => [word, shift, 2 ** bits - 1]))
+    const fields = assignFields(familyOf, this.bits)
+    this.wordOf = Int32Array.from(fields, ({ word }) => word)
+    this.shiftOf = Int32Array.from(fields, ({ shift }) => shift)
+    this.maskOf = Int32Array.from(fields, ({ bits }) => 2 ** bits - 1)
+    this.#fields = Int32Array.from(fields.flatMap(({ word, shift, bits }) => [word, shift, 2 ** bits - 1]))
   }
 
   /** Whether every family's values still fit their bits. */
@@ -51,11 +51,11 @@ export class StateLayout {
   }
 
   /** Whether every value ID of this state fits its field. */
-  holds(values: Int32Array): boolean {
+  canPack(values: Int32Array): boolean {
     const { maskOf } = this
-    let beyond = 0
-    for (let slot = 0; slot < values.length; slot++) beyond |= (values[slot] as number) & ~(maskOf[slot] as number)
-    return beyond === 0
+    let overflow = 0
+    for (let slot = 0; slot < values.length; slot++) overflow |= (values[slot] as number) & ~(maskOf[slot] as number)
+    return overflow === 0
   }
 
   /** Returns a new layout that fits the current values. */
@@ -100,7 +100,7 @@ function leastBits(size: number): number {
 }
 
 /** Distributes spare bits round-robin, largest families first, while `fits` accepts the result. */
-function withSpare(least: readonly number[], sizes: readonly number[], fits: (bits: readonly number[]) => boolean): readonly number[] {
+function addSpareBits(least: readonly number[], sizes: readonly number[], fits: (bits: readonly number[]) => boolean): readonly number[] {
   const families = sortBy([...sizes.keys()], (family) => -(sizes[family] as number))
   let bits = least
   for (let round = 1; round <= spare.many; round++)
@@ -112,7 +112,7 @@ function withSpare(least: readonly number[], sizes: readonly number[], fits: (bi
   return bits
 }
 
-function placements(familyOf: readonly number[], bitsOf: readonly number[]): { word: number; shift: number; bits: number }[] {
+function assignFields(familyOf: readonly number[], bitsOf: readonly number[]): { word: number; shift: number; bits: number }[] {
   let word = 0
   let used = 0
   return familyOf.map((family) => {
@@ -128,5 +128,5 @@ function placements(familyOf: readonly number[], bitsOf: readonly number[]): { w
 }
 
 function wordsNeeded(familyOf: readonly number[], bitsOf: readonly number[]): number {
-  return (placements(familyOf, bitsOf).at(-1)?.word ?? 0) + 1
+  return (assignFields(familyOf, bitsOf).at(-1)?.word ?? 0) + 1
 }

@@ -8,13 +8,13 @@ export type ReadStates = (from: number, to: Int32Array) => number
 /** The maximum states and words per page, and the number of cached pages. All are powers of two. Tests override them. */
 export const paging: { states: number; words: number; pages: number } = { states: 256, words: 2048, pages: 1024 }
 
-export class KeptPages {
+export class StatePageCache {
   size: number
   readonly #words: number
   readonly #read: ReadStates
   /** The states from ID `#firstRecent` on, which are not in external storage yet. */
   #recent: Int32Array
-  #first: number
+  #firstRecent: number
   /** log2 of the number of states per page. */
   readonly #stateBits: number
   /** The page in each cache slot, or -1. `#cached` holds their contents. */
@@ -26,7 +26,7 @@ export class KeptPages {
     this.size = size
     this.#words = words
     this.#read = read
-    this.#first = size
+    this.#firstRecent = size
     this.#stateBits = 31 - Math.clz32(clamp(paging.words / words, 1, paging.states))
     this.#recent = new Int32Array(words << this.#stateBits)
     this.#cached = new Int32Array((words * this.#pages.length) << this.#stateBits)
@@ -34,7 +34,7 @@ export class KeptPages {
 
   /** The number of buffered states. */
   get recent(): number {
-    return this.size - this.#first
+    return this.size - this.#firstRecent
   }
 
   /** Appends the state at offset `at` of `words`, and returns its ID. */
@@ -46,8 +46,8 @@ export class KeptPages {
   }
 
   get(id: number, to: Int32Array, at = 0): void {
-    const from = id >= this.#first ? this.#recent : this.#cached
-    const start = this.#placeOf(id)
+    const from = id >= this.#firstRecent ? this.#recent : this.#cached
+    const start = this.#offsetOf(id)
     for (let word = 0; word < this.#words; word++) to[at + word] = from[start + word] as number
   }
 
@@ -57,46 +57,46 @@ export class KeptPages {
   }
 
   /** Whether the state with this ID equals the one at offset `at` of `words`. */
-  is(id: number, words: Int32Array, at: number): boolean {
-    const from = id >= this.#first ? this.#recent : this.#cached
-    const start = this.#placeOf(id)
+  matches(id: number, words: Int32Array, at: number): boolean {
+    const from = id >= this.#firstRecent ? this.#recent : this.#cached
+    const start = this.#offsetOf(id)
     for (let word = 0; word < this.#words; word++) if (from[start + word] !== words[at + word]) return false
     return true
   }
 
   /** Passes all states to `visit` in batches, bypassing the cache. */
-  readAll(take: (states: Int32Array, first: number, count: number) => void): void {
-    const some = new Int32Array((64 * this.#words) << this.#stateBits)
-    for (let done = 0; done < this.#first; ) {
-      const count = this.#read(done, some.subarray(0, (this.#first - done) * this.#words))
-      take(some, done, count)
+  readAll(visit: (states: Int32Array, first: number, count: number) => void): void {
+    const batch = new Int32Array((64 * this.#words) << this.#stateBits)
+    for (let done = 0; done < this.#firstRecent; ) {
+      const count = this.#read(done, batch.subarray(0, (this.#firstRecent - done) * this.#words))
+      visit(batch, done, count)
       done += count
     }
-    take(this.#recent, this.#first, this.recent)
+    visit(this.#recent, this.#firstRecent, this.recent)
   }
 
   /** Drops the buffer. Call only after its states have been written to external storage. */
-  forgetRecent(): void {
+  dropRecent(): void {
     // The last page may have been cached while it was incomplete.
-    this.#pages[(this.#first >>> this.#stateBits) % this.#pages.length] = -1
-    this.#first = this.size
+    this.#pages[(this.#firstRecent >>> this.#stateBits) % this.#pages.length] = -1
+    this.#firstRecent = this.size
   }
 
   /** Returns the offset of a state in `#recent` or `#cached`, loading its page on a cache miss. */
-  #placeOf(id: number): number {
-    if (id >= this.#first) return (id - this.#first) * this.#words
+  #offsetOf(id: number): number {
+    if (id >= this.#firstRecent) return (id - this.#firstRecent) * this.#words
     const page = id >>> this.#stateBits
-    const place = page & (this.#pages.length - 1)
-    if (this.#pages[place] !== page) this.#load(page, place)
-    return (id - ((page - place) << this.#stateBits)) * this.#words
+    const cacheSlot = page & (this.#pages.length - 1)
+    if (this.#pages[cacheSlot] !== page) this.#load(page, cacheSlot)
+    return (id - ((page - cacheSlot) << this.#stateBits)) * this.#words
   }
 
-  #load(page: number, place: number): void {
+  #load(page: number, cacheSlot: number): void {
     const first = page << this.#stateBits
-    const count = Math.min(1 << this.#stateBits, this.#first - first)
-    const start = (place << this.#stateBits) * this.#words
+    const count = Math.min(1 << this.#stateBits, this.#firstRecent - first)
+    const start = (cacheSlot << this.#stateBits) * this.#words
     const states = this.#cached.subarray(start, start + count * this.#words)
     for (let done = 0; done < count; ) done += this.#read(first + done, states.subarray(done * this.#words))
-    this.#pages[place] = page
+    this.#pages[cacheSlot] = page
   }
 }

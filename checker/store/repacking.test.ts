@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { StateLayout } from './layout.ts'
-import { Repacking } from './repacking.ts'
+import { Repacker } from './repacking.ts'
 
 const families = fc.array(fc.tuple(fc.nat(14), fc.nat(14), fc.integer({ min: 1, max: 4 })), { minLength: 1, maxLength: 6 })
 
@@ -19,7 +19,7 @@ it('produces the same words as packing the values with the new layout', () => {
         return words
       }
       const repacked = packed(after).fill(-1)
-      new Repacking(before, after).repack(packed(before), repacked)
+      new Repacker(before, after).repack(packed(before), repacked)
       expect(repacked).toEqual(packed(after))
     }),
   )

@@ -1,7 +1,7 @@
 /** Converts packed states from one layout to another. Slots with the same source word, target word and shift move in one operation. */
 import type { StateLayout } from './layout.ts'
 
-export class Repacking {
+export class Repacker {
   /** Each move takes the bits `mask` of word `from`, and shifts them left by `up` (right if negative) into word `to`. */
   readonly #moves: readonly { readonly from: number; mask: number; readonly to: number; readonly up: number }[]
   readonly #words: readonly [from: number, to: number]

@@ -2,21 +2,21 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { StateLayout } from './layout.ts'
-import { StateTable } from './tree-compressed-set.ts'
+import { TreeCompressedSet } from './tree-compressed-set.ts'
 
 const unlimited = (): void => {}
 
 /** Drives a set with value IDs, as the engine does, and compares it with a Map. */
-class Checked {
+class CheckedSet {
   readonly sizes: number[]
-  readonly table: StateTable
+  readonly table: TreeCompressedSet
   readonly #familyOf: readonly number[]
-  readonly #known: Map<string, number> = new Map()
+  readonly #expected: Map<string, number> = new Map()
 
   constructor(familyOf: readonly number[], families: number) {
     this.#familyOf = familyOf
     this.sizes = new Array<number>(families).fill(1)
-    this.table = new StateTable(new StateLayout({ familyOf, sizes: () => this.sizes }), unlimited)
+    this.table = new TreeCompressedSet(new StateLayout({ familyOf, sizes: () => this.sizes }), unlimited)
   }
 
   put(values: readonly number[]): void {
@@ -27,10 +27,10 @@ class Checked {
     if (!this.table.layout.fits()) this.table.widen()
     if (!this.table.layout.fits()) expect.fail('widening has not made room')
     const key = values.join()
-    if (!this.#known.has(key)) this.#known.set(key, this.#known.size)
+    if (!this.#expected.has(key)) this.#expected.set(key, this.#expected.size)
     const id = this.table.put(this.pack(values))
-    if (id !== this.#known.get(key)) expect(id, key).toBe(this.#known.get(key))
-    if (this.table.size !== this.#known.size) expect(this.table.size).toBe(this.#known.size)
+    if (id !== this.#expected.get(key)) expect(id, key).toBe(this.#expected.get(key))
+    if (this.table.size !== this.#expected.size) expect(this.table.size).toBe(this.#expected.size)
   }
 
   pack(values: readonly number[]): Int32Array {
@@ -48,7 +48,7 @@ class Checked {
   }
 
   expectAll(): void {
-    for (const [key, id] of this.#known) if (this.unpack(id) !== key) expect(this.unpack(id)).toBe(key)
+    for (const [key, id] of this.#expected) if (this.unpack(id) !== key) expect(this.unpack(id)).toBe(key)
   }
 }
 
@@ -69,7 +69,7 @@ describe('the tree-compressed set', () => {
           ),
         ),
         ([familyOf, states]) => {
-          const checked = new Checked(familyOf, 4)
+          const checked = new CheckedSet(familyOf, 4)
           for (const state of states) checked.put(state)
           checked.expectAll()
         },
@@ -81,7 +81,7 @@ describe('the tree-compressed set', () => {
   it.each([1, 2, 3, 5, 9])('distinguishes states of %i full words', (words) => {
     // Values of 15 bits with one to spare fill half a word each; a change in any slot is another state.
     const slots = 2 * words
-    const checked = new Checked(
+    const checked = new CheckedSet(
       Array.from({ length: slots }, () => 0),
       1,
     )
@@ -95,7 +95,7 @@ describe('the tree-compressed set', () => {
   })
 
   it('preserves IDs while widening to nine words', () => {
-    const checked = new Checked(
+    const checked = new CheckedSet(
       Array.from({ length: 12 }, (_, slot) => slot),
       12,
     )
@@ -113,7 +113,7 @@ describe('the tree-compressed set', () => {
   })
 
   it('holds values of 31 bits', () => {
-    const checked = new Checked([0, 1], 2)
+    const checked = new CheckedSet([0, 1], 2)
     checked.put([2 ** 30 + 5, 3])
     checked.put([2 ** 31 - 2, 2 ** 31 - 2])
     checked.put([0, 2 ** 31 - 2])
@@ -123,7 +123,7 @@ describe('the tree-compressed set', () => {
 
   it('holds the one state of a model without slots, and of slots with one value each', () => {
     for (const slots of [0, 1, 100]) {
-      const checked = new Checked(new Array<number>(slots).fill(0), 1)
+      const checked = new CheckedSet(new Array<number>(slots).fill(0), 1)
       checked.put(new Array<number>(slots).fill(0))
       checked.put(new Array<number>(slots).fill(0))
       expect(checked.table.size).toBe(1)
@@ -131,7 +131,7 @@ describe('the tree-compressed set', () => {
   })
 
   it('uses less than 24 bytes per state for 50,000 states', () => {
-    const checked = new Checked([0, 1, 2], 3)
+    const checked = new CheckedSet([0, 1, 2], 3)
     for (let i = 0; i < 50_000; i++) checked.put([i % 100, Math.floor(i / 100), i % 3])
     expect(checked.table.bytes / 50_000).toBeLessThan(24)
   })

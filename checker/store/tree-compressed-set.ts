@@ -10,9 +10,9 @@ import type { StateLayout } from './layout.ts'
 import type { IndexedVisitedSet } from './visited-set.ts'
 
 /** The initial capacity of a pair table. */
-const smallest = 64
+const initialCapacity = 64
 
-export class StateTable implements IndexedVisitedSet {
+export class TreeCompressedSet implements IndexedVisitedSet {
   layout: StateLayout
   readonly memoBytes = 0
   readonly isIndexed = true
@@ -25,7 +25,7 @@ export class StateTable implements IndexedVisitedSet {
   constructor(layout: StateLayout, reserve: (bytes: number) => void) {
     this.#reserve = reserve
     this.layout = layout
-    this.#tables = this.#emptyTables(smallest)
+    this.#tables = this.#emptyTables(initialCapacity)
     this.#fold = new Int32Array(2 * this.layout.words)
   }
 
@@ -43,7 +43,7 @@ export class StateTable implements IndexedVisitedSet {
     const fold = this.#fold
     const values = new Int32Array(old.wordOf.length)
     this.layout = old.wider()
-    this.#tables = this.#emptyTables(Math.max(smallest, size))
+    this.#tables = this.#emptyTables(Math.max(initialCapacity, size))
     this.#fold = new Int32Array(2 * this.layout.words)
     const words = new Int32Array(this.layout.words)
     for (let id = 0; id < size; id++) {
@@ -58,7 +58,7 @@ export class StateTable implements IndexedVisitedSet {
   put(words: Int32Array): number {
     const { length } = words
     if (length === 2) return this.#root.put(words[0] as number, words[1] as number)
-    const fold = this.#leaves(words)
+    const fold = this.#loadLeaves(words)
     for (let node = length - 1; node > 1; node--) {
       fold[node] = (this.#tables[node] as PairTable).put(fold[2 * node] as number, fold[2 * node + 1] as number)
     }
@@ -67,7 +67,7 @@ export class StateTable implements IndexedVisitedSet {
 
   find(words: Int32Array): number {
     const { length } = words
-    const fold = this.#leaves(words)
+    const fold = this.#loadLeaves(words)
     for (let node = length - 1; node > 0; node--) {
       const id = (this.#tables[node] as PairTable).find(fold[2 * node] as number, fold[2 * node + 1] as number)
       if (id < 0) return -1
@@ -89,7 +89,7 @@ export class StateTable implements IndexedVisitedSet {
   }
 
   /** Copies the words to the leaves of the tree. For a few words, a loop is faster than calling `set`. */
-  #leaves(words: Int32Array): Int32Array {
+  #loadLeaves(words: Int32Array): Int32Array {
     const fold = this.#fold
     for (let word = 0; word < words.length; word++) fold[words.length + word] = words[word] as number
     return fold
@@ -101,7 +101,7 @@ export class StateTable implements IndexedVisitedSet {
 
   /** The tree has heap order: nodes 1 to words - 1 are pair tables, and the next `words` nodes are the leaves. */
   #emptyTables(capacity: number): PairTable[] {
-    return Array.from({ length: this.layout.words }, (_, node) => new PairTable(node === 1 ? capacity : smallest, this.#reserve))
+    return Array.from({ length: this.layout.words }, (_, node) => new PairTable(node === 1 ? capacity : initialCapacity, this.#reserve))
   }
 }
 

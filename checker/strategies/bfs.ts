@@ -7,22 +7,22 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Expander } from '../engine/expander.ts'
 import type { Limit } from '../search/result.ts'
-import { PerState, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
-import { JournalRecorder } from './checkpointer.ts'
+import { StateIntArray, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
+import { Checkpointer } from './checkpointer.ts'
 import { JavaScriptExpander, TieredExpander } from './expanders.ts'
 import { GrowthWatch } from './growth.ts'
-import { RandomPaths } from './knuth-estimator.ts'
-import { statesExpected } from './size-estimate.ts'
+import { KnuthEstimator } from './knuth-estimator.ts'
+import { estimateStateCount } from './size-estimate.ts'
 import { StoragePolicy } from './storage-policy.ts'
 
 export function* bfs(search: Search): SearchRun {
   const { space, findings, limits, journal } = search
   const saved = journal?.saved?.checkpoint ?? null
-  const parents = new PerState()
-  const recorder = journal && new JournalRecorder(search, journal, parents)
+  const parents = new StateIntArray()
+  const recorder = journal && new Checkpointer(search, journal, parents)
   const timer = new ProgressTimer()
   const growth = new GrowthWatch(space)
-  const paths = new RandomPaths(space, limits)
+  const paths = new KnuthEstimator(space, limits)
   let limit: Limit | null = null
   const earlier = saved?.levels.reduce((sum, states) => sum + states, 0) ?? 0
   // The last saved level is the frontier, which the loop below counts again.
@@ -30,7 +30,7 @@ export function* bfs(search: Search): SearchRun {
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)
 
   const storage = new StoragePolicy(search, parents, recorder?.states ?? null, (found, state) =>
-    findings.states(found, levels.length + 1, { state }),
+    findings.addStateFindings(found, levels.length + 1, { state }),
   )
   const javaScript = new JavaScriptExpander(search, parents, () => levels.length)
   const expander: Expander = new TieredExpander(search, storage, javaScript)
@@ -38,7 +38,7 @@ export function* bfs(search: Search): SearchRun {
   const terminal = (): number => (saved?.terminal ?? 0) + expander.terminal
 
   const saveCheckpoint = (): void => {
-    storage.compiled?.addCounts()
+    storage.compiled?.flushCounts()
     recorder?.save({ levels: [...levels, space.table.size - levelEnd], generated: generated(), terminal: terminal() })
   }
 
@@ -64,7 +64,7 @@ export function* bfs(search: Search): SearchRun {
       if (size > limits.maxStates) limit = 'states'
       if (timer.due(batchSize)) {
         const share = 1 - (levelEnd - head) / (levels.at(-1) ?? 1)
-        const expected = statesExpected({ levels, share, next: size - levelEnd, found: size, sampled: paths.total(levels) })
+        const expected = estimateStateCount({ levels, share, next: size - levelEnd, found: size, sampled: paths.total(levels) })
         const growing = growth.at(limits.seconds())
         yield { ...progressOf(search, { generated: generated(), frontier: size - head, depth }), earlier, expected, growing }
         limit = limits.exceeded() ?? limit

@@ -4,7 +4,7 @@ import type { checkOptionNames, programOptionNames } from '../language/options.t
 import type { ProgramOptions } from '../language/program.ts'
 import type { Strategy } from '../language/trace.ts'
 import type { Journal } from '../search/checkpoint.ts'
-import type { SharedWalks } from './walks.ts'
+import type { ParallelWalks } from './walks.ts'
 
 export interface CheckOptions extends ProgramOptions {
   /** `bfs` (the default) finds shortest counterexamples; `random` walks uniformly; `pct` walks by random priorities. */
@@ -41,7 +41,7 @@ export interface CheckOptions extends ProgramOptions {
   /** Saves checkpoints of a breadth-first search, so that it can be resumed. */
   readonly journal?: Journal
   /** Batches of walks that other threads have completed. */
-  readonly walked?: SharedWalks
+  readonly walked?: ParallelWalks
   /** Ends the check at the next progress report, as a limit does. */
   readonly signal?: Pick<AbortSignal, 'aborted'>
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { check, type Model } from '../index.ts'
-import { checkInParts, foundIn, KeptSearch } from '../testing/kept-search.ts'
+import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/kept-search.ts'
 import { pinnedModels } from '../testing/pinned-models.ts'
 import { setForTest } from '../testing/settings.ts'
 import { tuning } from '../wasm/tuning.ts'
@@ -8,25 +8,25 @@ import { tuning } from '../wasm/tuning.ts'
 describe('a resumed search', () => {
   it.each(Object.entries(pinnedModels))('returns the same result as an uninterrupted one when the model %s', (_, model) => {
     const options = { maxViolations: 3 }
-    expect(foundIn(checkInParts(model, options, [1, 3, 8]))).toEqual(foundIn(check(model, options)))
+    expect(comparableResult(checkWithResumes(model, options, [1, 3, 8]))).toEqual(comparableResult(check(model, options)))
   })
 
   it.each(Object.entries(pinnedModels))('returns the same result with states spilled from WebAssembly when the model %s', (_, model) => {
     const options = { maxViolations: 3 }
-    const expected = foundIn(check(model, options))
+    const expected = comparableResult(check(model, options))
     setForTest(tuning, { from: 1, statesPerList: 0, windowStates: 1, roundStates: 3 })
-    expect(foundIn(checkInParts(model, options, [1, 8], true))).toEqual(expected)
+    expect(comparableResult(checkWithResumes(model, options, [1, 8], true))).toEqual(expected)
   })
 
   it.each(Object.entries(pinnedModels))('returns the same result with states spilled from JavaScript when the model %s', (_, model) => {
     const options = { maxViolations: 3 }
-    const expected = foundIn(check(model, options))
+    const expected = comparableResult(check(model, options))
     setForTest(tuning, { windowStates: 1 })
-    expect(foundIn(checkInParts(model, options, [1, 8], true))).toEqual(expected)
+    expect(comparableResult(checkWithResumes(model, options, [1, 8], true))).toEqual(expected)
   })
 
   it('requires the strategy bfs', () => {
     const [model] = Object.values(pinnedModels)
-    expect(() => check(model as Model, { strategy: 'dfs', journal: new KeptSearch() })).toThrow('require --strategy bfs')
+    expect(() => check(model as Model, { strategy: 'dfs', journal: new MemoryJournal() })).toThrow('require --strategy bfs')
   })
 })

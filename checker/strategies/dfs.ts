@@ -4,17 +4,17 @@
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Limit } from '../search/result.ts'
-import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
+import { recordStepViolations, checkDeadlock, StateIntArray, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
 import { assertIndexed } from '../store/visited-set.ts'
 
 export function* dfs(search: Search): SearchRun {
   const { space, judge, findings, limits } = search
   const { table } = space
   assertIndexed(table)
-  const parents = new PerState()
-  const depths = new PerState()
-  const stack = new PerState()
-  const pacer = new ProgressTimer()
+  const parents = new StateIntArray()
+  const depths = new StateIntArray()
+  const stack = new StateIntArray()
+  const timer = new ProgressTimer()
   const bounded = Number.isFinite(limits.maxDepth)
   let height = 0
   let generated = 0
@@ -30,44 +30,44 @@ export function* dfs(search: Search): SearchRun {
   const discover = (state: number, parent: number, depth: number): void => {
     push(state, parent, depth)
     deepest = Math.max(deepest, depth)
-    const found = judge.judge(space.peek(state))
-    if (found.length > 0) findings.states(found, depth, { state })
+    const found = judge.check(space.peek(state))
+    if (found.length > 0) findings.addStateFindings(found, depth, { state })
   }
   const expand = (state: number): void => {
     const depth = depths.get(state)
     if (depth > limits.maxDepth) return
     space.load(state)
-    let known = table.size
+    let firstNew = table.size
     const count = space.expand()
     generated += count
     if (count === 0) {
       terminal.add(state)
-      judgeTerminal(search, space.values, depth, { state })
+      checkDeadlock(search, space.values, depth, { state })
     }
-    if (space.failed.length > 0) judgeSteps(search, depth + 1, state)
+    if (space.failed.length > 0) recordStepViolations(search, depth + 1, state)
     for (let i = 0; i < count; i++) {
       const successor = space.successors[i] as number
-      if (successor >= known) {
+      if (successor >= firstNew) {
         discover(successor, state, depth + 1)
-        known = successor + 1
+        firstNew = successor + 1
       } else if (bounded && successor >= 0 && depths.get(successor) > depth + 1) push(successor, state, depth + 1)
     }
   }
 
   try {
     for (const state of search.initial) {
-      const known = table.size
+      const firstNew = table.size
       const id = space.add(state)
       generated++
-      if (id >= known) discover(id, -1, 1)
-      if (!pacer.due()) continue
+      if (id >= firstNew) discover(id, -1, 1)
+      if (!timer.due()) continue
       yield progressOf(search, { generated, frontier: table.size, depth: 1 })
       limit = limits.exceeded()
       if (limit !== null) break
     }
     while (height > 0 && !findings.enough) {
       if (table.size > limits.maxStates) limit = 'states'
-      if (pacer.due()) {
+      if (timer.due()) {
         yield progressOf(search, { generated, frontier: height, depth: deepest })
         limit = limits.exceeded() ?? limit
       }

@@ -1,6 +1,6 @@
-/** The JavaScript `Expander`, and the one that combines it with WebAssembly. `CompiledSearch` is the WebAssembly expander, serial and parallel. */
+/** The JavaScript `Expander`, and the one that combines it with WebAssembly. `WasmExpander` is the WebAssembly expander, serial and parallel. */
 import type { Expander } from '../engine/expander.ts'
-import { judgeSteps, judgeTerminal, type PerState, type Search } from '../search/search.ts'
+import { recordStepViolations, checkDeadlock, type StateIntArray, type Search } from '../search/search.ts'
 import type { StoragePolicy } from './storage-policy.ts'
 
 /** Handles any state, running model code on cache misses. That can be slow, so each batch is one state, and limits are checked in between. */
@@ -8,11 +8,11 @@ export class JavaScriptExpander implements Expander {
   generated = 0
   terminal = 0
   readonly #search: Search
-  readonly #parents: PerState
+  readonly #parents: StateIntArray
   readonly #currentDepth: () => number
 
   /** @param currentDepth returns the level that is being expanded; initial states have level 1 */
-  constructor(search: Search, parents: PerState, currentDepth: () => number) {
+  constructor(search: Search, parents: StateIntArray, currentDepth: () => number) {
     this.#search = search
     this.#parents = parents
     this.#currentDepth = currentDepth
@@ -34,13 +34,13 @@ export class JavaScriptExpander implements Expander {
     reduction?.check(space.values)
     const firstNew = space.table.size
     const count = space.expand()
-    reduction?.checkCut()
+    reduction?.checkPruned()
     this.generated += count
     if (count === 0) {
       this.terminal++
-      judgeTerminal(search, space.values, depth, { state: from })
+      checkDeadlock(search, space.values, depth, { state: from })
     }
-    if (space.failed.length > 0) judgeSteps(search, depth + 1, from)
+    if (space.failed.length > 0) recordStepViolations(search, depth + 1, from)
     for (let state = firstNew; state < space.table.size; state++) this.#discover(state, from, depth + 1)
     return 1
   }
@@ -48,8 +48,8 @@ export class JavaScriptExpander implements Expander {
   #discover(state: number, parent: number, depth: number): void {
     const { space, judge, findings } = this.#search
     this.#parents.set(state, parent)
-    const found = judge.judge(space.peek(state))
-    if (found.length > 0) findings.states(found, depth, { state })
+    const found = judge.check(space.peek(state))
+    if (found.length > 0) findings.addStateFindings(found, depth, { state })
   }
 }
 

@@ -13,20 +13,20 @@ export function growingSlots(space: Space): string[] {
   const { machine, table } = space
   const sizes = machine.values.sizes()
   // Value IDs follow first appearance, so the highest ID in the early states separates old values from new ones.
-  const known = machine.values.families.map(() => 0)
-  for (const state of samples(0, Math.floor(0.8 * table.size))) {
+  const earlyValueCounts = machine.values.families.map(() => 0)
+  for (const state of sampleRange(0, Math.floor(0.8 * table.size))) {
     const values = space.peek(state)
     for (const [slot, family] of machine.values.familyOf.entries())
-      known[family] = Math.max(known[family] as number, (values[slot] as number) + 1)
+      earlyValueCounts[family] = Math.max(earlyValueCounts[family] as number, (values[slot] as number) + 1)
   }
   return machine.values.families
     .map((name, family) => ({ name, family, size: sizes[family] as number }))
     .filter(({ family, size }) => {
       const slot = machine.values.familyOf.indexOf(family)
       const largest = (ids: readonly number[]): number =>
-        ids.reduce((most, id) => Math.max(most, extent(machine.values.valueOf(slot, id))), 0)
-      const before = known[family] as number
-      return size >= valuesMin && largest(samples(before, size)) > largest(samples(0, before))
+        ids.reduce((most, id) => Math.max(most, magnitudeOf(machine.values.valueOf(slot, id))), 0)
+      const before = earlyValueCounts[family] as number
+      return size >= valuesMin && largest(sampleRange(before, size)) > largest(sampleRange(0, before))
     })
     .sort((a, b) => b.size - a.size)
     .map(({ name }) => name)
@@ -39,7 +39,7 @@ export function growingSlots(space: Space): string[] {
 export class GrowthWatch {
   readonly #space: Space
   #names: readonly string[] = []
-  #next = 10
+  #nextRefresh = 10
 
   constructor(space: Space) {
     this.#space = space
@@ -47,22 +47,22 @@ export class GrowthWatch {
 
   /** @param seconds since the search began */
   at(seconds: number): readonly string[] {
-    if (seconds < this.#next) return this.#names
+    if (seconds < this.#nextRefresh) return this.#names
     this.#names = growingSlots(this.#space)
-    this.#next = 2 * seconds
+    this.#nextRefresh = 2 * seconds
     return this.#names
   }
 }
 
-function samples(from: number, to: number): number[] {
+function sampleRange(from: number, to: number): number[] {
   const step = Math.max(1, Math.ceil((to - from) / samplesMax))
   return Array.from({ length: Math.ceil((to - from) / step) }, (_, i) => from + i * step)
 }
 
 /** Measures the size of a value as the sum of its numbers and lengths. */
-function extent(value: Json): number {
+function magnitudeOf(value: Json): number {
   if (typeof value === 'number') return Math.abs(value)
   if (typeof value === 'string') return value.length
   if (typeof value !== 'object' || value === null) return 0
-  return Object.values(value).reduce<number>((sum, member: Json) => sum + 1 + extent(member), 0)
+  return Object.values(value).reduce<number>((sum, member: Json) => sum + 1 + magnitudeOf(member), 0)
 }

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { clock } from '../../core/clock.ts'
 import { type CheckOptions, cell, cells, check, defineModel, explore, ids, type Model } from '../index.ts'
 import { setForTest } from '../testing/settings.ts'
-import { RandomPaths, sampling } from './knuth-estimator.ts'
+import { KnuthEstimator, sampling } from './knuth-estimator.ts'
 
 beforeEach(() => {
   let time = 0
@@ -35,7 +35,7 @@ const counters = (count: number, most: number, inStep = (_sum: number) => {}, su
 
 /** The distinct estimates of a search, in order. */
 function estimates(model: Model, options: CheckOptions): (number | null)[] {
-  const total = vi.spyOn(RandomPaths.prototype, 'total')
+  const total = vi.spyOn(KnuthEstimator.prototype, 'total')
   for (const _ of explore(model, options));
   return [...new Set(total.mock.results.map(({ value }) => value))]
 }

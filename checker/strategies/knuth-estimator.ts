@@ -20,21 +20,21 @@ const pathCount = 24
 /** A path ends when its weight falls to this value. */
 const weightMin = 0.01
 /** The estimate is abandoned if a path gets longer than this multiple of the search depth. */
-const depthsMax = 4
+const depthFactorMax = 4
 /**
  * It is also abandoned if a serialized state exceeds both `timesMax` times its starting length and `short`, since values may double with
  * each step.
  */
-const text = { timesMax: 8, short: 1000 }
+const stateTextLimit = { timesMax: 8, short: 1000 }
 
 /** A running estimate, which yields after each expansion. */
-type Estimating = Generator<void, number | null, void>
+type EstimateRun = Generator<void, number | null, void>
 
 /** Samples paths in small time slices during a search. It uses the interpreter, so the engine's IDs and statistics are unaffected. */
-export class RandomPaths {
+export class KnuthEstimator {
   readonly #space: Space
   readonly #limits: SearchLimits
-  #estimating: Estimating | null = null
+  #estimating: EstimateRun | null = null
   #depth = 0
   #spent = 0
   #total: number | null = null
@@ -70,17 +70,17 @@ export class RandomPaths {
     return this.#total
   }
 
-  *#estimate(levels: readonly number[]): Estimating {
+  *#estimate(levels: readonly number[]): EstimateRun {
     const { machine } = this.#space
     const [before = 1, last = 1] = levels.slice(-2)
-    const known = levels.reduce((sum, size) => sum + size, 0)
+    const discovered = levels.reduce((sum, size) => sum + size, 0)
     const starts = Array.from({ length: pathCount }, (_, i) => {
-      const values = this.#space.peek(known - last + Math.floor(((i + 0.5) * last) / pathCount))
+      const values = this.#space.peek(discovered - last + Math.floor(((i + 0.5) * last) / pathCount))
       return Array.from(values, (id, slot) => machine.values.valueOf(slot, id))
     })
     try {
-      const each = yield* statesBeyond(simulation(machine.program), starts, last / before, levels.length - 1)
-      return each === null ? null : known + last * each
+      const each = yield* estimateDeeperStates(simulation(machine.program), starts, last / before, levels.length - 1)
+      return each === null ? null : discovered + last * each
     } catch {
       // The search itself reports the error if it reaches that state.
       return null
@@ -89,28 +89,28 @@ export class RandomPaths {
 }
 
 /** Estimates the number of deeper states per state of a level. `growth` is the level's size relative to the previous one. */
-function* statesBeyond(model: Simulation, starts: readonly State[], growth: number, depth: number): Estimating {
+function* estimateDeeperStates(model: Simulation, starts: readonly State[], growth: number, depth: number): EstimateRun {
   const random = seeded(depth)
-  let paths = starts.map((start) => new Path(model, start))
-  let waysIn = 0
+  let paths = starts.map((start) => new SampledPath(model, start))
+  let inDegree = 0
   let total = 0
   for (let steps = 1; paths.length > 0; steps++) {
-    if (steps > depthsMax * depth) return null
+    if (steps > depthFactorMax * depth) return null
     for (const path of paths) {
       path.step(random)
       if (path.isOvergrown) return null
       yield
     }
     const sum = (): number => paths.reduce((sum, { weight }) => sum + weight, 0) / starts.length
-    if (steps === 1) waysIn = Math.max(1, sum() / growth)
-    for (const path of paths) path.weight /= 1 + ((waysIn - 1) * (depth + steps)) / depth
+    if (steps === 1) inDegree = Math.max(1, sum() / growth)
+    for (const path of paths) path.weight /= 1 + ((inDegree - 1) * (depth + steps)) / depth
     total += sum()
     paths = paths.filter(({ weight }) => weight > weightMin)
   }
   return total
 }
 
-class Path {
+class SampledPath {
   /** The number of states that the current state represents. */
   weight = 1
   isOvergrown = false
@@ -124,7 +124,7 @@ class Path {
     this.#state = start
     const key = canonicalKey(start)
     this.#seen = new Set([key])
-    this.#lengthMax = Math.max(text.short, text.timesMax * key.length)
+    this.#lengthMax = Math.max(stateTextLimit.short, stateTextLimit.timesMax * key.length)
   }
 
   /** Moves to a random successor that this path has not generated before. */

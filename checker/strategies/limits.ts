@@ -17,10 +17,10 @@ import type { CheckOptions } from './check-options.ts'
  */
 export function limits(options: CheckOptions): SearchLimits {
   const started = clock.now() - (options.walked?.ms ?? 0)
-  const maxStates = whole('maxStates', options.maxStates, 1)
-  const maxDepth = whole('maxDepth', options.maxDepth, 0)
-  const maxViolations = whole('maxViolations', options.maxViolations ?? 1, 1)
-  const timeMs = positive('timeMs', options.timeMs)
+  const maxStates = wholeLimit('maxStates', options.maxStates, 1)
+  const maxDepth = wholeLimit('maxDepth', options.maxDepth, 0)
+  const maxViolations = wholeLimit('maxViolations', options.maxViolations ?? 1, 1)
+  const timeMs = positiveLimit('timeMs', options.timeMs)
   const memoryMax = memoryLimit(options)
   const budget = new Budget({ seconds: (started + timeMs - clock.now()) / 1000, megabytes: memoryMax / 2 ** 20 })
   return {
@@ -48,7 +48,7 @@ export function limits(options: CheckOptions): SearchLimits {
 
 /** Returns the memory limit in bytes: the option, capped at 90% of the memory of the machine or container. */
 export function memoryLimit({ memoryBytes }: CheckOptions): number {
-  return Math.min(positive('memoryBytes', memoryBytes), 0.9 * availableMemory())
+  return Math.min(positiveLimit('memoryBytes', memoryBytes), 0.9 * availableMemory())
 }
 
 function availableMemory(): number {
@@ -56,13 +56,13 @@ function availableMemory(): number {
   return constrained ? Math.min(constrained, totalmem()) : totalmem()
 }
 
-function whole(name: string, value: number | undefined, least: number): number {
+function wholeLimit(name: string, value: number | undefined, least: number): number {
   if (value === undefined) return Number.POSITIVE_INFINITY
   if (value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && value >= least)) return value
   throw new UserError('bad-option', `${name} must be a whole number of at least ${least}, not ${value}`)
 }
 
-function positive(name: string, value: number | undefined): number {
+function positiveLimit(name: string, value: number | undefined): number {
   if (value === undefined) return Number.POSITIVE_INFINITY
   if (value > 0) return value
   throw new UserError('bad-option', `${name} must be greater than 0, not ${value}`)

@@ -1,7 +1,7 @@
 /** An in-memory `JournalStore`, for searches that need a store but have no journal. */
 import type { JournalStates, JournalStore } from '../search/checkpoint.ts'
 
-export class HeldStates implements JournalStore {
+export class MemoryBlockStore implements JournalStore {
   bytes = 0
   protected readonly blocks: JournalStates[] = []
 

@@ -3,7 +3,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { LimitReached } from '../../core/budget.ts'
 import { check } from '../check.ts'
 import { cell, cells, defineModel, ids } from '../index.ts'
-import { byIndex, KeptSearch } from '../testing/kept-search.ts'
+import { forceFingerprintIndex, MemoryJournal } from '../testing/kept-search.ts'
 import { setForTest } from '../testing/settings.ts'
 import { tuning } from '../wasm/tuning.ts'
 import * as limiting from './limits.ts'
@@ -45,9 +45,9 @@ const compiled = { from: 100, statesPerList: 0 }
 it.each([
   ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
   ['by the compiled loop', compiled, () => ({})],
-  ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
-  ['that knows them by an index', { ...compiled, ...byIndex }, () => ({ journal: new KeptSearch(true) })],
-  ['that does so in JavaScript', { ...byIndex, from: Number.POSITIVE_INFINITY }, () => ({ journal: new KeptSearch(true) })],
+  ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new MemoryJournal(true) })],
+  ['that knows them by an index', { ...compiled, ...forceFingerprintIndex }, () => ({ journal: new MemoryJournal(true) })],
+  ['that does so in JavaScript', { ...forceFingerprintIndex, from: Number.POSITIVE_INFINITY }, () => ({ journal: new MemoryJournal(true) })],
   [
     'by threads',
     { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },
@@ -66,7 +66,7 @@ it.each([
 })
 
 it('rejects a resume if the saved states exceed the memory limit', () => {
-  const journal = new KeptSearch(true)
+  const journal = new MemoryJournal(true)
   check(words, { journal })
   refuseAfter(0)
   expect(() => check(words, { journal })).toThrow('the saved states need more memory than the search may take')

@@ -12,7 +12,7 @@
  */
 import type { Random } from '../../core/random.ts'
 import type { Guarantee } from '../search/result.ts'
-import type { Reached, Scheduler, WalkChoice } from './walks.ts'
+import type { WalkMaxima, Scheduler, WalkChoice } from './walks.ts'
 
 export interface PctOptions {
   /** d, the number of ordering constraints that a bug may need. */
@@ -22,7 +22,7 @@ export interface PctOptions {
 }
 
 /** @param reached maxima over all walks, shared with the schedulers of other batches, and updated in place */
-export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached: Reached): Scheduler {
+export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached: WalkMaxima): Scheduler {
   let priorities = new Map<string, number>()
   let inFlight = new Map<string, string[]>()
   let changes = new Map<number, number>()
@@ -34,8 +34,8 @@ export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached:
   let messages = 0
 
   const priorityOf = (chain: string): number => {
-    const known = priorities.get(chain)
-    if (known !== undefined) return known
+    const existing = priorities.get(chain)
+    if (existing !== undefined) return existing
     // Above every lowered priority, which are 1 to d - 1; ties have probability 2^-30.
     const priority = bugDepth + random(2 ** 30)
     priorities.set(chain, priority)
@@ -102,11 +102,11 @@ export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached:
       }
     },
     // The theorem does not cover demoted chains.
-    guarantee: (walks) => (reached.hasFallen ? null : guarantee({ ...reached, walks, bugDepth })),
+    guarantee: (walks) => (reached.hasFallen ? null : computeGuarantee({ ...reached, walks, bugDepth })),
   }
 }
 
-function guarantee(of: { walks: number; chains: number; steps: number; bugDepth: number; passesMessages: boolean }): Guarantee {
+function computeGuarantee(of: { walks: number; chains: number; steps: number; bugDepth: number; passesMessages: boolean }): Guarantee {
   const probabilityPerRun = 1 / (of.chains * of.steps ** (of.bugDepth - 1))
   const probability = -Math.expm1(of.walks * Math.log1p(-probabilityPerRun))
   const bound = `1 / (${of.chains} x ${of.steps}^${of.bugDepth - 1})`
@@ -115,10 +115,10 @@ function guarantee(of: { walks: number; chains: number; steps: number; bugDepth:
     bugDepth: of.bugDepth,
     probabilityPerRun,
     probability,
-    explanation: `each walk finds a bug of depth ${of.bugDepth} with probability at least ${bound}: ${of.chains} ${what} and ${of.steps} steps were the most in any walk; ${of.walks} walks together ${percent(probability)}`,
+    explanation: `each walk finds a bug of depth ${of.bugDepth} with probability at least ${bound}: ${of.chains} ${what} and ${of.steps} steps were the most in any walk; ${of.walks} walks together ${formatPercent(probability)}`,
   }
 }
 
-function percent(probability: number): string {
+function formatPercent(probability: number): string {
   return `${(100 * probability).toPrecision(3)} %`
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { statesExpected } from './size-estimate.ts'
+import { estimateStateCount } from './size-estimate.ts'
 
 /** Level sizes that follow a bell curve. */
 const bell = Array.from({ length: 41 }, (_, depth) => Math.round(10_000 * Math.exp(-(((depth - 20) / 7) ** 2))))
 const total = bell.reduce((sum, size) => sum + size, 0)
 const expectedOf = (levels: readonly number[], share = 0, next = 0) =>
-  statesExpected({ levels, share, next, found: levels.reduce((sum, size) => sum + size, next) })
+  estimateStateCount({ levels, share, next, found: levels.reduce((sum, size) => sum + size, next) })
 const expectedAfter = (count: number, share = 0, next = 0) => expectedOf(bell.slice(0, count), share, next)
 
 describe('the estimate of the number of states', () => {
@@ -32,10 +32,10 @@ describe('the estimate of the number of states', () => {
       next: 0,
       found: bell.slice(0, count).reduce((a, b) => a + b),
     })
-    expect(statesExpected({ ...reached(12), sampled: 100_000 })).toEqual({ least: 31_623, most: 316_227 })
+    expect(estimateStateCount({ ...reached(12), sampled: 100_000 })).toEqual({ least: 31_623, most: 316_227 })
     const { most } = expectedAfter(21) ?? { most: 0 }
-    expect((statesExpected({ ...reached(21), sampled: 4 * total })?.most ?? 0) / most).toBeCloseTo(2, 1)
-    expect(statesExpected({ ...reached(21), sampled: 10 })).toEqual(expectedAfter(21))
+    expect((estimateStateCount({ ...reached(21), sampled: 4 * total })?.most ?? 0) / most).toBeCloseTo(2, 1)
+    expect(estimateStateCount({ ...reached(21), sampled: 10 })).toEqual(expectedAfter(21))
   })
 
   it('is never below the number of states found', () => {

@@ -5,7 +5,7 @@
  */
 import type { Progress } from '../search/result.ts'
 
-interface Reached {
+interface LevelProgress {
   /** The sizes of the fully discovered levels. */
   readonly levels: readonly number[]
   /** The fraction of the last level that is expanded. `next` counts the states discovered from it so far. */
@@ -22,7 +22,7 @@ const [levelsMin, growthMax] = [7, 1.6]
 /** Caps the extrapolation, which for a long chain of states would take as long as the search. */
 const levelsMax = 10_000
 /** Window sizes for the fit. Short windows react early and long ones are stable; the smallest estimate is used. */
-const lines = [5, 8, 50]
+const fitWindows = [5, 8, 50]
 /** Estimates are usually within a factor of three once a sixth of the states has been discovered. */
 const [uncertainty, shareMin] = [Math.sqrt(10), 1 / 6]
 
@@ -32,33 +32,33 @@ export function isEndInSight(levels: readonly number[]): boolean {
 }
 
 /** Returns a range for the total that spans at most a factor of ten, or `null` if there is no usable estimate. */
-export function statesExpected(reached: Reached): NonNullable<Progress['expected']> | null {
-  const { found, sampled = null } = reached
+export function estimateStateCount(progress: LevelProgress): NonNullable<Progress['expected']> | null {
+  const { found, sampled = null } = progress
   // Ignore a sampled estimate that the search has already exceeded.
-  const estimates = [byLevels(reached), sampled !== null && sampled >= found ? sampled : null].filter((total) => total !== null)
+  const estimates = [extrapolateLevels(progress), sampled !== null && sampled >= found ? sampled : null].filter((total) => total !== null)
   if (estimates.length === 0) return null
   const total = estimates.reduce((product, one) => product * one) ** (1 / estimates.length)
   return { least: Math.max(found, Math.ceil(total / uncertainty)), most: Math.max(found, Math.floor(total * uncertainty)) }
 }
 
-function byLevels({ levels, share, next, found }: Reached): number | null {
-  const sizes = levels.slice(-Math.max(...lines) - 1)
-  let known = found - next
+function extrapolateLevels({ levels, share, next, found }: LevelProgress): number | null {
+  const sizes = levels.slice(-Math.max(...fitWindows) - 1)
+  let counted = found - next
   if (share > 0.3 && next > 0) {
     sizes.push(next / share)
-    known += next / share
+    counted += next / share
   }
   if (!isEndInSight(sizes)) return null
   const rates = sizes.slice(1).map((size, i) => Math.log(size / (sizes[i] as number)))
   const most = found / shareMin
-  const total = known + Math.min(...lines.map((count) => statesBeyond(sizes.at(-1) as number, rates.slice(-count), most)))
+  const total = counted + Math.min(...fitWindows.map((count) => sumFutureLevels(sizes.at(-1) as number, rates.slice(-count), most)))
   return total > most ? null : total
 }
 
 /**
  * Sums the extrapolated levels after one of size `last`. Returns infinity if the sum exceeds `most` or needs more than `levelsMax` levels.
  */
-function statesBeyond(last: number, rates: readonly number[], most: number): number {
+function sumFutureLevels(last: number, rates: readonly number[], most: number): number {
   const middle = (rates.length - 1) / 2
   const mean = rates.reduce((sum, rate) => sum + rate, 0) / rates.length
   const slope = rates.reduce((sum, rate, i) => sum + (i - middle) * rate, 0) / rates.reduce((sum, _, i) => sum + (i - middle) ** 2, 0)

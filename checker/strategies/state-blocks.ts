@@ -4,13 +4,13 @@ import { firstWhere } from '../../core/bisect.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Space } from '../engine/space.ts'
 import type { JournalStates, JournalStore } from '../search/checkpoint.ts'
-import type { PerState } from '../search/search.ts'
-import type { StateStore } from '../store/disk-set.ts'
+import type { StateIntArray } from '../search/search.ts'
+import type { ExternalStateLog } from '../store/disk-set.ts'
 import type { StateLayout } from '../store/layout.ts'
-import { Repacking } from '../store/repacking.ts'
+import { Repacker } from '../store/repacking.ts'
 
 /** The maximum number of states per block. */
-const sliceStates = 2 ** 16
+const blockStatesMax = 2 ** 16
 
 interface Block {
   readonly first: number
@@ -18,37 +18,37 @@ interface Block {
   readonly layout: StateLayout
 }
 
-export class StateBlocks implements StateStore {
+export class BlockStateLog implements ExternalStateLog {
   readonly #space: Space
-  readonly #parents: PerState
+  readonly #parents: StateIntArray
   readonly #store: JournalStore | undefined
   readonly #blocks: Block[] = []
   /** The number of states written so far. `#writtenValues` counts the written values per family. */
-  #states = 0
-  #values: number[]
+  #writtenStates = 0
+  #writtenValues: number[]
   /** Whether written states and their parents are evicted from memory. */
-  #isLeft = false
-  #repackings: { readonly after: StateLayout; readonly from: Map<StateLayout, Repacking | null> } | null = null
-  readonly #one: Int32Array = new Int32Array(1)
+  #isSpilled = false
+  #repackings: { readonly after: StateLayout; readonly from: Map<StateLayout, Repacker | null> } | null = null
+  readonly #parentBuffer: Int32Array = new Int32Array(1)
 
-  constructor(space: Space, parents: PerState, store: JournalStore | undefined) {
+  constructor(space: Space, parents: StateIntArray, store: JournalStore | undefined) {
     this.#space = space
     this.#parents = parents
     this.#store = store
-    this.#values = space.machine.values.families.map(() => 0)
+    this.#writtenValues = space.machine.values.families.map(() => 0)
   }
 
   get size(): number {
-    return this.#states
+    return this.#writtenStates
   }
 
   /**
    * Restores saved blocks into a search that has not started.
    * @param trySpill returns true if it has arranged for the states to stay in the store; otherwise they are loaded into memory
    */
-  restore(states: Iterable<JournalStates>, leave: () => boolean): void {
+  restore(states: Iterable<JournalStates>, trySpill: () => boolean): void {
     const { machine } = this.#space
-    const unread: (readonly [JournalStates, StateLayout])[] = []
+    const pending: (readonly [JournalStates, StateLayout])[] = []
     for (const block of states) {
       for (const [family, added] of block.values.entries()) {
         const slot = machine.values.familyOf.indexOf(family)
@@ -56,82 +56,82 @@ export class StateBlocks implements StateStore {
         for (const value of added) machine.values.intern(slot, value)
       }
       const layout = this.#layoutOf(block.bits)
-      this.#blocks.push({ first: this.#states, count: block.parents.length, layout })
-      this.#states += block.parents.length
+      this.#blocks.push({ first: this.#writtenStates, count: block.parents.length, layout })
+      this.#writtenStates += block.parents.length
       // Without a store, the block cannot be read again later.
-      if (this.#store === undefined) unread.push([block, layout])
+      if (this.#store === undefined) pending.push([block, layout])
     }
-    this.#values = machine.values.sizes()
+    this.#writtenValues = machine.values.sizes()
     // Load only after all saved values have their IDs, because canonicalization interns further values.
-    for (const [block, layout] of unread) this.#load(block, layout)
+    for (const [block, layout] of pending) this.#load(block, layout)
     if (this.#store !== undefined) {
       this.flush()
-      this.#isLeft = leave()
-      if (!this.#isLeft) this.#loadAll()
+      this.#isSpilled = trySpill()
+      if (!this.#isSpilled) this.#loadAll()
     }
   }
 
   /** Evicts the parents of all written states, if the search spills. */
-  leaveParents(): void {
-    if (!this.#isLeft) return
-    this.#parents.keepElsewhere(this.#states, (state) => {
-      const [block, from] = this.#place(state)
-      this.#store?.readParents(block, from, this.#one)
-      return this.#one[0] as number
+  evictParents(): void {
+    if (!this.#isSpilled) return
+    this.#parents.keepElsewhere(this.#writtenStates, (state) => {
+      const [block, from] = this.#locate(state)
+      this.#store?.readParents(block, from, this.#parentBuffer)
+      return this.#parentBuffer[0] as number
     })
   }
 
   flush(): void {
-    this.#isLeft = true
-    for (const states of this.takeNew()) this.#store?.add(states)
-    this.leaveParents()
+    this.#isSpilled = true
+    for (const states of this.takeNewBlocks()) this.#store?.add(states)
+    this.evictParents()
   }
 
   read(from: number, layout: StateLayout, to: Int32Array): number {
-    const [block, at] = this.#place(from)
+    const [block, at] = this.#locate(from)
     const { count, layout: before } = this.#blocks[block] as Block
-    const some = Math.min(count - at, to.length / layout.words)
+    const readCount = Math.min(count - at, to.length / layout.words)
     const repacking = this.#repacking(before, layout)
     if (repacking === null) {
-      this.#store?.readWords(block, at, to.subarray(0, some * layout.words))
-      return some
+      this.#store?.readWords(block, at, to.subarray(0, readCount * layout.words))
+      return readCount
     }
-    const words = new Int32Array(some * before.words)
+    const words = new Int32Array(readCount * before.words)
     this.#store?.readWords(block, at, words)
     repacking.repack(words, to)
-    return some
+    return readCount
   }
 
   /** Yields the states discovered since the last call, as blocks. */
-  *takeNew(): Generator<JournalStates> {
+  *takeNewBlocks(): Generator<JournalStates> {
     const { table, machine } = this.#space
     const { layout, size } = table
-    while (this.#states < size) {
-      const first = this.#states
-      const count = Math.min(sliceStates, size - first)
+    while (this.#writtenStates < size) {
+      const first = this.#writtenStates
+      const count = Math.min(blockStatesMax, size - first)
       const words = new Int32Array(count * layout.words)
       const parents = new Int32Array(count)
       if (table.copy) table.copy(first, words)
       else for (let i = 0; i < count; i++) table.get(first + i, words.subarray(i * layout.words, (i + 1) * layout.words))
       this.#parents.copy(first, parents)
-      const values = this.#values.map((known, family) => [...machine.values.valuesOf(family, known)])
-      this.#values = machine.values.sizes()
+      const values = this.#writtenValues.map((writtenCount, family) => [...machine.values.valuesOf(family, writtenCount)])
+      this.#writtenValues = machine.values.sizes()
       this.#blocks.push({ first, count, layout })
       yield { values, bits: layout.bits, words, parents }
-      this.#states += count
+      this.#writtenStates += count
     }
   }
 
   /** Returns a cached converter between two layouts, or `null` if they are equal. */
-  #repacking(before: StateLayout, after: StateLayout): Repacking | null {
+  #repacking(before: StateLayout, after: StateLayout): Repacker | null {
     if (this.#repackings?.after !== after) this.#repackings = { after, from: new Map() }
     const { from } = this.#repackings
-    if (!from.has(before)) from.set(before, sameBits(before, after) ? null : new Repacking(before, after))
+    if (!from.has(before)) from.set(before, sameBits(before, after) ? null : new Repacker(before, after))
     return from.get(before) ?? null
   }
 
   /** Returns the block that contains a state, and the state's index in it. */
-  #place(state: number): readonly [block: number, from: number] {
+  #locate(state: number): readonly [block: number, from: number] {
     const after = firstWhere(0, this.#blocks.length, (block) => (this.#blocks[block] as Block).first > state)
     return [after - 1, state - (this.#blocks[after - 1] as Block).first]
   }
@@ -155,7 +155,7 @@ export class StateBlocks implements StateStore {
     const first = space.table.size
     for (let at = 0; at < words.length; at += layout.words) {
       layout.unpack(words, values, at)
-      space.keep(values)
+      space.addUnchecked(values)
     }
     invariant(space.table.size === first + parents.length, 'all states of a journal are different')
     this.#parents.setAll(first, parents)

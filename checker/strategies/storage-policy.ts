@@ -7,41 +7,41 @@
  */
 
 import type { Space } from '../engine/space.ts'
-import type { Likeness } from '../language/model.ts'
-import type { Reduction } from '../reduction/symmetry/reduction.ts'
-import { LikenessForms } from '../reduction/view.ts'
-import type { PerState, Search } from '../search/search.ts'
-import { FormTable } from '../store/canonical-set.ts'
-import { isKept } from '../store/disk-canonical-set.ts'
-import { KeptTable, type StateStore } from '../store/disk-set.ts'
+import type { StateEquivalence } from '../language/model.ts'
+import type { SymmetryReduction } from '../reduction/symmetry/reduction.ts'
+import { ViewCanonicalizer } from '../reduction/view.ts'
+import type { StateIntArray, Search } from '../search/search.ts'
+import { CanonicalSet } from '../store/canonical-set.ts'
+import { isDiskSet } from '../store/disk-canonical-set.ts'
+import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
-import { type CompiledCheck, CompiledSearch } from '../wasm/compiled-search.ts'
-import { type CompiledOptions, CompiledStates } from '../wasm/compiled-states.ts'
-import { KeptStates } from '../wasm/external-set.ts'
+import { type WasmExpanderOptions, WasmExpander } from '../wasm/compiled-search.ts'
+import { type WasmSetOptions, WasmMemorySet } from '../wasm/compiled-states.ts'
+import { WasmExternalSet } from '../wasm/external-set.ts'
 import { tuning } from '../wasm/tuning.ts'
-import { workersWithin } from '../wasm/worker-pool.ts'
-import { HeldStates } from './memory-block-store.ts'
-import { StateBlocks } from './state-blocks.ts'
+import { limitWorkers } from '../wasm/worker-pool.ts'
+import { MemoryBlockStore } from './memory-block-store.ts'
+import { BlockStateLog } from './state-blocks.ts'
 
 /** The state width, in words, that `tuning.windowStates` assumes. */
 const windowWords = 4
 /** An upper bound on the memory per word of a state, including its share of the index and the parent pointer. */
 const bytesPerWord = 12
 
-type CompiledCounts = Pick<CompiledSearch, 'generated' | 'terminal' | 'workers'>
+type CompiledCounts = Pick<WasmExpander, 'generated' | 'terminal' | 'workers'>
 
 export class StoragePolicy {
   /** The WebAssembly expander, from the time it takes over the visited set until `stopCompiled`. */
-  compiled: CompiledSearch | null = null
+  compiled: WasmExpander | null = null
   readonly #search: Search
-  readonly #parents: PerState
-  readonly #onFinding: CompiledCheck['found']
+  readonly #parents: StateIntArray
+  readonly #onFinding: WasmExpanderOptions['found']
   readonly #workers: number
   /** Replaces the journal in a symmetric search that has none: WebAssembly supports symmetry only with an external set. */
-  readonly #memoryStore: HeldStates | null
+  readonly #memoryStore: MemoryBlockStore | null
   /** The journal's states; `null` if spilling is not allowed. */
-  readonly #disk: StateBlocks | null
+  readonly #disk: BlockStateLog | null
   readonly #isCompilable: boolean
   #isOnDisk = false
   /** Compilation is attempted once in memory and once on disk. */
@@ -49,19 +49,19 @@ export class StoragePolicy {
   #stoppedCounts: CompiledCounts = { generated: 0, terminal: 0, workers: 1 }
 
   /** Gives an empty space a canonicalizing set if the search uses symmetry or a VIEW. Otherwise the space keeps its default set. */
-  static initialize(space: Space, symmetry: Reduction | null, view: Likeness | null, reserve: (bytes: number) => void): void {
+  static initialize(space: Space, symmetry: SymmetryReduction | null, view: StateEquivalence | null, reserve: (bytes: number) => void): void {
     const { machine, boundary, table } = space
-    if (symmetry !== null) space.moveTo(symmetry.table(table.layout))
-    else if (view !== null) space.moveTo(FormTable.inMemory(new LikenessForms(machine, boundary, view), table.layout, reserve))
+    if (symmetry !== null) space.replaceVisitedSet(symmetry.createVisitedSet(table.layout))
+    else if (view !== null) space.replaceVisitedSet(CanonicalSet.inMemory(new ViewCanonicalizer(machine, boundary, view), table.layout, reserve))
   }
 
-  constructor(search: Search, parents: PerState, journalStates: StateBlocks | null, onFinding: CompiledCheck['found']) {
+  constructor(search: Search, parents: StateIntArray, journalStates: BlockStateLog | null, onFinding: WasmExpanderOptions['found']) {
     const { reduction, alikeBy, journal, limits } = search
     this.#search = search
     this.#parents = parents
     this.#onFinding = onFinding
-    this.#workers = workersWithin(limits.memoryMax, search.workers ?? 1)
-    this.#memoryStore = reduction?.orbits && journal === undefined ? new HeldStates() : null
+    this.#workers = limitWorkers(limits.memoryMax, search.workers ?? 1)
+    this.#memoryStore = reduction?.orbits && journal === undefined ? new MemoryBlockStore() : null
     this.#disk = search.canSpill === true ? journalStates : null
     const hasStore = (this.#disk ?? this.#memoryStore) !== null
     this.#isCompilable = reduction === undefined ? alikeBy === undefined : reduction.orbits !== null && hasStore
@@ -103,7 +103,7 @@ export class StoragePolicy {
       this.#isOnDisk = true
       this.#hasTriedCompiling = false
     }
-    if (this.#isCompilable && !this.#hasTriedCompiling && CompiledSearch.pays(space)) {
+    if (this.#isCompilable && !this.#hasTriedCompiling && WasmExpander.isWorthwhile(space)) {
       this.compiled = this.#compile()
       this.#hasTriedCompiling = true
     }
@@ -124,10 +124,10 @@ export class StoragePolicy {
   }
 
   /** Moves the states into a WebAssembly set and returns its expander, or `null` if WebAssembly cannot handle this search. */
-  #compile(): CompiledSearch | null {
+  #compile(): WasmExpander | null {
     const { space, judge, done, journal, limits } = this.#search
     if (!space.machine.memoizes) return null
-    const compiled = new CompiledSearch({
+    const compiled = new WasmExpander({
       space,
       judge,
       done,
@@ -135,31 +135,31 @@ export class StoragePolicy {
       workers: this.#isOnDisk ? 1 : this.#workers,
       found: this.#onFinding,
       discovered: (first, parents) => this.#parents.setAll(first, parents),
-      onFull: (set) => space.moveTo(set.plain()),
+      onFull: (set) => space.replaceVisitedSet(set.plain()),
     })
     const options = compiled.visitedSetOptions(limits.reserve)
-    const store = this.#isOnDisk ? this.#disk : this.#memoryStore && new StateBlocks(space, this.#parents, this.#memoryStore)
+    const store = this.#isOnDisk ? this.#disk : this.#memoryStore && new BlockStateLog(space, this.#parents, this.#memoryStore)
     const set = store === null ? this.#createCompiledSet(options) : this.#createExternalSet(store, options)
     if (set === null) return null
-    space.moveTo(set)
+    space.replaceVisitedSet(set)
     return compiled
   }
 
-  #createCompiledSet(options: CompiledOptions): VisitedSet | null {
+  #createCompiledSet(options: WasmSetOptions): VisitedSet | null {
     const { table } = this.#search.space
     // Take all spare bits that need no extra word, because widening later discards the transition cache.
     const wider = table.layout.wider()
-    return CompiledStates.of(table, wider.words > table.layout.words ? table.layout : wider, options)
+    return WasmMemorySet.of(table, wider.words > table.layout.words ? table.layout : wider, options)
   }
 
-  #createExternalSet(store: StateStore, { questions, reserve }: CompiledOptions): VisitedSet | null {
+  #createExternalSet(store: ExternalStateLog, { questions, reserve }: WasmSetOptions): VisitedSet | null {
     const { space, reduction } = this.#search
     const { table, machine } = space
     const orbits = reduction?.orbits ?? null
     const layout =
       orbits === null ? table.layout : new StateLayout({ familyOf: machine.values.familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(layout, { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits }, isKept(table) ? table.index : null)
+    return WasmExternalSet.of(layout, { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits }, isDiskSet(table) ? table.index : null)
   }
 
   /** Evicts states once they fill a window, switching to a disk-backed set first if necessary. An external WebAssembly set evicts its own. */
@@ -168,10 +168,10 @@ export class StoragePolicy {
     const { table } = space
     const store = this.#disk
     const fillsWindow = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
-    if (isKept(table) && fillsWindow(table.index.states.recent)) table.flush()
+    if (isDiskSet(table) && fillsWindow(table.index.states.recent)) table.flush()
     if (table.isExternal || !fillsWindow(size) || store === null) return
     store.flush()
     const layout = table.layout.wider()
-    space.moveTo(reduction?.table(layout, store) ?? new KeptTable(layout, store, limits.reserve, null))
+    space.replaceVisitedSet(reduction?.createVisitedSet(layout, store) ?? new DiskVisitedSet(layout, store, limits.reserve, null))
   }
 }

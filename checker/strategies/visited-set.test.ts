@@ -1,15 +1,15 @@
 /** Conformance tests for the `VisitedSet` contract. They are in this layer because it may import every implementation. */
 import { describe, expect, it } from 'vitest'
-import { type Forms, FormTable } from '../store/canonical-set.ts'
-import { isKept, KeptFormTable } from '../store/disk-canonical-set.ts'
-import { KeptTable, type StateStore } from '../store/disk-set.ts'
+import { type Canonicalizer, CanonicalSet } from '../store/canonical-set.ts'
+import { isDiskSet, DiskCanonicalSet } from '../store/disk-canonical-set.ts'
+import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
-import { StateTable } from '../store/tree-compressed-set.ts'
+import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { setForTest } from '../testing/settings.ts'
-import { CompiledStates, isCompiledSet } from '../wasm/compiled-states.ts'
-import { KeptStates } from '../wasm/external-set.ts'
-import type { EngineQuestions } from '../wasm/module.ts'
+import { WasmMemorySet, isCompiledSet } from '../wasm/compiled-states.ts'
+import { WasmExternalSet } from '../wasm/external-set.ts'
+import type { HostCallbacks } from '../wasm/module.ts'
 import { tuning } from '../wasm/tuning.ts'
 
 const slots = 5
@@ -17,7 +17,7 @@ const reserve = (): void => {}
 const unexpected = (): never => {
   throw new Error('a visited set must not call the engine')
 }
-const questions: EngineQuestions = {
+const questions: HostCallbacks = {
   askSuccessors: unexpected,
   askArguments: unexpected,
   askOperation: unexpected,
@@ -27,10 +27,10 @@ const questions: EngineQuestions = {
   askVerdict: unexpected,
 }
 
-type CreateSet = (layout: StateLayout, store: StateStore) => VisitedSet | null
+type CreateSet = (layout: StateLayout, store: ExternalStateLog) => VisitedSet | null
 
 /** Drives a set with unpacked states, and acts as its external store. All slots belong to one family of `valueCount` values. */
-class Harness implements StateStore {
+class Harness implements ExternalStateLog {
   valueCount = 8
   set: VisitedSet
   readonly #stored: Int32Array[] = []
@@ -57,7 +57,7 @@ class Harness implements StateStore {
 
   /** Does what the search does between batches, which lets an external set evict its recent states. */
   endBatch(): void {
-    if (isKept(this.set)) this.set.flush()
+    if (isDiskSet(this.set)) this.set.flush()
     else if (isCompiledSet(this.set)) this.set.makeRoom(1)
   }
 
@@ -83,21 +83,21 @@ class Harness implements StateStore {
   }
 }
 
-const identity = (layout: StateLayout): Forms => ({ layout: layout.wider(), size: 1, formOf: (state) => state })
+const identity = (layout: StateLayout): Canonicalizer => ({ layout: layout.wider(), size: 1, canonicalize: (state) => state })
 const external =
   (isOnDisk: boolean, bucketBytesMax = tuning.bucketBytesMax): CreateSet =>
   (layout, store) => {
     setForTest(tuning, { windowStates: 128, bucketBytesMax })
-    return KeptStates.of(layout, { store, isOnDisk, orbits: null, questions, reserve }, null)
+    return WasmExternalSet.of(layout, { store, isOnDisk, orbits: null, questions, reserve }, null)
   }
 
 const implementations: Record<string, CreateSet> = {
-  'tree-compressed': (layout) => new StateTable(layout, reserve),
-  disk: (layout, store) => new KeptTable(layout, store, reserve, null),
-  canonical: (layout) => FormTable.inMemory(identity(layout), layout, reserve),
-  'canonical on disk': (layout, store) => new KeptFormTable(identity(layout), layout, store, reserve, null),
+  'tree-compressed': (layout) => new TreeCompressedSet(layout, reserve),
+  disk: (layout, store) => new DiskVisitedSet(layout, store, reserve, null),
+  canonical: (layout) => CanonicalSet.inMemory(identity(layout), layout, reserve),
+  'canonical on disk': (layout, store) => new DiskCanonicalSet(identity(layout), layout, store, reserve, null),
   WebAssembly: (layout) =>
-    CompiledStates.of(new StateTable(layout, reserve), layout, { questions, reserve, forget: () => {}, helpers: () => null, places: 0 }),
+    WasmMemorySet.of(new TreeCompressedSet(layout, reserve), layout, { questions, reserve, forget: () => {}, helpers: () => null, places: 0 }),
   'WebAssembly, external, with a compact hash set': external(false),
   'WebAssembly, external, with a fingerprint index': external(true, 0),
 }

@@ -5,20 +5,20 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { finish } from '../../core/in-slices.ts'
 import { effort } from '../../core/testing/effort.ts'
-import { check, walkShares } from '../check.ts'
+import { check, runWalkBatches } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import { planSearch } from '../plan.ts'
 import { randomModel } from '../testing/random-model.ts'
 import type { CheckOptions } from './check-options.ts'
-import { blocks, type WalkShare } from './walks.ts'
+import { batchSize, type WalkBatch } from './walks.ts'
 
-const { walks: usual } = blocks
+const { walks: usual } = batchSize
 afterEach(() => {
-  blocks.walks = usual
+  batchSize.walks = usual
 })
 
-function found(model: Model, options: CheckOptions): unknown {
+function outcomeOf(model: Model, options: CheckOptions): unknown {
   try {
     const result = check(model, options)
     return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns', 'workers')
@@ -29,12 +29,12 @@ function found(model: Model, options: CheckOptions): unknown {
 }
 
 /** Deals all batches round-robin to simulated threads, even those after a finding. A thread that throws returns no batches. */
-function shared(model: Model, options: CheckOptions, threads: number): readonly (readonly WalkShare[])[] {
-  const count = Math.ceil((options.walks ?? 0) / blocks.walks)
+function runOnThreads(model: Model, options: CheckOptions, threads: number): readonly (readonly WalkBatch[])[] {
+  const count = Math.ceil((options.walks ?? 0) / batchSize.walks)
   return Array.from({ length: threads }, (_, thread) => {
-    const own = Array.from({ length: count }, (_, block) => block).filter((block) => block % threads === thread)
+    const assigned = Array.from({ length: count }, (_, block) => block).filter((block) => block % threads === thread)
     try {
-      return structuredClone(finish(walkShares(model, options, { next: () => own.shift() ?? null, end: () => {} })))
+      return structuredClone(finish(runWalkBatches(model, options, { next: () => assigned.shift() ?? null, end: () => {} })))
     } catch (error) {
       if (isUserError(error)) return []
       throw error
@@ -44,7 +44,7 @@ function shared(model: Model, options: CheckOptions, threads: number): readonly 
 
 describe.each(['random', 'pct'] as const)('%s', (strategy) => {
   it.each([1, 2, 3])('returns the same result on %i threads as without batches', (threads) => {
-    blocks.walks = 4
+    batchSize.walks = 4
     fc.assert(
       fc.property(randomModel, fc.nat(), ({ model }, seed) => {
         const options = { strategy, seed, walks: 22, maxDepth: 8 }
@@ -54,8 +54,8 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
           fc.pre(!isUserError(error))
           throw error
         }
-        const walked = { threads: shared(model, options, threads), ms: 0 }
-        expect(found(model, { ...options, walked })).toEqual(found(model, options))
+        const walked = { threads: runOnThreads(model, options, threads), ms: 0 }
+        expect(outcomeOf(model, { ...options, walked })).toEqual(outcomeOf(model, options))
       }),
       { numRuns: effort(40) },
     )

@@ -8,12 +8,12 @@ import { Space } from '../engine/space.ts'
 import { Findings } from '../search/findings.ts'
 import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
-import { type How, traceOf } from '../search/traces.ts'
-import type { SharedWalks, WalkShare } from './walks.ts'
-import { blocks, type WalkExploration } from './walks.ts'
+import { type SearchProvenance, traceOf } from '../search/traces.ts'
+import type { ParallelWalks, WalkBatch } from './walks.ts'
+import { batchSize, type WalkExploration } from './walks.ts'
 
 /** Distributes batch numbers among threads. */
-export interface WalkTurns {
+export interface BatchQueue {
   /** Claims the next batch; returns `null` if no more are needed. */
   next(): number | null
   /** Declares that no later batch is needed. */
@@ -21,73 +21,73 @@ export interface WalkTurns {
 }
 
 /** Runs batches until the queue is empty. Each batch has its own visited set, but all share the machine and its caches. */
-export function* shareWalks(
+export function* runBatches(
   search: Search,
-  turns: WalkTurns,
-  how: How,
+  queue: BatchQueue,
+  provenance: SearchProvenance,
   walk: (search: Search, first: number) => Generator<Progress, WalkExploration, void>,
-): Generator<Progress, WalkShare[], void> {
+): Generator<Progress, WalkBatch[], void> {
   const { machine } = search.space
-  const shares: WalkShare[] = []
-  let known = machine.values.sizes().map(() => 0)
+  const batches: WalkBatch[] = []
+  let reportedValues = machine.values.sizes().map(() => 0)
   let runs = 0
-  for (let block = turns.next(); block !== null; block = turns.next()) {
+  for (let block = queue.next(); block !== null; block = queue.next()) {
     const space = new Space(machine, search.limits.reserve)
     const findings = new Findings(1, (property) => search.judge.retire(property), { space, witness: search.findings.witness })
-    const own = { ...search, space, findings }
+    const batchSearch = { ...search, space, findings }
     let walked: WalkExploration
     try {
-      walked = yield* walk(own, block * blocks.walks)
+      walked = yield* walk(batchSearch, block * batchSize.walks)
     } catch {
       // Do not throw here, since an earlier batch may have a counterexample. If none has, the coordinator reruns this batch and gets the
       // error.
-      turns.end()
+      queue.end()
       break
     }
     const { limit, walks, generated, depth, ends, reached } = walked
-    if (limit !== 'walks') turns.end()
+    if (limit !== 'walks') queue.end()
     const { layout, size } = space.table
     const words = new Int32Array(size * layout.words)
     for (let state = 0; state < size; state++) space.table.get(state, words.subarray(state * layout.words, (state + 1) * layout.words))
-    shares.push({
+    batches.push({
       block,
       walks: walks ?? 0,
       limit: limit === 'walks' ? null : limit,
       generated,
       depth,
-      values: known.map((from, family) => [...machine.values.valuesOf(family, from)]),
+      values: reportedValues.map((from, family) => [...machine.values.valuesOf(family, from)]),
       bits: layout.bits,
       words,
       ends: [...ends],
       found: [...findings.first.values()].map((found) => ({
         ...found,
-        place: { state: found.place.state, trace: traceOf(found, own, null, how) },
+        place: { state: found.place.state, trace: traceOf(found, batchSearch, null, provenance) },
       })),
       reached,
       outside: space.cut,
       enabled: space.enabled,
       taken: space.taken,
-      effective: [...machine.successors.entries.effective],
+      effective: [...machine.successors.entries.effectiveActions],
       missing: new Map(machine.memo.tracker.missing),
       modelRuns: machine.memo.runs - runs,
     })
-    known = machine.values.sizes()
+    reportedValues = machine.values.sizes()
     runs = machine.memo.runs
   }
-  return shares
+  return batches
 }
 
 /**
  * Merges batches into a search in order, up to the first missing one. Translates each thread's value and state IDs to those of the search.
  */
-export function* takeShares({ space, findings }: Search, { threads }: Pick<SharedWalks, 'threads'>): Generator<WalkShare, void, void> {
+export function* mergeBatches({ space, findings }: Search, { threads }: Pick<ParallelWalks, 'threads'>): Generator<WalkBatch, void, void> {
   const { machine } = space
   const { values, memo } = machine
-  const shares = threads.flatMap((all) => {
+  const batches = threads.flatMap((all) => {
     const ids: number[][] = values.sizes().map(() => [])
     return all.map((share) => ({ share, ids }))
   })
-  const inOrder = sortBy(shares, ({ share }) => share.block)
+  const inOrder = sortBy(batches, ({ share }) => share.block)
   for (const [block, { share, ids }] of inOrder.entries()) {
     if (share.block !== block) return
     for (const [family, added] of share.values.entries()) {
@@ -99,13 +99,13 @@ export function* takeShares({ space, findings }: Search, { threads }: Pick<Share
     const states: number[] = []
     for (let at = 0; at < share.words.length; at += layout.words) {
       layout.unpack(share.words, vector, at)
-      states.push(space.keep(vector.map((id, slot) => ids[values.familyOf[slot] as number]?.[id] as number)))
+      states.push(space.addUnchecked(vector.map((id, slot) => ids[values.familyOf[slot] as number]?.[id] as number)))
     }
     for (const found of share.found) findings.add({ ...found, place: { ...found.place, state: states[found.place.state] as number } })
     space.cut += share.outside
     for (const [action, count] of share.enabled.entries()) space.enabled[action] = (space.enabled[action] as number) + count
     for (const [action, count] of share.taken.entries()) space.taken[action] = (space.taken[action] as number) + count
-    for (const action of share.effective) machine.successors.entries.effective.add(action)
+    for (const action of share.effective) machine.successors.entries.effectiveActions.add(action)
     for (const [name, missing] of share.missing) if (!memo.tracker.missing.has(name)) memo.tracker.missing.set(name, missing)
     memo.runs += share.modelRuns
     yield { ...share, ends: share.ends.map((state) => states[state] as number) }

@@ -9,11 +9,11 @@ import { type Random, seeded } from '../../core/random.ts'
 import { outside } from '../engine/space.ts'
 import { isLiveness } from '../language/properties.ts'
 import type { Strategy, Trace } from '../language/trace.ts'
-import { lassosAmong } from '../liveness/sampled.ts'
-import type { Missing } from '../memo/tracking.ts'
-import type { Found } from '../search/findings.ts'
+import { findSampledLassos } from '../liveness/sampled.ts'
+import type { MissingMember } from '../memo/tracking.ts'
+import type { SearchFinding } from '../search/findings.ts'
 import type { Guarantee, Limit, Progress } from '../search/result.ts'
-import { type Exploration, judgeTerminal, ProgressTimer, progressOf, type Search } from '../search/search.ts'
+import { type Exploration, checkDeadlock, ProgressTimer, progressOf, type Search } from '../search/search.ts'
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
@@ -38,7 +38,7 @@ export interface Scheduler {
 }
 
 /** Maxima and flags over all walks, from which PCT computes its guarantee. */
-export interface Reached {
+export interface WalkMaxima {
   chains: number
   steps: number
   passesMessages: boolean
@@ -49,7 +49,7 @@ export interface Reached {
  * The number of walks per batch. A batch depends only on the seed and its number, so batches can run on any thread. Smaller batches would
  * finish before another thread had started. Tests lower this.
  */
-export const blocks: { walks: number } = { walks: 10_000 }
+export const batchSize: { walks: number } = { walks: 10_000 }
 
 export interface WalkSearchOptions {
   readonly seed: number
@@ -57,7 +57,7 @@ export interface WalkSearchOptions {
   readonly first?: number
   readonly walks: number
   /** Batches that other threads have completed, in order from the first. `workers` is the number of those threads. */
-  readonly shares: Iterable<WalkShare>
+  readonly shares: Iterable<WalkBatch>
   readonly workers: number
   readonly maxDepth: number
   readonly strategy: Strategy
@@ -66,22 +66,22 @@ export interface WalkSearchOptions {
 export interface WalkExploration extends Exploration {
   /** The terminal states that walks have reached. */
   readonly ends: ReadonlySet<number>
-  readonly reached: Reached
+  readonly reached: WalkMaxima
 }
 
 export function* walk(
   search: Search,
   options: WalkSearchOptions,
-  schedulerOf: (random: Random, reached: Reached) => Scheduler,
+  schedulerOf: (random: Random, reached: WalkMaxima) => Scheduler,
 ): Generator<Progress, WalkExploration, void> {
   const { space, judge, findings, limits } = search
   const { table } = space
-  const reached: Reached = { chains: 1, steps: 1, passesMessages: false, hasFallen: false }
+  const reached: WalkMaxima = { chains: 1, steps: 1, passesMessages: false, hasFallen: false }
   let random = seeded(0)
   let scheduler = schedulerOf(random, reached)
   const candidatesOf = candidateReader(search)
   const terminal = new Set<number>()
-  const pacer = new ProgressTimer()
+  const timer = new ProgressTimer()
   let generated = 0
   let deepest = 0
   let walks = options.first ?? 0
@@ -95,19 +95,19 @@ export function* walk(
     generated++
     deepest = Math.max(deepest, depth)
     if (state < known) return false
-    const found = judge.judge(space.peek(state))
-    if (found.length > 0) findings.states(found, depth, { state, walk: { initial: path.initial, instances: [...path.instances] } })
+    const found = judge.check(space.peek(state))
+    if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: { initial: path.initial, instances: [...path.instances] } })
     return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
   const pause = function* (): Generator<Progress, void, void> {
     if (table.size > limits.maxStates) limit = 'states'
-    if (!pacer.due()) return
+    if (!timer.due()) return
     yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
     limit = limits.exceeded() ?? limit
   }
-  const oneWalk = function* (): Generator<Progress, void, void> {
-    if (walks % blocks.walks === 0) {
-      random = seeded(seedOf(options.seed) ^ Math.imul(walks / blocks.walks, 0x85ebca6b))
+  const runWalk = function* (): Generator<Progress, void, void> {
+    if (walks % batchSize.walks === 0) {
+      random = seeded(foldSeed(options.seed) ^ Math.imul(walks / batchSize.walks, 0x85ebca6b))
       scheduler = schedulerOf(random, reached)
     }
     const initial = random(search.initial.length)
@@ -118,7 +118,7 @@ export function* walk(
     const path = { initial, instances: [] as number[] }
     if (arrive(state, known, 1, path)) return
     scheduler.start()
-    const been = new Set([state])
+    const seenInWalk = new Set([state])
     while (path.instances.length < options.maxDepth) {
       yield* pause()
       if (limit !== null) return
@@ -127,14 +127,14 @@ export function* walk(
       const depth = path.instances.length + 1
       if (candidates.length === 0) {
         terminal.add(state)
-        judgeTerminal(search, space.values, depth, { state, walk: { initial, instances: [...path.instances] } })
+        checkDeadlock(search, space.values, depth, { state, walk: { initial, instances: [...path.instances] } })
         return
       }
       const before = table.size
       const step = takeStep(search, scheduler, candidates)
       if (step === null) return
-      scheduler.taken(step.candidate, step.state === state ? 'nowhere' : been.has(step.state) ? 'back' : 'on')
-      been.add(step.state)
+      scheduler.taken(step.candidate, step.state === state ? 'nowhere' : seenInWalk.has(step.state) ? 'back' : 'on')
+      seenInWalk.add(step.state)
       path.instances.push(step.candidate.instance)
       const failed = failuresAt(search, step.candidate.position)
       for (const { property, message } of failed) {
@@ -154,7 +154,7 @@ export function* walk(
 
   const lookForLassos = function* (): Generator<Progress, void, void> {
     const how = { strategy: options.strategy, seed: options.seed }
-    const sampled = yield* lassosAmong(search, { initial: initialStates, depth: deepest, how })
+    const sampled = yield* findSampledLassos(search, { initial: initialStates, depth: deepest, how })
     lassos = sampled.lassos
     limit ??= sampled.limit
   }
@@ -171,13 +171,13 @@ export function* walk(
       reached.passesMessages ||= share.reached.passesMessages
       reached.hasFallen ||= share.reached.hasFallen
       if (enough()) break
-      if (pacer.due()) yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
+      if (timer.due()) yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
     }
     while (limit === null && search.initial.length > 0 && !enough()) {
       if (walks >= options.walks) limit = 'walks'
       yield* pause()
       if (limit !== null) break
-      yield* oneWalk()
+      yield* runWalk()
       if (limit === null) walks++
       // Search for lassos after 1, 2, 4, ... walks and after the last, so that the total cost stays proportional to that of the last
       // search.
@@ -205,7 +205,7 @@ export function* walk(
 }
 
 /** Creates a scheduler that chooses uniformly among the enabled transitions. */
-export function uniform(random: Random): Scheduler {
+export function uniformScheduler(random: Random): Scheduler {
   return { start: () => {}, choose: (candidates) => random(candidates.length), taken: () => {}, guarantee: () => null }
 }
 
@@ -214,7 +214,7 @@ function isPowerOfTwo(count: number): boolean {
 }
 
 /** Folds a safe integer into the generator's 32-bit seed, so that its high bits matter too. */
-function seedOf(seed: number): number {
+function foldSeed(seed: number): number {
   return (seed | 0) ^ Math.imul(Math.floor(seed / 2 ** 32), 0x9e3779b1)
 }
 
@@ -244,7 +244,7 @@ function failuresAt({ space }: Search, position: number): readonly { property: s
 /** Returns a function that lists the candidates of the current state. It caches them per transition list. */
 function candidateReader({ space }: Search): () => readonly WalkChoice[] {
   const { machine } = space
-  const known = new Map<number, readonly WalkChoice[]>()
+  const cache = new Map<number, readonly WalkChoice[]>()
   const describe = (list: number): readonly WalkChoice[] =>
     machine.successors.lists.positions(list).map((position) => {
       const instance = machine.successors.lists.instanceAt(position)
@@ -261,9 +261,9 @@ function candidateReader({ space }: Search): () => readonly WalkChoice[] {
     machine.successors.lists.discard()
     const enabled = new Set<number>()
     const candidates = space.lists().flatMap((list) => {
-      const kept = machine.successors.lists.isKept(list)
-      const found = (kept ? known.get(list) : undefined) ?? describe(list)
-      if (kept) known.set(list, found)
+      const isCached = machine.successors.lists.isCached(list)
+      const found = (isCached ? cache.get(list) : undefined) ?? describe(list)
+      if (isCached) cache.set(list, found)
       return found
     })
     for (const { instance } of candidates) enabled.add(machine.actions.instances[instance]?.action as number)
@@ -277,7 +277,7 @@ function messageKey(slot: number, argument: unknown): string {
 }
 
 /** The serializable result of one batch of walks. State and value IDs are local to the thread that ran it. */
-export interface WalkShare extends Pick<WalkExploration, 'generated' | 'depth'> {
+export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth'> {
   readonly block: number
   readonly walks: number
   /** The limit that cut the batch short, if any. */
@@ -288,20 +288,20 @@ export interface WalkShare extends Pick<WalkExploration, 'generated' | 'depth'> 
   readonly bits: readonly number[]
   readonly words: Int32Array
   readonly ends: readonly number[]
-  readonly found: readonly Found[]
-  readonly reached: Reached
+  readonly found: readonly SearchFinding[]
+  readonly reached: WalkMaxima
   readonly outside: number
   readonly enabled: Float64Array
   readonly taken: Float64Array
   readonly effective: readonly number[]
-  readonly missing: ReadonlyMap<string, Missing>
+  readonly missing: ReadonlyMap<string, MissingMember>
   readonly modelRuns: number
 }
 
 /** The batches of a parallel run, to be merged by the coordinator. */
-export interface SharedWalks {
+export interface ParallelWalks {
   /** The batches of each thread, in the order in which it ran them. */
-  readonly threads: readonly (readonly WalkShare[])[]
+  readonly threads: readonly (readonly WalkBatch[])[]
   /** The elapsed time, which counts towards the time limit. */
   readonly ms: number
 }

@@ -9,7 +9,7 @@ import type { CompositeSlot, FamilySlot, Slot } from '../language/slots.ts'
 import type { Layout } from '../language/state.ts'
 
 /** Returns the model with its properties replaced by one that adds each state's key to `seen`. */
-export function observing(model: Model, seen: Set<string>): Model {
+export function withStateObserver(model: Model, seen: Set<string>): Model {
   const properties: Model['spec']['properties'] = (_on, c, bug) => {
     const layout = model.spec.state(c, bug)
     return {

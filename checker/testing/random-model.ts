@@ -8,7 +8,7 @@ import * as language from '../index.ts'
 import { setAmong } from '../language/slots.ts'
 import { type Code, code, oneOf, type SlotName, slotNames, text } from './random-code.ts'
 import { type Grammar, grammar } from './random-grammar.ts'
-import { both, type Statement } from './random-statements.ts'
+import { conjoin, type Statement } from './random-statements.ts'
 
 export interface RandomModel {
   readonly source: string
@@ -55,14 +55,14 @@ function definition(slots: readonly SlotName[]): Code {
   const declared = fc.tuple(...slots.map((name) => declaration(name).map((slot) => `${name}: ${slot}`)))
   const properties = fc.array(property(slots, written), { maxLength: 4 })
   const m = text('2', '3')
-  const likely = code`!(${bare(written.condition)} && ${bare(written.condition)})`
+  const likely = code`!(${withoutArguments(written.condition)} && ${withoutArguments(written.condition)})`
   const initially = optional(likely, [1, 9])
   const boundary = optional(likely, [1, 9])
-  const done = optional(bare(written.condition), [1, 3])
+  const done = optional(withoutArguments(written.condition), [1, 3])
   return fc.record({ m, declared, actions, received, properties, initially, boundary, done }).map((d) => {
     const all = [...d.actions, ...(d.received ? [d.received] : [])]
     const layout = [...d.declared, ...(slots.includes('net') ? ['sent: cell(0)'] : [])]
-    const inside = all.map((each) => each.boundary).reduce(both, d.boundary)
+    const inside = all.map((each) => each.boundary).reduce(conjoin, d.boundary)
     return [
       'defineModel({',
       "  name: 'random', about: '',",
@@ -85,7 +85,7 @@ function definition(slots: readonly SlotName[]): Code {
 /** Generates a model like `definition`, with liveness properties and random fairness. */
 function livenessDefinition(slots: readonly SlotName[]): Code {
   const { condition } = grammar(slots)
-  const test = bare(condition)
+  const test = withoutArguments(condition)
   const claim = oneOf(
     code`on.eventually('e', (s) => ${test})`,
     code`on.leadsTo('l', (s) => ${test}, (s) => ${test})`,
@@ -95,10 +95,10 @@ function livenessDefinition(slots: readonly SlotName[]): Code {
   const fairness = text('', " fair: 'weak',", " fair: 'strong',", " fair: 'each',", " fair: 'process',")
   const mixed = fc.array(fairness, { minLength: 5, maxLength: 5, size: 'max' })
   // Process fairness is only exercised when several actions have it.
-  const alike = fairness.map((one) => Array.from({ length: 5 }, () => one))
+  const uniform = fairness.map((one) => Array.from({ length: 5 }, () => one))
   const steps = code`  fair: (c) => ({ f: { ${text('weak', 'strong')}: (before, after) => ((s) => ${test})(before) && ((s) => ${test})(after) } }),`
   return fc
-    .tuple(definition(slots), fc.array(claim, { minLength: 1, maxLength: 4 }), fc.oneof(mixed, alike), optional(steps, [1, 2]))
+    .tuple(definition(slots), fc.array(claim, { minLength: 1, maxLength: 4 }), fc.oneof(mixed, uniform), optional(steps, [1, 2]))
     .map(([source, claims, fair, fairSteps]) => {
       const lines = source.split('\n')
       const declared = lines
@@ -118,11 +118,11 @@ function livenessDefinition(slots: readonly SlotName[]): Code {
 }
 
 /** Replaces the argument placeholders with 0, for code outside actions. */
-function bare(fragment: Code): Code {
-  return fragment.map(bareOf)
+function withoutArguments(fragment: Code): Code {
+  return fragment.map(replaceArguments)
 }
 
-function bareOf(source: string): string {
+function replaceArguments(source: string): string {
   return source.replaceAll('$e', '0').replaceAll('$x', '0').replaceAll('$X', '0')
 }
 
@@ -180,17 +180,17 @@ function action({ condition, statement, domain }: Grammar): fc.Arbitrary<Stateme
       const e = a.each === '' ? '0' : a.each.startsWith('ids') ? 'e' : 'num(e)'
       const withEach = (source: string): string => source.replaceAll('$e', e)
       const fill = (source: string): string =>
-        a.domain ? withEach(source).replaceAll('$x', 'num(x)').replaceAll('$X', 'x') : bareOf(withEach(source))
+        a.domain ? withEach(source).replaceAll('$x', 'num(x)').replaceAll('$X', 'x') : replaceArguments(withEach(source))
       const fields = [
         ...(a.each ? [`each: ${a.each}`] : []),
-        ...(a.domain ? [`over: (${a.each ? 's, e' : 's'}) => ${bareOf(withEach(a.domain.over))}`] : []),
+        ...(a.domain ? [`over: (${a.each ? 's, e' : 's'}) => ${replaceArguments(withEach(a.domain.over))}`] : []),
         ...guarded(a.statements, a.when, (source) => `(${parameters}) => ${fill(source)}`),
         `then: (${parameters}) => { ${fill([...(a.takes && a.domain?.take ? [a.domain.take] : []), ...a.statements.map((each) => each.text)].join('; '))} }`,
       ]
       return {
         text: `on.action({ ${fields.join(', ')} })`,
         guard: '',
-        boundary: a.statements.map((each) => each.boundary).reduce(both, ''),
+        boundary: a.statements.map((each) => each.boundary).reduce(conjoin, ''),
       }
     })
 }
@@ -205,18 +205,18 @@ function receive({ condition, statement }: Grammar): fc.Arbitrary<Statement> {
       return {
         text: `on.receive('net', { ${fields.join(', ')} })`,
         guard: '',
-        boundary: statements.map((each) => each.boundary).reduce(both, ''),
+        boundary: statements.map((each) => each.boundary).reduce(conjoin, ''),
       }
     })
 }
 
 function guarded(statements: readonly Statement[], when: string, fill: (source: string) => string): string[] {
-  const guard = statements.map((each) => each.guard).reduce(both, when)
+  const guard = statements.map((each) => each.guard).reduce(conjoin, when)
   return guard === '' ? [] : [`when: ${fill(guard)}`]
 }
 
 function property(slots: readonly SlotName[], { condition, expression }: Grammar): Code {
-  const [test, value] = [bare(condition), bare(expression)]
+  const [test, value] = [withoutArguments(condition), withoutArguments(expression)]
   const unlikely = code`!(${test} && ${test})`
   const cells = slots.filter((name) => ['n', 'mode', 'rec', 'list', 'rows', 'map', 'any', 'num', 'node'].includes(name))
   const steps = (): Code =>

@@ -24,11 +24,11 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
   const at = (count: number): Code => index(count, e)
   switch (name) {
     case 'n':
-      return does(code`s.n = ${v}`, 's.n = (s.n + 1) % c.m', 's.n = 0')
+      return plainStatements(code`s.n = ${v}`, 's.n = (s.n + 1) % c.m', 's.n = 0')
     case 'mode':
-      return does(code`s.mode = (${e}) > 0 ? 'a' : null`, "s.mode = 'bb'")
+      return plainStatements(code`s.mode = (${e}) > 0 ? 'a' : null`, "s.mode = 'bb'")
     case 'rec':
-      return does(
+      return plainStatements(
         code`s.rec.a = ${v}`,
         code`s.rec.b.c = ${v}`,
         code`s.rec.b.d[${at(2)}] = ${v}`,
@@ -50,7 +50,7 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         's.rec.b.d.forEach((v, i) => { s.rec.b.d[i] = (v + i) % c.m })',
       )
     case 'list':
-      return does(
+      return plainStatements(
         code`s.list = ${list}`,
         code`if (s.list.length < 2) s.list.push(${v})`,
         's.list.pop()',
@@ -62,7 +62,7 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         code`s.list = s.list.filter((v) => v !== ${e})`,
       )
     case 'rows':
-      return does(
+      return plainStatements(
         code`s.rows[${at(2)}].v = ${v}`,
         code`s.rows[${at(2)}] = { v: ${v} }`,
         code`for (const row of s.rows) row.v = ${v}`,
@@ -80,7 +80,7 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         's.rows[$e % 2].v = (s.rows[$e % 2].v + 1) % c.m',
       )
     case 'map':
-      return does(
+      return plainStatements(
         code`s.map.x = ${v}`,
         code`s.map.y = ${v}`,
         code`delete s.map.x; s.map.x = ${v}`,
@@ -97,9 +97,9 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         'if (s.map.z) s.map.z.n = (s.map.z.n + 1) % c.m',
       )
     case 'any':
-      return does(code`s.any = ${element}`, code`s.any = [${v}, null]`, code`if (isRecord(s.any)) s.any.c = ${v}`, 's.any = { c: 1 }')
+      return plainStatements(code`s.any = ${element}`, code`s.any = [${v}, null]`, code`if (isRecord(s.any)) s.any.c = ${v}`, 's.any = { c: 1 }')
     case 'num':
-      return does(
+      return plainStatements(
         code`s.num[${at(3)}] = ${v}`,
         code`s.num[${at(3)}] = s.num[${at(3)}]`,
         '[s.num[0], s.num[1]] = [s.num[1], s.num[0]]',
@@ -107,7 +107,7 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         's.num.forEach((_, i) => { s.num[i] = 0 })',
       )
     case 'node':
-      return does(
+      return plainStatements(
         code`s.node[${at(2)}].a = ${v}`,
         code`s.node[${at(2)}].b.d[${at(2)}] = ${v}`,
         code`s.node[${at(2)}] = ${rec}`,
@@ -123,19 +123,19 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
       )
     case 'bag':
       return [
-        ...grows('s.bag.size < 3', code`s.bag.add(${element})`),
-        ...does(
+        ...growingStatements('s.bag.size < 3', code`s.bag.add(${element})`),
+        ...plainStatements(
           bursts(element, (a, b) => `s.bag.add(${a}); s.bag.add(${b}); s.bag.remove(${a})`),
           removal('bag', fc.constant(''), element),
           'for (const m of s.bag) s.bag.remove(m)',
         ),
       ]
     case 'bags':
-      return [...grows('s.bags.every((b) => b.size < 2)', code`s.bags[${at(2)}].add(${element})`), ...does(removal('bags', at(2), element))]
+      return [...growingStatements('s.bags.every((b) => b.size < 2)', code`s.bags[${at(2)}].add(${element})`), ...plainStatements(removal('bags', at(2), element))]
     case 'queue':
       return [
-        ...grows('s.queue.length < 3', code`s.queue.push(${element})`),
-        ...does(
+        ...growingStatements('s.queue.length < 3', code`s.queue.push(${element})`),
+        ...plainStatements(
           bursts(element, (a, b) => `s.queue.push(${a}); s.queue.push(${b}); s.queue.shift(); s.queue.shift()`),
           'if (s.queue.length > 0) s.queue.shift()',
           'if (s.queue.first !== undefined) { s.queue.push(s.queue.first); s.queue.shift() }',
@@ -143,24 +143,24 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
       ]
     case 'queues':
       return [
-        ...grows('s.queues.every((q) => q.length < 2)', code`s.queues[${at(2)}].push(${element})`),
-        ...does('if (s.queues[$e % 2].length > 0) s.queues[$e % 2].shift()'),
+        ...growingStatements('s.queues.every((q) => q.length < 2)', code`s.queues[${at(2)}].push(${element})`),
+        ...plainStatements('if (s.queues[$e % 2].length > 0) s.queues[$e % 2].shift()'),
       ]
     case 'set':
       return [
-        ...grows('s.set.size < 3', code`s.set.add(${element})`),
-        ...does(
+        ...growingStatements('s.set.size < 3', code`s.set.add(${element})`),
+        ...plainStatements(
           code`s.set.delete(${element})`,
           bursts(element, (a, b) => `s.set.add(${a}); s.set.delete(${b})`),
         ),
       ]
     case 'sets':
       return [
-        ...grows('s.sets.every((t) => t.size < 2)', code`s.sets[${at(2)}].add(${element})`),
-        ...does(code`s.sets[${at(2)}].delete(${element})`),
+        ...growingStatements('s.sets.every((t) => t.size < 2)', code`s.sets[${at(2)}].add(${element})`),
+        ...plainStatements(code`s.sets[${at(2)}].delete(${element})`),
       ]
     case 'net':
-      return grows(
+      return growingStatements(
         's.sent < 2',
         code`s.sent += 1; s.net.send(${at(2)}, 1 - ${at(2)}, ${element})`,
         code`s.sent += 1; s.net.broadcast(${at(2)}, ${element})`,
@@ -179,29 +179,29 @@ function copies(has: (name: SlotName) => boolean, e: Code): fc.Arbitrary<Stateme
   const at = index(2, e)
   return [
     ...(has('rec') && has('node')
-      ? does(code`s.node[${at}] = s.rec`, code`s.rec.b = s.node[${at}].b`, code`s.node[${at}].b = s.rec.b`)
+      ? plainStatements(code`s.node[${at}] = s.rec`, code`s.rec.b = s.node[${at}].b`, code`s.node[${at}].b = s.rec.b`)
       : []),
-    ...(has('rec') && has('any') ? does('s.any = s.rec.b', 's.any = [s.rec.b, s.rec.a]', 's.any = { ...s.rec.b }') : []),
-    ...(has('list') && has('rec') ? does('s.list = s.rec.b.d', 's.list = [...s.rec.b.d]') : []),
-    ...(has('any') && has('queue') ? does('s.any = s.queue.first ?? null') : []),
-    ...(has('any') && has('rows') ? does('s.any = s.rows.find((row) => row.v > 0) ?? null') : []),
+    ...(has('rec') && has('any') ? plainStatements('s.any = s.rec.b', 's.any = [s.rec.b, s.rec.a]', 's.any = { ...s.rec.b }') : []),
+    ...(has('list') && has('rec') ? plainStatements('s.list = s.rec.b.d', 's.list = [...s.rec.b.d]') : []),
+    ...(has('any') && has('queue') ? plainStatements('s.any = s.queue.first ?? null') : []),
+    ...(has('any') && has('rows') ? plainStatements('s.any = s.rows.find((row) => row.v > 0) ?? null') : []),
     ...(has('queue') && has('bag')
-      ? grows('s.bag.size < 3', text('if (s.queue.length > 0) { s.bag.add(s.queue.first); s.queue.shift() }'))
+      ? growingStatements('s.bag.size < 3', text('if (s.queue.length > 0) { s.bag.add(s.queue.first); s.queue.shift() }'))
       : []),
-    ...(has('bag') && has('set') ? grows('s.set.size < 3', text('for (const m of s.bag) s.set.add(m)')) : []),
+    ...(has('bag') && has('set') ? growingStatements('s.set.size < 3', text('for (const m of s.bag) s.set.add(m)')) : []),
   ]
 }
 
 function conditional(simple: fc.Arbitrary<Statement>, condition: Code): fc.Arbitrary<Statement> {
   const branches = fc.tuple(condition, simple, simple).map(([test, yes, no]) => ({
     text: `if (${test}) { ${yes.text} } else { ${no.text} }`,
-    guard: both(yes.guard, no.guard),
-    boundary: both(yes.boundary, no.boundary),
+    guard: conjoin(yes.guard, no.guard),
+    boundary: conjoin(yes.boundary, no.boundary),
   }))
   return fc.oneof({ weight: 4, arbitrary: simple }, { weight: 1, arbitrary: branches })
 }
 
-function does(...choices: (Code | string)[]): fc.Arbitrary<Statement>[] {
+function plainStatements(...choices: (Code | string)[]): fc.Arbitrary<Statement>[] {
   return choices.map((choice) => {
     const statement = typeof choice === 'string' ? fc.constant(choice) : choice
     return statement.map((source) => ({ text: source, guard: '', boundary: '' }))
@@ -209,11 +209,11 @@ function does(...choices: (Code | string)[]): fc.Arbitrary<Statement>[] {
 }
 
 /** Generates statements that grow a slot, bounded by `hasRoom` in one of three places: an `if`, the guard or the boundary. */
-function grows(room: string, ...statements: Code[]): fc.Arbitrary<Statement>[] {
+function growingStatements(hasRoom: string, ...statements: Code[]): fc.Arbitrary<Statement>[] {
   return statements.flatMap((statement) => [
-    statement.map((source) => ({ text: `if (${room}) { ${source} }`, guard: '', boundary: '' })),
-    statement.map((source) => ({ text: source, guard: room, boundary: '' })),
-    statement.map((source) => ({ text: source, guard: '', boundary: room })),
+    statement.map((source) => ({ text: `if (${hasRoom}) { ${source} }`, guard: '', boundary: '' })),
+    statement.map((source) => ({ text: source, guard: hasRoom, boundary: '' })),
+    statement.map((source) => ({ text: source, guard: '', boundary: hasRoom })),
   ])
 }
 
@@ -230,6 +230,6 @@ function removal(bag: string, at: Code, element: Code): Code {
 }
 
 /** Returns the conjunction of two conditions, either of which may be empty. */
-export function both(a: string, b: string): string {
+export function conjoin(a: string, b: string): string {
   return a === '' || b === '' || a === b ? a || b : `${a} && ${b}`
 }

@@ -28,25 +28,25 @@ const lists: readonly RandomSymmetricModel['lists'][] = [
 ]
 
 /** @param allowAsymmetry whether generated code may single out a process */
-export function randomSymmetricModel(slips: boolean): fc.Arbitrary<RandomSymmetricModel> {
+export function randomSymmetricModel(allowAsymmetry: boolean): fc.Arbitrary<RandomSymmetricModel> {
   return fc
     .constantFrom(...lists)
     .chain((drawn) =>
-      definition(drawn, slips).map((source) => ({ source, model: compile(source), lists: drawn, [fc.toStringMethod]: () => source })),
+      definition(drawn, allowAsymmetry).map((source) => ({ source, model: compile(source), lists: drawn, [fc.toStringMethod]: () => source })),
     )
 }
 
 const k = text('0', '1', '2')
-const either = (slips: boolean, right: Code, wrong: Code): Code =>
-  slips ? fc.oneof({ weight: 9, arbitrary: right }, { weight: 1, arbitrary: wrong }) : right
+const either = (allowAsymmetry: boolean, right: Code, wrong: Code): Code =>
+  allowAsymmetry ? fc.oneof({ weight: 9, arbitrary: right }, { weight: 1, arbitrary: wrong }) : right
 
-function definition(drawn: RandomSymmetricModel['lists'], slips: boolean): Code {
+function definition(drawn: RandomSymmetricModel['lists'], allowAsymmetry: boolean): Code {
   const n = Math.max(...drawn.flat()) + 1
   const alone = Array.from({ length: n }, (_, id) => id).filter((id) => !drawn.flat().includes(id))
   // Code may name a process that is in no list, or distinguish between the lists, without breaking the symmetry.
   const named = [...alone.map((id) => `$i === ${id}`), ...(drawn.length > 1 ? ['$i < 2'] : [])]
   const condition = either(
-    slips,
+    allowAsymmetry,
     oneOf(
       code`s.at[$i] === ${k}`,
       code`s.at[$i] !== s.at[$j]`,
@@ -68,7 +68,7 @@ function definition(drawn: RandomSymmetricModel['lists'], slips: boolean): Code 
     text('$i === 1', 's.at[1] === 1', 's.owner === 0', '$i < $j'),
   )
   const statement = either(
-    slips,
+    allowAsymmetry,
     oneOf(
       code`s.at[$i] = ${k}`,
       text(
@@ -93,7 +93,7 @@ function definition(drawn: RandomSymmetricModel['lists'], slips: boolean): Code 
     text('s.owner = 1', `s.peer[$i] = ($i + 1) % ${n}`, 's.at[0] = 1', 's.seen[$i] = [$i, ...s.seen[$i]]'),
   )
   const claim = either(
-    slips,
+    allowAsymmetry,
     oneOf(
       code`s.at.every((at) => at !== ${k})`,
       code`s.owner === null || s.at[s.owner] === ${k}`,
@@ -144,7 +144,7 @@ function definition(drawn: RandomSymmetricModel['lists'], slips: boolean): Code 
       properties: fc.array(property, { minLength: 1, maxLength: 3, size: 'max' }),
       done: fc.option(claim),
       inside: fc.option(claim),
-      at: either(slips, text('0', '0', 'anyOf([0, 1])'), text('(i) => (i === 1 ? 1 : 0)')),
+      at: either(allowAsymmetry, text('0', '0', 'anyOf([0, 1])'), text('(i) => (i === 1 ? 1 : 0)')),
       sent: text('set()', `setAmong([], ids(${n}).flatMap((to) => [0, 1].map((k) => ({ to, k }))))`),
       net: text('', '', '', ', drops: 1', ", order: 'fifo'", ', duplicates: Infinity', ', partitions: 1', ', cuts: 1'),
     })
@@ -179,11 +179,11 @@ type Sent = { readonly from: number; readonly message: { readonly about: number 
 /** Returns a key for a state's orbit: the least canonical key among its permutations. */
 export function orbitOf({ shape }: Program, state: State, permutations: readonly (readonly number[])[]): string {
   const record = new Map(shape.slots.map(({ name }, slot) => [name, state[slot] as Json]))
-  return permutations.map((to) => canonicalKey([...record.keys()].map((name) => exchanged(name, record, to)))).sort()[0] as string
+  return permutations.map((to) => canonicalKey([...record.keys()].map((name) => permuteSlot(name, record, to)))).sort()[0] as string
 }
 
 /** Returns the value of a slot after each process p is renamed to `to[p]`. */
-function exchanged(name: string, record: ReadonlyMap<string, Json>, to: readonly number[]): Json {
+function permuteSlot(name: string, record: ReadonlyMap<string, Json>, to: readonly number[]): Json {
   const [, family = '', index = ''] = /^([\w.]+)(?:\[(\d+)\])?$/.exec(name) ?? []
   const from = (id: number): number => to.indexOf(id)
   const id = (value: Json | undefined): Json => (typeof value === 'number' ? (to[value] as number) : (value ?? null))

@@ -4,14 +4,14 @@ import { type Finding, type Simulation, type State, simulation } from '../interp
 import type { Program } from '../language/program.ts'
 import type { Trace } from '../language/trace.ts'
 
-export interface Replayed {
+export interface ReplayedTrace {
   readonly states: readonly State[]
   /** The findings for the trace's property in the last state, or in the last step for a `step` property. */
   readonly findings: readonly Finding[]
 }
 
 /** @throws Error naming the first step that is not enabled, leaves the boundary, or is attributed to the wrong process */
-export function replay(program: Program, trace: Trace): Replayed {
+export function replay(program: Program, trace: Trace): ReplayedTrace {
   const model = simulation(program)
   const states = [initialState(model, trace)]
   for (const [i, step] of trace.steps.entries()) {

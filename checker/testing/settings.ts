@@ -3,15 +3,15 @@ import { afterAll, onTestFinished } from 'vitest'
 
 /** Overrides settings until the current test file has finished. */
 export function setForFile<Settings extends object>(settings: Settings, values: Partial<Settings>): void {
-  afterAll(change(settings, values))
+  afterAll(override(settings, values))
 }
 
 /** Overrides settings until the current test has finished. */
 export function setForTest<Settings extends object>(settings: Settings, values: Partial<Settings>): void {
-  onTestFinished(change(settings, values))
+  onTestFinished(override(settings, values))
 }
 
-function change<Settings extends object>(settings: Settings, values: Partial<Settings>): () => void {
+function override<Settings extends object>(settings: Settings, values: Partial<Settings>): () => void {
   const before = { ...settings }
   Object.assign(settings, values)
   return () => {

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest'
-import { Pace } from './backoff.ts'
+import { ParallelBackoff } from './backoff.ts'
 
-const good = { from: 0, reached: 1000, isBroken: false, helped: 0.5, waited: 0.1 }
+const good = { from: 0, reached: 1000, wasInterrupted: false, helped: 0.5, waited: 0.1 }
 
 /** Returns the length of the single-threaded pause, in states, after each run. */
 function pausesAfter(...runs: Partial<typeof good>[]): number[] {
-  const pace = new Pace()
+  const pace = new ParallelBackoff()
   return runs.map((run) => {
-    pace.ended({ ...good, ...run })
+    pace.recordPhase({ ...good, ...run })
     return Array.from({ length: 10_000 }).findIndex((_, states) => !pace.isPausedAt(good.reached + states))
   })
 }
 
 it('backs off exponentially while phases are interrupted, and resets after a complete one', () => {
-  const broken = { isBroken: true }
+  const broken = { wasInterrupted: true }
   expect(pausesAfter(good, broken, broken, broken, good, broken)).toEqual([0, 256, 768, 1792, 0, 256])
 })
 

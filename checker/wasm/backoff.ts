@@ -4,12 +4,12 @@ import { tuning } from './tuning.ts'
 const pauseMax = 2 ** 21
 
 /** Statistics of one parallel phase. */
-export interface SharedRun {
+export interface PhaseStatistics {
   readonly from: number
   /** ID of the first state that was not expanded. */
   readonly reached: number
   /** Whether the phase ended early, because of a finding, a limit or a state that WebAssembly could not expand. */
-  readonly isBroken: boolean
+  readonly wasInterrupted: boolean
   /** Fraction of the states that the workers expanded. `waited` is the fraction of the time that the coordinator was idle. */
   readonly helped: number
   readonly waited: number
@@ -19,7 +19,7 @@ export interface SharedRun {
  * Exponential backoff from parallel to single-threaded search. It pauses the workers after an interrupted phase, whose speculative work is
  * lost, and when waiting for them cost more than they saved, as on a busy machine. It affects only the running time.
  */
-export class Pace {
+export class ParallelBackoff {
   #pause = 0
   #until = 0
 
@@ -27,7 +27,7 @@ export class Pace {
     return state < this.#until
   }
 
-  ended({ from, reached, isBroken, helped, waited }: SharedRun): void {
+  recordPhase({ from, reached, wasInterrupted: isBroken, helped, waited }: PhaseStatistics): void {
     const isSlower = tuning.isPaced && waited > helped
     const lost = isSlower ? reached - from : 0
     this.#pause = isBroken || isSlower ? Math.min(2 * this.#pause + tuning.roundStates + lost, pauseMax) : 0

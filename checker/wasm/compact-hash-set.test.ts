@@ -2,16 +2,16 @@ import { expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
 import { StateLayout } from '../store/layout.ts'
 import { setForTest } from '../testing/settings.ts'
-import { Buckets } from './compact-hash-set.ts'
+import { CompactHashSet } from './compact-hash-set.ts'
 import { tuning } from './tuning.ts'
 
-type Enter = (place: number, second: number, third: number, fourth: number, isKept: number) => number
+type Probe = (place: number, second: number, third: number, fourth: number, insert: number) => number
 
 /** Mirrors `probeShard` in `assembly/shards.ts`. */
-function enter({ table, parts }: Buckets, [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[], isKept: boolean): boolean {
+function probe({ table, parts }: CompactHashSet, [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[], insert: boolean): boolean {
   const place = BigInt(hash) * BigInt(parts)
-  const part = (table as unknown as { get(index: number): Enter }).get(2 * Number(place >> 32n))
-  return part(Number(BigInt.asIntN(32, place)), second, third, fourth, Number(isKept)) !== 0
+  const part = (table as unknown as { get(index: number): Probe }).get(2 * Number(place >> 32n))
+  return part(Number(BigInt.asIntN(32, place)), second, third, fourth, Number(insert)) !== 0
 }
 
 it.each([
@@ -26,8 +26,8 @@ it.each([
   expect(layout.words).toBe(words)
   const random = seeded(words)
   const word = (slot: number): number => random(2 ** (bits[slot] as number))
-  const buckets = new Buckets(layout, () => {}, null)
-  buckets.begin(10_000)
+  const set = new CompactHashSet(layout, () => {}, null)
+  set.begin(10_000)
   const states = new Map<string, readonly number[]>()
   const parts = new Set<number>()
   for (let round = 0; round < 20; round++) {
@@ -35,15 +35,15 @@ it.each([
     const common = random(2 ** 32)
     for (let i = 0; i < 10_000; i++) {
       const state = [i < 500 ? common : random(2 ** 32), ...bits.slice(1).map((_, slot) => word(slot + 1))]
-      if (enter(buckets, state, true) !== states.has(state.join())) throw new Error(`${state.join()} is told wrongly`)
+      if (probe(set, state, true) !== states.has(state.join())) throw new Error(`${state.join()} is told wrongly`)
       states.set(state.join(), state)
     }
-    buckets.makeRoom(states.size + 10_000)
-    parts.add(buckets.parts)
+    set.makeRoom(states.size + 10_000)
+    parts.add(set.parts)
   }
   expect(parts.size).toBeGreaterThan(2)
   const all = [...states.values()]
-  expect(all.filter((state) => !enter(buckets, state, false))).toEqual([])
+  expect(all.filter((state) => !probe(set, state, false))).toEqual([])
   const others = all.map(([hash = 0, ...rest]) => [(hash + 1) % 2 ** 32, ...rest])
-  expect(others.filter((state) => enter(buckets, state, false) !== states.has(state.join()))).toEqual([])
+  expect(others.filter((state) => probe(set, state, false) !== states.has(state.join()))).toEqual([])
 })

@@ -1,36 +1,36 @@
 /** Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs. */
 import { clamp } from '../../core/collections.ts'
 import type { StateLayout } from '../store/layout.ts'
-import { StateTable } from '../store/tree-compressed-set.ts'
+import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import { copyStates, type IndexedVisitedSet, type VisitedSet } from '../store/visited-set.ts'
-import { type CompiledMemory, candidatesMax, capacity, type IndexedPlaces, loadMax, memoryFor, type Places } from './memory.ts'
-import { type EngineQuestions, type Exports, type IndexWork, instantiate, moduleFor, webAssembly } from './module.ts'
+import { type CompiledMemory, candidatesMax, capacity, type IndexedMemoryLayout, loadMax, createIndexedMemory, type MemoryLayout } from './memory.ts'
+import { type HostCallbacks, type SearchExports, type IndexOperations, instantiate, moduleFor, webAssembly } from './module.ts'
 
-const smallestIndex = 2 ** 12
+const indexEntriesMin = 2 ** 12
 /** The maximum load factor while workers finish their rounds. */
-const fullest = 0.95
+const parallelLoadMax = 0.95
 /** The memory budget for the index and sleep sets, per word of each state. It keeps a two-word state with its parent below 24 bytes. */
 const bytesPerWord = 5.9
 /** Subtracted from the budget, because the index grows one round early and parents are allocated in chunks. */
-const aheadBytes = 2 ** 17
+const reservedBytes = 2 ** 17
 /** The index grows as far as the budget allows, within these factors. */
 const growth = { least: 1.25, most: 2 }
 /** Resizing leaves room for sleep sets to grow by this factor. */
-const sleepToCome = 1.15
+const sleepHeadroom = 1.15
 
-export interface CompiledOptions {
-  readonly questions: EngineQuestions
+export interface WasmSetOptions {
+  readonly questions: HostCallbacks
   readonly reserve: (bytes: number) => void
   /** Called before the transition cache becomes invalid, because the memory grows or states are repacked. */
   readonly forget: () => void
   /** Returns the workers that can rebuild this set's index in parallel, if any. */
-  readonly helpers: (states: CompiledStates) => IndexWork | null
+  readonly helpers: (states: WasmMemorySet) => IndexOperations | null
   /** The number of round buffers for all workers together; 0 for a single thread. */
   readonly places: number
 }
 
 /** A visited set whose states the WebAssembly loop can expand. */
-export abstract class LoopStates<P extends Places = Places, E extends Exports = Exports> implements VisitedSet {
+export abstract class WasmVisitedSet<P extends MemoryLayout = MemoryLayout, E extends SearchExports = SearchExports> implements VisitedSet {
   layout: StateLayout
   readonly memory: CompiledMemory<P>
   readonly module: E
@@ -66,7 +66,7 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
   }
 
   get memoBytes(): number {
-    return this.memory.knownBytes
+    return this.memory.cacheBytes
   }
 
   put(words: Int32Array): number {
@@ -92,24 +92,24 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
   }
 }
 
-export function isCompiledSet(set: VisitedSet): set is LoopStates {
+export function isCompiledSet(set: VisitedSet): set is WasmVisitedSet {
   return set.isCompiled
 }
 
-export class CompiledStates extends LoopStates<IndexedPlaces> implements IndexedVisitedSet {
+export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implements IndexedVisitedSet {
   readonly isIndexed = true
   readonly isExternal = false
-  readonly #options: CompiledOptions
+  readonly #options: WasmSetOptions
   /** The number of states at which the index must grow. */
   room = 0
   #entries = 0
   /** The address of state 0. It lies behind the largest index of the initial memory, since untouched pages cost nothing. */
-  #first: number
+  #statesAddress: number
 
-  private constructor(layout: StateLayout, memory: CompiledMemory<IndexedPlaces>, module: Exports, options: CompiledOptions) {
+  private constructor(layout: StateLayout, memory: CompiledMemory<IndexedMemoryLayout>, module: SearchExports, options: WasmSetOptions) {
     super(layout, memory, module)
     this.#options = options
-    this.#first = memory.places.index + 4 * memory.places.indexMax
+    this.#statesAddress = memory.places.index + 4 * memory.places.indexMax
     module.index.value = memory.places.index
     module.claimCount.value = options.places * candidatesMax
     module.scratch.value = memory.places.round
@@ -119,21 +119,21 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
    * Copies a set into WebAssembly memory, keeping its IDs. Returns `null` if WebAssembly is unavailable, or the states are too wide or too
    * many.
    */
-  static of(states: VisitedSet, layout: StateLayout, options: CompiledOptions): CompiledStates | null {
+  static of(states: VisitedSet, layout: StateLayout, options: WasmSetOptions): WasmMemorySet | null {
     const { words } = layout
     const module = moduleFor(words, options.places > 0 ? 'shared' : 'alone')
     if (webAssembly === undefined || module === null) return null
-    let made: CompiledStates
+    let set: WasmMemorySet
     try {
-      const memory = memoryFor(webAssembly, words, 2 * states.size, options.places)
-      made = new CompiledStates(layout, memory, instantiate(module, memory.memory, options.questions), options)
+      const memory = createIndexedMemory(webAssembly, words, 2 * states.size, options.places)
+      set = new WasmMemorySet(layout, memory, instantiate(module, memory.memory, options.questions), options)
     } catch (error) {
       if (error instanceof RangeError) return null
       throw error
     }
-    made.makeRoom(states.size)
-    copyStates(states, made)
-    return made
+    set.makeRoom(states.size)
+    copyStates(states, set)
+    return set
   }
 
   get bytes(): number {
@@ -142,50 +142,50 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
 
   /** The part of the budget that the index leaves, even after its smallest growth step. */
   get sleepBytesMax(): number {
-    return this.#allowance - 4 * Math.max(this.#entries, Math.ceil((growth.least * this.size) / loadMax))
+    return this.#budgetBytes - 4 * Math.max(this.#entries, Math.ceil((growth.least * this.size) / loadMax))
   }
 
-  get #allowance(): number {
-    return Math.floor(bytesPerWord * this.layout.words * this.size) - aheadBytes
+  get #budgetBytes(): number {
+    return Math.floor(bytesPerWord * this.layout.words * this.size) - reservedBytes
   }
 
   /** The hard capacity without a resize. */
   get roomMax(): number {
-    return Math.min(Math.floor(fullest * this.#entries), capacity(this.memory.places))
+    return Math.min(Math.floor(parallelLoadMax * this.#entries), capacity(this.memory.places))
   }
 
   get anyState(): number {
-    return this.#first
+    return this.#statesAddress
   }
 
   override put(words: Int32Array): number {
     // Do not grow for a visited state: traces must still be built after memory has run out.
-    const known = this.size < this.room ? -1 : this.find(words)
-    if (known >= 0) return known
+    const existing = this.size < this.room ? -1 : this.find(words)
+    if (existing >= 0) return existing
     // Reserving an infinite amount throws, which ends the search at the memory limit.
     if (!this.makeRoom(1)) this.#options.reserve(Number.POSITIVE_INFINITY)
     return super.put(words)
   }
 
   get(id: number, words: Int32Array): void {
-    const from = (this.#first >>> 2) + id * words.length
+    const from = (this.#statesAddress >>> 2) + id * words.length
     const { words: all } = this.memory
     for (let i = 0; i < words.length; i++) words[i] = all[from + i] as number
   }
 
   copy(from: number, to: Int32Array): void {
-    const at = (this.#first >>> 2) + from * this.layout.words
+    const at = (this.#statesAddress >>> 2) + from * this.layout.words
     to.set(this.memory.words.subarray(at, at + to.length))
   }
 
   widen(): VisitedSet {
     const layout = this.layout.wider()
-    if (layout.words !== this.layout.words) return CompiledStates.of(this, layout, this.#options) ?? this.plain(layout)
+    if (layout.words !== this.layout.words) return WasmMemorySet.of(this, layout, this.#options) ?? this.plain(layout)
     this.#options.forget()
     const values = new Int32Array(layout.wordOf.length)
     const words = new Int32Array(layout.words)
     const { words: all } = this.memory
-    for (let left = this.size, at = this.#first >>> 2; left > 0; left--, at += words.length) {
+    for (let left = this.size, at = this.#statesAddress >>> 2; left > 0; left--, at += words.length) {
       this.layout.unpack(all, values, at)
       layout.pack(values, words)
       all.set(words, at)
@@ -195,8 +195,8 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
     return this
   }
 
-  plain(layout: StateLayout = this.layout): StateTable {
-    const table = new StateTable(layout, this.#options.reserve)
+  plain(layout: StateLayout = this.layout): TreeCompressedSet {
+    const table = new TreeCompressedSet(layout, this.#options.reserve)
     copyStates(this, table)
     return table
   }
@@ -205,8 +205,8 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
     const needed = this.size + count
     if (needed <= this.room) return true
     while (needed > capacity(this.memory.places)) if (!this.grow()) return false
-    const allowed = clamp((this.#allowance - sleepToCome * this.sleepBytes) / 4, growth.least * this.#entries, growth.most * this.#entries)
-    const wanted = Math.max(smallestIndex, allowed, (needed + 1) / loadMax)
+    const allowed = clamp((this.#budgetBytes - sleepHeadroom * this.sleepBytes) / 4, growth.least * this.#entries, growth.most * this.#entries)
+    const wanted = Math.max(indexEntriesMin, allowed, (needed + 1) / loadMax)
     const entries = Math.min(16 * Math.ceil(wanted / 16), this.memory.places.indexMax)
     const room = Math.floor(loadMax * entries)
     this.#options.reserve(4 * (entries - this.#entries) + 4 * this.layout.words * (room - this.size))
@@ -224,10 +224,10 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
   /** Rebuilds the index. If it has outgrown its area, the states move up only as far as necessary, so that no touched page is wasted. */
   #reindex(): void {
     const { module, memory } = this
-    const first = Math.max(this.#first, memory.places.index + 4 * this.#entries)
+    const first = Math.max(this.#statesAddress, memory.places.index + 4 * this.#entries)
     const work = this.#options.helpers(this) ?? module
-    if (first > this.#first) work.move(first, this.#first, 4 * this.layout.words * this.size)
-    this.#first = first
+    if (first > this.#statesAddress) work.move(first, this.#statesAddress, 4 * this.layout.words * this.size)
+    this.#statesAddress = first
     module.states.value = first
     module.entryCount.value = this.#entries
     work.indexStates()

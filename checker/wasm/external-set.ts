@@ -3,51 +3,51 @@
  * and a membership key for every state. With symmetry, the key is the canonical form. The set does not map keys to IDs; see `seek`.
  */
 
-import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
-import { KeptTable, type StateStore } from '../store/disk-set.ts'
-import { KeptIndex } from '../store/fingerprint-index.ts'
+import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'
+import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
+import { FingerprintIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
-import { StateTable } from '../store/tree-compressed-set.ts'
+import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import { copyStates, type VisitedSet } from '../store/visited-set.ts'
-import { Buckets } from './compact-hash-set.ts'
-import { LoopStates } from './compiled-states.ts'
+import { CompactHashSet } from './compact-hash-set.ts'
+import { WasmVisitedSet } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'
-import { type KeptKeys, type KeyedLoop, type KeySet, KeysByIndex, KeysInBuckets } from './kept-keys.ts'
-import { type KeptPlaces, keptMemory } from './memory.ts'
-import { type EngineQuestions, instantiate, type KeptExports, type KeptQuestions, moduleFor, webAssembly } from './module.ts'
+import { type KeyBackend, type ExternalInstance, type KeySet, FingerprintKeyBackend, CompactKeyBackend } from './kept-keys.ts'
+import { type ExternalMemoryLayout, createExternalMemory } from './memory.ts'
+import { type HostCallbacks, instantiate, type ExternalSearchExports, type ExternalSearchCallbacks, moduleFor, webAssembly } from './module.ts'
 import { tuning } from './tuning.ts'
 
-export interface KeptOptions {
-  readonly store: StateStore
+export interface ExternalSetOptions {
+  readonly store: ExternalStateLog
   /** Only on disk is the slower fingerprint index worth using for wide states. */
   readonly isOnDisk: boolean
-  readonly orbits: KeptOrbits | null
-  readonly questions: EngineQuestions
+  readonly orbits: CompiledSymmetry | null
+  readonly questions: HostCallbacks
   readonly reserve: (bytes: number) => void
 }
 
 /** The range of IDs that is loaded for expansion, and the address of its first state. */
-interface Reach {
+interface FrontierWindow {
   readonly from: number
   readonly to: number
   readonly address: number
 }
 
-const nothing: Reach = { from: 0, to: 0, address: 0 }
+const emptyWindow: FrontierWindow = { from: 0, to: 0, address: 0 }
 
-export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
+export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, ExternalSearchExports> {
   readonly isIndexed = false
   readonly isExternal = true
   readonly sleepBytesMax: number = Number.POSITIVE_INFINITY
-  readonly #options: KeptOptions
-  readonly #keys: KeptKeys
-  #reach = nothing
+  readonly #options: ExternalSetOptions
+  readonly #keys: KeyBackend
+  #window = emptyWindow
   /** The first ID that is not in the log yet. */
-  #first = 0
+  #firstRecent = 0
   #sought = -1
   #soughtWords: Int32Array = new Int32Array(0)
 
-  private constructor(layout: StateLayout, { memory, module }: KeyedLoop, keys: KeptKeys, options: KeptOptions) {
+  private constructor(layout: StateLayout, { memory, module }: ExternalInstance, keys: KeyBackend, options: ExternalSetOptions) {
     super(layout, memory, module)
     this.#options = options
     this.#keys = keys
@@ -56,7 +56,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     module.size.value = options.store.size
     module.beyond.value = options.orbits?.check ? memory.places.beyond : 0
     module.beyondEnd.value = memory.places.images
-    this.#place()
+    this.#resetBuffers()
     keys.begin(this)
   }
 
@@ -64,26 +64,26 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
    * Creates a set of the states in the log, reusing the memory of `recycled`. Returns `null` if WebAssembly is unavailable, the states are
    * too wide, or the permutation tables too large.
    */
-  static of(like: StateLayout, options: KeptOptions, before: KeySet | null): KeptStates | null {
+  static of(template: StateLayout, options: ExternalSetOptions, recycled: KeySet | null): WasmExternalSet | null {
     const { store, isOnDisk, orbits, reserve } = options
-    const tight = like.tight()
-    const isIndexed = isOnDisk && (before instanceof KeptIndex || !Buckets.areSmall(tight, store.size))
+    const tight = template.tight()
+    const usesFingerprints = isOnDisk && (recycled instanceof FingerprintIndex || !CompactHashSet.isCompactEnough(tight, store.size))
     // Spare bits cost nothing in a fingerprint index, but they enlarge the permutation tables.
-    const layout = isIndexed && orbits === null ? like.wider() : tight
+    const layout = usesFingerprints && orbits === null ? template.wider() : tight
     const code = moduleFor(layout.words, 'kept')
     const tables = orbits === null ? undefined : ImageTables.of(orbits.images, layout)
-    if (webAssembly === undefined || code === null || tables === null || !(isIndexed || Buckets.fit(layout))) return null
+    if (webAssembly === undefined || code === null || tables === null || !(usesFingerprints || CompactHashSet.supports(layout))) return null
     try {
-      const memory = keptMemory(webAssembly, layout.words, tables?.bytes ?? 0)
-      const keys = new (isIndexed ? KeysByIndex : KeysInBuckets)({ layout, store, isBySymmetry: orbits !== null, reserve }, before)
-      const questions: KeptQuestions = {
+      const memory = createExternalMemory(webAssembly, layout.words, tables?.bytes ?? 0)
+      const keys = new (usesFingerprints ? FingerprintKeyBackend : CompactKeyBackend)({ layout, store, isBySymmetry: orbits !== null, reserve }, recycled)
+      const questions: ExternalSearchCallbacks = {
         ...options.questions,
         ...keys.questions,
         askImages: (piece, value, row) => tables?.fill(piece, value, memory.words, row),
       }
-      const module = instantiate(code, memory.memory, questions, keys.table) as KeptExports
-      tables?.place(module, memory.words, memory.places.images)
-      return new KeptStates(layout, { memory, module }, keys, options)
+      const module = instantiate(code, memory.memory, questions, keys.table) as ExternalSearchExports
+      tables?.install(module, memory.words, memory.places.images)
+      return new WasmExternalSet(layout, { memory, module }, keys, options)
     } catch (error) {
       if (error instanceof RangeError) return null
       throw error
@@ -108,7 +108,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
 
   override put(words: Int32Array): number {
     const { size } = this
-    if (size - this.#first === this.memory.places.foundMax) this.#options.reserve(Number.POSITIVE_INFINITY)
+    if (size - this.#firstRecent === this.memory.places.foundMax) this.#options.reserve(Number.POSITIVE_INFINITY)
     const id = super.put(words)
     return this.size === size && this.#isSought(words) ? this.#sought : id
   }
@@ -130,18 +130,18 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   }
 
   get(id: number, words: Int32Array): void {
-    const at = id >= this.#first ? this.#foundAt(id) : id >= this.#reach.from && id < this.#reach.to ? this.#reachedAt(id) : null
+    const at = id >= this.#firstRecent ? this.#recentOffset(id) : id >= this.#window.from && id < this.#window.to ? this.#windowOffset(id) : null
     if (at === null) this.#options.store.read(id, this.layout, words)
     else for (let i = 0; i < words.length; i++) words[i] = this.memory.words[at + i] as number
   }
 
   copy(from: number, to: Int32Array): void {
-    const at = this.#foundAt(from)
+    const at = this.#recentOffset(from)
     to.set(this.memory.words.subarray(at, at + to.length))
   }
 
   widen(): VisitedSet {
-    const wider = KeptStates.of(this.layout, this.#options, this.#keys.set)
+    const wider = WasmExternalSet.of(this.layout, this.#options, this.#keys.set)
     if (wider === null) return this.plain(this.layout.wider())
     copyStates(this, wider, wider.size)
     return wider
@@ -149,19 +149,19 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
 
   plain(layout: StateLayout = this.layout): VisitedSet {
     const { orbits, isOnDisk, store, reserve } = this.#options
-    const index = this.#keys.set instanceof KeptIndex ? this.#keys.set : null
+    const index = this.#keys.set instanceof FingerprintIndex ? this.#keys.set : null
     const table =
-      orbits?.table(layout, isOnDisk ? store : null, index) ??
-      (isOnDisk ? new KeptTable(layout, store, reserve, index) : new StateTable(layout, reserve))
+      orbits?.createVisitedSet(layout, isOnDisk ? store : null, index) ??
+      (isOnDisk ? new DiskVisitedSet(layout, store, reserve, index) : new TreeCompressedSet(layout, reserve))
     copyStates(this, table, table.size)
     return table
   }
 
   /** Evicts the recent states once they fill a window. Every state must have its parent by then. */
   makeRoom(): boolean {
-    if (this.size - this.#first >= tuning.windowStates) {
+    if (this.size - this.#firstRecent >= tuning.windowStates) {
       this.#options.store.flush()
-      this.#place()
+      this.#resetBuffers()
       this.#keys.flushed()
     }
     this.#keys.makeRoom(this)
@@ -174,12 +174,12 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
 
   override reach(from: number, to: number): number {
     const { places } = this.memory
-    if (from < this.#reach.from || from >= this.#reach.to) {
-      if (from >= this.#first) this.#reach = { from: this.#first, to: Number.POSITIVE_INFINITY, address: places.found }
-      else this.#reach = { from, to: from + this.#read(from, Math.min(to, this.#first) - from), address: places.states }
-      this.module.states.value = this.#baseOf(this.#reach)
+    if (from < this.#window.from || from >= this.#window.to) {
+      if (from >= this.#firstRecent) this.#window = { from: this.#firstRecent, to: Number.POSITIVE_INFINITY, address: places.found }
+      else this.#window = { from, to: from + this.#loadWindow(from, Math.min(to, this.#firstRecent) - from), address: places.states }
+      this.module.states.value = this.#baseOf(this.#window)
     }
-    return Math.min(to, this.#reach.to)
+    return Math.min(to, this.#window.to)
   }
 
   override checkSymmetry(from: number, count: number): void {
@@ -188,38 +188,38 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     const { layout, memory, module } = this
     const values = new Int32Array(layout.wordOf.length)
     for (let id = from; id < from + count; id++) {
-      layout.unpack(memory.words, values, this.#reachedAt(id))
+      layout.unpack(memory.words, values, this.#windowOffset(id))
       check.check(values)
     }
     for (let at = memory.places.beyond; at < module.beyond.value; at += 4 * layout.words) {
       layout.unpack(memory.words, values, at >>> 2)
-      check.checkCut(values)
+      check.checkPruned(values)
     }
     module.beyond.value = memory.places.beyond
   }
 
-  #foundAt(id: number): number {
-    return (this.memory.places.found >>> 2) + (id - this.#first) * this.layout.words
+  #recentOffset(id: number): number {
+    return (this.memory.places.found >>> 2) + (id - this.#firstRecent) * this.layout.words
   }
 
-  #reachedAt(id: number): number {
-    return (this.#reach.address >>> 2) + (id - this.#reach.from) * this.layout.words
+  #windowOffset(id: number): number {
+    return (this.#window.address >>> 2) + (id - this.#window.from) * this.layout.words
   }
 
   /** Returns the address that state 0 would have, so that WebAssembly can index the window by ID. */
-  #baseOf({ from, address }: Pick<Reach, 'from' | 'address'>): number {
+  #baseOf({ from, address }: Pick<FrontierWindow, 'from' | 'address'>): number {
     return (address - 4 * this.layout.words * from) | 0
   }
 
   /** Empties the buffer of recent states and the frontier window. */
-  #place(): void {
-    this.#first = this.size
-    this.module.found.value = this.#baseOf({ from: this.#first, address: this.memory.places.found })
-    this.#reach = nothing
+  #resetBuffers(): void {
+    this.#firstRecent = this.size
+    this.module.found.value = this.#baseOf({ from: this.#firstRecent, address: this.memory.places.found })
+    this.#window = emptyWindow
   }
 
   /** Loads up to `count` states into the frontier window, and returns their number. */
-  #read(from: number, count: number): number {
+  #loadWindow(from: number, count: number): number {
     const at = this.memory.places.states >>> 2
     const window = this.memory.words.subarray(at, at + Math.min(tuning.windowStates, count) * this.layout.words)
     return this.#options.store.read(from, this.layout, window)

@@ -1,6 +1,6 @@
 import type { CompiledMemory } from './memory.ts'
 
-const smallest = 8
+const initialCapacity = 8
 /** Fills the keys of empty entries; see `BLANK` in `assembly/maps.ts`. */
 const blank = -1
 const factors = [0x9e3779b1, 0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f]
@@ -17,7 +17,7 @@ export class HashTable {
   readonly #memory: CompiledMemory
   readonly #cell: number
   readonly #keyWords: number
-  #room = 0
+  #capacity = 0
   #size = 0
   /** Word index of the first entry. */
   #first = 0
@@ -27,57 +27,57 @@ export class HashTable {
     this.#cell = cell
     this.#keyWords = keyWords
     this.head = head
-    this.begin(head)
+    this.reset(head)
   }
 
   /** Replaces the table with an empty one that has the given header. */
-  begin(head: Int32Array): void {
-    const block = this.#newBlock(head, smallest)
+  reset(head: Int32Array): void {
+    const block = this.#newBlock(head, initialCapacity)
     this.#size = 0
     this.#memory.publish(this.#cell, block)
   }
 
   set(key: Int32Array, value: number): void {
-    if (2 * this.#size >= this.#room) this.#extend()
-    const at = this.#enter(key, 0)
+    if (2 * this.#size >= this.#capacity) this.#grow()
+    const at = this.#findOrInsert(key, 0)
     if (this.#memory.words[at] === 0) this.#size++
     this.#memory.publish(4 * at, value)
   }
 
-  #newBlock(head: Int32Array, room: number): number {
+  #newBlock(head: Int32Array, capacity: number): number {
     const width = this.#keyWords + 1
-    const block = this.#memory.take(head.length + 1 + room * width)
+    const block = this.#memory.allocate(head.length + 1 + capacity * width)
     const { words } = this.#memory
     const first = (block >>> 2) + head.length + 1
     words.set(head, block >>> 2)
-    words[first - 1] = room - 1
-    words.fill(blank, first, first + room * width)
-    for (let entry = 0; entry < room; entry++) words[first + entry * width + this.#keyWords] = 0
+    words[first - 1] = capacity - 1
+    words.fill(blank, first, first + capacity * width)
+    for (let entry = 0; entry < capacity; entry++) words[first + entry * width + this.#keyWords] = 0
     this.head = head
     this.#first = first
-    this.#room = room
+    this.#capacity = capacity
     return block
   }
 
   /** Doubles the capacity. Readers use the old block until the new one is complete. */
-  #extend(): void {
+  #grow(): void {
     const width = this.#keyWords + 1
     const from = this.#first
-    const to = from + width * this.#room
-    const block = this.#newBlock(this.head, 2 * this.#room)
+    const to = from + width * this.#capacity
+    const block = this.#newBlock(this.head, 2 * this.#capacity)
     const { words } = this.#memory
     for (let entry = from; entry < to; entry += width) {
       const value = words[entry + this.#keyWords] as number
-      if (value !== 0) words[this.#enter(words, entry)] = value
+      if (value !== 0) words[this.#findOrInsert(words, entry)] = value
     }
     this.#memory.publish(this.#cell, block)
   }
 
   /** Finds or inserts the key at offset `key` of `source`, and returns the word index of its value. */
-  #enter(source: Int32Array, key: number): number {
+  #findOrInsert(source: Int32Array, key: number): number {
     const { words } = this.#memory
     const length = this.#keyWords
-    const last = this.#room - 1
+    const last = this.#capacity - 1
     for (let at = hash(source, key, length) & last; ; at = (at + 1) & last) {
       const entry = this.#first + at * (length + 1)
       if (words[entry + length] === 0) for (let i = 0; i < length; i++) words[entry + i] = source[key + i] as number

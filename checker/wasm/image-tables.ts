@@ -1,6 +1,6 @@
-import type { Images } from '../reduction/symmetry/images.ts'
+import type { PermutationImages } from '../reduction/symmetry/images.ts'
 import type { StateLayout } from '../store/layout.ts'
-import type { KeptExports } from './module.ts'
+import type { ExternalSearchExports } from './module.ts'
 
 /** Small adjacent slots share a piece of up to this many bits, which keeps its table in the CPU cache. */
 const pieceBits = 9
@@ -20,32 +20,32 @@ interface Piece {
 /** The lookup tables from which `assembly/canonical-form.ts` computes a state's permuted images. Rows are filled on first use. */
 export class ImageTables {
   readonly bytes: number
-  readonly #images: Images
+  readonly #images: PermutationImages
   readonly #layout: StateLayout
   readonly #pieces: readonly Piece[]
   readonly #imageWords: number
 
-  private constructor(images: Images, layout: StateLayout) {
+  private constructor(images: PermutationImages, layout: StateLayout) {
     this.#images = images
     this.#layout = layout
     this.#pieces = piecesOf(layout)
     this.#imageWords = layout.words > 2 ? 4 : 2
-    this.bytes = this.#pieces.reduce((sum, piece) => sum + this.#rowBytes(piece) + 4 * pieceWords, 0)
+    this.bytes = this.#pieces.reduce((sum, piece) => sum + this.#tableBytes(piece) + 4 * pieceWords, 0)
   }
 
   /** Creates the tables, or returns `null` if they would exceed `bytesMax`. */
-  static of(images: Images, layout: StateLayout): ImageTables | null {
+  static of(images: PermutationImages, layout: StateLayout): ImageTables | null {
     const tables = new ImageTables(images, layout)
     return tables.bytes <= bytesMax ? tables : null
   }
 
   /** Lays out the tables in zeroed memory at `address`, and points the module at them. */
-  place(module: KeptExports, words: Int32Array, address: number): void {
-    const pieces = this.#pieces.reduce((end, piece) => end + this.#rowBytes(piece), address)
+  install(module: ExternalSearchExports, words: Int32Array, address: number): void {
+    const pieces = this.#pieces.reduce((end, piece) => end + this.#tableBytes(piece), address)
     let rows = address
-    for (const [number, piece] of this.#pieces.entries()) {
-      words.set([4 * piece.word, piece.shift, 2 ** piece.bits - 1, rows], (pieces >>> 2) + pieceWords * number)
-      rows += this.#rowBytes(piece)
+    for (const [pieceIndex, piece] of this.#pieces.entries()) {
+      words.set([4 * piece.word, piece.shift, 2 ** piece.bits - 1, rows], (pieces >>> 2) + pieceWords * pieceIndex)
+      rows += this.#tableBytes(piece)
     }
     module.pieces.value = pieces
     module.piecesEnd.value = pieces + 4 * pieceWords * this.#pieces.length
@@ -53,20 +53,20 @@ export class ImageTables {
   }
 
   /** Writes the row for one value of a piece at address `row`. */
-  fill(number: number, value: number, words: Int32Array, row: number): void {
+  fill(pieceIndex: number, value: number, words: Int32Array, row: number): void {
     const { wordOf, shiftOf, maskOf } = this.#layout
-    const { slots, shift } = this.#pieces[number] as Piece
+    const { slots, shift } = this.#pieces[pieceIndex] as Piece
     for (const slot of slots) {
-      const own = (value >>> ((shiftOf[slot] as number) - shift)) & (maskOf[slot] as number)
-      for (const [image, [there, after]] of this.#images.of(slot, own).entries()) {
-        const at = (row >>> 2) + image * this.#imageWords + (wordOf[there] as number)
-        words[at] = (words[at] as number) | (after << (shiftOf[there] as number))
+      const slotValue = (value >>> ((shiftOf[slot] as number) - shift)) & (maskOf[slot] as number)
+      for (const [image, [targetSlot, targetValue]] of this.#images.of(slot, slotValue).entries()) {
+        const at = (row >>> 2) + image * this.#imageWords + (wordOf[targetSlot] as number)
+        words[at] = (words[at] as number) | (targetValue << (shiftOf[targetSlot] as number))
       }
     }
     words[row >>> 2] = 1
   }
 
-  #rowBytes({ bits }: Piece): number {
+  #tableBytes({ bits }: Piece): number {
     return 4 * this.#imageWords * this.#images.count * 2 ** bits
   }
 }

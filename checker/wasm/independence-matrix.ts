@@ -1,44 +1,44 @@
 import type { Independence } from '../engine/independence.ts'
-import type { LoopStates } from './compiled-states.ts'
+import type { WasmVisitedSet } from './compiled-states.ts'
 
 /** Limits the matrix, which has one byte per pair. Later outcomes never sleep. */
 const outcomesMax = 2 ** 11
 /** Sleep sets are bitsets while all outcome numbers are below this. */
-const setMax = 64
+const bitsetSize = 64
 const [no, yes] = [1, 2]
 
 /** Caches in WebAssembly memory which outcomes commute, for `assembly/sleep.ts`. Outcome 0 there stands for all that never sleep. */
-export class KnownOutcomes {
+export class IndependenceMatrix {
   /** Whether sleep sets are 64-bit bitsets instead of lists. */
   readonly hasSets: boolean
   /** Whether an outcome did not fit in a bitset, so that the cache must be rebuilt. */
   isOutgrown = false
-  readonly #states: LoopStates
+  readonly #states: WasmVisitedSet
   readonly #independence: Independence
   #count = 0
   /** The row-major matrix: 0 (unknown), `no` or `yes` for each pair. */
   #commuting: Uint8Array = new Uint8Array(0)
 
-  constructor(states: LoopStates, independence: Independence) {
+  constructor(states: WasmVisitedSet, independence: Independence) {
     const { memory, module } = states
     this.#states = states
     this.#independence = independence
-    this.hasSets = independence.size < setMax - 1
-    module.commutingSets.value = this.hasSets ? memory.take(4 * setMax) : 0
+    this.hasSets = independence.size < bitsetSize - 1
+    module.commutingSets.value = this.hasSets ? memory.allocate(4 * bitsetSize) : 0
     // Allocate a stamp for every possible outcome, since queued sleep sets may contain outcomes that this matrix has not seen.
-    module.stamps.value = memory.take(outcomesMax)
-    this.#extend(setMax)
+    module.stamps.value = memory.allocate(outcomesMax)
+    this.#grow(bitsetSize)
   }
 
   /** Converts an engine outcome ID to the module's outcome number, growing the matrix if necessary. Returns 0 if it does not fit. */
-  numberOf(number: number): number {
-    const outcome = number + 1
+  numberOf(outcomeId: number): number {
+    const outcome = outcomeId + 1
     if (outcome >= outcomesMax) return 0
-    if (this.hasSets && outcome >= setMax) {
+    if (this.hasSets && outcome >= bitsetSize) {
       this.isOutgrown = true
       return 0
     }
-    while (outcome >= this.#count) this.#extend(2 * this.#count)
+    while (outcome >= this.#count) this.#grow(2 * this.#count)
     return outcome
   }
 
@@ -49,10 +49,10 @@ export class KnownOutcomes {
     return answer
   }
 
-  #extend(count: number): void {
+  #grow(count: number): void {
     const { memory, module } = this.#states
     const before = this.#count
-    const address = memory.take((count * count) / 4)
+    const address = memory.allocate((count * count) / 4)
     const commuting = new Uint8Array(memory.words.buffer, address, count * count)
     for (let row = 0; row < before; row++) commuting.set(this.#commuting.subarray(row * before, (row + 1) * before), row * count)
     this.#commuting = commuting

@@ -3,73 +3,73 @@
  * themselves and is faster. The fingerprint index takes constant memory per key, however wide, but confirms matches by reading the log.
  */
 import { invariant } from '../../core/invariant.ts'
-import type { StateStore } from '../store/disk-set.ts'
-import { KeptIndex } from '../store/fingerprint-index.ts'
+import type { ExternalStateLog } from '../store/disk-set.ts'
+import { FingerprintIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
-import { Buckets } from './compact-hash-set.ts'
-import { type CompiledMemory, candidatesMax, type KeptPlaces, roundBytes } from './memory.ts'
-import { type FunctionTable, functionTable, type KeptExports, type KeyQuestions } from './module.ts'
+import { CompactHashSet } from './compact-hash-set.ts'
+import { type CompiledMemory, candidatesMax, type ExternalMemoryLayout, roundBytes } from './memory.ts'
+import { type FunctionTable, functionTable, type ExternalSearchExports, type VisitedSetCallbacks } from './module.ts'
 
 /** The WebAssembly instance that uses the keys. */
-export interface KeyedLoop {
-  readonly memory: CompiledMemory<KeptPlaces>
-  readonly module: KeptExports
+export interface ExternalInstance {
+  readonly memory: CompiledMemory<ExternalMemoryLayout>
+  readonly module: ExternalSearchExports
 }
 
-export interface KeysOptions {
+export interface KeyBackendOptions {
   readonly layout: StateLayout
-  readonly store: StateStore
+  readonly store: ExternalStateLog
   readonly isBySymmetry: boolean
   readonly reserve: (bytes: number) => void
 }
 
 /** Holds nearly all of the set's memory, which is reused when states are repacked. */
-export type KeySet = Buckets | KeptIndex
+export type KeySet = CompactHashSet | FingerprintIndex
 
-export interface KeptKeys {
+export interface KeyBackend {
   readonly set: KeySet
   /** The imports for instantiating the module. */
   readonly table: FunctionTable
-  readonly questions: KeyQuestions
+  readonly questions: VisitedSetCallbacks
   /** Inserts the keys of all logged states. If memory runs out, the recycled structure remains usable. */
-  begin(loop: KeyedLoop): void
+  begin(instance: ExternalInstance): void
   /** Ensures capacity for all states that can be added before the next call. */
-  makeRoom(loop: KeyedLoop): void
+  makeRoom(instance: ExternalInstance): void
   /** Call after all states have been written to the log. */
   flushed(): void
 }
 
-function unasked(): never {
+function unexpectedCallback(): never {
   invariant(false, 'the loop looks into buckets by itself')
 }
 
-export class KeysInBuckets implements KeptKeys {
-  readonly questions: KeyQuestions = { askFetch: unasked, askKnown: unasked }
-  readonly #options: KeysOptions
-  readonly set: Buckets
+export class CompactKeyBackend implements KeyBackend {
+  readonly questions: VisitedSetCallbacks = { askFetch: unexpectedCallback, askKnown: unexpectedCallback }
+  readonly #options: KeyBackendOptions
+  readonly set: CompactHashSet
 
-  constructor(options: KeysOptions, before: KeySet | null) {
+  constructor(options: KeyBackendOptions, recycled: KeySet | null) {
     this.#options = options
-    this.set = new Buckets(options.layout, options.reserve, before instanceof Buckets ? before : null)
+    this.set = new CompactHashSet(options.layout, options.reserve, recycled instanceof CompactHashSet ? recycled : null)
   }
 
   get table(): FunctionTable {
     return this.set.table
   }
 
-  begin(loop: KeyedLoop): void {
-    const { memory, module } = loop
+  begin(instance: ExternalInstance): void {
+    const { memory, module } = instance
     const { size } = this.#options.store
     this.set.begin(size + memory.places.foundMax)
     module.partCount.value = this.set.parts
     for (let done = 0; done < size; ) {
-      const count = readInto(loop, this.#options, done, size - done)
+      const count = readInto(instance, this.#options, done, size - done)
       module.enterAll(memory.places.read, count)
       done += count
     }
   }
 
-  makeRoom({ memory, module }: KeyedLoop): void {
+  makeRoom({ memory, module }: ExternalInstance): void {
     this.set.makeRoom((module.size.value >>> 0) + memory.places.foundMax)
     module.partCount.value = this.set.parts
   }
@@ -77,39 +77,39 @@ export class KeysInBuckets implements KeptKeys {
   flushed(): void {}
 }
 
-export class KeysByIndex implements KeptKeys {
+export class FingerprintKeyBackend implements KeyBackend {
   readonly table: FunctionTable = functionTable()
-  readonly #options: KeysOptions
-  #before: KeptIndex | null
-  #index: KeptIndex | null = null
+  readonly #options: KeyBackendOptions
+  #recycled: FingerprintIndex | null
+  #index: FingerprintIndex | null = null
   #words: Int32Array = new Int32Array(0)
 
-  constructor(options: KeysOptions, before: KeySet | null) {
+  constructor(options: KeyBackendOptions, recycled: KeySet | null) {
     this.#options = options
-    this.#before = before instanceof KeptIndex ? before : null
+    this.#recycled = recycled instanceof FingerprintIndex ? recycled : null
   }
 
-  readonly questions: KeyQuestions = {
-    askFetch: (keys, count, apart) => this.set.fetch(this.#words, keys >>> 2, count, apart >>> 2),
-    askKnown: (key, isKept) => {
+  readonly questions: VisitedSetCallbacks = {
+    askFetch: (keys, count, stride) => this.set.prefetch(this.#words, keys >>> 2, count, stride >>> 2),
+    askKnown: (key, shouldInsert) => {
       const index = this.set
       const { size } = index
-      return isKept ? index.put(this.#words, key >>> 2) < size : index.find(this.#words, key >>> 2) >= 0
+      return shouldInsert ? index.put(this.#words, key >>> 2) < size : index.find(this.#words, key >>> 2) >= 0
     },
   }
 
-  get set(): KeptIndex {
+  get set(): FingerprintIndex {
     invariant(this.#index !== null, 'keys are asked for after they have begun')
     return this.#index
   }
 
-  begin(loop: KeyedLoop): void {
-    const { memory, module } = loop
+  begin(instance: ExternalInstance): void {
+    const { memory, module } = instance
     const { layout, store, isBySymmetry, reserve } = this.#options
     /** Reads and canonicalizes states in place. Returns their number and their total orbit size. */
     const readForms = (from: number, count: number): readonly [number, number] => {
-      const some = readInto(loop, this.#options, from, count)
-      return [some, module.formAll(memory.places.read, some)]
+      const readCount = readInto(instance, this.#options, from, count)
+      return [readCount, module.formAll(memory.places.read, readCount)]
     }
     const read = (from: number, to: Int32Array): number => {
       if (!isBySymmetry) return store.read(from, layout, to)
@@ -118,8 +118,8 @@ export class KeysByIndex implements KeptKeys {
       to.set(memory.words.subarray(at, at + count * layout.words))
       return count
     }
-    this.#index = new KeptIndex(layout.words, store.size, read, reserve, this.#before)
-    this.#before = null
+    this.#index = new FingerprintIndex(layout.words, store.size, read, reserve, this.#recycled)
+    this.#recycled = null
     this.#words = memory.words
     module.isIndexed.value = 1
     for (let done = 0; isBySymmetry && done < store.size; ) {
@@ -131,16 +131,16 @@ export class KeysByIndex implements KeptKeys {
 
   /** Grow in advance, because running out of memory in the middle of a round would leave states without parents. */
   makeRoom(): void {
-    this.set.makeRoom(this.set.size + candidatesMax)
+    this.set.ensureCapacity(this.set.size + candidatesMax)
   }
 
   flushed(): void {
-    this.set.states.forgetRecent()
+    this.set.states.dropRecent()
   }
 }
 
 /** Reads up to `count` states into the module's read buffer, and returns their number. */
-function readInto({ memory }: KeyedLoop, { store, layout }: KeysOptions, from: number, count: number): number {
+function readInto({ memory }: ExternalInstance, { store, layout }: KeyBackendOptions, from: number, count: number): number {
   const at = memory.places.read >>> 2
   const most = Math.floor(roundBytes / 4 / layout.words)
   return store.read(from, layout, memory.words.subarray(at, at + Math.min(count, most) * layout.words))

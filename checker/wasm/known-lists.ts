@@ -1,17 +1,17 @@
 import { hashPair } from '../../core/pair-table.ts'
 import { entryHead, type SuccessorLists } from '../engine/lists.ts'
 import type { StateLayout } from '../store/layout.ts'
-import type { KnownOutcomes } from './independence-matrix.ts'
-import { type CompiledMemory, line } from './memory.ts'
+import type { IndependenceMatrix } from './independence-matrix.ts'
+import { type CompiledMemory, paddingWords } from './memory.ts'
 
-const countersTogether = 256
+const countersPerBlock = 256
 /** Distance in words between the hit counters of consecutive threads. The padding prevents false sharing. */
-export const countersApart: number = countersTogether + line
+export const countersApart: number = countersPerBlock + paddingWords
 /** Words in a list header; see `LIST` in `assembly/layout.ts`. */
 const listHead = 5
 
 /** An encoded effect, shared by all list entries with the same outcome, writes and operations. */
-interface KnownEffect {
+interface EncodedEffect {
   readonly outcome: number
   /** Offset of the effect's writes in `SuccessorLists.data`. */
   readonly from: number
@@ -19,22 +19,22 @@ interface KnownEffect {
 }
 
 /** Encodes the engine's successor lists in WebAssembly memory (see `assembly/layout.ts`), and collects their hit counts. */
-export class KnownLists {
+export class WasmListCache {
   /** Maps each operation ID to the slot that it applies to. */
   readonly slotOf: Map<number, number> = new Map()
   readonly #lists: SuccessorLists
   readonly #layout: StateLayout
   readonly #memory: CompiledMemory
-  readonly #outcomes: KnownOutcomes
+  readonly #outcomes: IndependenceMatrix
   readonly #workers: number
   /** The address of each encoded list, or 0 if only JavaScript can follow the list. */
   readonly #addresses: Map<number, number> = new Map()
   /** Effects by hash. A collision only causes an effect to be encoded again. */
-  readonly #effects: Map<number, KnownEffect> = new Map()
+  readonly #effects: Map<number, EncodedEffect> = new Map()
   /** The address of the next free hit counter, and the number left in its block. */
   #counters = { next: 0, left: 0 }
 
-  constructor(lists: SuccessorLists, states: { layout: StateLayout; memory: CompiledMemory }, outcomes: KnownOutcomes, workers: number) {
+  constructor(lists: SuccessorLists, states: { layout: StateLayout; memory: CompiledMemory }, outcomes: IndependenceMatrix, workers: number) {
     this.#lists = lists
     this.#layout = states.layout
     this.#memory = states.memory
@@ -43,8 +43,8 @@ export class KnownLists {
   }
 
   addressOf(list: number): number {
-    const known = this.#addresses.get(list)
-    if (known !== undefined) return known
+    const cached = this.#addresses.get(list)
+    if (cached !== undefined) return cached
     const address = this.#write(list)
     this.#addresses.set(list, address)
     return address
@@ -74,8 +74,8 @@ export class KnownLists {
       if (effect !== 0) effects.push(effect)
     }
     const actionWords = lists.header - 3
-    const counter = this.#counter()
-    const address = this.#memory.take(listHead + actionWords + effects.length)
+    const counter = this.#allocateCounter()
+    const address = this.#memory.allocate(listHead + actionWords + effects.length)
     const { words } = this.#memory
     const head = address >>> 2
     words[head] = counter
@@ -93,8 +93,8 @@ export class KnownLists {
     return address
   }
 
-  #counter(): number {
-    if (this.#counters.left === 0) this.#counters = { next: this.#memory.takeApart(this.#workers * countersApart), left: countersTogether }
+  #allocateCounter(): number {
+    if (this.#counters.left === 0) this.#counters = { next: this.#memory.allocatePadded(this.#workers * countersApart), left: countersPerBlock }
     this.#counters.left--
     this.#counters.next += 4
     return this.#counters.next - 4
@@ -104,7 +104,7 @@ export class KnownLists {
   #effectAt(position: number): number {
     const { data } = this.#lists
     const from = position + entryHead
-    const length = this.#lists.after(position) - from
+    const length = this.#lists.entryEnd(position) - from
     // The entry holds just two zero counts: no writes and no operations.
     if (length === 2) return 0
     const outcome = this.#outcomes.numberOf(this.#lists.outcomeAt(position))
@@ -112,11 +112,11 @@ export class KnownLists {
     for (let i = 0; i < length; i++) hash = hashPair(hash, data[from + i] as number)
     // Keep the hash within V8's small-integer range.
     hash >>= 2
-    const known = this.#effects.get(hash)
-    if (known?.outcome === outcome) {
+    const cached = this.#effects.get(hash)
+    if (cached?.outcome === outcome) {
       let same = 0
-      while (same < length && data[known.from + same] === data[from + same]) same++
-      if (same === length) return known.address
+      while (same < length && data[cached.from + same] === data[from + same]) same++
+      if (same === length) return cached.address
     }
     const address = this.#writeEffect(outcome, from)
     this.#effects.set(hash, { outcome, from, address })
@@ -128,7 +128,7 @@ export class KnownLists {
     const { data } = this.#lists
     const operationsAt = from + 1 + 2 * (data[from] as number)
     const operations = data[operationsAt] as number
-    const address = this.#memory.take(2 + 2 * width + 4 * operations)
+    const address = this.#memory.allocate(2 + 2 * width + 4 * operations)
     const { words } = this.#memory
     const changes = (address >>> 2) + 2
     words[changes - 2] = outcome
@@ -136,10 +136,10 @@ export class KnownLists {
     for (let word = 0; word < width; word++) words[changes + 2 * word] = -1
     for (let at = from + 1; at < operationsAt; at += 2) {
       const slot = data[at] as number
-      const kept = changes + 2 * (wordOf[slot] as number)
+      const keepMask = changes + 2 * (wordOf[slot] as number)
       const bits = (maskOf[slot] as number) << (shiftOf[slot] as number)
-      words[kept] = (words[kept] as number) & ~bits
-      words[kept + 1] = ((words[kept + 1] as number) & ~bits) | ((data[at + 1] as number) << (shiftOf[slot] as number))
+      words[keepMask] = (words[keepMask] as number) & ~bits
+      words[keepMask + 1] = ((words[keepMask + 1] as number) & ~bits) | ((data[at + 1] as number) << (shiftOf[slot] as number))
     }
     for (let left = operations, at = operationsAt + 1, to = changes + 2 * width; left > 0; left--, at += 2) {
       const slot = data[at] as number

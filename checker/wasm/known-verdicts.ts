@@ -1,5 +1,5 @@
 import { getOrMake } from '../../core/get-or-make.ts'
-import type { Judge, JudgedGroup, StateFinding } from '../engine/state-properties.ts'
+import type { StatePropertyChecker, PropertyGroup, StateFinding } from '../engine/state-properties.ts'
 import type { CompiledMemory } from './memory.ts'
 import type { PartsMap } from './parts-map.ts'
 import { tuning } from './tuning.ts'
@@ -7,10 +7,10 @@ import { tuning } from './tuning.ts'
 /** The only value stored: the state has no findings. */
 const clean = 1
 /** Miss rates above which the single map is split by property group, and above which a map stops caching. */
-const [many, nearlyAll] = [0.2, 0.75]
+const [splitMissRate, maxMissRate] = [0.2, 0.75]
 
 /** Runs a function that writes to the cache, unless the cache is full. */
-type Writing = (write: () => void) => void
+type GuardedWrite = (write: () => void) => void
 
 class VerdictMap {
   readonly map: PartsMap
@@ -23,7 +23,7 @@ class VerdictMap {
   }
 
   /** Records a miss in state `id`. Returns the miss rate, or 0 while there are too few misses to estimate it. */
-  miss(id: number): number {
+  recordMiss(id: number): number {
     this.#first ??= id
     return ++this.#misses > tuning.judgementsMin ? this.#misses / (id - this.#first + 1) : 0
   }
@@ -33,48 +33,48 @@ class VerdictMap {
  * Caches which states violate and witness no property, keyed by the parts of the state that the properties read. It starts with one map,
  * which is fastest. If the combined read set makes that map miss too often, each property group gets its own.
  */
-export class KnownVerdicts {
+export class WasmVerdictCache {
   /** Address of a pointer to the null-terminated list of map addresses. */
   readonly address: number
-  readonly #judge: Judge
+  readonly #checker: StatePropertyChecker
   readonly #memory: CompiledMemory
   readonly #newMap: () => PartsMap
-  readonly #byGroup: Map<JudgedGroup, VerdictMap> = new Map()
+  readonly #byGroup: Map<PropertyGroup, VerdictMap> = new Map()
   #maps: readonly VerdictMap[] = []
   /** The group of each map, or `null` while one map covers all properties. */
-  #groups: readonly JudgedGroup[] | null = null
+  #groups: readonly PropertyGroup[] | null = null
 
-  constructor(judge: Judge, memory: CompiledMemory, newMap: () => PartsMap) {
-    this.#judge = judge
+  constructor(judge: StatePropertyChecker, memory: CompiledMemory, newMap: () => PartsMap) {
+    this.#checker = judge
     this.#memory = memory
     this.#newMap = newMap
-    this.address = memory.take(1)
-    this.#list([new VerdictMap(newMap())])
+    this.address = memory.allocate(1)
+    this.#publishMaps([new VerdictMap(newMap())])
   }
 
   /** Evaluates the properties in a state after a miss in map `mapIndex`, and caches the result if there are no findings. */
-  ask(place: number, state: Int32Array, id: number, writing: Writing): readonly StateFinding[] {
-    const judge = this.#judge
-    const known = this.#maps[place] as VerdictMap
-    const missed = known.miss(id)
-    if (this.#groups === null ? missed > many && judge.groups.length > 1 : this.#groups !== judge.groups) {
-      writing(() => this.#divide())
-      return judge.judge(state)
+  evaluate(mapIndex: number, state: Int32Array, id: number, guardedWrite: GuardedWrite): readonly StateFinding[] {
+    const judge = this.#checker
+    const verdictMap = this.#maps[mapIndex] as VerdictMap
+    const missRate = verdictMap.recordMiss(id)
+    if (this.#groups === null ? missRate > splitMissRate && judge.groups.length > 1 : this.#groups !== judge.groups) {
+      guardedWrite(() => this.#splitByGroup())
+      return judge.check(state)
     }
-    const { findings, reads } = this.#groups === null ? judge.verdict(state) : judge.verdictFrom(place, state)
-    if (findings.length === 0 && missed <= nearlyAll) writing(() => known.map.set(state, reads, clean))
+    const { findings, reads } = this.#groups === null ? judge.verdict(state) : judge.verdictFrom(mapIndex, state)
+    if (findings.length === 0 && missRate <= maxMissRate) guardedWrite(() => verdictMap.map.set(state, reads, clean))
     return findings
   }
 
-  #divide(): void {
-    const { groups } = this.#judge
-    this.#list(groups.map((group) => getOrMake(this.#byGroup, group, () => new VerdictMap(this.#newMap()))))
+  #splitByGroup(): void {
+    const { groups } = this.#checker
+    this.#publishMaps(groups.map((group) => getOrMake(this.#byGroup, group, () => new VerdictMap(this.#newMap()))))
     this.#groups = groups
   }
 
-  #list(maps: readonly VerdictMap[]): void {
-    const list = this.#memory.take(maps.length + 1)
-    for (const [place, { map }] of maps.entries()) this.#memory.words[(list >>> 2) + place] = map.address
+  #publishMaps(maps: readonly VerdictMap[]): void {
+    const list = this.#memory.allocate(maps.length + 1)
+    for (const [mapIndex, { map }] of maps.entries()) this.#memory.words[(list >>> 2) + mapIndex] = map.address
     this.#memory.publish(this.address, list)
     this.#maps = maps
   }

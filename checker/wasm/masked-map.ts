@@ -14,17 +14,17 @@ export class MaskedMap {
   constructor(memory: CompiledMemory, mask: Int32Array) {
     this.#memory = memory
     this.#key = new Int32Array(mask.length)
-    this.address = memory.take(1)
+    this.address = memory.allocate(1)
     this.#table = new HashTable(memory, this.address, mask.length, mask)
   }
 
   /** Sets a nonzero value for the state at address `state`. `mask` covers the slots that the value depends on. */
   set(state: number, mask: Int32Array, value: number): void {
-    const known = this.#table.head
-    let more = 0
-    for (let i = 0; i < known.length; i++) more |= (mask[i] as number) & ~(known[i] as number)
+    const currentMask = this.#table.head
+    let newBits = 0
+    for (let i = 0; i < currentMask.length; i++) newBits |= (mask[i] as number) & ~(currentMask[i] as number)
     // Widening the mask invalidates all keys, so clear the map. Its entries are recomputed on demand.
-    if (more !== 0) this.#table.begin(mask.map((bits, i) => bits | (known[i] as number)))
+    if (newBits !== 0) this.#table.reset(mask.map((bits, i) => bits | (currentMask[i] as number)))
     const { words } = this.#memory
     const masks = this.#table.head
     for (let i = 0; i < masks.length; i++) this.#key[i] = (words[(state >>> 2) + i] as number) & (masks[i] as number)

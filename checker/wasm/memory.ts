@@ -4,10 +4,10 @@ import { tuning } from './tuning.ts'
 
 const page = 2 ** 16
 /** The 32-bit address space, less one page. */
-const largest = 2 ** 32 - page
+const maxMemoryBytes = 2 ** 32 - page
 
 /** Byte offsets of the regions of linear memory. The transition cache and the sleep sets move when the memory grows. */
-export interface Places {
+export interface MemoryLayout {
   /** The workspace for sequential rounds; see `assembly/layout.ts`. */
   readonly round: number
   /** Start of the transition cache, which ends at `knownEnd`. */
@@ -19,7 +19,7 @@ export interface Places {
 }
 
 /** The layout for a search that holds all states and their index in linear memory. */
-export interface IndexedPlaces extends Places {
+export interface IndexedMemoryLayout extends MemoryLayout {
   /** The workspaces for parallel rounds; see `assembly/rounds.ts`. */
   readonly rounds: number
   /** Start of the hash index, which is followed by the states. `indexMax` is its maximum number of entries. */
@@ -28,7 +28,7 @@ export interface IndexedPlaces extends Places {
 }
 
 /** The layout for a search whose states are in external storage. */
-export interface KeptPlaces extends Places {
+export interface ExternalMemoryLayout extends MemoryLayout {
   /** The window of frontier states to expand next. */
   readonly states: number
   /** The buffer of new states not yet written out. `foundMax` is its capacity in states. */
@@ -47,58 +47,58 @@ export const roundBytes: number = 2 ** 19
 /** The maximum number of successors in a round. */
 export const candidatesMax: number = 2 ** 13
 /** Size of a parallel workspace. Must equal `PLACE` in `assembly/layout.ts`. */
-export const placeBytes: number = 2 ** 20
+export const workspaceBytes: number = 2 ** 20
 /** The first 2 KB hold the control words of `assembly/parallel-bfs.ts`. */
 const round = 2 ** 11
 
 /** Words of padding that prevent false sharing: 128 bytes, since a CPU may fetch cache lines in pairs. */
-export const line = 32
+export const paddingWords = 32
 
 /** Thrown when the transition cache's region is exhausted. */
-export class KnownFull extends Error {}
+export class CacheFullError extends Error {}
 
 /** The sizes that a memory can have, and its layout at each. */
-export interface Division<P extends Places> {
+export interface MemoryPlan<P extends MemoryLayout> {
   /** Sizes in bytes, in increasing order. */
   readonly sizes: readonly number[]
-  readonly placesIn: (bytes: number) => P
+  readonly layoutFor: (bytes: number) => P
   /** Whether the memory is shared with worker threads. */
   readonly isShared: boolean
 }
 
 /** A WebAssembly memory, its current layout, and a bump allocator for the transition cache. */
-export class CompiledMemory<P extends Places = Places> {
+export class CompiledMemory<P extends MemoryLayout = MemoryLayout> {
   readonly memory: Memory
   places: P
   /** A view of the whole memory. It is replaced when the memory grows. */
   words: Int32Array
-  readonly #division: Division<P>
+  readonly #plan: MemoryPlan<P>
   #step: number
   /** The allocator's region and its next free address. */
-  #known: { readonly start: number; next: number; readonly end: number }
+  #arena: { readonly start: number; next: number; readonly end: number }
 
   /**
    * @param step index of the initial size in `plan.sizes`
    * @throws RangeError if the memory cannot be allocated
    */
-  constructor(api: WebAssemblyApi, division: Division<P>, step = 0) {
-    this.#division = division
+  constructor(api: WebAssemblyApi, plan: MemoryPlan<P>, step = 0) {
+    this.#plan = plan
     this.#step = step
-    const bytes = division.sizes[step] as number
-    this.memory = new api.Memory({ initial: bytes / page, maximum: 2 ** 16, shared: division.isShared })
+    const bytes = plan.sizes[step] as number
+    this.memory = new api.Memory({ initial: bytes / page, maximum: 2 ** 16, shared: plan.isShared })
     this.words = new Int32Array(this.memory.buffer)
-    this.places = division.placesIn(bytes)
-    this.#known = { start: this.places.known, next: this.places.known, end: this.places.knownEnd }
+    this.places = plan.layoutFor(bytes)
+    this.#arena = { start: this.places.known, next: this.places.known, end: this.places.knownEnd }
   }
 
   /** Bytes allocated to the transition cache. */
-  get knownBytes(): number {
-    return this.#known.next - this.#known.start
+  get cacheBytes(): number {
+    return this.#arena.next - this.#arena.start
   }
 
   /** Grows to the next size, which discards the sleep sets. Returns false if there is none or the allocation fails. */
   grow(): boolean {
-    const { sizes, placesIn } = this.#division
+    const { sizes, layoutFor: layoutFor } = this.#plan
     const bytes = sizes[this.#step + 1]
     if (bytes === undefined) return false
     try {
@@ -108,32 +108,32 @@ export class CompiledMemory<P extends Places = Places> {
     }
     this.#step++
     this.words = new Int32Array(this.memory.buffer)
-    this.places = placesIn(bytes)
+    this.places = layoutFor(bytes)
     return true
   }
 
   /** Frees the whole transition cache, and moves the allocator to the current layout's cache region. */
-  forget(): void {
+  clearCache(): void {
     const { known, knownEnd } = this.places
-    this.#known = { start: known, next: known, end: knownEnd }
+    this.#arena = { start: known, next: known, end: knownEnd }
   }
 
   /**
    * Allocates zeroed words in the transition cache, and returns their byte address.
    * @throws CacheFullError
    */
-  take(words: number): number {
-    const address = this.#known.next
+  allocate(words: number): number {
+    const address = this.#arena.next
     const next = address + 4 * words
-    if (next > this.#known.end) throw new KnownFull()
-    this.#known.next = next
+    if (next > this.#arena.end) throw new CacheFullError()
+    this.#arena.next = next
     this.words.fill(0, address >>> 2, next >>> 2)
     return address
   }
 
   /** Allocates with padding on both sides, to prevent false sharing of words that one thread writes often. */
-  takeApart(words: number): number {
-    return this.take(words + 2 * line) + 4 * line
+  allocatePadded(words: number): number {
+    return this.allocate(words + 2 * paddingWords) + 4 * paddingWords
   }
 
   /** Stores a word atomically, so that threads that see it also see all earlier writes. */
@@ -145,33 +145,33 @@ export class CompiledMemory<P extends Places = Places> {
 /**
  * Creates the smallest memory that holds `states` states and their index, or else the largest. It is shared if `workspaces` is positive.
  */
-export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: number, places: number): CompiledMemory<IndexedPlaces> {
-  const others = places * placeBytes
-  const sizes = tuning.memory.map((size) => Math.min(size + others, largest))
+export function createIndexedMemory(api: WebAssemblyApi, wordsPerState: number, states: number, workspaces: number): CompiledMemory<IndexedMemoryLayout> {
+  const workspacesSize = workspaces * workspaceBytes
+  const sizes = tuning.memory.map((size) => Math.min(size + workspacesSize, maxMemoryBytes))
   const rounds = round + roundBytes
-  const index = rounds + others
+  const index = rounds + workspacesSize
   // The transition cache and the sleep sets each get an eighth.
-  const placesIn = (bytes: number): IndexedPlaces => {
-    const sleep = bytes - (bytes - others) / 8
-    const known = sleep - (bytes - others) / 8
+  const layoutFor = (bytes: number): IndexedMemoryLayout => {
+    const sleep = bytes - (bytes - workspacesSize) / 8
+    const known = sleep - (bytes - workspacesSize) / 8
     const indexMax = 16 * Math.floor((known - index) / (4 + loadMax * 4 * wordsPerState) / 16)
     return { round, rounds, index, indexMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
-  const step = sizes.findIndex((size) => capacity(placesIn(size)) >= states)
-  const division = { sizes, placesIn, isShared: places > 0 }
-  return new CompiledMemory(api, division, step < 0 ? sizes.length - 1 : step)
+  const step = sizes.findIndex((size) => capacity(layoutFor(size)) >= states)
+  const plan = { sizes, layoutFor, isShared: workspaces > 0 }
+  return new CompiledMemory(api, plan, step < 0 ? sizes.length - 1 : step)
 }
 
 /** Slack in the buffer of new states, for those found by one round or one JavaScript expansion after a flush is due. */
-const moreStates = 2 ** 17
+const slackStates = 2 ** 17
 
 /** Creates the memory for a search whose states are in external storage. */
-export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<KeptPlaces> {
+export function createExternalMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<ExternalMemoryLayout> {
   const bytesPerState = 4 * wordsPerState
-  const placesIn = (bytes: number): KeptPlaces => {
+  const layoutFor = (bytes: number): ExternalMemoryLayout => {
     const states = round + roundBytes
     const found = states + tuning.windowStates * bytesPerState
-    const foundMax = tuning.windowStates + moreStates
+    const foundMax = tuning.windowStates + slackStates
     const beyond = found + foundMax * bytesPerState
     const images = beyond + roundBytes
     const keys = images + imageBytes
@@ -180,13 +180,13 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageByte
     const sleep = known + Math.floor((bytes - known) / 16) * 8
     return { round, states, found, foundMax, beyond, images, keys, read, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
-  return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
+  return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], layoutFor: layoutFor, isShared: false })
 }
 
 /** Maximum load factor of the index. Probe sequences get long above it. */
 export const loadMax = 0.85
 
 /** Returns the maximum number of states that a layout can hold. */
-export function capacity({ indexMax }: IndexedPlaces): number {
+export function capacity({ indexMax }: IndexedMemoryLayout): number {
   return Math.floor(loadMax * indexMax)
 }

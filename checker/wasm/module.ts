@@ -2,7 +2,7 @@
 import { bytes, keptBytes, sharedBytes, visitedBytes } from './bytes.ts'
 
 type Address = number
-type Variable = { value: number }
+type WasmGlobal = { value: number }
 
 /** The subset of `WebAssembly.Memory` that is used here. Node's type definitions omit the WebAssembly API. */
 export interface Memory {
@@ -25,7 +25,7 @@ export interface WebAssemblyApi {
 export const webAssembly: WebAssemblyApi | undefined = (globalThis as { WebAssembly?: WebAssemblyApi }).WebAssembly
 
 /** The functions that the module imports and calls on a cache miss. See `assembly/questions.ts` for their results. */
-export interface EngineQuestions {
+export interface HostCallbacks {
   askSuccessors(map: Address, state: Address): Address
   askArguments(part: Address, value: number): Address
   askOperation(operation: number, value: number): number
@@ -36,24 +36,24 @@ export interface EngineQuestions {
 }
 
 /** Callbacks for a visited set that is implemented by the host. */
-export interface KeyQuestions {
+export interface VisitedSetCallbacks {
   askFetch(keys: Address, count: number, apart: number): void
   askKnown(key: Address, isKept: number): boolean
 }
 
 /** The imports of the external-storage module. */
-export interface KeptQuestions extends EngineQuestions, KeyQuestions {
+export interface ExternalSearchCallbacks extends HostCallbacks, VisitedSetCallbacks {
   askImages(piece: number, value: number, row: Address): void
 }
 
 /** The bulk operations needed to grow the index. A module runs them on one thread, and a worker pool in parallel. */
-export interface IndexWork {
+export interface IndexOperations {
   move(to: Address, from: Address, bytes: number): void
   indexStates(): void
 }
 
 /** The exports common to all search modules; see `assembly/search.ts`. */
-export interface Exports extends IndexWork {
+export interface SearchExports extends IndexOperations {
   expand(from: number, to: number): number
   settle(from: number, count: number, sizeMax: number): number
   skip(id: number, found: number): void
@@ -62,60 +62,60 @@ export interface Exports extends IndexWork {
   countEnabled(counts: Address): void
 
   /** Bytes in a round's record of an expanded state. `CANDIDATE` is the size of a successor's record. */
-  readonly HEAD: Variable
-  readonly CANDIDATE: Variable
-  readonly states: Variable
-  readonly parents: Variable
-  readonly index: Variable
-  readonly entryCount: Variable
-  readonly claimCount: Variable
-  readonly parts: Variable
-  readonly partsEnd: Variable
-  readonly lookups: Variable
-  readonly operations: Variable
-  readonly judged: Variable
-  readonly bounded: Variable
-  readonly hasEnds: Variable
-  readonly actionWords: Variable
-  readonly canAsk: Variable
-  readonly enabled: Variable
-  readonly enabledApart: Variable
-  readonly countersApart: Variable
-  readonly commuting: Variable
-  readonly outcomes: Variable
-  readonly stamps: Variable
-  readonly commutingSets: Variable
-  readonly scratch: Variable
-  readonly heads: Variable
-  readonly candidates: Variable
-  readonly steps: Variable
-  readonly lists: Variable
-  readonly sleepFrom: Variable
-  readonly asleep: Variable
-  readonly asleepNext: Variable
-  readonly asleepEnd: Variable
-  readonly size: Variable
-  readonly generated: Variable
-  readonly terminal: Variable
-  readonly cut: Variable
-  readonly edge: Variable
+  readonly HEAD: WasmGlobal
+  readonly CANDIDATE: WasmGlobal
+  readonly states: WasmGlobal
+  readonly parents: WasmGlobal
+  readonly index: WasmGlobal
+  readonly entryCount: WasmGlobal
+  readonly claimCount: WasmGlobal
+  readonly parts: WasmGlobal
+  readonly partsEnd: WasmGlobal
+  readonly lookups: WasmGlobal
+  readonly operations: WasmGlobal
+  readonly judged: WasmGlobal
+  readonly bounded: WasmGlobal
+  readonly hasEnds: WasmGlobal
+  readonly actionWords: WasmGlobal
+  readonly canAsk: WasmGlobal
+  readonly enabled: WasmGlobal
+  readonly enabledApart: WasmGlobal
+  readonly countersApart: WasmGlobal
+  readonly commuting: WasmGlobal
+  readonly outcomes: WasmGlobal
+  readonly stamps: WasmGlobal
+  readonly commutingSets: WasmGlobal
+  readonly scratch: WasmGlobal
+  readonly heads: WasmGlobal
+  readonly candidates: WasmGlobal
+  readonly steps: WasmGlobal
+  readonly lists: WasmGlobal
+  readonly sleepFrom: WasmGlobal
+  readonly asleep: WasmGlobal
+  readonly asleepNext: WasmGlobal
+  readonly asleepEnd: WasmGlobal
+  readonly size: WasmGlobal
+  readonly generated: WasmGlobal
+  readonly terminal: WasmGlobal
+  readonly cut: WasmGlobal
+  readonly edge: WasmGlobal
 }
 
 /** The exports of the external-storage module. */
-export interface KeptExports extends Exports {
+export interface ExternalSearchExports extends SearchExports {
   enterAll(from: Address, count: number): void
   formAll(from: Address, count: number): number
 
-  readonly found: Variable
-  readonly partCount: Variable
-  readonly keys: Variable
-  readonly isIndexed: Variable
-  readonly pieces: Variable
-  readonly piecesEnd: Variable
-  readonly imageCount: Variable
-  readonly represented: Variable
-  readonly beyond: Variable
-  readonly beyondEnd: Variable
+  readonly found: WasmGlobal
+  readonly partCount: WasmGlobal
+  readonly keys: WasmGlobal
+  readonly isIndexed: WasmGlobal
+  readonly pieces: WasmGlobal
+  readonly piecesEnd: WasmGlobal
+  readonly imageCount: WasmGlobal
+  readonly represented: WasmGlobal
+  readonly beyond: WasmGlobal
+  readonly beyondEnd: WasmGlobal
 }
 
 /** The exports of one shard of the compact visited set; see `assembly/visited.ts`. */
@@ -127,19 +127,19 @@ export interface VisitedExports {
   remember(): void
   move(part: number): void
 
-  readonly bucketCount: Variable
-  readonly bucketEntries: Variable
-  readonly entryBytes: Variable
-  readonly placeShift: Variable
-  readonly secondAt: Variable
-  readonly thirdAt: Variable
-  readonly fourthAt: Variable
-  readonly spilled: Variable
-  readonly partCount: Variable
+  readonly bucketCount: WasmGlobal
+  readonly bucketEntries: WasmGlobal
+  readonly entryBytes: WasmGlobal
+  readonly placeShift: WasmGlobal
+  readonly secondAt: WasmGlobal
+  readonly thirdAt: WasmGlobal
+  readonly fourthAt: WasmGlobal
+  readonly spilled: WasmGlobal
+  readonly partCount: WasmGlobal
 }
 
 /** The exports of the parallel module; see `assembly/parallel-bfs.ts`. */
-export interface SharedExports extends Exports {
+export interface ParallelSearchExports extends SearchExports {
   open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
   openSorting(from: number, to: number): void
   openEntering(from: number, to: number): void
@@ -155,28 +155,28 @@ export interface SharedExports extends Exports {
   work(): number
   hasFailed(): number
 
-  readonly PLACE: Variable
-  readonly CANDIDATES: Variable
-  readonly PARTITION_STATES: Variable
-  readonly FIRST_BELL: Variable
-  readonly rounds: Variable
-  readonly thread: Variable
-  readonly team: Variable
-  readonly placesEach: Variable
-  readonly reached: Variable
-  readonly newParents: Variable
-  readonly expanded: Variable
-  readonly isCrowded: Variable
+  readonly PLACE: WasmGlobal
+  readonly CANDIDATES: WasmGlobal
+  readonly PARTITION_STATES: WasmGlobal
+  readonly FIRST_BELL: WasmGlobal
+  readonly rounds: WasmGlobal
+  readonly thread: WasmGlobal
+  readonly team: WasmGlobal
+  readonly placesEach: WasmGlobal
+  readonly reached: WasmGlobal
+  readonly newParents: WasmGlobal
+  readonly expanded: WasmGlobal
+  readonly isCrowded: WasmGlobal
 }
 
 const modules = new Map<string, object>()
 
 /** Base64 binaries by state width: sequential search, parallel search, external-storage search, and visited-set shard. */
-const codes = { alone: bytes, shared: sharedBytes, kept: keptBytes, visited: visitedBytes } as const
+const binaries = { alone: bytes, shared: sharedBytes, kept: keptBytes, visited: visitedBytes } as const
 
 /** Compiles and caches the module for states of `words` words. Returns `null` if WebAssembly is unavailable or `words` is not 2 to 4. */
 export function moduleFor(words: number, kind: 'alone' | 'shared' | 'kept' | 'visited'): object | null {
-  const code = codes[kind][words]
+  const code = binaries[kind][words]
   if (webAssembly === undefined || code === undefined) return null
   const module = modules.get(code) ?? new webAssembly.Module(Uint8Array.from(atob(code), (letter) => letter.charCodeAt(0)))
   modules.set(code, module)
@@ -192,9 +192,9 @@ export function functionTable(): FunctionTable {
  * Instantiates a search module.
  * @param table the functions of the visited-set shards, for the external-storage module
  */
-export function instantiate(module: object, memory: Memory, questions: EngineQuestions, table?: FunctionTable): Exports {
+export function instantiate(module: object, memory: Memory, questions: HostCallbacks, table?: FunctionTable): SearchExports {
   const { Instance } = webAssembly as WebAssemblyApi
-  return new Instance(module, { env: { memory, table }, questions }).exports as Exports
+  return new Instance(module, { env: { memory, table }, questions }).exports as SearchExports
 }
 
 export function instantiateVisited(module: object, memory: Memory, table: FunctionTable): VisitedExports {

@@ -36,7 +36,7 @@ export class PartsMap {
   /** The address to pass to `findParts` in `assembly/maps.ts`. */
   readonly address: number
   /** Whether the fields no longer fit in a key, which disables caching. */
-  isOut = false
+  isDisabled = false
   readonly #memory: CompiledMemory
   readonly #layout: StateLayout
   readonly #probes: Probes
@@ -51,33 +51,33 @@ export class PartsMap {
     this.#memory = memory
     this.#layout = layout
     this.#probes = probes
-    this.address = memory.take(1)
+    this.address = memory.allocate(1)
     this.#table = new HashTable(memory, this.address, keyWords, noFields)
   }
 
   /** Returns whether all these probes are already part of the key. */
-  knows(reads: readonly number[]): boolean {
+  covers(reads: readonly number[]): boolean {
     return reads.every((probe) => this.#read.has(probe))
   }
 
   /** Caches a nonzero result for a state. `reads` lists the probes that the function read. */
   set(values: Int32Array, reads: readonly number[], result: number): void {
-    if (this.isOut) return
+    if (this.isDisabled) return
     const fields = this.#fields
     let isArranged = reads === this.#lastReads || !this.#addFields(reads)
     for (let i = 0; i < fields.length; i++) {
       const field = fields[i] as Field
-      if (this.#number(field, values) >>> field.bits === 0) continue
+      if (this.#assignNumber(field, values) >>> field.bits === 0) continue
       field.bits++
       isArranged = false
     }
-    if (!isArranged) this.#arrange()
-    if (this.isOut) return
+    if (!isArranged) this.#layOutKey()
+    if (this.isDisabled) return
     const key = this.#key
     for (let word = 0; word < keyWords; word++) key[word] = 0
     for (let i = 0; i < fields.length; i++) {
       const field = fields[i] as Field
-      this.#note(field, values[field.slot] as number)
+      this.#recordNumber(field, values[field.slot] as number)
       key[field.word] = (key[field.word] as number) | (field.number << field.shift)
     }
     this.#table.set(key, result)
@@ -85,7 +85,7 @@ export class PartsMap {
 
   /** Adds a field for each new probe, and returns whether there were any. */
   #addFields(reads: readonly number[]): boolean {
-    const known = this.#fields.length
+    const oldCount = this.#fields.length
     for (const probe of reads) {
       if (this.#read.has(probe)) continue
       const { slot } = this.#probes.partOf(probe)
@@ -93,11 +93,11 @@ export class PartsMap {
       this.#fields.push({ probe, slot, numbers: new Map(), number: 0, bits: 1, word: 0, shift: 0, table: 0 })
     }
     this.#lastReads = reads
-    return this.#fields.length > known
+    return this.#fields.length > oldCount
   }
 
   /** Sets and returns `field.number` for a state, assigning a new number if necessary. */
-  #number(field: Field, values: Int32Array): number {
+  #assignNumber(field: Field, values: Int32Array): number {
     const { words } = this.#memory
     const value = values[field.slot] as number
     const table = field.table >>> 2
@@ -110,7 +110,7 @@ export class PartsMap {
   }
 
   /** Recomputes the key layout and clears the cached results. */
-  #arrange(): void {
+  #layOutKey(): void {
     let word = 0
     let used = 0
     for (const field of this.#fields) {
@@ -119,39 +119,39 @@ export class PartsMap {
         used = 0
       }
       // Allocate new tables too. A worker still using the old layout would otherwise read a wider number that spills into the next field.
-      Object.assign(field, { word, shift: used, table: this.#memory.take(1) })
+      Object.assign(field, { word, shift: used, table: this.#memory.allocate(1) })
       used += field.bits
     }
-    this.isOut = word >= keyWords
-    if (this.isOut) {
-      this.#table.begin(noFields)
+    this.isDisabled = word >= keyWords
+    if (this.isDisabled) {
+      this.#table.reset(noFields)
       return
     }
-    const fields = this.#memory.take(fieldWords * this.#fields.length)
+    const fields = this.#memory.allocate(fieldWords * this.#fields.length)
     const low = this.#fields.filter((field) => field.word < 2).length
     const ends = [fields, fields + 4 * fieldWords * low, fields + 4 * fieldWords * this.#fields.length]
-    for (const [number, field] of this.#fields.entries()) this.#place(field, fields + 4 * fieldWords * number)
-    this.#table.begin(Int32Array.from(ends))
+    for (const [number, field] of this.#fields.entries()) this.#writeDescriptor(field, fields + 4 * fieldWords * number)
+    this.#table.reset(Int32Array.from(ends))
   }
 
-  #place({ slot, table, word, shift }: Field, address: number): void {
+  #writeDescriptor({ slot, table, word, shift }: Field, address: number): void {
     const { wordOf, shiftOf, maskOf } = this.#layout
-    const place = [4 * (wordOf[slot] as number), shiftOf[slot] as number, maskOf[slot] as number]
-    this.#memory.words.set([...place, table, 32 * (word % 2) + shift], address >>> 2)
+    const slotPosition = [4 * (wordOf[slot] as number), shiftOf[slot] as number, maskOf[slot] as number]
+    this.#memory.words.set([...slotPosition, table, 32 * (word % 2) + shift], address >>> 2)
   }
 
   /** Records `field.number` for a slot value in the field's table, growing the table if necessary. */
-  #note(field: Field, value: number): void {
+  #recordNumber(field: Field, value: number): void {
     const { words } = this.#memory
     const from = field.table >>> 2
-    const known = words[from] as number
-    if (value >= known) {
+    const oldLength = words[from] as number
+    if (value >= oldLength) {
       const length = 2 ** Math.ceil(Math.log2(value + 1))
-      field.table = this.#memory.take(1 + length)
-      words.copyWithin(field.table >>> 2, from, from + 1 + known)
+      field.table = this.#memory.allocate(1 + length)
+      words.copyWithin(field.table >>> 2, from, from + 1 + oldLength)
       words[field.table >>> 2] = length
-      const place = (this.#table.head[0] as number) + 4 * fieldWords * this.#fields.indexOf(field)
-      this.#memory.publish(place + 12, field.table)
+      const descriptor = (this.#table.head[0] as number) + 4 * fieldWords * this.#fields.indexOf(field)
+      this.#memory.publish(descriptor + 12, field.table)
     }
     const at = (field.table >>> 2) + 1 + value
     // Skip redundant writes, which would invalidate the line in other cores' caches.

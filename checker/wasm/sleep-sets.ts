@@ -1,29 +1,29 @@
-import type { LoopStates } from './compiled-states.ts'
-import type { Places } from './memory.ts'
-import type { IndexWork } from './module.ts'
+import type { WasmVisitedSet } from './compiled-states.ts'
+import type { MemoryLayout } from './memory.ts'
+import type { IndexOperations } from './module.ts'
 import { tuning } from './tuning.ts'
 
 /** The queue is compacted each time this share of all states has been expanded, but at least `least` states. */
-const read = { share: 1 / 24, least: 2 ** 14 }
+const compactionInterval = { share: 1 / 24, least: 2 ** 14 }
 /** The value of `sleepFrom` when there are no sleep sets. */
 const none = -1
 
-type Mover = Pick<IndexWork, 'move'>
+type Mover = Pick<IndexOperations, 'move'>
 
 /** Manages the storage of the frontier's sleep sets, a queue that `assembly/sleep.ts` consumes and appends to. */
 export abstract class SleepSets {
-  protected readonly states: LoopStates
-  protected readonly places: Places
+  protected readonly states: WasmVisitedSet
+  protected readonly places: MemoryLayout
 
   /** Starts an empty queue. States that are already visited have no sleep set. */
-  constructor(states: LoopStates) {
+  constructor(states: WasmVisitedSet) {
     this.states = states
     this.places = states.memory.places
     this.begin()
   }
 
   /** Updates the queue's size limit. On overflow the sets are dropped, which affects only speed. */
-  abstract allow(): void
+  abstract updateLimit(): void
   /** Records the peak size in `states.sleepBytes`. */
   abstract measure(): void
   /**
@@ -32,10 +32,10 @@ export abstract class SleepSets {
    * @param mover the module or worker pool that copies the bytes
    * @returns the state ID at which to call this again
    */
-  abstract tidy(head: number, mover: Mover): number
+  abstract compact(head: number, mover: Mover): number
 
   /** Returns whether the queue is still valid for `states`. Growing the memory invalidates it. */
-  isFor(states: LoopStates): boolean {
+  isFor(states: WasmVisitedSet): boolean {
     return states === this.states && states.memory.places === this.places
   }
 
@@ -52,10 +52,10 @@ export abstract class SleepSets {
 }
 
 /** A sleep-set queue held entirely in linear memory. */
-export class HeldSleepSets extends SleepSets {
-  #tidyAt = 0
+export class MemorySleepSets extends SleepSets {
+  #compactAt = 0
 
-  allow(): void {
+  updateLimit(): void {
     const { module, sleepBytesMax } = this.states
     const { sleep, sleepEnd } = this.places
     module.asleepEnd.value = Math.min(sleepEnd, sleep + Math.max(tuning.sleepBytesMin, sleepBytesMax))
@@ -66,18 +66,18 @@ export class HeldSleepSets extends SleepSets {
     states.sleepBytes = Math.max(states.sleepBytes, (states.module.asleepNext.value >>> 0) - this.places.sleep)
   }
 
-  tidy(head: number, mover: Mover): number {
+  compact(head: number, mover: Mover): number {
     const { module, size } = this.states
     this.measure()
     if (this.areDropped) this.begin()
-    if (head < this.#tidyAt) return this.#tidyAt
+    if (head < this.#compactAt) return this.#compactAt
     const { sleep } = this.places
     const front = module.asleep.value >>> 0
     const waiting = (module.asleepNext.value >>> 0) - front
     mover.move(sleep, front, waiting)
     module.asleep.value = sleep
     module.asleepNext.value = sleep + waiting
-    this.#tidyAt = head + Math.max(read.least, Math.ceil(read.share * size))
-    return this.#tidyAt
+    this.#compactAt = head + Math.max(compactionInterval.least, Math.ceil(compactionInterval.share * size))
+    return this.#compactAt
   }
 }

@@ -6,23 +6,23 @@
  */
 
 import type { Space } from '../engine/space.ts'
-import type { Judge, StateFinding } from '../engine/state-properties.ts'
-import type { ListPart } from '../engine/successors.ts'
+import type { StatePropertyChecker, StateFinding } from '../engine/state-properties.ts'
+import type { TransitionGroup } from '../engine/successors.ts'
 import type { MemoizedFunction } from '../memo/memo.ts'
-import type { LoopStates } from './compiled-states.ts'
+import type { WasmVisitedSet } from './compiled-states.ts'
 import { HashTable } from './hash-table.ts'
-import { KnownOutcomes } from './independence-matrix.ts'
-import { countersApart, KnownLists } from './known-lists.ts'
-import { KnownVerdicts } from './known-verdicts.ts'
+import { IndependenceMatrix } from './independence-matrix.ts'
+import { countersApart, WasmListCache } from './known-lists.ts'
+import { WasmVerdictCache } from './known-verdicts.ts'
 import { MaskedMap } from './masked-map.ts'
-import { KnownFull, line } from './memory.ts'
-import type { EngineQuestions } from './module.ts'
+import { CacheFullError, paddingWords } from './memory.ts'
+import type { HostCallbacks } from './module.ts'
 import { PartsMap } from './parts-map.ts'
 
 /** The state space and the checks that the WebAssembly search applies to each state. */
 export interface StateCheck {
   readonly space: Space
-  readonly judge: Judge
+  readonly judge: StatePropertyChecker
   /** The maximum number of threads. */
   readonly workers: number
   readonly done: MemoizedFunction<boolean> | null
@@ -31,7 +31,7 @@ export interface StateCheck {
 }
 
 /** Identifies what a map of successor lists covers: a whole transition group, or one of its action instances. */
-interface Owner {
+interface MapOwner {
   readonly part: number
   readonly instance: number | null
   readonly map: MaskedMap
@@ -49,32 +49,32 @@ const [no, yes] = [1, 2]
  *
  * The cache must be replaced when the state layout changes, when it `isOutdated`, or when it `isFull`.
  */
-export class Knowledge implements EngineQuestions {
+export class WasmTransitionCache implements HostCallbacks {
   /** Whether an allocation has failed. */
   isFull = false
   /** Whether the engine has stopped caching a group's successors, so that every lookup would miss. */
   isUseless = false
-  readonly #states: LoopStates
+  readonly #states: WasmVisitedSet
   readonly #check: StateCheck
   readonly #values: Int32Array
-  readonly #parts: readonly ListPart[]
-  readonly #partsAt: number
+  readonly #groups: readonly TransitionGroup[]
+  readonly #groupsAt: number
   /** Address of the lookup counters, which have the same stride as the group descriptors. */
   readonly #lookupsAt: number
-  readonly #owners: Map<number, Owner> = new Map()
+  readonly #owners: Map<number, MapOwner> = new Map()
   readonly #byInstance: Map<number, MaskedMap> = new Map()
-  readonly #outcomes: KnownOutcomes
-  readonly #lists: KnownLists
+  readonly #outcomes: IndependenceMatrix
+  readonly #lists: WasmListCache
   /** State masks, keyed by the identity of a list's read set. */
   readonly #masks: Map<readonly number[], Int32Array> = new Map()
   readonly #operations: HashTable
   readonly #operation: Int32Array = new Int32Array(2)
-  readonly #judged: KnownVerdicts
-  readonly #bounded: PartsMap | null
+  readonly #verdicts: WasmVerdictCache
+  readonly #boundaryCache: PartsMap | null
   /** The address of each thread's action counts. */
   readonly #enabled: readonly number[]
 
-  constructor(states: LoopStates, check: StateCheck) {
+  constructor(states: WasmVisitedSet, check: StateCheck) {
     const { memory, module, layout } = states
     const { machine, boundary, enabled } = check.space
     this.#states = states
@@ -82,33 +82,33 @@ export class Knowledge implements EngineQuestions {
     this.#values = new Int32Array(machine.slots)
     // The groups are the same in every state, so any state will do.
     this.#unpack(states.anyState)
-    this.#parts = machine.successors.parts(this.#values)
-    this.#partsAt = memory.take(partWords * this.#parts.length)
-    this.#lookupsAt = memory.takeApart(partWords * this.#parts.length)
-    for (const [number, part] of this.#parts.entries()) this.#place(part, number)
-    const operations = memory.take(1)
+    this.#groups = machine.successors.groups(this.#values)
+    this.#groupsAt = memory.allocate(partWords * this.#groups.length)
+    this.#lookupsAt = memory.allocatePadded(partWords * this.#groups.length)
+    for (const [number, part] of this.#groups.entries()) this.#writeDescriptor(part, number)
+    const operations = memory.allocate(1)
     this.#operations = new HashTable(memory, operations, 2, new Int32Array(0))
     const newMap = (): PartsMap => new PartsMap(memory, layout, machine.memo.probes)
-    this.#judged = new KnownVerdicts(check.judge, memory, newMap)
-    this.#bounded = boundary && newMap()
+    this.#verdicts = new WasmVerdictCache(check.judge, memory, newMap)
+    this.#boundaryCache = boundary && newMap()
     const actionWords = Math.ceil(enabled.length / 32)
-    const enabledWords = setWords + 32 * actionWords + line
-    const enabledAt = memory.takeApart(check.workers * enabledWords) + 4 * setWords
+    const enabledWords = setWords + 32 * actionWords + paddingWords
+    const enabledAt = memory.allocatePadded(check.workers * enabledWords) + 4 * setWords
     this.#enabled = Array.from({ length: check.workers }, (_, thread) => enabledAt + 4 * thread * enabledWords)
-    module.parts.value = this.#partsAt
-    module.partsEnd.value = this.#partsAt + 4 * partWords * this.#parts.length
-    module.lookups.value = this.#lookupsAt - this.#partsAt
+    module.parts.value = this.#groupsAt
+    module.partsEnd.value = this.#groupsAt + 4 * partWords * this.#groups.length
+    module.lookups.value = this.#lookupsAt - this.#groupsAt
     module.operations.value = operations
-    module.judged.value = this.#judged.address
-    module.bounded.value = this.#bounded?.address ?? 0
+    module.judged.value = this.#verdicts.address
+    module.bounded.value = this.#boundaryCache?.address ?? 0
     module.hasEnds.value = check.done === null ? 0 : 1
     module.actionWords.value = actionWords
     module.canAsk.value = 1
     module.enabled.value = enabledAt
     module.enabledApart.value = 4 * enabledWords
     module.countersApart.value = 4 * countersApart
-    this.#outcomes = new KnownOutcomes(states, machine.successors.independence)
-    this.#lists = new KnownLists(machine.successors.lists, states, this.#outcomes, check.workers)
+    this.#outcomes = new IndependenceMatrix(states, machine.successors.independence)
+    this.#lists = new WasmListCache(machine.successors.lists, states, this.#outcomes, check.workers)
   }
 
   get hasSets(): boolean {
@@ -117,7 +117,7 @@ export class Knowledge implements EngineQuestions {
 
   /** Whether the engine has regrouped its transitions, or the outcomes have outgrown the bitset sleep sets. */
   get isOutdated(): boolean {
-    return this.#outcomes.isOutgrown || this.#check.space.machine.successors.parts(this.#values) !== this.#parts
+    return this.#outcomes.isOutgrown || this.#check.space.machine.successors.groups(this.#values) !== this.#groups
   }
 
   /** Adds the module's list and action counts to the engine's, and resets them. */
@@ -136,48 +136,48 @@ export class Knowledge implements EngineQuestions {
   }
 
   askSuccessors(map: number, state: number): number {
-    const { part, instance, map: known } = this.#owners.get(map) as Owner
+    const { part, instance, map: listMap } = this.#owners.get(map) as MapOwner
     const { successors } = this.#check.space.machine
-    const asked = this.#parts[part] as ListPart
+    const group = this.#groups[part] as TransitionGroup
     this.#unpack(state)
-    this.#countLookups(part, asked)
-    const list = instance === null ? successors.of(asked, this.#values) : successors.by(instance, asked, this.#values)
-    if (!successors.lists.isKept(list)) {
+    this.#countLookups(part, group)
+    const list = instance === null ? successors.listOfGroup(group, this.#values) : successors.listOfInstance(instance, group, this.#values)
+    if (!successors.lists.isCached(list)) {
       successors.lists.discard()
       // If the group has just been split, its subgroups may still be worth caching.
-      this.isUseless = successors.parts(this.#values) === this.#parts
+      this.isUseless = successors.groups(this.#values) === this.#groups
       return 0
     }
     if (!this.#hasRoomForValues()) return 0
-    return this.#answer(() => {
+    return this.#tryWrite(() => {
       const address = this.#lists.addressOf(list)
-      if (address > 0) known.set(state, this.#maskOf(successors.lists.slotsOf(list)), address)
+      if (address > 0) listMap.set(state, this.#maskOf(successors.lists.slotsOf(list)), address)
       return address
     })
   }
 
   askArguments(part: number, value: number): number {
-    const number = (part - this.#partsAt) / (4 * partWords)
-    const asked = this.#parts[number] as ListPart
-    const { source } = asked
+    const number = (part - this.#groupsAt) / (4 * partWords)
+    const group = this.#groups[number] as TransitionGroup
+    const { source } = group
     if (source === null) return 0
     this.#values[source.slot] = value
-    const instances = this.#check.space.machine.successors.taking(asked, source, this.#values)
-    return this.#answer(() => {
+    const instances = this.#check.space.machine.successors.instancesTaking(group, source, this.#values)
+    return this.#tryWrite(() => {
       const { memory } = this.#states
       const maps = instances.map((instance) => this.#mapOf(instance, number).address)
-      const address = memory.take(1 + maps.length)
+      const address = memory.allocate(1 + maps.length)
       memory.words[address >>> 2] = maps.length
       memory.words.set(maps, (address >>> 2) + 1)
       const table = (part >>> 2) + 1
       const length = memory.words[table + 1] as number
       if (value >= length) {
-        const longer = 2 ** Math.ceil(Math.log2(value + 1))
-        const to = memory.take(longer)
+        const newLength = 2 ** Math.ceil(Math.log2(value + 1))
+        const to = memory.allocate(newLength)
         const from = (memory.words[table] as number) >>> 2
         memory.words.copyWithin(to >>> 2, from, from + length)
         memory.publish(4 * table, to)
-        memory.publish(4 * (table + 1), longer)
+        memory.publish(4 * (table + 1), newLength)
       }
       memory.publish((memory.words[table] as number) + 4 * value, address)
       return address
@@ -194,7 +194,7 @@ export class Knowledge implements EngineQuestions {
       return 0
     }
     if (!this.#hasRoomForValues()) return 0
-    return this.#answer(() => {
+    return this.#tryWrite(() => {
       this.#operation[0] = operation
       this.#operation[1] = value
       this.#operations.set(this.#operation, result + 1)
@@ -206,10 +206,10 @@ export class Knowledge implements EngineQuestions {
     const { boundary } = this.#check.space
     this.#unpack(state)
     const reads: number[] = []
-    const answer = boundary?.call(this.#values, reads) === false ? no : yes
-    return this.#answer(() => {
+    const answer = boundary?.admitsWithReads(this.#values, reads) === false ? no : yes
+    return this.#tryWrite(() => {
       // Do not widen the key for a state outside the boundary. That would lower the hit rate for the far more numerous states inside.
-      if (answer === yes || this.#bounded?.knows(reads)) this.#bounded?.set(this.#values, reads, answer)
+      if (answer === yes || this.#boundaryCache?.covers(reads)) this.#boundaryCache?.set(this.#values, reads, answer)
       return answer
     })
   }
@@ -225,8 +225,8 @@ export class Knowledge implements EngineQuestions {
 
   askVerdict(state: number, id: number, place: number): number {
     this.#unpack(state)
-    const findings = this.#judged.ask(place, this.#values, id, (write) =>
-      this.#answer(() => {
+    const findings = this.#verdicts.evaluate(place, this.#values, id, (write) =>
+      this.#tryWrite(() => {
         write()
         return yes
       }),
@@ -236,13 +236,13 @@ export class Knowledge implements EngineQuestions {
     return 1
   }
 
-  #answer(tell: () => number): number {
+  #tryWrite(write: () => number): number {
     // The cache filled up during an earlier write. Reject further writes until it is rebuilt.
     if (this.isFull) return 0
     try {
-      return tell()
+      return write()
     } catch (error) {
-      if (!(error instanceof KnownFull)) throw error
+      if (!(error instanceof CacheFullError)) throw error
       this.isFull = true
       return 0
     }
@@ -263,8 +263,8 @@ export class Knowledge implements EngineQuestions {
   }
 
   #maskOf(slots: readonly number[]): Int32Array {
-    const known = this.#masks.get(slots)
-    if (known !== undefined) return known
+    const cached = this.#masks.get(slots)
+    if (cached !== undefined) return cached
     const { words, wordOf, shiftOf, maskOf } = this.#states.layout
     const mask = new Int32Array(words)
     for (const slot of slots) {
@@ -275,9 +275,9 @@ export class Knowledge implements EngineQuestions {
     return mask
   }
 
-  #place({ source }: ListPart, number: number): void {
+  #writeDescriptor({ source }: TransitionGroup, number: number): void {
     const { memory, layout } = this.#states
-    const at = (this.#partsAt >>> 2) + partWords * number
+    const at = (this.#groupsAt >>> 2) + partWords * number
     if (source === null) {
       const map = new MaskedMap(memory, new Int32Array(layout.words))
       this.#owners.set(map.address, { part: number, instance: null, map })
@@ -290,8 +290,8 @@ export class Knowledge implements EngineQuestions {
   }
 
   #mapOf(instance: number, part: number): MaskedMap {
-    const known = this.#byInstance.get(instance)
-    if (known !== undefined) return known
+    const cached = this.#byInstance.get(instance)
+    if (cached !== undefined) return cached
     const map = new MaskedMap(this.#states.memory, new Int32Array(this.#states.layout.words))
     this.#owners.set(map.address, { part, instance, map })
     this.#byInstance.set(instance, map)
@@ -299,7 +299,7 @@ export class Knowledge implements EngineQuestions {
   }
 
   /** Adds the module's lookup count to the group's statistics, which the engine uses to disable caching if most lookups miss. */
-  #countLookups(part: number, { useful }: ListPart): void {
+  #countLookups(part: number, { useful }: TransitionGroup): void {
     const { words } = this.#states.memory
     const count = (this.#lookupsAt >>> 2) + partWords * part
     useful.lookups += words[count] as number

@@ -4,30 +4,30 @@ import { clock } from '../../core/clock.ts'
 import { clamp } from '../../core/collections.ts'
 import { inlineAsUsual } from '../../core/inlining.ts'
 import { invariant } from '../../core/invariant.ts'
-import type { SharedRun } from './backoff.ts'
-import type { CompiledStates } from './compiled-states.ts'
-import { candidatesMax, placeBytes } from './memory.ts'
-import { type EngineQuestions, type IndexWork, instantiate, moduleFor, type SharedExports } from './module.ts'
+import type { PhaseStatistics } from './backoff.ts'
+import type { WasmMemorySet } from './compiled-states.ts'
+import { candidatesMax, workspaceBytes } from './memory.ts'
+import { type HostCallbacks, type IndexOperations, instantiate, moduleFor, type ParallelSearchExports } from './module.ts'
 import { tuning } from './tuning.ts'
 
 const workersMax = 64
 /** Memory budget required per thread. A thread uses about 20 MB, so this leaves most of the budget for states. */
 const bytesPerWorker = 2 ** 27
 /** Maximum bytes of group descriptors. A workspace has no room for the lookup counters of more. */
-const partsMax = 2 ** 16
+const maxDescriptorBytes = 2 ** 16
 /** Number of polls for work before a thread checks the clock. They take about as long as one round. */
-const looks = 2000
+const spinPolls = 2000
 /**
  * Milliseconds that a thread spins before it sleeps, if every thread has a core. A sleeping virtual core can take milliseconds to wake. By
  * then the others have run out of workspaces and sleep too, and the stall repeats.
  */
-const awakeMs = 20
+const spinMs = 20
 /** An overlapping move that would need more parallel phases than this is done by one thread. */
 const movesMax = 16
 
 /** Limits the requested number of threads by the memory budget and the number of cores. */
-export function workersWithin(bytes: number, asked: number): number {
-  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(asked, tuning.threadsMax, workersMax))
+export function limitWorkers(bytes: number, requested: number): number {
+  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(requested, tuning.threadsMax, workersMax))
 }
 
 /** Returns the workspaces per thread. They add up to at most `IN_FLIGHT_MAX`, enough to keep working while one thread is descheduled. */
@@ -35,15 +35,15 @@ export function placesEach(workers: number): number {
   return Math.floor(256 / workers)
 }
 
-const unknown = (): number => 0
-const questions: EngineQuestions = {
-  askSuccessors: unknown,
-  askArguments: unknown,
-  askOperation: unknown,
-  askInside: unknown,
-  askMayEnd: unknown,
-  askCommute: unknown,
-  askVerdict: unknown,
+const returnMiss = (): number => 0
+const questions: HostCallbacks = {
+  askSuccessors: returnMiss,
+  askArguments: returnMiss,
+  askOperation: returnMiss,
+  askInside: returnMiss,
+  askMayEnd: returnMiss,
+  askCommute: returnMiss,
+  askVerdict: returnMiss,
 }
 
 /** The workers' main loop. It is a string so that it survives bundling. */
@@ -58,8 +58,8 @@ const bell = exports.OTHERS_BELL.value / 4
 try {
   for (let idle = 0, since = 0; ; idle++) {
     if (exports.work()) idle = 0
-    if (idle === ${looks}) since = performance.now()
-    if (idle < ${looks} || performance.now() - since < awake) continue
+    if (idle === ${spinPolls}) since = performance.now()
+    if (idle < ${spinPolls} || performance.now() - since < awake) continue
     const rung = Atomics.load(words, bell)
     Atomics.add(words, bell + 1, 1)
     if (!exports.work()) Atomics.wait(words, bell, rung)
@@ -72,7 +72,7 @@ try {
 `
 
 /** A range [from, to) of states in one BFS level, to expand in parallel. */
-export interface SharedStretch {
+export interface PhaseRange {
   readonly from: number
   readonly to: number
   /** The phase ends at this many states, or when there is room for fewer than `spare` more. */
@@ -89,48 +89,48 @@ export interface RoundsReport {
   readonly parentsAt: number
 }
 
-let teams = 0
+let poolCount = 0
 
 /**
  * Starts the worker threads of a parallel BFS, and acts as their coordinator (see `assembly/parallel-bfs.ts` for the protocol). Workers
  * never load the model: they see only the shared memory, and all their host callbacks return 0.
  */
-export class Helpers implements IndexWork {
-  readonly #states: CompiledStates
-  readonly #places: CompiledStates['memory']['places']
-  readonly #module: SharedExports
+export class SearchWorkerPool implements IndexOperations {
+  readonly #states: WasmMemorySet
+  readonly #layout: WasmMemorySet['memory']['places']
+  readonly #module: ParallelSearchExports
   /**
    * A second instance, through which the coordinator acts as a worker. Workers overwrite their globals each round and cannot call the host.
    */
-  readonly #own: SharedExports
+  readonly #localWorker: ParallelSearchExports
   readonly #threads: Worker[] = []
   readonly #start: (thread: number) => Worker
   #canStart = true
   #roundStates = tuning.roundStates
-  readonly #awake: number
+  readonly #spinMs: number
   /** Milliseconds that the coordinator has been idle in this phase. */
   #waited = 0
 
   /** @param workers the maximum number of threads, including the coordinator */
-  constructor(states: CompiledStates, workers: number) {
+  constructor(states: WasmMemorySet, workers: number) {
     const { memory, places } = states.memory
     const module = moduleFor(states.layout.words, 'shared') as object
-    const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++teams }
+    const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++poolCount }
     this.#states = states
     // Do not spin if there are more threads than cores, as in tests.
-    this.#awake = workers <= availableParallelism() ? awakeMs : 0
-    this.#places = places
-    this.#module = states.module as SharedExports
-    this.#own = instantiate(module, memory, questions) as SharedExports
+    this.#spinMs = workers <= availableParallelism() ? spinMs : 0
+    this.#layout = places
+    this.#module = states.module as ParallelSearchExports
+    this.#localWorker = instantiate(module, memory, questions) as ParallelSearchExports
     for (const [name, value] of Object.entries(common) as [keyof typeof common, number][]) {
       this.#module[name].value = value
-      this.#own[name].value = value
+      this.#localWorker[name].value = value
     }
     const { PLACE, CANDIDATES } = this.#module
-    invariant(PLACE.value === placeBytes && CANDIDATES.value === candidatesMax, 'the memory has places of the right size')
+    invariant(PLACE.value === workspaceBytes && CANDIDATES.value === candidatesMax, 'the memory has places of the right size')
     this.#start = (thread) => {
       const names = Object.keys(questions)
-      const workerData = { module, memory, names, variables: { ...common, thread }, awake: this.#awake, flags: inlineAsUsual() }
+      const workerData = { module, memory, names, variables: { ...common, thread }, awake: this.#spinMs, flags: inlineAsUsual() }
       return new Worker(script, { eval: true, execArgv: [], workerData })
     }
   }
@@ -150,20 +150,20 @@ export class Helpers implements IndexWork {
   }
 
   /** Returns whether the pool is still valid for `states`. Growing the memory invalidates it. */
-  isFor(states: CompiledStates): boolean {
-    return states === this.#states && states.memory.places === this.#places
+  isFor(states: WasmMemorySet): boolean {
+    return states === this.#states && states.memory.places === this.#layout
   }
 
-  isWorth(states: number): boolean {
+  isWorthwhile(states: number): boolean {
     const { partsEnd, parts } = this.#module
-    return states >= tuning.roundsMin * tuning.roundStates && partsEnd.value - parts.value <= partsMax
+    return states >= tuning.roundsMin * tuning.roundStates && partsEnd.value - parts.value <= maxDescriptorBytes
   }
 
   /**
    * Runs one parallel phase, with the same result as sequential calls to `expand` and `settle`.
    * @param accept called with each batch of accepted rounds; returns false to end the phase
    */
-  explore({ from, to, sizeMax, spare }: SharedStretch, accept: (report: RoundsReport) => boolean): SharedRun {
+  explore({ from, to, sizeMax, spare }: PhaseRange, accept: (report: RoundsReport) => boolean): PhaseStatistics {
     const module = this.#module
     const states = this.#states
     let reached = from
@@ -171,7 +171,7 @@ export class Helpers implements IndexWork {
     let isBroken: boolean
     const started = clock.wall()
     this.#waited = 0
-    this.#own.expanded.value = 0
+    this.#localWorker.expanded.value = 0
     const report = (): void => {
       const [first, before] = [unreported, reached]
       unreported = states.size
@@ -180,36 +180,36 @@ export class Helpers implements IndexWork {
     }
     const step = (): boolean => {
       if (module.numberNext() !== 0) return true
-      if (module.acceptNext(unreported) === 0) return tuning.isFirstAtWork && this.#own.work() !== 0
+      if (module.acceptNext(unreported) === 0) return tuning.isFirstAtWork && this.#localWorker.work() !== 0
       if (module.isReportDue() !== 0) report()
       return true
     }
     module.open(from, to, this.#roundStates, sizeMax, states.room - spare, states.roomMax)
     try {
-      this.#until(module.isOver, step)
+      this.#runUntil(module.isOver, step)
     } finally {
       module.shut()
-      this.#until(module.isQuiet, step)
+      this.#runUntil(module.isQuiet, step)
       isBroken = module.close() !== 0
       report()
     }
     // Halve the round size when a workspace overflows, as it does if states have many successors, and grow it back gradually.
     if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), tuning.roundStates)
     else if (module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
-    const helped = 1 - Math.min(1, this.#own.expanded.value / Math.max(1, reached - from))
-    return { from, reached, isBroken, helped, waited: this.#waited / (clock.wall() - started) }
+    const helped = 1 - Math.min(1, this.#localWorker.expanded.value / Math.max(1, reached - from))
+    return { from, reached, wasInterrupted: isBroken, helped, waited: this.#waited / (clock.wall() - started) }
   }
 
   move(to: number, from: number, bytes: number): void {
-    const by = Math.abs(to - from)
-    if (bytes > movesMax * by) this.#module.move(to, from, bytes)
+    const distance = Math.abs(to - from)
+    if (bytes > movesMax * distance) this.#module.move(to, from, bytes)
     // Copy in non-overlapping chunks, starting at the end nearest the destination.
     else
-      for (let done = 0; done < bytes; done += by) {
-        const some = Math.min(by, bytes - done)
-        const start = to < from ? done : bytes - done - some
-        this.#module.openMoving(to + start, from + start, some)
-        this.#finish()
+      for (let done = 0; done < bytes; done += distance) {
+        const chunkBytes = Math.min(distance, bytes - done)
+        const start = to < from ? done : bytes - done - chunkBytes
+        this.#module.openMoving(to + start, from + start, chunkBytes)
+        this.#finishPhase()
       }
   }
 
@@ -220,9 +220,9 @@ export class Helpers implements IndexWork {
     for (let from = 0; from < size; from += batch) {
       const to = Math.min(from + batch, size)
       module.openSorting(from, to)
-      this.#finish()
+      this.#finishPhase()
       module.openEntering(from, to)
-      this.#finish()
+      this.#finishPhase()
       module.closeBatch()
     }
   }
@@ -231,41 +231,41 @@ export class Helpers implements IndexWork {
     for (const thread of this.#threads) void thread.terminate()
   }
 
-  #finish(): void {
-    this.#until(this.#module.isOver, () => this.#own.work() !== 0)
+  #finishPhase(): void {
+    this.#runUntil(this.#module.isOver, () => this.#localWorker.work() !== 0)
     this.#module.shut()
   }
 
   /** Calls `step` until `isDone`, and blocks when it has made no progress for `spinPolls` calls. */
-  #until(isDone: () => number, step: () => boolean): void {
-    const tryToGoOn = (): boolean => isDone() !== 0 || step()
+  #runUntil(isDone: () => number, step: () => boolean): void {
+    const tryProgress = (): boolean => isDone() !== 0 || step()
     for (let idle = 0; isDone() === 0; idle++) {
       if (step()) idle = 0
-      if (idle < looks) continue
+      if (idle < spinPolls) continue
       idle = 0
-      this.#waitFor(tryToGoOn)
+      this.#waitFor(tryProgress)
     }
   }
 
   /** Spins on `tryProgress` for up to `#spinMs`, then sleeps until a worker wakes the coordinator. */
-  #waitFor(tryToGoOn: () => boolean): void {
+  #waitFor(tryProgress: () => boolean): void {
     const started = clock.wall()
-    for (let now = started; now - started < this.#awake; now = clock.wall()) {
-      if (!tryToGoOn()) continue
+    for (let now = started; now - started < this.#spinMs; now = clock.wall()) {
+      if (!tryProgress()) continue
       this.#waited += now - started
       return
     }
     const { words } = this.#states.memory
-    const bell = this.#module.FIRST_BELL.value / 4
-    const rung = Atomics.load(words, bell)
-    Atomics.add(words, bell + 1, 1)
+    const futex = this.#module.FIRST_BELL.value / 4
+    const sequence = Atomics.load(words, futex)
+    Atomics.add(words, futex + 1, 1)
     try {
-      if (!tryToGoOn()) {
+      if (!tryProgress()) {
         invariant(this.#module.hasFailed() === 0, 'the threads of a search finish their rounds')
-        Atomics.wait(words, bell, rung)
+        Atomics.wait(words, futex, sequence)
       }
     } finally {
-      Atomics.sub(words, bell + 1, 1)
+      Atomics.sub(words, futex + 1, 1)
     }
     this.#waited += clock.wall() - started
   }

@@ -10,7 +10,7 @@ import { crc32 } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckResult } from '../../checker/index.ts'
 import { seeded } from '../../core/random.ts'
-import { binary, root, shell, start, startInTurn } from '../testing/process.ts'
+import { binary, root, shell, start, runSequentially } from '../testing/process.ts'
 
 let folder: string
 beforeAll(() => {
@@ -39,7 +39,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const random = seeded(1)
 
 /** Starts a check, and kills it at a random moment after it has saved `levels` checkpoints. */
-async function killed(levels: number, argv: readonly string[]): Promise<void> {
+async function runAndKill(levels: number, argv: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [join(folder, 'eager.mjs'), 'check', ...argv], { cwd: folder, stdio: 'ignore' })
   const ended = new Promise((resolve) => child.on('close', resolve))
   const summary = join(folder, 'kept/search.json')
@@ -55,7 +55,7 @@ async function killed(levels: number, argv: readonly string[]): Promise<void> {
   await ended
 }
 
-const found = ({ distinct, generated, levels, actions, properties, violations }: CheckResult): object => {
+const comparableResult = ({ distinct, generated, levels, actions, properties, violations }: CheckResult): object => {
   const verdicts = Object.entries(properties).map(([name, { verdict, depth }]) => [name, verdict, depth])
   return { distinct, generated, levels, actions, verdicts, violations }
 }
@@ -66,11 +66,11 @@ it.each([
   ['a counterexample', ['raft', '--bug', 'vote-without-log-check']],
   ['a TLA+ specification, whose values the process has not made itself,', ['Queue.tla']],
 ])('%s gives the same result after kill -9 at random moments', async (_, argv) => {
-  await killed(3, [...argv, '--disk', 'kept'])
-  for (const levels of [1, 2]) await killed(levels, [...argv, '--resume', 'kept'])
+  await runAndKill(3, [...argv, '--disk', 'kept'])
+  for (const levels of [1, 2]) await runAndKill(levels, [...argv, '--resume', 'kept'])
   const [whole, resumed] = await Promise.all([[], ['--resume', 'kept']].map((more) => start(['check', ...argv, ...more, '--json'], folder)))
   expect(resumed?.stderr).toBe('')
-  expect(found(JSON.parse(resumed?.stdout ?? ''))).toEqual(found(JSON.parse(whole?.stdout ?? '')))
+  expect(comparableResult(JSON.parse(resumed?.stdout ?? ''))).toEqual(comparableResult(JSON.parse(whole?.stdout ?? '')))
   rmSync(join(folder, 'kept'), { recursive: true })
 })
 
@@ -81,7 +81,7 @@ it('a search that fills the disk reports it, and can be resumed', async () => {
   expect(full.status).toBe(2)
   expect(full.stderr).toMatch(/^error: --disk full: cannot write \(.*\); free some space, and continue with --resume\n$/)
   const [whole, resumed] = await Promise.all([start(argv, folder), start([...argv, '--resume', 'full'], folder)])
-  expect(found(JSON.parse(resumed.stdout))).toEqual(found(JSON.parse(whole.stdout)))
+  expect(comparableResult(JSON.parse(resumed.stdout))).toEqual(comparableResult(JSON.parse(whole.stdout)))
 })
 
 it('does not overwrite a user’s files that have the names of checkpoint files', () => {
@@ -96,7 +96,7 @@ it('does not overwrite a user’s files that have the names of checkpoint files'
     mkdirSync(join(folder, dirname(name)), { recursive: true })
     writeFileSync(join(folder, name), text)
   }
-  const runs = startInTurn(
+  const runs = runSequentially(
     ['notes', 'lists', 'killed'].map((name) => ['check', 'token-ring', '--disk', name]),
     folder,
   )
@@ -110,7 +110,7 @@ it('does not overwrite a user’s files that have the names of checkpoint files'
 
 it('rejects a checkpoint that is missing, damaged, in use or of another search', async () => {
   const check = (...more: string[]): string[] => ['check', 'token-ring', ...more]
-  const refusals = startInTurn(
+  const refusals = runSequentially(
     [
       check('--resume', 'kept'),
       check('--disk', 'kept'),
@@ -134,17 +134,17 @@ it('rejects a checkpoint that is missing, damaged, in use or of another search',
     'error: --disk eager.mjs: not a folder; choose another name\n',
   ])
   expect(existsSync(join(folder, 'new'))).toBe(false)
-  const resumed = (): string => (startInTurn([check('--resume', 'kept')], folder)[0] as { stderr: string }).stderr
-  const [searcher, states, summary] = ['process', 'states', 'search.json'].map((name) => join(folder, 'kept', name)) as [
+  const resumed = (): string => (runSequentially([check('--resume', 'kept')], folder)[0] as { stderr: string }).stderr
+  const [lockFile, states, summary] = ['process', 'states', 'search.json'].map((name) => join(folder, 'kept', name)) as [
     string,
     string,
     string,
   ]
-  writeFileSync(searcher, String(process.pid))
+  writeFileSync(lockFile, String(process.pid))
   expect(resumed()).toBe(
     `error: --resume kept: in use by process ${process.pid}; wait until it ends, or delete kept/process if that process is another program\n`,
   )
-  rmSync(searcher)
+  rmSync(lockFile)
   const saved = readFileSync(summary, 'utf8')
   for (const [text, reason] of [
     [saved.replace(/"generated":\d/, '"generated":7'), 'is damaged \\(wrong checksum\\)'],
@@ -156,7 +156,7 @@ it('rejects a checkpoint that is missing, damaged, in use or of another search',
   }
   writeFileSync(summary, saved)
   // The lock of a process that has ended, and whose PID this one has reused.
-  writeFileSync(searcher, `${process.pid} 0`)
+  writeFileSync(lockFile, `${process.pid} 0`)
   const damaged = 'error: --resume kept: the states in kept are damaged; start a new search with --disk in another directory\n'
   const intact = readFileSync(states)
   // The four fields of the first block's header, its body, and the last parent.

@@ -14,15 +14,15 @@ import { statesMax } from '../../checker/store/fingerprint-index.ts'
 import { memoryLimit } from '../../checker/strategies/limits.ts'
 import { pick } from '../../core/collections.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import { partsOf } from '../loading/import-graph.ts'
+import { sourceFilesOf } from '../loading/import-graph.ts'
 import type { LoadedModel } from '../loading/load-model.ts'
-import { type Edition, editionOf, packagesKey } from '../loading/source-digests.ts'
+import { type SourceDigests, digestSources, packagesKey } from '../loading/source-digests.ts'
 import { requireNewFolder } from '../output/files.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import { packageVersion } from '../package.ts'
-import { DirectoryLock, hasLockFile, type LockHolder, silenceMs } from './directory-lock.ts'
+import { DirectoryLock, hasLockFile, type LockHolder, heartbeatTimeoutMs } from './directory-lock.ts'
 import type { StorageGuard } from './file-bytes.ts'
 import { describeDifferences, identifySearch, type SearchIdentity } from './identity.ts'
 import { type Manifest, readManifest, writeManifest } from './manifest.ts'
@@ -79,7 +79,7 @@ export function openCheckpoint(flag: '--disk' | '--resume', directory: string, c
   const lock = lockDirectory(root)
   // Another process may have saved a checkpoint and exited since the first look.
   requireExpectedContent()
-  const identity = identifySearch(search.instance, search.request, editionOf(search.loaded.parts))
+  const identity = identifySearch(search.instance, search.request, digestSources(search.loaded.parts))
   const start = flag === '--disk' ? { location: root, manifest: null, identity, restartNotice: null } : planResume(root, identity, search)
   const { location, manifest, restartNotice } = start
   const lines = [restartNotice, manifest && describeProgress(manifest.checkpoint), describeCapacity(location.path, search)]
@@ -122,7 +122,7 @@ function describeHolder({ pid, remoteHost }: LockHolder, { shown }: Location): s
   if (remoteHost === null)
     return `in use by process ${pid}; wait until it ends, or delete ${join(shown, 'process')} if that process is another program`
   const holder = `process ${pid} in another container or on another machine (${visible(remoteHost)})`
-  return `in use by ${holder}; wait until it ends, or try again in ${silenceMs / 1000} seconds if it was killed`
+  return `in use by ${holder}; wait until it ends, or try again in ${heartbeatTimeoutMs / 1000} seconds if it was killed`
 }
 
 /** Chooses the newest checkpoint that this version can trust, or restarts the search if there is none. */
@@ -156,7 +156,7 @@ function planRestart(root: Location, outdated: Manifest, identity: SearchIdentit
   const { search: saved, semantics, writtenBy } = outdated
   // Another version may declare other constants and properties, and may have tracked other files or hashed their line endings.
   const sharedKeys = (a: object, b: object): string[] => Object.keys(a).filter((key) => Object.hasOwn(b, key))
-  const verbatim = editionOf(loaded.parts, { keepLineEndings: true })
+  const verbatim = digestSources(loaded.parts, { keepLineEndings: true })
   const files = sharedKeys(saved.files, identity.files).filter((name) => name !== packagesKey && saved.files[name] !== verbatim[name])
   const constants = sharedKeys(saved.constants, identity.constants)
   const comparable = (one: SearchIdentity): SearchIdentity => ({
@@ -186,11 +186,11 @@ function requireSameSearch({ reject }: Location, saved: SearchIdentity, requeste
 }
 
 /** Includes the files that the saved search loaded only while it ran, which this process has not loaded yet. */
-function digestWithSavedFiles({ parts }: LoadedModel, saved: Edition): Edition {
+function digestWithSavedFiles({ parts }: LoadedModel, saved: SourceDigests): SourceDigests {
   const [main] = parts
   if (main === undefined) return {}
   const savedPaths = Object.keys(saved).map((name) => resolve(dirname(main), name))
-  return editionOf([...new Set([...parts, ...savedPaths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())])])
+  return digestSources([...new Set([...parts, ...savedPaths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())])])
 }
 
 function openJournal({ location, manifest, identity }: Start, lock: DirectoryLock, loaded: LoadedModel): Journal {
@@ -213,9 +213,9 @@ function openJournal({ location, manifest, identity }: Start, lock: DirectoryLoc
   const digested = new Set(loaded.parts)
   /** An action or property can load a file long after the model was loaded. */
   const addLateFiles = (): void => {
-    const late = main === undefined ? [] : partsOf(main).filter((part) => !digested.has(part) && !/[\\/]node_modules[\\/]/.test(part))
+    const late = main === undefined ? [] : sourceFilesOf(main).filter((part) => !digested.has(part) && !/[\\/]node_modules[\\/]/.test(part))
     for (const part of late) digested.add(part)
-    if (late.length > 0) files = { ...editionOf([main as string, ...late]), ...files }
+    if (late.length > 0) files = { ...digestSources([main as string, ...late]), ...files }
   }
   return {
     saved: manifest && { checkpoint: manifest.checkpoint, states: log.restore(manifest.bytes) },
@@ -256,7 +256,7 @@ function describeCapacity(path: string, { instance, request }: SearchToSave): st
   const free = Math.max(0, memoryLimit(request) - memoryUsage.rss())
   const inMemory = Math.min(free / (planCheckpoints(instance) === 'spillable' ? bytesPerState.spilled : bytesPerState.withGraph), statesMax)
   const { bavail, bsize } = statfsSync(path)
-  const round = (states: number): string => counted(Number(Math.floor(states).toPrecision(2)))
+  const round = (states: number): string => formatCount(Number(Math.floor(states).toPrecision(2)))
   const room = `${round(inMemory)} states in memory and ${round((bavail * bsize) / bytesPerState.onDisk)} on disk`
   return `room for about ${room}\n(fewer if a state has more than 96 bits, far fewer if an action or property reads most of it)`
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, it } from 'vitest'
 import { hasProcessList } from '../testing/processes.ts'
-import { DirectoryLock, hasLockFile, silenceMs } from './directory-lock.ts'
+import { DirectoryLock, hasLockFile, heartbeatTimeoutMs } from './directory-lock.ts'
 
 let directory: string
 beforeEach(() => {
@@ -32,7 +32,7 @@ it('a process on another host holds the lock until its heartbeat stops', () => {
   expect(DirectoryLock.acquire(directory)).toEqual({ pid: 4194305, remoteHost: 'node-2' })
   expect(readdirSync(directory).sort()).toEqual(['process', `process.${token}`])
 
-  const stopped = new Date(Date.now() - silenceMs - 1000)
+  const stopped = new Date(Date.now() - heartbeatTimeoutMs - 1000)
   utimesSync(heartbeat, stopped, stopped)
   expect(DirectoryLock.acquire(directory)).toBeInstanceOf(DirectoryLock)
   expect(existsSync(heartbeat)).toBe(false)

@@ -27,7 +27,7 @@ import { Worker } from 'node:worker_threads'
 
 const heartbeatMs = 1000
 /** A holder in another container or on another host counts as dead after this long without a heartbeat. */
-export const silenceMs = 30_000
+export const heartbeatTimeoutMs = 30_000
 
 /** A line of the lock file. Older releases wrote only the first two fields. */
 interface Contender {
@@ -49,11 +49,11 @@ const heldLocks: DirectoryLock[] = []
 
 export class DirectoryLock {
   readonly #directory: string
-  readonly #own: Contender
+  readonly #contender: Contender
 
   private constructor(directory: string, own: Contender) {
     this.#directory = directory
-    this.#own = own
+    this.#contender = own
   }
 
   /** Returns the lock, which is released when the process exits, or the process that holds it. */
@@ -74,7 +74,7 @@ export class DirectoryLock {
       if (other.token === '') return isRunning(other)
       // A contender that was rejected has deleted its heartbeat file.
       const lastBeat = modifiedAt(heartbeatFile(directory, other))
-      return lastBeat !== null && (isLocal(other) ? isRunning(other) : now - lastBeat < silenceMs)
+      return lastBeat !== null && (isLocal(other) ? isRunning(other) : now - lastBeat < heartbeatTimeoutMs)
     }
     for (;;) {
       appendFileSync(lockFile(directory), `\n${own.pid} ${own.started} ${own.token} ${own.scope}`)
@@ -102,7 +102,7 @@ export class DirectoryLock {
 
   /** False once another process has taken the lock over. */
   get isHeld(): boolean {
-    return existsSync(heartbeatFile(this.#directory, this.#own))
+    return existsSync(heartbeatFile(this.#directory, this.#contender))
   }
 
   /** The heartbeat runs on a thread of its own, because one call into the model can block the main thread for any length of time. */
@@ -111,7 +111,7 @@ export class DirectoryLock {
       const { writeFileSync } = process.getBuiltinModule('node:fs')
       const timer = setInterval(() => {
         try {
-          writeFileSync(${JSON.stringify(heartbeatFile(this.#directory, this.#own))}, '.', { flag: 'r+', flush: true })
+          writeFileSync(${JSON.stringify(heartbeatFile(this.#directory, this.#contender))}, '.', { flag: 'r+', flush: true })
         } catch (error) {
           if (error.code === 'ENOENT') clearInterval(timer)
         }
@@ -124,7 +124,7 @@ export class DirectoryLock {
   #release(): void {
     if (!this.isHeld) return
     rmSync(lockFile(this.#directory), { force: true })
-    rmSync(heartbeatFile(this.#directory, this.#own), { force: true })
+    rmSync(heartbeatFile(this.#directory, this.#contender), { force: true })
   }
 }
 

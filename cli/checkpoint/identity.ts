@@ -5,7 +5,7 @@ import { deadlockProperty, initialValues } from '../../checker/language/program.
 import { pick } from '../../core/collections.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
-import { differences, type Edition } from '../loading/source-digests.ts'
+import { findChangedFiles, type SourceDigests } from '../loading/source-digests.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
 export interface SearchIdentity {
@@ -13,7 +13,7 @@ export interface SearchIdentity {
   /** See `digestModel`. Null in schema 1. */
   readonly modelDigest: string | null
   /** Digests of the user's files. Empty for a bundled model. */
-  readonly files: Edition
+  readonly files: SourceDigests
   readonly constants: Program['constants']
   /** Sorted, as are `properties`: the order of the flags does not affect the search. */
   readonly bugs: readonly string[]
@@ -23,7 +23,7 @@ export interface SearchIdentity {
   readonly maxViolations: number
 }
 
-export function identifySearch(program: Program, request: CheckRequest, files: Edition): SearchIdentity {
+export function identifySearch(program: Program, request: CheckRequest, files: SourceDigests): SearchIdentity {
   return {
     model: program.model.name,
     modelDigest: digestModel(program),
@@ -55,7 +55,7 @@ export function digestModel(program: Program): string {
 /** Describes each way in which the requested search differs from the saved one. */
 export function describeDifferences(saved: SearchIdentity, requested: SearchIdentity): string[] {
   if (saved.model !== requested.model) return [`the model was ${visible(saved.model)}`]
-  const changedFiles = differences(saved.files, requested.files)
+  const changedFiles = findChangedFiles(saved.files, requested.files)
   const changedConstants = Object.keys({ ...saved.constants, ...requested.constants }).filter(
     (name) => saved.constants[name] !== requested.constants[name],
   )

@@ -6,7 +6,7 @@ import { check } from '../../checker/check.ts'
 import type { Model } from '../../checker/index.ts'
 import type { Checkpoint } from '../../checker/search/checkpoint.ts'
 import { pick } from '../../core/collections.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
 const maxStates = 20_000
@@ -35,7 +35,7 @@ export function findDisagreement(model: Model, request: CheckRequest, { levels, 
   const completeLevels = reachedDepth ? depth : result.levels.length - 1
   for (let level = 0; level < completeLevels; level++) {
     const [before = 0, now = 0] = [levels[level], result.levels[level]]
-    if (before !== now) return `level ${level + 1} had ${plural(before, 'state')} and now has ${counted(now)}`
+    if (before !== now) return `level ${level + 1} had ${plural(before, 'state')} and now has ${formatCount(now)}`
   }
   const saved = findings.first.map(({ property }) => property)
   // A deadlock is found when its state is expanded, one level later than the other findings.

@@ -4,59 +4,59 @@ import { type CellCheck, type Model, requireTables, type TableResult, type Verdi
 import { countBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { requireWritableFolder } from '../output/files.ts'
-import { progressBeside } from '../output/progress.ts'
-import { type CheckRequest, quoted, reproduceCommand } from '../output/reproduce.ts'
+import { createCommandProgress } from '../output/progress.ts'
+import { type CheckRequest, shellQuote, reproduceCommand } from '../output/reproduce.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
 import { warningsText } from '../output/warnings.ts'
-import { judgeTables, type Spreading } from './run-tables.ts'
-import { type Saved, saveTrace } from './trace-file.ts'
+import { runTables, type ParallelRunOptions } from './run-tables.ts'
+import { type SavedTraces, saveTrace } from './trace-file.ts'
 
 /** The output format (text, unless `json` or `markdown` is set), and how to parallelize the searches. */
-export interface TableFormat {
+export interface TableCommandOptions {
   readonly json: boolean
   readonly markdown: boolean
-  readonly spreadingFor: (loaded: LoadedModel) => Promise<Spreading | undefined>
+  readonly spreadingFor: (loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>
 }
 
-export async function checkTables(request: CheckRequest, { json, markdown, spreadingFor }: TableFormat, io: Io): Promise<number> {
+export async function checkTables(request: CheckRequest, { json, markdown, spreadingFor }: TableCommandOptions, io: Io): Promise<number> {
   const loaded = await loadModel(request.model, io.cwd)
   const { model } = loaded
   const { out } = request
-  const names = tablesOf(model, request.table)
+  const names = selectTables(model, request.table)
   if (out !== undefined) requireWritableFolder(out, io.cwd)
-  const progress = progressBeside(json, io)
-  const results = await judgeTables(model, names, request, progress, io, await spreadingFor(loaded))
+  const progress = createCommandProgress(json, io)
+  const results = await runTables(model, names, request, progress, io, await spreadingFor(loaded))
   const { written, failure } = out === undefined ? { written: [] } : saveTraces(results, out, io, loaded)
-  if (json) io.stdout.write(`${JSON.stringify(document(model, results), null, 2)}\n`)
+  if (json) io.stdout.write(`${JSON.stringify(toJsonDocument(model, results), null, 2)}\n`)
   else if (markdown) {
     io.stdout.write(results.map(tableMarkdown).join('\n'))
     // Warnings go to stderr, because users paste stdout into documents.
-    io.stderr.write(warningsText(warningsOf(results), { ...printingTo(io), colour: false }))
+    io.stderr.write(warningsText(collectWarnings(results), { ...textOptionsFor(io), colour: false }))
   } else {
-    const printing = printingTo(io)
+    const printing = textOptionsFor(io)
     const texts = results.map((result) => `${tableText(result, request.model, printing)}${warningsText(result.warnings, printing)}`)
     if (out !== undefined)
       texts.push(
-        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to draw one: counterpoint show ${quoted(written[0])}`}\n`,
+        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to draw one: counterpoint show ${shellQuote(written[0])}`}\n`,
       )
     io.stdout.write(`${texts.join('\n')}\nreproduce: ${reproduceCommand(request)}\n`)
   }
   // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
-  return isInterrupted(results) ? exitStatus.interrupted : exitStatus[worst(results)]
+  return isInterrupted(results) ? exitStatus.interrupted : exitStatus[worstVerdict(results)]
 }
 
 /** Saves the counterexamples and witnesses of the cells, in files named after their table, row and column. */
-function saveTraces(results: readonly TableResult[], folder: string, io: Io, loaded: LoadedModel): Saved {
+function saveTraces(results: readonly TableResult[], folder: string, io: Io, loaded: LoadedModel): SavedTraces {
   const traces = results.flatMap(({ table, cells }) =>
     cells.flatMap(({ row, column, checks }) =>
       checks.flatMap(({ trace, part }, i) =>
         trace === null
           ? []
-          : [{ trace, part, name: [table, row, column, ...(checks.length > 1 ? [`${i + 1}`] : [])].map(plain).join('-') }],
+          : [{ trace, part, name: [table, row, column, ...(checks.length > 1 ? [`${i + 1}`] : [])].map(slugify).join('-') }],
       ),
     ),
   )
@@ -75,32 +75,32 @@ function saveTraces(results: readonly TableResult[], folder: string, io: Io, loa
   }
 }
 
-function plain(name: string): string {
+function slugify(name: string): string {
   return name.replaceAll(/[^\p{L}\p{N}]+/gu, '-').replace(/^-|-$/g, '')
 }
 
-function tablesOf(model: Model, asked: CheckRequest['table']): readonly string[] {
-  if (typeof asked === 'string') return [asked]
+function selectTables(model: Model, selection: CheckRequest['table']): readonly string[] {
+  if (typeof selection === 'string') return [selection]
   const names = Object.keys(model.tables)
   if (names.length === 0) throw new UserError('bad-option', `model ${model.name} has no tables`)
   requireTables(model)
   return names
 }
 
-function document({ name }: Model, results: readonly TableResult[]): object {
+function toJsonDocument({ name }: Model, results: readonly TableResult[]): object {
   const checks = ({ trace: _, part: __, ...check }: CellCheck): object => check
   const tables = results.map(({ model: _, ...result }) => ({
     ...result,
     cells: result.cells.map((cell) => ({ ...cell, checks: cell.checks.map(checks) })),
   }))
-  return { model: name, verdict: worst(results), tables, warnings: warningsOf(results) }
+  return { model: name, verdict: worstVerdict(results), tables, warnings: collectWarnings(results) }
 }
 
-function warningsOf(results: readonly TableResult[]): string[] {
+function collectWarnings(results: readonly TableResult[]): string[] {
   return [...new Set(results.flatMap(({ warnings }) => warnings))]
 }
 
-function worst(results: readonly TableResult[]): Verdict {
+function worstVerdict(results: readonly TableResult[]): Verdict {
   const verdicts = results.map(({ verdict }) => verdict)
   return verdicts.find((verdict) => verdict === 'violated') ?? verdicts.find((verdict) => verdict === 'inconclusive') ?? 'holds'
 }

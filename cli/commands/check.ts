@@ -1,31 +1,31 @@
 /** `counterpoint check`: checks one model, a sweep or tables, and prints the report. */
 import { type Command as Commander, Option } from 'commander'
-import { checkedProgram } from '../../checker/check.ts'
+import { programForCheck } from '../../checker/check.ts'
 import type { Strategy } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { walkDefaults } from '../../checker/plan.ts'
-import { foundBy } from '../../checker/search/result.ts'
+import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
-import { freeCores, spareThreads, usableCores } from '../jobs/cores.ts'
-import type { Runner } from '../jobs/outcome.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { freeCores, defaultThreadCount, usableCores } from '../jobs/cores.ts'
+import type { CheckRunner } from '../jobs/outcome.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
-import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
-import { afterCheck } from '../output/next-commands.ts'
+import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
-import { type CheckRequest, quoted, reproduceCommand } from '../output/reproduce.ts'
+import { type CheckRequest, shellQuote, reproduceCommand } from '../output/reproduce.ts'
 import { headerText, strategyNames } from '../output/summary.ts'
-import { duration, size, whole } from '../quantities.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
-import type { Spreading } from './run-tables.ts'
+import { parseDuration, parseBytes, integerAtLeast } from '../quantities.ts'
+import { parseAssignments, type Command, collect } from './command.ts'
+import { addConfigOption } from './configuration.ts'
+import type { ParallelRunOptions } from './run-tables.ts'
 import { search } from './search.ts'
-import type { Saved } from './trace-file.ts'
+import type { SavedTraces } from './trace-file.ts'
 
-interface Flags {
+interface CheckFlags {
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
   readonly property?: readonly string[]
@@ -58,7 +58,7 @@ interface Flags {
 }
 
 export const defineCheck: Command = (command, io, end) => {
-  withConfiguration(command.optionsGroup('What to check:'), 'argument')
+  addConfigOption(command.optionsGroup('What to check:'), 'argument')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
@@ -75,13 +75,13 @@ export const defineCheck: Command = (command, io, end) => {
         .choices(['bfs', 'dfs', 'random', 'pct'])
         .default('bfs'),
     )
-    .option('--seed <n>', 'seed of the walks (default: 1)', whole(Number.MIN_SAFE_INTEGER))
-    .option('--walks <n>', 'number of walks (default: 10000)', whole(1))
-    .option('--bug-depth <n>', 'bug depth for pct: ordering constraints needed to trigger the bug (default: 3)', whole(1))
-    .option('--max-violations <n>', 'stop after this many different counterexamples (default: 1)', whole(1))
+    .option('--seed <n>', 'seed of the walks (default: 1)', integerAtLeast(Number.MIN_SAFE_INTEGER))
+    .option('--walks <n>', 'number of walks (default: 10000)', integerAtLeast(1))
+    .option('--bug-depth <n>', 'bug depth for pct: ordering constraints needed to trigger the bug (default: 3)', integerAtLeast(1))
+    .option('--max-violations <n>', 'stop after this many different counterexamples (default: 1)', integerAtLeast(1))
     .option('--symmetry', 'explore one state for all that are symmetric (default: where a TLA+ configuration has a SYMMETRY)')
     .option('--no-symmetry', 'explore all states')
-    .option('--workers <n>', 'threads for a large search, walks, tables or sweeps (default: the free cores)', whole(1))
+    .option('--workers <n>', 'threads for a large search, walks, tables or sweeps (default: the free cores)', integerAtLeast(1))
     .option('--no-purity-check', 'skip the purity check: run each model function once, not twice, on a new input')
     .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory')
     .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
@@ -91,10 +91,10 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--queue <url>', 'leave the checks to `counterpoint worker`s that take them from this Redis or Valkey')
     .option('--fail-fast', 'stop at the first check that finds a violation')
     .optionsGroup('Limits (reaching one makes the verdict inconclusive):')
-    .option('--max-states <n>', 'maximum number of distinct states', whole(1))
-    .option('--max-depth <n>', 'maximum number of steps from an initial state (default for walks: 100)', whole(0))
-    .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', checked(duration))
-    .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', checked(size))
+    .option('--max-states <n>', 'maximum number of distinct states', integerAtLeast(1))
+    .option('--max-depth <n>', 'maximum number of steps from an initial state (default for walks: 100)', integerAtLeast(0))
+    .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', validatedText(parseDuration))
+    .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', validatedText(parseBytes))
     .optionsGroup('Output:')
     .option('--json', 'print the result as a single JSON document')
     .option('--markdown', 'print tables as Markdown')
@@ -103,19 +103,19 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--minimize', 'remove unnecessary steps from counterexamples (default, except with bfs)')
     .option('--no-minimize', 'print counterexamples as they were found')
     .addHelpText('after', examples)
-    .action(async (name: string, flags: Flags) => {
+    .action(async (name: string, flags: CheckFlags) => {
       const request = requestOf(name, flags)
       const [json, markdown] = [flags.json === true, flags.markdown === true]
       if (flags.table === undefined) {
         if (markdown) throw new UserError('bad-option', '--markdown requires --table; add --table, or remove --markdown')
         if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined) return end(await sweep(request, flags, io))
-        refuseIdle(flags)
+        rejectUnusableFlags(flags)
         return end(await runCheck({ ...request, ...pick(flags, ['workers']) }, flags, io))
       }
-      refuseBeside('--table', command)
+      rejectTableConflicts('--table', command)
       if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
       const { checkTables } = await import('./check-table.ts')
-      end(await checkTables(request, { json, markdown, spreadingFor: await spreading(request, flags, io) }, io))
+      end(await checkTables(request, { json, markdown, spreadingFor: await createTableRunnerFactory(request, flags, io) }, io))
     })
 }
 
@@ -136,7 +136,7 @@ const requestFlags = [
   'minimize',
   'table',
   'out',
-] as const satisfies readonly (keyof Flags)[]
+] as const satisfies readonly (keyof CheckFlags)[]
 
 const examples = `
 Examples:
@@ -154,22 +154,22 @@ Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 inte
  * Rejects options that conflict with `--table`. Each cell defines its own check, and uses BFS, since walks cannot show that a property
  * holds.
  */
-function refuseBeside(table: string, command: Commander): void {
-  const taken = ['table', 'json', 'markdown', 'out', 'maxStates', 'maxDepth', 'time', 'memory', 'purityCheck', 'workers', 'queue']
-  const refused = command.options.find((option) => {
+function rejectTableConflicts(table: string, command: Commander): void {
+  const allowed = ['table', 'json', 'markdown', 'out', 'maxStates', 'maxDepth', 'time', 'memory', 'purityCheck', 'workers', 'queue']
+  const conflicting = command.options.find((option) => {
     const name = option.attributeName()
     const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)
-    return isGiven && !taken.includes(name)
+    return isGiven && !allowed.includes(name)
   })
-  if (refused !== undefined)
+  if (conflicting !== undefined)
     throw new UserError(
       'bad-option',
-      `${refused.long} cannot be combined with ${table}: each cell sets its own constants, bugs, property and search`,
+      `${conflicting.long} cannot be combined with ${table}: each cell sets its own constants, bugs, property and search`,
     )
 }
 
 /** Rejects flags that cannot apply to a single check. The API only warns about such `workers`. */
-function refuseIdle({ workers = 1, failFast, strategy, symmetry }: Flags): void {
+function rejectUnusableFlags({ workers = 1, failFast, strategy, symmetry }: CheckFlags): void {
   if (failFast !== undefined)
     throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
   if (workers > 1 && (strategy === 'dfs' || symmetry === true))
@@ -180,76 +180,76 @@ function refuseIdle({ workers = 1, failFast, strategy, symmetry }: Flags): void 
 }
 
 /** Returns an option parser that validates the text with `parse`, but keeps it unparsed. */
-export function checked(parse: (text: string) => number): (text: string) => string {
+export function validatedText(parse: (text: string) => number): (text: string) => string {
   return (text) => {
     parse(text)
     return text
   }
 }
 
-async function sweep(request: CheckRequest, flags: Flags, io: Io): Promise<number> {
+async function sweep(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { html, disk, resume, json = false, failFast = false, ...range } = flags
   if (html !== undefined) throw new UserError('bad-option', '--html is for one check; save the counterexample with --out, and show it')
   if (disk !== undefined || resume !== undefined) throw new UserError('bad-option', '--disk and --resume are for one check; remove them')
-  const [{ requestsOf }, { checkAll }] = await Promise.all([import('../jobs/requests.ts'), import('../jobs/sweep.ts')])
+  const [{ expandSweep: requestsOf }, { runSweep: checkAll }] = await Promise.all([import('../jobs/requests.ts'), import('../jobs/sweep.ts')])
   const requests = requestsOf(request, range)
   const warnings = [
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] }),
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--sweep', values: flags.sweep ?? [] }),
     ...findIneffectiveOptions({ kind: 'sweep', options: flags, checks: requests.length }),
   ]
-  return checkAll(requests, { json, failFast, warnings, runnerFor: await runners(flags, io) }, io)
+  return checkAll(requests, { json, failFast, warnings, runnerFor: await createRunnerFactory(flags, io) }, io)
 }
 
 /** Returns a factory for the job runner: local threads, or a queue. */
-async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Runner>> {
+async function createRunnerFactory({ queue, workers }: CheckFlags, io: Io): Promise<(loaded: LoadedModel) => Promise<CheckRunner>> {
   if (queue !== undefined && workers !== undefined)
     throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
   if (queue === undefined) {
-    const { threads } = await import('../jobs/threads.ts')
+    const { createLocalRunner: threads } = await import('../jobs/threads.ts')
     return async ({ model }) => threads(workers ?? usableCores(), model, io)
   }
-  const { queued } = await import('../jobs/queued-checks.ts')
+  const { createQueueRunner: queued } = await import('../jobs/queued-checks.ts')
   return (loaded) => queued(loaded, queue, io)
 }
 
 /** Returns a factory for the job runner of tables. By default, threads start after a delay, so that small tables finish without them. */
-async function spreading(request: CheckRequest, flags: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Spreading | undefined>> {
-  const isAsked = flags.workers !== undefined || flags.queue !== undefined
-  const workers = isAsked ? flags.workers : spareThreads(request.memoryBytes)
+async function createTableRunnerFactory(request: CheckRequest, flags: CheckFlags, io: Io): Promise<(loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>> {
+  const isExplicit = flags.workers !== undefined || flags.queue !== undefined
+  const workers = isExplicit ? flags.workers : defaultThreadCount(request.memoryBytes)
   if (workers === 1 && flags.queue === undefined) return async () => undefined
-  const runnerFor = await runners({ ...flags, ...(workers !== undefined && { workers }) }, io)
-  return async (loaded) => ({ runner: await runnerFor(loaded), afterMs: isAsked ? 0 : 2000 })
+  const runnerFor = await createRunnerFactory({ ...flags, ...(workers !== undefined && { workers }) }, io)
+  return async (loaded) => ({ runner: await runnerFor(loaded), afterMs: isExplicit ? 0 : 2000 })
 }
 
-function requestOf(model: string, flags: Flags): CheckRequest {
+function requestOf(model: string, flags: CheckFlags): CheckRequest {
   const { set = [], bug = [], property = [], purityCheck } = flags
   return {
     ...pick(flags, requestFlags),
     model,
-    constants: assigned(set),
+    constants: parseAssignments(set),
     bugs: [...new Set(bug)],
     properties: [...new Set(property)],
     checkPurity: purityCheck,
-    ...(flags.time !== undefined && { timeMs: duration(flags.time) }),
-    ...(flags.memory !== undefined && { memoryBytes: size(flags.memory) }),
+    ...(flags.time !== undefined && { timeMs: parseDuration(flags.time) }),
+    ...(flags.memory !== undefined && { memoryBytes: parseBytes(flags.memory) }),
   }
 }
 
-async function runCheck(request: CheckRequest, { json = false, html, disk, resume, set = [] }: Flags, given: Io): Promise<number> {
+async function runCheck(request: CheckRequest, { json = false, html, disk, resume, set = [] }: CheckFlags, baseIo: Io): Promise<number> {
   const writes: readonly OutputFile[] = [
     ['--out', request.out],
     ['--html', html],
   ]
-  const io = besideFiles(given, writes, json)
+  const io = redirectForOutputs(baseIo, writes, json)
   const loaded = await loadModel(request.model, io.cwd)
-  const instance = checkedProgram(loaded.model, pick(request, checkOptionNames))
-  requireOutputs(writes, [['model', loaded.file]], io.cwd)
+  const instance = programForCheck(loaded.model, pick(request, checkOptionNames))
+  validateOutputs(writes, [['model', loaded.file]], io.cwd)
   const folder = resume ?? disk
   const checkpoints = folder === undefined ? null : await import('../checkpoint/checkpoint-dir.ts')
   const flag = resume === undefined ? '--disk' : '--resume'
   const checkpoint = checkpoints?.openCheckpoint(flag, folder as string, io.cwd, { instance, loaded, request })
-  const printing = printingTo(io)
+  const printing = textOptionsFor(io)
   if (!json) io.stdout.write(`${headerText(instance, strategyText(request), printing)}\n`)
   if (!json && checkpoint) io.stdout.write(`${checkpoint.about}\n`)
 
@@ -261,7 +261,7 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   const { minimal } = searched
   const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
   const result = { ...searched.result, warnings: [...searched.result.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
-  const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
+  const { written, failure }: SavedTraces = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))
   if (!json && folder !== undefined && result.limit !== null) {
@@ -270,9 +270,9 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
     io.stdout.write(`go on: ${reproduceCommand(unlimited, more)}\n`)
   }
   if (html !== undefined && pages !== null) {
-    const next = afterCheck({ request, isFound: foundBy(result).length > 0, saved: written[0], html })
+    const next = commandsAfterCheck({ request, isFound: reportedFindings(result).length > 0, saved: written[0], html })
     saveText(pages.reportHtml(pages.checkReport(result, instance, reproduceCommand(request), next)), html, io, '--html')
-    if (!json && html !== '-') io.stdout.write(`open ${quoted(html)} in a browser\n`)
+    if (!json && html !== '-') io.stdout.write(`open ${shellQuote(html)} in a browser\n`)
   }
   // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
@@ -280,7 +280,7 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
 }
 
 function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, isOnDisk: boolean): number {
-  if (strategy !== 'bfs') return workers ?? spareThreads(memoryBytes)
+  if (strategy !== 'bfs') return workers ?? defaultThreadCount(memoryBytes)
   // The checker limits workers to the machine's cores, but does not see a container's CPU limit.
   return Math.min(workers ?? (isOnDisk ? 1 : freeCores()), usableCores())
 }
@@ -294,5 +294,5 @@ function strategyText({ strategy = 'bfs', ...request }: CheckRequest): string {
   } = request
   if (strategy === 'bfs' || strategy === 'dfs') return strategyNames[strategy]
   const depth = strategy === 'pct' ? `, bug depth ${bugDepth}` : ''
-  return `${strategyNames[strategy]}: seed ${seed}, ${counted(walks)} walks of at most ${plural(maxDepth, 'step')}${depth}`
+  return `${strategyNames[strategy]}: seed ${seed}, ${formatCount(walks)} walks of at most ${plural(maxDepth, 'step')}${depth}`
 }

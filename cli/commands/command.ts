@@ -2,7 +2,7 @@
 import type { Command as Commander } from 'commander'
 import { UserError } from '../../core/errors.ts'
 import type { Io } from '../io.ts'
-import { quoted } from '../output/reproduce.ts'
+import { shellQuote } from '../output/reproduce.ts'
 
 /** Defines the options and action of a subcommand. Unless it throws, the action calls `end` with the exit status. */
 export type Command = (program: Commander, io: Io, end: (status: number) => void) => void
@@ -16,12 +16,12 @@ export function collect(value: string, previous: readonly string[] | undefined):
  * Parses the `name=value` arguments of `--set` or a similar option. The last value of a name wins.
  * @throws UserError `bad-option`
  */
-export function assigned(given: readonly string[], flag = '--set', example = 'nodes=3'): Readonly<Record<string, string>> {
+export function parseAssignments(texts: readonly string[], flag = '--set', example = 'nodes=3'): Readonly<Record<string, string>> {
   return Object.fromEntries(
-    given.map((text) => {
+    texts.map((text) => {
       const at = text.indexOf('=')
       if (at > 0) return [text.slice(0, at).trim(), text.slice(at + 1).trim()]
-      throw new UserError('bad-option', `${flag} ${quoted(text)}: expected name=value, such as ${flag} ${example}`)
+      throw new UserError('bad-option', `${flag} ${shellQuote(text)}: expected name=value, such as ${flag} ${example}`)
     }),
   )
 }

@@ -3,17 +3,17 @@ import { type CellCheck, type Model, program, type Table, type TableCell, type T
 import { UserError } from '../../core/errors.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { stores } from '../../models/stores/stores.ts'
 import { meanings } from '../../models/stores/tables.ts'
-import { exitStatus, type Io, type Printing, printingTo } from '../io.ts'
-import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
-import { progressBeside } from '../output/progress.ts'
-import { commandText, modelOptions, quoted } from '../output/reproduce.ts'
-import { grid } from '../output/table-text.ts'
+import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { createCommandProgress } from '../output/progress.ts'
+import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
+import { formatGrid } from '../output/table-text.ts'
 import { warningsText } from '../output/warnings.ts'
 import type { Command } from './command.ts'
-import { judgeTables } from './run-tables.ts'
+import { runTables } from './run-tables.ts'
 
 const tableName = 'comparison'
 
@@ -33,58 +33,58 @@ export const defineCompare: Command = (command, io, end) => {
     .action(async (names: readonly string[], flags: Flags) => end(await compare(names, flags, io)))
 }
 
-async function compare(names: readonly string[], { json = false, html }: Flags, given: Io): Promise<number> {
+async function compare(names: readonly string[], { json = false, html }: Flags, baseIo: Io): Promise<number> {
   const writes: readonly OutputFile[] = [['--html', html]]
-  const io = besideFiles(given, writes, json)
-  requireOutputs(writes, [], io.cwd)
-  const model: Model = { ...stores, tables: { [tableName]: comparison(names) } }
-  const [judged] = await judgeTables(model, [tableName], { model: stores.name }, progressBeside(json, io), io)
-  if (judged === undefined) return exitStatus.inconclusive
-  const columns = judged.columns.map((column) => ({ ...column, sentence: meanings[column.name] ?? column.sentence }))
-  const result = { ...judged, columns }
-  io.stdout.write(json ? `${JSON.stringify(document(result), null, 2)}\n` : comparisonText(result, printingTo(io)))
+  const io = redirectForOutputs(baseIo, writes, json)
+  validateOutputs(writes, [], io.cwd)
+  const model: Model = { ...stores, tables: { [tableName]: buildComparisonTable(names) } }
+  const [checked] = await runTables(model, [tableName], { model: stores.name }, createCommandProgress(json, io), io)
+  if (checked === undefined) return exitStatus.inconclusive
+  const columns = checked.columns.map((column) => ({ ...column, sentence: meanings[column.name] ?? column.sentence }))
+  const result = { ...checked, columns }
+  io.stdout.write(json ? `${JSON.stringify(toJsonDocument(result), null, 2)}\n` : comparisonText(result, textOptionsFor(io)))
   if (html !== undefined) {
     const { tableHtml } = await import('../../reports/html/table-page.ts')
     const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
     const next = [{ what: 'Make this page', command }]
-    saveText(tableHtml(result, model, { commandOf: commandFor, words: words(result), next }), html, io, '--html')
-    if (!json && html !== '-') io.stdout.write(`\nopen ${quoted(html)} in a browser\n`)
+    saveText(tableHtml(result, model, { commandOf: commandFor, words: legendEntries(result), next }), html, io, '--html')
+    if (!json && html !== '-') io.stdout.write(`\nopen ${shellQuote(html)} in a browser\n`)
   }
   if (result.cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted'))) return exitStatus.interrupted
   return exitStatus[result.verdict]
 }
 
 /** With more systems than this, the title gives only their number and the text omits the commands. */
-const namedMax = 4
+const maxNamedSystems = 4
 
 /** Builds a table of the named rows from all tables of the model. Without names, uses all rows of the first table. */
-function comparison(names: readonly string[]): Table {
+function buildComparisonTable(names: readonly string[]): Table {
   const tables = Object.values(stores.tables)
   const [first] = tables
-  const rows = names.length === 0 ? Object.keys(first?.rows ?? {}) : [...new Set(names.flatMap((name) => rowsCalled(name, tables)))]
-  const of = <T>(pick: (table: Table) => Readonly<Record<string, T>>): Record<string, T> =>
+  const rows = names.length === 0 ? Object.keys(first?.rows ?? {}) : [...new Set(names.flatMap((name) => findRows(name, tables)))]
+  const selectRows = <T>(pick: (table: Table) => Readonly<Record<string, T>>): Record<string, T> =>
     Object.fromEntries(tables.flatMap((table) => Object.entries(pick(table)).filter(([row]) => rows.includes(row))))
-  const found = of((table) => table.rows)
-  const named = rows.length > namedMax ? `${rows.length} data stores` : new Intl.ListFormat('en').format(rows.map(systemOf))
+  const found = selectRows((table) => table.rows)
+  const named = rows.length > maxNamedSystems ? `${rows.length} data stores` : new Intl.ListFormat('en').format(rows.map(systemOf))
   return {
     about: `What clients get from ${named}`,
     columns: first?.columns ?? {},
     rows: Object.fromEntries(rows.map((row) => [row, found[row] ?? {}])),
-    expect: of((table) => table.expect),
+    expect: selectRows((table) => table.expect),
   }
 }
 
 /** Resolves a system name, ignoring case. Tries exact matches, then the first prefix match, then all substring matches. */
-function rowsCalled(name: string, tables: readonly Table[]): readonly string[] {
+function findRows(name: string, tables: readonly Table[]): readonly string[] {
   const rows = tables.flatMap((table) => Object.keys(table.rows))
   const wanted = name.trim().toLowerCase()
   const exact = rows.filter((row) => [row, systemOf(row)].some((one) => one.toLowerCase() === wanted))
   if (exact.length > 0) return exact
-  const beginning = rows.find((row) => row.toLowerCase().startsWith(wanted))
-  const found = beginning === undefined ? rows.filter((row) => row.toLowerCase().includes(wanted)) : [beginning]
+  const prefixMatch = rows.find((row) => row.toLowerCase().startsWith(wanted))
+  const found = prefixMatch === undefined ? rows.filter((row) => row.toLowerCase().includes(wanted)) : [prefixMatch]
   if (wanted !== '' && found.length > 0) return found
-  const known = [...new Set(rows.map(systemOf))]
-  const remedy = nearest(name, known) === null ? `; the systems are ${known.join('; ')}` : suggest(name, known)
+  const systems = [...new Set(rows.map(systemOf))]
+  const remedy = nearest(name, systems) === null ? `; the systems are ${systems.join('; ')}` : suggest(name, systems)
   throw new UserError('bad-option', `unknown system "${name}"${remedy}`)
 }
 
@@ -94,38 +94,38 @@ function systemOf(row: string): string {
 }
 
 /** Returns legend entries for the words in the cells that have a definition and are not column names. */
-function words({ cells, columns, rows }: TableResult): readonly { readonly name: string; readonly value: string }[] {
+function legendEntries({ cells, columns, rows }: TableResult): readonly { readonly name: string; readonly value: string }[] {
   const isUsed = (name: string): boolean => cells.some(({ word }) => word === name) && columns.every((column) => column.name !== name)
   const used = Object.entries(meanings).flatMap(([name, value]) => (isUsed(name) ? [{ name, value }] : []))
   const isListed = rows.some(({ name }) => systemOf(name) !== name)
   return [...used, ...(isListed ? [{ name: 'CP, AP, CA', value: 'where the usual lists have a system' }] : [])]
 }
 
-function comparisonText(result: TableResult, { width, colour }: Printing): string {
+function comparisonText(result: TableResult, { width, colour }: TextOutputOptions): string {
   const { cells, columns, rows, searches, distinct } = result
-  const sideways = { rows: columns, columns: rows, cells: cells.map((cell) => ({ ...cell, row: cell.column, column: cell.row })) }
+  const transposed = { rows: columns, columns: rows, cells: cells.map((cell) => ({ ...cell, row: cell.column, column: cell.row })) }
   const found = `found by ${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')} of the model ${stores.name}`
   const searched = `${found}, whose settings "counterpoint list ${stores.name}" explains`
-  const legend = [...columns.map(({ name, sentence }) => ({ name, value: sentence })), ...words(result)]
-  const isLong = rows.length > namedMax
+  const legend = [...columns.map(({ name, sentence }) => ({ name, value: sentence })), ...legendEntries(result)]
+  const isLong = rows.length > maxNamedSystems
   const reasons = rows.flatMap(({ name, constants }): StyledText[] => {
-    const others = settingsOf(name)
+    const others = otherConfigurations(name)
     return [
       [],
       ...wrap([span(visible(name), 'bold'), span(`: ${settingsText(constants)}`)], { width, indent: 2 }),
       ...(others.length === 0 ? [] : wrap([span(`  other settings: ${others.join('; ')}`, 'dim')], { width, indent: 4 })),
-      ...cells.flatMap((cell) => (cell.row === name ? commandsOf(cell) : [])).flat(),
+      ...cells.flatMap((cell) => (cell.row === name ? commandLinesOf(cell) : [])).flat(),
     ]
   })
   const lines = [
-    ...grid(sideways, width),
+    ...formatGrid(transposed, width),
     [],
     ...legend.flatMap(({ name, value }) => wrap([span(`${name}: ${value}`, 'dim')], { width, indent: 2 })),
     [],
     ...wrap([span(isLong ? `${searched}; compare a few of them, or add --html FILE, to see why` : `${searched}. To see why:`)], { width }),
     ...(isLong ? [] : reasons),
   ]
-  return `${printed(lines, colour)}${warningsText(result.warnings, { width, colour })}`
+  return `${renderLines(lines, colour)}${warningsText(result.warnings, { width, colour })}`
 }
 
 function settingsText(constants: TableResult['rows'][number]['constants']): string {
@@ -135,14 +135,14 @@ function settingsText(constants: TableResult['rows'][number]['constants']): stri
 }
 
 /** Returns the other configurations of the same system, such as `Redis with Sentinel` for `Redis (CP)`. */
-function settingsOf(row: string): string[] {
+function otherConfigurations(row: string): string[] {
   const [system = ''] = row.split(/[ ,]/)
   const rows = Object.values(stores.tables).flatMap((table) => Object.keys(table.rows))
   return rows.filter((other) => other !== row && other.split(/[ ,]/)[0] === system).map(systemOf)
 }
 
 /** Returns the lines that show the command for a cell's trace; none if the cell has no trace. */
-function commandsOf({ column, property, word, checks }: TableCell): StyledText[][] {
+function commandLinesOf({ column, property, word, checks }: TableCell): StyledText[][] {
   const shown = checks.find(({ trace }) => trace !== null)
   if (shown === undefined || word === null) return []
   return [[[span(`  ${visible(column)}: ${visible(word)}`)], [span(`    ${commandFor(shown, property)}`, 'dim')]]]
@@ -160,7 +160,7 @@ function commandFor({ constants: given, bugs, verdict }: CellCheck, property: st
   )
 }
 
-function document({ rows, cells, warnings }: TableResult): object {
+function toJsonDocument({ rows, cells, warnings }: TableResult): object {
   return {
     systems: rows.map(({ name, constants }) => ({
       name,

@@ -7,20 +7,20 @@ import type { Command as Commander } from 'commander'
 import { UserError } from '../../core/errors.ts'
 
 /** Adds `--config` to a command. `model` states whether the command takes its model as the first argument or from `--model`. */
-export function withConfiguration(command: Commander, model: 'argument' | 'option'): Commander {
+export function addConfigOption(command: Commander, model: 'argument' | 'option'): Commander {
   return command
     .option('--config <file>', 'configuration of a TLA+ specification (default: the .cfg file beside it)')
     .hook('preAction', () => {
-      const { config, model: given } = command.opts<{ config?: string; model?: string }>()
+      const { config, model: modelName } = command.opts<{ config?: string; model?: string }>()
       if (config === undefined) return
-      if (model === 'argument') command.processedArgs[0] = configured(command.processedArgs[0], config)
-      else if (given !== undefined) command.setOptionValue('model', configured(given, config))
+      if (model === 'argument') command.processedArgs[0] = appendConfiguration(command.processedArgs[0], config)
+      else if (modelName !== undefined) command.setOptionValue('model', appendConfiguration(modelName, config))
       else throw new UserError('bad-option', '--config needs the specification that it is for; add --model with its .tla file')
     })
 }
 
 /** Returns `name#configuration`, with the configuration's path relative to the specification. */
-function configured(name: string | undefined, configuration: string): string {
+function appendConfiguration(name: string | undefined, configuration: string): string {
   if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} names a configuration already; remove --config`)
   if (name === undefined || !/\.tla$/i.test(name))
     throw new UserError('bad-option', '--config is for TLA+ specifications, whose names end in .tla; remove it')

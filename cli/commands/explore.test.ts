@@ -7,9 +7,9 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { readTrace } from '../../api/traces.ts'
 import { program } from '../../checker/index.ts'
 import { raft, tokenRing } from '../../models/index.ts'
-import type { TraceAnswer } from '../../reports/explorer/api.ts'
+import type { TraceResponse } from '../../reports/explorer/api.ts'
 import { ExplorerSession } from '../../reports/explorer/session.ts'
-import { ask } from '../../reports/explorer/testing/asking.ts'
+import { callApi } from '../../reports/explorer/testing/asking.ts'
 import { runCli } from '../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-explore-'))
@@ -81,7 +81,7 @@ describe('counterpoint explore', () => {
         beforeInterrupt: async (stdout) => {
           const url = /http:\S+/.exec(stdout)?.[0] ?? ''
           for (const question of [{ path: [0, 0] }, { path: [0, 0] }, { path: [0, 0, 0], loop: 0 }])
-            files.push(((await ask({ url }, 'trace', question)) as TraceAnswer).file ?? 'none')
+            files.push(((await callApi({ url }, 'trace', question)) as TraceResponse).file ?? 'none')
         },
       })
       expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
@@ -111,11 +111,11 @@ describe('counterpoint explore', () => {
 
   it('replays a lasso that violates no property, and rejects one whose loop does not close', async () => {
     const session = new ExplorerSession(program(tokenRing))
-    const path = session.walker.continued(
+    const path = session.walker.extend(
       [0],
       [0, 1, 2].map((i) => ({ action: 'pass', args: [i] })),
     )
-    const { text } = (await session.answer('trace', { path, loop: 0 }, new AbortController().signal)) as TraceAnswer
+    const { text } = (await session.handle('trace', { path, loop: 0 }, new AbortController().signal)) as TraceResponse
     writeFileSync(join(folder, 'ring.json'), text)
     const replayed = await runCli(['replay', 'ring.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 0, stderr: '' })
@@ -131,7 +131,7 @@ describe('counterpoint explore', () => {
 
   it('saves paths that show and replay accept', async () => {
     const session = new ExplorerSession(program(raft))
-    const { text } = (await session.answer('trace', { path: [0, 0, 1] }, new AbortController().signal)) as TraceAnswer
+    const { text } = (await session.handle('trace', { path: [0, 0, 1] }, new AbortController().signal)) as TraceResponse
     writeFileSync(join(folder, 'trace.json'), text)
     const shown = await runCli(['show', 'trace.json'], { cwd: folder })
     expect(shown.stdout).toMatch(/^raft · a path that it allows · 2 steps by hand\n/)

@@ -5,15 +5,15 @@ import { program } from '../../checker/index.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { UserError } from '../../core/errors.ts'
 import { openBrowser, startExplorer } from '../../reports/explorer/index.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
 import { requireWritableFolder } from '../output/files.ts'
-import { commandText, modelOptions, quoted } from '../output/reproduce.ts'
+import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { whole } from '../quantities.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
-import { freeName, saveTrace } from './trace-file.ts'
+import { integerAtLeast } from '../quantities.ts'
+import { parseAssignments, type Command, collect } from './command.ts'
+import { addConfigOption } from './configuration.ts'
+import { findUnusedName, saveTrace } from './trace-file.ts'
 
 interface Flags {
   readonly set?: readonly string[]
@@ -26,13 +26,13 @@ interface Flags {
 }
 
 export const defineExplore: Command = (command, io, end) => {
-  withConfiguration(command, 'argument')
+  addConfigOption(command, 'argument')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
     .option('--at <link>', 'start at the state of this explorer link; links from earlier sessions work')
     .option('--out <folder>', 'folder for saved traces (default: the current folder)')
-    .option('--port <n>', 'port on 127.0.0.1 (default: a free one)', port)
+    .option('--port <n>', 'port on 127.0.0.1 (default: a free one)', parsePort)
     .option('--open', 'open the explorer in the default browser')
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => end(await explore(name, flags, io)))
@@ -49,37 +49,37 @@ Examples:
 Exit status: 0 stopped by Ctrl-C, 2 bad usage or input.`
 
 async function explore(name: string, { set = [], bug = [], property = [], ...flags }: Flags, io: Io): Promise<number> {
-  const hash = flags.at === undefined ? '' : hashOf(flags.at)
+  const hash = flags.at === undefined ? '' : parseLinkFragment(flags.at)
   if (flags.out !== undefined) requireWritableFolder(flags.out, io.cwd)
   const { model, file } = await loadModel(name, io.cwd)
-  const constants = assigned(set)
+  const constants = parseAssignments(set)
   const [bugs, properties] = [[...new Set(bug)], [...new Set(property)]]
   const instance = program(model, { constants, bugs, properties })
   const command = commandText('explore', [name], modelOptions({ constants, bugs, properties }))
   const save = (trace: TraceDocument): string => {
-    const name = freeName(join(flags.out ?? '', traceName(model.name)), io.cwd)
+    const name = findUnusedName(join(flags.out ?? '', traceFileName(model.name)), io.cwd)
     saveTrace(trace, name, io, { model, file })
     return name
   }
   const explorer = await startExplorer(instance, { save, command, ...(flags.port !== undefined && { port: flags.port }) })
   io.stderr.write(
-    warningsText(findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set }), { ...printingTo(io), colour: false }),
+    warningsText(findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set }), { ...textOptionsFor(io), colour: false }),
   )
   const url = `${explorer.url}${hash}`
   io.stdout.write(`exploring ${model.name}; press Ctrl-C to stop\n${url}\n`)
   if (flags.open === true && !(await openBrowser(url)))
     io.stderr.write('cannot open a browser on this machine; open the address yourself\n')
-  let listened = (): void => {}
+  let stopListening = (): void => {}
   await new Promise<void>((resolve) => {
-    listened = io.onInterrupt(resolve)
+    stopListening = io.onInterrupt(resolve)
   })
-  listened()
+  stopListening()
   await explorer.close()
   return exitStatus.holds
 }
 
 /** Returns a file name that is safe in every shell and file system. */
-function traceName(model: string): string {
+function traceFileName(model: string): string {
   const plain = model.replace(/[^\w-]+/g, '-').replace(/^-+/, '')
   return `${plain.slice(0, 60) || 'model'}-trace.json`
 }
@@ -87,17 +87,17 @@ function traceName(model: string): string {
 /**
  * Validates and returns the fragment of an explorer link. The fragment identifies the state; the port and token change with each session.
  */
-function hashOf(link: string): string {
-  const place = link.slice(link.indexOf('#') + 1)
-  if (/(?:^|&)path=\d+(?:\.\d+)*(?:&|$)/.test(place) && /^[\w.&=~:-]*$/.test(place)) return `#${place}`
+function parseLinkFragment(link: string): string {
+  const fragment = link.slice(link.indexOf('#') + 1)
+  if (/(?:^|&)path=\d+(?:\.\d+)*(?:&|$)/.test(fragment) && /^[\w.&=~:-]*$/.test(fragment)) return `#${fragment}`
   throw new UserError(
     'bad-option',
-    `--at ${quoted(link)}: not an explorer link; expected one that ends in #path= and numbers, such as path=0.2.1`,
+    `--at ${shellQuote(link)}: not an explorer link; expected one that ends in #path= and numbers, such as path=0.2.1`,
   )
 }
 
-function port(text: string): number {
-  const value = whole(1)(text)
+function parsePort(text: string): number {
+  const value = integerAtLeast(1)(text)
   if (value < 65_536) return value
   throw new UserError('bad-option', `--port ${value}: not a port; choose one from 1 to 65535`)
 }

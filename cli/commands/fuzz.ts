@@ -2,18 +2,18 @@
 
 import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { loadModel, looksLikeFile } from '../loading/load-model.ts'
-import { besideFiles, type OutputFile, requireOutputs } from '../output/files.ts'
+import { redirectForOutputs, type OutputFile, validateOutputs } from '../output/files.ts'
 import { type CommandOption, commandText } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { watched } from '../output/with-progress.ts'
-import { whole } from '../quantities.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
+import { withProgress } from '../output/with-progress.ts'
+import { integerAtLeast } from '../quantities.ts'
+import { parseAssignments, type Command, collect } from './command.ts'
+import { addConfigOption } from './configuration.ts'
 import { targetOptions } from './replay-on.ts'
-import { targetOf } from './target-of.ts'
+import { loadTarget } from './target-of.ts'
 import { saveTrace } from './trace-file.ts'
 
 interface Flags {
@@ -32,16 +32,16 @@ interface Flags {
 const statuses = { conforms: exitStatus.holds, diverged: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
 
 export const defineFuzz: Command = (command, io, end) => {
-  withConfiguration(command, 'argument')
+  addConfigOption(command, 'argument')
     .option('--on <target>', `${targets.map(({ name }) => name).join(', ')}, or a file with an implementation as its default export`)
     .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
     .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')
     .optionsGroup('Walks:')
     .option('--set <name=value>', 'override a constant of the model (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug of the model, with constants that expose it (repeatable)', collect)
-    .option('--runs <n>', 'number of walks (default: 100)', whole(1))
-    .option('--steps <n>', 'maximum number of steps per walk (default: 30)', whole(1))
-    .option('--seed <n>', 'seed of the first walk, increased by 1 for each further walk (default: 1)', whole(0))
+    .option('--runs <n>', 'number of walks (default: 100)', integerAtLeast(1))
+    .option('--steps <n>', 'maximum number of steps per walk (default: 30)', integerAtLeast(1))
+    .option('--seed <n>', 'seed of the first walk, increased by 1 for each further walk (default: 1)', integerAtLeast(0))
     .optionsGroup('Output:')
     .option('--out <file>', 'save the smallest diverging walk, for replay --on')
     .option('--json', 'print the result as a single JSON document')
@@ -57,14 +57,14 @@ Examples:
 
 Exit status: 0 no walk diverged, 1 one did, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
 
-async function runFuzz(name: string, flags: Flags, given: Io): Promise<number> {
+async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> {
   const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, json = false } = flags
   const writes: readonly OutputFile[] = [['--out', out]]
-  const io = besideFiles(given, writes, json)
+  const io = redirectForOutputs(baseIo, writes, json)
   if (on === undefined) throw new UserError('bad-option', 'no implementation given; add --on TARGET or --on ./my-lock.ts')
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }) }
-  const [loaded, target] = [await loadModel(name, io.cwd), await targetOf(on, options, io.cwd)]
-  requireOutputs(
+  const [loaded, target] = [await loadModel(name, io.cwd), await loadTarget(on, options, io.cwd)]
+  validateOutputs(
     writes,
     [
       ['model', loaded.file],
@@ -72,17 +72,17 @@ async function runFuzz(name: string, flags: Flags, given: Io): Promise<number> {
     ],
     io.cwd,
   )
-  const walking = { constants: assigned(set), bugs: [...new Set(bug)], runs, steps, seed }
-  const result = await watched(io, json && !io.stderr.isTTY, ({ signal, say }) =>
-    fuzz(loaded.model, target, { ...options, ...walking, signal, onWalk: (walks) => say(progressText(walks, runs)) }),
+  const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], runs, steps, seed }
+  const result = await withProgress(io, json && !io.stderr.isTTY, ({ signal, showProgress: say }) =>
+    fuzz(loaded.model, target, { ...options, ...walkOptions, signal, onWalk: (walks) => say(progressText(walks, runs)) }),
   )
   const { divergence } = result
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else {
-    const printing = printingTo(io)
+    const printing = textOptionsFor(io)
     const shown = showFuzz(result, { width: printing.width, colours: printing.colour })
-    io.stdout.write(`${shown}${warningsText(result.warnings, printing)}\n${hints(name, flags, result)}`)
+    io.stdout.write(`${shown}${warningsText(result.warnings, printing)}\n${followUpCommands(name, flags, result)}`)
   }
   return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
 }
@@ -92,11 +92,11 @@ const barWidth = 20
 function progressText({ phase, walks, steps }: FuzzProgress, runs: number): string {
   if (phase === 'shrink') return `diverged; minimizing the walk: ${plural(walks, 'try', 'tries')}, now ${plural(steps, 'step')}`
   const done = Math.floor((barWidth * walks) / runs)
-  return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${counted(walks)} of ${plural(runs, 'walk')}, ${plural(steps, 'step')}`
+  return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${formatCount(walks)} of ${plural(runs, 'walk')}, ${plural(steps, 'step')}`
 }
 
 /** Returns the `replay` and `reproduce` lines. After a divergence, the latter runs only the diverging walk. */
-function hints(model: string, flags: Flags, { divergence, seed }: FuzzResult): string {
+function followUpCommands(model: string, flags: Flags, { divergence, seed }: FuzzResult): string {
   const { set = [], bug = [], runs, steps, out } = flags
   const options: readonly CommandOption[] = [
     ...targetOptions(flags),

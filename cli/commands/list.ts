@@ -9,16 +9,16 @@ import {
   requireTables,
 } from '../../checker/index.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import { renderLines, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
 import { models } from '../../models/index.ts'
 import { mentions, modelsCalled, themes } from '../../models/themes.ts'
-import { exitStatus, type Printing, printingTo } from '../io.ts'
+import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { loadModel, looksLikeFile } from '../loading/load-model.ts'
 import { titleOf } from '../output/summary.ts'
 import type { Command } from './command.ts'
-import { withConfiguration } from './configuration.ts'
+import { addConfigOption } from './configuration.ts'
 
-interface Described {
+interface ModelDescription {
   readonly name: string
   readonly about: string
   readonly source: string
@@ -37,32 +37,32 @@ interface Described {
 }
 
 export const defineList: Command = (command, io, end) => {
-  withConfiguration(command, 'argument')
+  addConfigOption(command, 'argument')
     .option('--json', 'print the result as a single JSON document')
     .addHelpText(
       'after',
       '\nExamples:\n  counterpoint list\n  counterpoint list raft\n  counterpoint list "session affinity"\n  counterpoint list ./my-model.ts',
     )
     .action(async (name: string | undefined, { json }: { readonly json?: boolean }) => {
-      const chosen = name === undefined ? models : await modelsFor(name, io.cwd)
-      const printing = printingTo(io)
-      if (json) io.stdout.write(`${JSON.stringify({ models: chosen.map(describe) }, null, 2)}\n`)
-      else if (name !== undefined && chosen.length === 1) io.stdout.write(chosen.map((model) => text(describe(model), printing)).join('\n'))
-      else io.stdout.write(contents(chosen, printing))
+      const chosen = name === undefined ? models : await findModels(name, io.cwd)
+      const printing = textOptionsFor(io)
+      if (json) io.stdout.write(`${JSON.stringify({ models: chosen.map(describeModel) }, null, 2)}\n`)
+      else if (name !== undefined && chosen.length === 1) io.stdout.write(chosen.map((model) => formatModel(describeModel(model), printing)).join('\n'))
+      else io.stdout.write(formatCatalogue(chosen, printing))
       end(exitStatus.holds)
     })
 }
 
 /** Resolves a query, in this order: as a model name or file, as a topic such as "split brain", and by full-text search. */
-async function modelsFor(name: string, cwd: string): Promise<readonly Model[]> {
-  if (looksLikeFile(name) || models.some((model) => model.name === name)) return [await checkedModel(name, cwd)]
+async function findModels(name: string, cwd: string): Promise<readonly Model[]> {
+  if (looksLikeFile(name) || models.some((model) => model.name === name)) return [await loadValidatedModel(name, cwd)]
   const called = modelsCalled(name)
-  const found = models.filter((model) => (called.length > 0 ? called.includes(model.name) : says(model, name)))
-  return found.length > 0 ? found : [await checkedModel(name, cwd)]
+  const found = models.filter((model) => (called.length > 0 ? called.includes(model.name) : matchesText(model, name)))
+  return found.length > 0 ? found : [await loadValidatedModel(name, cwd)]
 }
 
 /** Returns whether the text occurs in the description of the model, its known bugs or its tables. */
-function says({ about, source, covers, omits, bugs, tables }: Model, text: string): boolean {
+function matchesText({ about, source, covers, omits, bugs, tables }: Model, text: string): boolean {
   const sentences = [about, source, ...covers, ...Object.entries(omits).flat()]
   const ofBugs = Object.entries(bugs).flatMap(([name, bug]) => [name, bug.about, bug.source ?? ''])
   const ofTables = Object.values(tables).flatMap(({ rows, columns }) => [...Object.keys(rows), ...Object.keys(columns)])
@@ -70,7 +70,7 @@ function says({ about, source, covers, omits, bugs, tables }: Model, text: strin
 }
 
 /** Formats the models grouped by theme, with one entry each. */
-function contents(chosen: readonly Model[], { width, colour }: Printing): string {
+function formatCatalogue(chosen: readonly Model[], { width, colour }: TextOutputOptions): string {
   const margin = Math.max(...chosen.map(({ name }) => textWidth(name))) + 4
   const blocks = Object.entries(themes).flatMap(([theme, named]): StyledText[][] => {
     const within = chosen.filter(({ name }) => Object.hasOwn(named, name))
@@ -80,17 +80,17 @@ function contents(chosen: readonly Model[], { width, colour }: Printing): string
     return within.length === 0 ? [] : [[[span(theme, 'dim')], ...lines, []]]
   })
   const more = wrap([span('counterpoint list MODEL shows the constants, known bugs, properties and tables of one')], { width })
-  return printed([...blocks.flat(), ...more], colour)
+  return renderLines([...blocks.flat(), ...more], colour)
 }
 
 /** Loads a model. Validates its tables only if it is a user's model, since the tests cover the bundled ones. */
-async function checkedModel(name: string, cwd: string): Promise<Model> {
+async function loadValidatedModel(name: string, cwd: string): Promise<Model> {
   const { model, file } = await loadModel(name, cwd)
   if (file !== null) requireTables(model)
   return model
 }
 
-function describe(model: Model): Described {
+function describeModel(model: Model): ModelDescription {
   const { properties } = program(model)
   return {
     name: model.name,
@@ -111,25 +111,25 @@ function describe(model: Model): Described {
   }
 }
 
-function text(model: Described, { width, colour }: Printing): string {
+function formatModel(model: ModelDescription, { width, colour }: TextOutputOptions): string {
   const sections: StyledText[][] = [
-    section('source', model.source === '' ? [] : [['', model.source]], width),
-    section(
+    formatSection('source', model.source === '' ? [] : [['', model.source]], width),
+    formatSection(
       'constants',
       model.constants.map(({ name, default: value, range, about }) => [name, `${value} (${range})${about === '' ? '' : `; ${about}`}`]),
       width,
     ),
-    section(
+    formatSection(
       'bugs',
       model.bugs.map(({ name, about, violates }) => [name, `${about}${violates === undefined ? '' : ` (violates ${violates})`}`]),
       width,
     ),
-    section(
+    formatSection(
       'properties',
       model.properties.map(({ name, kind, sentence }) => [name, `${kind}${sentence === '' ? '' : `: ${sentence}`}`]),
       width,
     ),
-    section(
+    formatSection(
       'tables',
       model.tables.map(({ name, about, rows, columns }) => [
         name,
@@ -137,20 +137,20 @@ function text(model: Described, { width, colour }: Printing): string {
       ]),
       width,
     ),
-    sentences('covers', model.covers, width),
-    sentences(
+    formatListSection('covers', model.covers, width),
+    formatListSection(
       'omits',
       model.omits.map(({ what, why }) => `${what}: ${why}`),
       width,
     ),
   ]
   const title = wrap(titleOf(model), { width, indent: 2 })
-  return printed([...title, ...sections.flat()], colour)
+  return renderLines([...title, ...sections.flat()], colour)
 }
 
 /** Formats a section as a bulleted list. */
-function sentences(name: string, texts: readonly string[], width: number): StyledText[] {
-  return section(
+function formatListSection(name: string, texts: readonly string[], width: number): StyledText[] {
+  return formatSection(
     name,
     texts.map((text) => ['-', text]),
     width,
@@ -158,7 +158,7 @@ function sentences(name: string, texts: readonly string[], width: number): Style
 }
 
 /** Formats a section as two columns of names and descriptions. A long name pushes its description to the next line. */
-function section(name: string, entries: readonly (readonly [string, string])[], width: number): StyledText[] {
+function formatSection(name: string, entries: readonly (readonly [string, string])[], width: number): StyledText[] {
   const margin = 14
   const column = Math.min(Math.max(0, ...entries.map(([entry]) => textWidth(entry) + 2)), 24)
   const lines = entries.flatMap(([entry, about]): StyledText[] => {

@@ -134,20 +134,20 @@ describe('counterpoint maelstrom', () => {
   })
 
   it('leaves no node process running when it is killed', async () => {
-    const said = join(folder, 'pids')
+    const pidFile = join(folder, 'pids')
     const bin = programs.node(`
       import { appendFileSync } from 'node:fs'
-      appendFileSync(${JSON.stringify(said)}, process.pid + '\\n')
+      appendFileSync(${JSON.stringify(pidFile)}, process.pid + '\\n')
       node.on('echo', () => new Promise(() => {}))`)
     const args = ['maelstrom', '--bin', bin, '--workload', 'echo', '--clock', 'real']
     const run = spawn(process.execPath, [binary, ...args], { stdio: 'ignore' })
-    await expect.poll(() => pidsIn(said).length >= 3).toBe(true)
+    await expect.poll(() => readPids(pidFile).length >= 3).toBe(true)
     run.kill('SIGKILL')
-    await expect.poll(() => pidsIn(said).every((pid) => !isAlive(pid))).toBe(true)
+    await expect.poll(() => readPids(pidFile).every((pid) => !isAlive(pid))).toBe(true)
   })
 })
 
-function pidsIn(file: string): readonly number[] {
+function readPids(file: string): readonly number[] {
   try {
     return readFileSync(file, 'utf8').trim().split('\n').map(Number)
   } catch {

@@ -14,12 +14,12 @@ import {
   writeSchedule,
 } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
-import { besideFiles, type InputFile, type OutputFile, readText, requireOutputs, saveText } from '../output/files.ts'
-import { quoted } from '../output/reproduce.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { redirectForOutputs, type InputFile, type OutputFile, readText, validateOutputs, saveText } from '../output/files.ts'
+import { shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { watched } from '../output/with-progress.ts'
-import { duration, whole } from '../quantities.ts'
+import { withProgress } from '../output/with-progress.ts'
+import { parseDuration, integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 
 interface Flags {
@@ -48,23 +48,23 @@ export const defineMaelstrom: Command = (command, io, end) => {
   command
     .option('--bin <program>', 'the node to run: a JavaScript file, or a program in any language')
     .addOption(new Option('--workload <name>', 'what the clients do, which also selects the check').choices(maelstromWorkloads))
-    .option('--nodes <n>', 'number of nodes (default: 3)', whole(1))
-    .option('--clients <n>', 'number of clients, each connected to one node (default: the number of nodes)', whole(1))
-    .option('--ops <n>', 'operations of all clients together per schedule (default: 20)', whole(1))
+    .option('--nodes <n>', 'number of nodes (default: 3)', integerAtLeast(1))
+    .option('--clients <n>', 'number of clients, each connected to one node (default: the number of nodes)', integerAtLeast(1))
+    .option('--ops <n>', 'operations of all clients together per schedule (default: 20)', integerAtLeast(1))
     .option('--level <level>', 'isolation level for transactions (default: strict-serializable)')
     .optionsGroup('Schedules:')
-    .option('--schedules <n>', 'number of schedules (default: 20)', whole(1))
-    .option('--seed <n>', 'seed of the first schedule, increased by 1 for each further one (default: 1)', whole(0))
+    .option('--schedules <n>', 'number of schedules (default: 20)', integerAtLeast(1))
+    .option('--seed <n>', 'seed of the first schedule, increased by 1 for each further one (default: 1)', integerAtLeast(0))
     .addOption(new Option('--strategy <name>', 'how schedules are chosen (default: delays)').choices(maelstromStrategies))
-    .option('--drops <n>', 'maximum number of lost messages between nodes per schedule', whole(0))
-    .option('--duplicates <n>', 'maximum number of duplicated messages between nodes per schedule', whole(0))
-    .option('--partitions <n>', 'maximum number of network partitions per schedule', whole(0))
+    .option('--drops <n>', 'maximum number of lost messages between nodes per schedule', integerAtLeast(0))
+    .option('--duplicates <n>', 'maximum number of duplicated messages between nodes per schedule', integerAtLeast(0))
+    .option('--partitions <n>', 'maximum number of network partitions per schedule', integerAtLeast(0))
     .addOption(
       new Option('--clock <clock>', 'virtual: the schedule controls the time, for Node programs only (default: auto)').choices(
         maelstromClocks,
       ),
     )
-    .option('--time-limit <duration>', 'maximum total running time, such as 30s or 5m', duration)
+    .option('--time-limit <duration>', 'maximum total running time, such as 30s or 5m', parseDuration)
     .optionsGroup('Output:')
     .option('--out <file>', 'save the smallest schedule that shows a violation')
     .option('--replay <file>', 'replay a schedule saved with --out')
@@ -82,20 +82,20 @@ Examples:
 Exit status: 0 no violation, 1 violated (a client saw an invalid result, or a
 node exited or broke the protocol), 2 bad usage or input, 3 inconclusive.`
 
-async function maelstrom(args: readonly string[], flags: Flags, given: Io): Promise<number> {
+async function maelstrom(args: readonly string[], flags: Flags, baseIo: Io): Promise<number> {
   const { out, json = false } = flags
   const writes: readonly OutputFile[] = [['--out', out]]
-  const io = besideFiles(given, writes, json)
-  requireOutputs(writes, [['schedule', flags.replay], ...programFiles(flags.bin, args)], io.cwd)
-  const found = await watched(io, json, ({ signal, say }) =>
-    ran(args, flags, io, { signal, onRun: ({ kind, count }) => say(progressText(kind, count)) }),
+  const io = redirectForOutputs(baseIo, writes, json)
+  validateOutputs(writes, [['schedule', flags.replay], ...programFiles(flags.bin, args)], io.cwd)
+  const found = await withProgress(io, json, ({ signal, showProgress: say }) =>
+    runOrReplay(args, flags, io, { signal, onRun: ({ kind, count }) => say(progressText(kind, count)) }),
   )
   const hasUnusedArguments = flags.replay !== undefined && args.length > 0
   const unused = hasUnusedArguments ? ['The arguments for the program have no effect with --replay: the schedule file sets them.'] : []
   const result: MaelstromResult = { ...found, warnings: [...found.warnings, ...unused] }
   const { document } = result
-  const isSaved = out !== undefined && document !== null && saved(writeSchedule(document), out, io)
-  io.stdout.write(json ? jsonText(documentOf(result)) : text(result, flags, isSaved, io))
+  const isSaved = out !== undefined && document !== null && saveSchedule(writeSchedule(document), out, io)
+  io.stdout.write(json ? jsonText(toJsonDocument(result)) : formatResult(result, flags, isSaved, io))
   return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
 }
 
@@ -103,19 +103,19 @@ function progressText(kind: 'schedule' | 'shrink', count: number): string {
   return kind === 'schedule' ? `schedule ${count + 1}` : `violation found; minimizing the schedule: run ${count + 1}`
 }
 
-function ran(
+function runOrReplay(
   args: readonly string[],
   flags: Flags,
   { cwd: folder }: Io,
-  watching: Pick<MaelstromOptions, 'signal' | 'onRun'>,
+  callbacks: Pick<MaelstromOptions, 'signal' | 'onRun'>,
 ): Promise<MaelstromResult> {
   const { bin, workload, replay, timeLimit, out, json: _, ...rest } = flags
-  const common = { folder, ...watching, ...(timeLimit === undefined ? {} : { timeLimitMs: timeLimit }) }
+  const common = { folder, ...callbacks, ...(timeLimit === undefined ? {} : { timeLimitMs: timeLimit }) }
   if (replay !== undefined) {
-    const given = workload !== undefined ? 'workload' : Object.keys(rest)[0]
-    if (given !== undefined) throw new UserError('bad-option', `--${given} cannot be combined with --replay: the schedule file sets it`)
+    const conflictingFlag = workload !== undefined ? 'workload' : Object.keys(rest)[0]
+    if (conflictingFlag !== undefined) throw new UserError('bad-option', `--${conflictingFlag} cannot be combined with --replay: the schedule file sets it`)
     const schedule = readSchedule(readText(replay, folder, 'a schedule saved with --out'), replay)
-    requireOutputs([['--out', out]], programFiles(schedule.bin, schedule.args), folder)
+    validateOutputs([['--out', out]], programFiles(schedule.bin, schedule.args), folder)
     return replayMaelstrom(schedule, { ...common, ...(bin === undefined ? {} : { bin }) })
   }
   if (bin === undefined) throw new UserError('bad-option', 'no program given; add --bin PROGRAM, or --replay FILE')
@@ -129,20 +129,20 @@ function programFiles(bin: string | undefined, args: readonly string[]): readonl
   return [bin, ...args].map((file): InputFile => ['program', file])
 }
 
-function saved(document: string, out: string, io: Io): true {
+function saveSchedule(document: string, out: string, io: Io): true {
   saveText(document, out, io)
   return true
 }
 
-function text(result: MaelstromResult, { out, replay }: Flags, isSaved: boolean, io: Io): string {
-  const printing = printingTo(io)
+function formatResult(result: MaelstromResult, { out, replay }: Flags, isSaved: boolean, io: Io): string {
+  const printing = textOptionsFor(io)
   const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
-  if (isSaved && out !== undefined) lines.push(`replay: counterpoint maelstrom --replay ${quoted(out)}\n`)
+  if (isSaved && out !== undefined) lines.push(`replay: counterpoint maelstrom --replay ${shellQuote(out)}\n`)
   else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')
   return lines.join('')
 }
 
-function documentOf({ run, document, ...result }: MaelstromResult): object {
+function toJsonDocument({ run, document, ...result }: MaelstromResult): object {
   return {
     ...result,
     wrong: run?.wrong ?? null,

@@ -18,7 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), 'counterpoint-ends-'))
 // Some servers run as a different user.
 chmodSync(folder, 0o755)
 
-interface Started {
+interface ServerCase {
   readonly title: string
   readonly on: string
   /** The installation hint; null if the server is installed. */
@@ -39,26 +39,26 @@ const traces = {
   'stale-read': [replication, 'linearizable', replicas],
 } satisfies Readonly<Record<string, readonly [Model, string, Readonly<Record<string, unknown>>, ...string[]]>>
 
-const of = (on: string, trace: Started['trace'], server: RegExp, servers = 1): Started => {
+const serverCase = (on: string, trace: ServerCase['trace'], server: RegExp, servers = 1): ServerCase => {
   return { title: on, on, missing: targetNamed(on).missing(), trace, server, servers }
 }
 const postgres = /\/postgres -D /
 const redis = /redis-server /
-const started: readonly Started[] = [
-  of('postgres', 'lost-update', postgres),
-  of('mariadb', 'lost-update', /mariadbd .*--port/),
-  of('postgres-replication', 'stale-read', postgres, 2),
-  of('redis-replication', 'stale-read', redis, 2),
-  of('redis-lock', 'two-holders', redis),
-  of('redlock', 'two-masters', redis, 3),
-  of('redis-quorum', 'new-then-old', redis, 3),
-  of('etcd', 'two-holders', /\betcd --/, 3),
-  of('zookeeper', 'two-holders', /QuorumPeerMain/, 3),
+const cases: readonly ServerCase[] = [
+  serverCase('postgres', 'lost-update', postgres),
+  serverCase('mariadb', 'lost-update', /mariadbd .*--port/),
+  serverCase('postgres-replication', 'stale-read', postgres, 2),
+  serverCase('redis-replication', 'stale-read', redis, 2),
+  serverCase('redis-lock', 'two-holders', redis),
+  serverCase('redlock', 'two-masters', redis, 3),
+  serverCase('redis-quorum', 'new-then-old', redis, 3),
+  serverCase('etcd', 'two-holders', /\betcd --/, 3),
+  serverCase('zookeeper', 'two-holders', /QuorumPeerMain/, 3),
 ]
 
 /** One target for each server program, since cleanup hardly depends on anything else. */
-const kinds = started.filter(({ server }, i) => started.findIndex((other) => other.server === server) === i)
-const titleOf = ({ title, missing }: Started): string => (missing === null ? title : `${title} (skipped: ${missing})`)
+const kinds = cases.filter(({ server }, i) => cases.findIndex((other) => other.server === server) === i)
+const titleOf = ({ title, missing }: ServerCase): string => (missing === null ? title : `${title} (skipped: ${missing})`)
 
 beforeAll(() => {
   for (const [name, [model, property, constants, ...bugs]] of Object.entries(traces)) {
@@ -70,7 +70,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-interface Running {
+interface RunningReplay {
   readonly child: ChildProcess
   /** The replay's TMPDIR. */
   readonly own: string
@@ -79,42 +79,42 @@ interface Running {
 }
 
 /** Starts a practically endless replay, and returns once its servers are running. */
-async function running({ title, on, trace, server, servers }: Started, how: string): Promise<Running> {
-  const own = join(folder, `${title} ${how}`.replaceAll(/\W+/g, '-'))
-  mkdirSync(own)
-  chmodSync(own, 0o1777)
+async function startReplay({ title, on, trace, server, servers }: ServerCase, how: string): Promise<RunningReplay> {
+  const tempDir = join(folder, `${title} ${how}`.replaceAll(/\W+/g, '-'))
+  mkdirSync(tempDir)
+  chmodSync(tempDir, 0o1777)
   const args = [binary, 'replay', `${trace}.json`, '--on', on, '--runs', '1000000', '--json']
-  const child = spawn(process.execPath, args, { cwd: folder, env: { ...process.env, TMPDIR: own }, stdio: ['ignore', 'ignore', 'pipe'] })
-  let said = ''
+  const child = spawn(process.execPath, args, { cwd: folder, env: { ...process.env, TMPDIR: tempDir }, stdio: ['ignore', 'ignore', 'pipe'] })
+  let stderr = ''
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    said += text
+    stderr += text
   })
   const isThere = ({ parent, command }: RunningProcess): boolean => parent === child.pid && server.test(command)
-  const pids = (): number[] => processesOf(own).flatMap((one) => (isThere(one) ? [one.pid] : []))
+  const pids = (): number[] => processesOf(tempDir).flatMap((one) => (isThere(one) ? [one.pid] : []))
   // Wait for PostgreSQL's shared memory segment, which is one of the resources that could leak.
   const ready = (): readonly number[] => (server === postgres ? segmentsOf(pids()) : pids())
   try {
-    await until(
+    await waitUntil(
       () => child.exitCode !== null || ready().length >= servers,
-      () => `${servers} servers run; ${said}`,
+      () => `${servers} servers run; ${stderr}`,
     )
   } catch (error) {
     child.kill()
     throw error
   }
-  if (child.exitCode !== null) throw new Error(`it has ended with ${child.exitCode}: ${said}`)
-  return { child, own, pids: pids() }
+  if (child.exitCode !== null) throw new Error(`it has ended with ${child.exitCode}: ${stderr}`)
+  return { child, own: tempDir, pids: pids() }
 }
 
-async function until(isSo: () => boolean, what: () => string): Promise<void> {
+async function waitUntil(condition: () => boolean, what: () => string): Promise<void> {
   const end = performance.now() + 600_000
-  while (!isSo()) {
+  while (!condition()) {
     if (performance.now() > end) throw new Error(`within ten minutes it did not become so: ${what()}`)
     await sleep(20)
   }
 }
 
-async function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<{ status: number | null; signal: NodeJS.Signals | null }> {
+async function killAndWait(child: ChildProcess, signal: NodeJS.Signals): Promise<{ status: number | null; signal: NodeJS.Signals | null }> {
   const end = once(child, 'exit')
   child.kill(signal)
   const [status, by] = (await end) as [number | null, NodeJS.Signals | null]
@@ -122,7 +122,7 @@ async function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<{ sta
 }
 
 const nothing = { processes: [], files: [], segments: [] }
-const left = ({ own, pids }: Running): object => ({
+const findLeftovers = ({ own, pids }: RunningReplay): object => ({
   processes: processesOf(own).map(({ command }) => command),
   files: readdirSync(own),
   segments: segmentsOf(pids),
@@ -131,24 +131,24 @@ const left = ({ own, pids }: Running): object => ({
 describe
   .skipIf(!hasProcessList)
   .concurrent(`a replay that has started servers${hasProcessList ? '' : ' (skipped: there is no /proc)'}`, () => {
-    for (const one of isThorough ? started : kinds) {
+    for (const one of isThorough ? cases : kinds) {
       it.skipIf(one.missing !== null)(`leaves nothing behind after Ctrl-C: ${titleOf(one)}`, async () => {
-        const run = await running(one, 'interrupted')
-        expect(await ended(run.child, 'SIGINT')).toEqual({ status: 130, signal: null })
-        await until(
-          () => isDeepStrictEqual(left(run), nothing),
-          () => `nothing is left of ${JSON.stringify(left(run))}`,
+        const run = await startReplay(one, 'interrupted')
+        expect(await killAndWait(run.child, 'SIGINT')).toEqual({ status: 130, signal: null })
+        await waitUntil(
+          () => isDeepStrictEqual(findLeftovers(run), nothing),
+          () => `nothing is left of ${JSON.stringify(findLeftovers(run))}`,
         )
       })
     }
 
     for (const one of kinds) {
       it.skipIf(one.missing !== null)(`leaves nothing behind when it is killed: ${titleOf(one)}`, async () => {
-        const run = await running(one, 'killed')
-        expect(await ended(run.child, 'SIGKILL')).toEqual({ status: null, signal: 'SIGKILL' })
-        await until(
-          () => isDeepStrictEqual(left(run), nothing),
-          () => `nothing is left of ${JSON.stringify(left(run))}`,
+        const run = await startReplay(one, 'killed')
+        expect(await killAndWait(run.child, 'SIGKILL')).toEqual({ status: null, signal: 'SIGKILL' })
+        await waitUntil(
+          () => isDeepStrictEqual(findLeftovers(run), nothing),
+          () => `nothing is left of ${JSON.stringify(findLeftovers(run))}`,
         )
       })
     }

@@ -20,20 +20,20 @@ import {
 import { countBy } from '../../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { redactUrl } from '../../core/redact.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { walkOn } from '../../traces/fuzz/walked-target.ts'
-import { interruptible } from '../interrupt.ts'
-import { exitStatus, type Io, type Printing } from '../io.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { replayWalk } from '../../traces/fuzz/walked-target.ts'
+import { handleInterrupts } from '../interrupt.ts'
+import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/load-model.ts'
-import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
-import { afterReplay } from '../output/next-commands.ts'
+import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
-import { type CommandOption, commandText, quoted } from '../output/reproduce.ts'
+import { type CommandOption, commandText, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { targetOf } from './target-of.ts'
+import { loadTarget } from './target-of.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 
-export interface RealFlags {
+export interface TargetFlags {
   readonly model?: string
   readonly on?: string
   readonly level?: string
@@ -53,31 +53,31 @@ const statuses: Readonly<Record<RealVerdict, number>> = {
   inconclusive: exitStatus.inconclusive,
 }
 
-export interface RealRequest {
+export interface TargetReplayRequest {
   /** The path of the trace, as the user wrote it. */
   readonly file: string
   readonly replayed: OpenedTrace
-  readonly flags: RealFlags
+  readonly flags: TargetFlags
   readonly json: boolean
 }
 
-export async function replayOnTarget({ file, replayed, flags, json }: RealRequest, printing: Printing, given: Io): Promise<number> {
+export async function replayOnTarget({ file, replayed, flags, json }: TargetReplayRequest, printing: TextOutputOptions, baseIo: Io): Promise<number> {
   const { level, target: url, keep, on = '' } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
-  const io = besideFiles(given, writes, json)
+  const io = redirectForOutputs(baseIo, writes, json)
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
-  const target = await targetOf(on, options, io.cwd)
+  const target = await loadTarget(on, options, io.cwd)
   if (!target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
       `--on ${target.name} replays traces of ${target.models.join(', ')}; this trace is of ${replayed.trace.model}`,
     )
-  requireOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
-  const interrupted = interruptible(io, silentProgress(), 'after this step')
+  validateOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
+  const interrupted = handleInterrupts(io, silentProgress(), 'after this step')
   const ready = new ReadyTarget(target, options, `--on ${target.name}`)
   try {
     const scenario = scenarioOf(target, replayed)
-    const runs = await replays({ target, ready, scenario, replayed, count: flags.runs ?? 1 }, interrupted.signal)
+    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1 }, interrupted.signal)
     const [first] = runs
     // Ctrl-C also reaches a server that is still starting, and stops it.
     if (first === undefined) return exitStatus.interrupted
@@ -88,12 +88,12 @@ export async function replayOnTarget({ file, replayed, flags, json }: RealReques
     const { warnings } = ready
     const notes = [
       ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
-      ...saved({ file, replayed, flags, json }, run, recorded, warnings, io),
+      ...saveOutputs({ file, replayed, flags, json }, run, recorded, warnings, io),
       ...(kept === null ? [] : [`kept: ${kept}`]),
     ]
     io.stdout.write(
       json
-        ? `${JSON.stringify({ ...documentOf(run), ...(runs.length > 1 && { runs: tally(runs) }), kept, warnings }, null, 2)}\n`
+        ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), kept, warnings }, null, 2)}\n`
         : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
     )
     if (interrupted.signal.aborted) return exitStatus.interrupted
@@ -104,7 +104,7 @@ export async function replayOnTarget({ file, replayed, flags, json }: RealReques
   }
 }
 
-interface Repeated {
+interface ReplayPlan {
   readonly target: Target
   readonly ready: ReadyTarget
   readonly scenario: Scenario
@@ -113,14 +113,14 @@ interface Repeated {
 }
 
 /** Replays the scenario up to `count` times. Returns no runs if Ctrl-C arrives before the target is ready. */
-async function replays({ target, ready, scenario, replayed, count }: Repeated, signal: AbortSignal): Promise<readonly RealRun[]> {
+async function runReplays({ target, ready, scenario, replayed, count }: ReplayPlan, signal: AbortSignal): Promise<readonly RealRun[]> {
   const runs: RealRun[] = []
   while (runs.length < count && !(signal.aborted && runs.length > 0)) {
     try {
       const { adapter, begin } = await ready.ready(scenario, replayed)
       const run =
         replayed.trace.kind === 'path'
-          ? await walkOn(target, { adapter, begin }, replayed, signal)
+          ? await replayWalk(target, { adapter, begin }, replayed, signal)
           : await replayOn(adapter, scenario, { signal, begin })
       runs.push(run)
       // The cause, such as a server that has died, would also affect the remaining runs.
@@ -134,17 +134,17 @@ async function replays({ target, ready, scenario, replayed, count }: Repeated, s
   return runs
 }
 
-function tally(runs: readonly RealRun[]): Readonly<Record<string, number>> {
+function countVerdicts(runs: readonly RealRun[]): Readonly<Record<string, number>> {
   return countBy(runs, ({ verdict }) => verdict)
 }
 
 function tallyText(runs: readonly RealRun[]): string {
-  return Object.entries(tally(runs))
-    .map(([verdict, count]) => `${counted(count)} ${verdict}`)
+  return Object.entries(countVerdicts(runs))
+    .map(([verdict, count]) => `${formatCount(count)} ${verdict}`)
     .join(', ')
 }
 
-function documentOf({ target, scenario, verdict, reason, at, steps, history, judged, seconds }: RealRun): object {
+function toJsonDocument({ target, scenario, verdict, reason, at, steps, history, judged, seconds }: RealRun): object {
   return {
     target,
     scenario,
@@ -167,34 +167,34 @@ function documentOf({ target, scenario, verdict, reason, at, steps, history, jud
 }
 
 /** Writes the files of `--out`, `--record` and `--html`, and returns a line of output for each. */
-function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: RecordedRun, warnings: readonly string[], io: Io): string[] {
+function saveOutputs({ file, replayed, flags }: TargetReplayRequest, run: RealRun, recorded: RecordedRun, warnings: readonly string[], io: Io): string[] {
   const { out, record, html } = flags
-  const said: string[] = []
+  const notes: string[] = []
   const trace = { ...replayed.trace, real: recorded }
   if (out !== undefined) {
     if (out === '-') saveText(writeHistory(run.history, 'counterpoint'), out, io)
     else saveHistory(run.history, resolve(io.cwd, out))
-    said.push(`client history: ${out}`)
+    notes.push(`client history: ${out}`)
   }
   if (record !== undefined) {
     saveTrace(trace, record, io, {
       model: replayed.program.model,
       file: trace.file === undefined ? null : resolve(io.cwd, dirname(file), trace.file),
     })
-    said.push(`trace with all outcomes: counterpoint show ${quoted(record)}`)
+    notes.push(`trace with all outcomes: counterpoint show ${shellQuote(record)}`)
   }
   if (html !== undefined) {
     const command = commandText('replay', [file], targetOptions(flags))
-    const next = afterReplay({ file, model: flags.model, target: targetOptions(flags), html })
+    const next = commandsAfterReplay({ file, model: flags.model, target: targetOptions(flags), html })
     const report = traceReport({ ...replayed, trace }, { command, next })
     saveText(reportHtml({ ...report, header: { ...report.header, warnings } }), html, io, '--html')
-    said.push(`open ${quoted(html)} in a browser`)
+    notes.push(`open ${shellQuote(html)} in a browser`)
   }
-  return said
+  return notes
 }
 
 /** Returns the options that select the target, for a printed command. The password is redacted. */
-export function targetOptions({ on, level, target }: RealFlags): readonly CommandOption[] {
+export function targetOptions({ on, level, target }: TargetFlags): readonly CommandOption[] {
   return [
     ['--on', on],
     ['--level', level],

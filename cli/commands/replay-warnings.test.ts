@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { lastWriterWinsRegister } from '../../models/index.ts'
-import { type Ran, runCli } from '../testing/io.ts'
+import { type CliResult, runCli } from '../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-replay-warnings-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const replay = (...args: readonly string[]): Promise<Ran> => runCli(['replay', ...args], { cwd: folder })
+const replay = (...args: readonly string[]): Promise<CliResult> => runCli(['replay', ...args], { cwd: folder })
 
 it('warns in text, JSON and HTML if --level has no effect', async () => {
   const [bug = ''] = Object.keys(lastWriterWinsRegister.bugs)

@@ -4,29 +4,29 @@ import { findingText, type Replay, targets } from '../../api/traces.ts'
 import type { Verdict } from '../../checker/index.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { printed, span, visible, wrap } from '../../core/text/text.ts'
-import { exitStatus, type Printing, printingTo } from '../io.ts'
-import { quoted } from '../output/reproduce.ts'
+import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
+import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { shellQuote } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { whole } from '../quantities.ts'
+import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
-import { withConfiguration } from './configuration.ts'
-import { type RealFlags, replayOnTarget } from './replay-on.ts'
+import { addConfigOption } from './configuration.ts'
+import { type TargetFlags, replayOnTarget } from './replay-on.ts'
 import { openTrace } from './trace-file.ts'
 
-interface Flags extends RealFlags {
+interface Flags extends TargetFlags {
   readonly json?: boolean
 }
 
 export const defineReplay: Command = (command, io, end) => {
-  withConfiguration(command, 'option')
+  addConfigOption(command, 'option')
     .option('--model <model>', 'model name or file (default: the model that the trace names)')
     .option('--json', 'print the result as a single JSON document')
     .optionsGroup('On a real system:')
     .option('--on <target>', `run the steps on this system: ${targets.map(({ name }) => name).join(', ')}, or a file`)
     .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
     .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')
-    .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', whole(1))
+    .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', integerAtLeast(1))
     .option('--keep', "keep the schema, or the private server's folder, after the run")
     .option('--out <file>', 'save the client history, for verify (.edn or .json)')
     .option('--record <file>', 'save the trace with the outcome of every step, for show and replay')
@@ -34,12 +34,12 @@ export const defineReplay: Command = (command, io, end) => {
     .addHelpText('after', help)
     .action(async (file: string, flags: Flags) => {
       const replayed = await openTrace(file, io.cwd, flags.model)
-      const printing = printingTo(io)
+      const printing = textOptionsFor(io)
       if (flags.on !== undefined) return end(await replayOnTarget({ file, replayed, flags, json: flags.json === true }, printing, io))
-      const given = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find((name) => flags[name] !== undefined)
-      if (given !== undefined)
-        throw new UserError('bad-option', `--${given} requires a real system; name one with --on, or remove --${given}`)
-      io.stdout.write(flags.json ? `${JSON.stringify(document(replayed), null, 2)}\n` : text(replayed, file, printing))
+      const targetOnlyFlag = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find((name) => flags[name] !== undefined)
+      if (targetOnlyFlag !== undefined)
+        throw new UserError('bad-option', `--${targetOnlyFlag} requires a real system; name one with --on, or remove --${targetOnlyFlag}`)
+      io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, printing))
       end(exitStatus[verdictOf(replayed)])
     })
 }
@@ -60,7 +60,7 @@ function verdictOf({ trace, finding }: Replay): Verdict {
   return finding === null ? 'holds' : 'violated'
 }
 
-function document(replayed: Replay): Readonly<Record<string, unknown>> {
+function toJsonDocument(replayed: Replay): Readonly<Record<string, unknown>> {
   const { trace, finding, refused } = replayed
   const { model, constants, bugs, property, kind, steps, loop } = trace
   return {
@@ -78,7 +78,7 @@ function document(replayed: Replay): Readonly<Record<string, unknown>> {
   }
 }
 
-function text(replayed: Replay, file: string, { width, colour }: Printing): string {
+function formatReplay(replayed: Replay, file: string, { width, colour }: TextOutputOptions): string {
   const { trace, finding, refused } = replayed
   const verdict = verdictOf(replayed)
   const { mark, style } = verdictMarks[verdict]
@@ -92,13 +92,13 @@ function text(replayed: Replay, file: string, { width, colour }: Printing): stri
         ? 'still violated'
         : 'no longer violated by this trace'
   if (trace.kind === 'path' && trace.real !== undefined) {
-    const told = wrap([span(`${steps}: the model allows them, but an implementation diverged: ${visible(trace.message)}`)], {
+    const message = wrap([span(`${steps}: the model allows them, but an implementation diverged: ${visible(trace.message)}`)], {
       width,
       indent: 2,
     })
-    return `${printed(told, colour)}replay them on an implementation: counterpoint replay ${quoted(file)} --on TARGET\n`
+    return `${renderLines(message, colour)}replay them on an implementation: counterpoint replay ${shellQuote(file)} --on TARGET\n`
   }
-  const what =
+  const verdictSpans =
     trace.kind === 'path'
       ? [span(`${mark} the model allows it`, ['bold', style]), span(`; it ${visible(trace.message)}`)]
       : [
@@ -107,8 +107,8 @@ function text(replayed: Replay, file: string, { width, colour }: Printing): stri
             ` is ${word}${finding === null ? (refused === undefined ? '' : `: ${visible(refused)}`) : `: ${visible(findingText(finding))}`}`,
           ),
         ]
-  const lines = wrap(what, { width, indent: 2 })
-  return `${steps}\n${printed(lines, colour)}draw it: counterpoint show ${quoted(file)}\n`
+  const lines = wrap(verdictSpans, { width, indent: 2 })
+  return `${steps}\n${renderLines(lines, colour)}draw it: counterpoint show ${shellQuote(file)}\n`
 }
 
 function lassoText({ steps, loop }: Replay['trace']): string {

@@ -1,18 +1,18 @@
 /** Runs a check incrementally, so that the command line can draw progress and react to Ctrl-C. */
-import { checkedProgram, exploreWithDefaults } from '../../checker/check.ts'
+import { programForCheck, exploreWithDefaults } from '../../checker/check.ts'
 import type { CheckResult, Model } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { planSearch } from '../../checker/plan.ts'
-import { foundBy } from '../../checker/search/result.ts'
+import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { minimizingResult } from '../../traces/document/minimize.ts'
-import { inSlices, interruptible } from '../interrupt.ts'
+import { runInSlices, handleInterrupts } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
-import { progressBeside } from '../output/progress.ts'
+import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
-export interface Searched {
+export interface SearchOutcome {
   readonly result: CheckResult
   /** Whether minimization ran to completion; `null` if it did not run. */
   readonly minimal: boolean | null
@@ -24,32 +24,32 @@ interface SearchRequest extends CheckRequest {
 }
 
 /** The time limit for minimization, which is quadratic in the length of a trace. */
-const minimizingMs = 10_000
+const minimizeTimeoutMs = 10_000
 
 /**
  * Runs a check and, if requested or by the strategy's default, minimizes its traces.
  * @param signal cancels the search instead of Ctrl-C
  */
-export async function search(model: Model, given: SearchRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<Searched> {
-  const { threads: workers = 1, ...asked } = given
-  const request = { ...asked, workers }
+export async function search(model: Model, searchRequest: SearchRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<SearchOutcome> {
+  const { threads: workers = 1, ...userRequest } = searchRequest
+  const request = { ...userRequest, workers }
   const { strategy = 'bfs', minimize = strategy !== 'bfs' } = request
-  const progress = progressBeside(json, io, strategy)
-  const interruption = signal === undefined ? interruptible(io, progress) : { signal, end: () => {} }
+  const progress = createCommandProgress(json, io, strategy)
+  const interruption = signal === undefined ? handleInterrupts(io, progress) : { signal, end: () => {} }
   try {
     const options = pick(request, checkOptionNames)
-    const caller = { userOptions: asked, hasWalkThreads: true }
-    const isShared = workers > 1 && strategy !== 'bfs' && planSearch(checkedProgram(model, options), options, caller).workers > 1
+    const caller = { userOptions: userRequest, hasWalkThreads: true }
+    const isParallel = workers > 1 && strategy !== 'bfs' && planSearch(programForCheck(model, options), options, caller).workers > 1
     const walked =
-      isShared && (await (await import('../jobs/parallel-walks.ts')).walkTogether(model, request, progress, interruption.signal, io))
+      isParallel && (await (await import('../jobs/parallel-walks.ts')).runParallelWalks(model, request, progress, interruption.signal, io))
     const run = exploreWithDefaults(model, { ...options, ...(walked && { walked }), signal: interruption.signal }, caller)
-    const result = await inSlices(run, progress.report)
-    if (!minimize || foundBy(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
+    const result = await runInSlices(run, progress.report)
+    if (!minimize || reportedFindings(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
     let stopped = false
     const now = clock(io)
-    const end = now() + minimizingMs
-    const minimized = await inSlices(minimizingResult(model, result), (left) => {
-      progress.say(`minimizing the counterexample: ${plural(left, 'step')} left`)
+    const end = now() + minimizeTimeoutMs
+    const minimized = await runInSlices(minimizingResult(model, result), (left) => {
+      progress.show(`minimizing the counterexample: ${plural(left, 'step')} left`)
       stopped = interruption.signal.aborted || now() > end
       return stopped ? 'stop' : undefined
     })

@@ -1,7 +1,7 @@
 /** `counterpoint show`: draws a trace. */
 import { dirname, join } from 'node:path'
 import type { Drawable, Replay, TraceReportOptions } from '../../api/traces.ts'
-import { visible } from '../../core/text/characters.ts'
+import { escapeInvisible } from '../../core/text/characters.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
 import { reportHtml } from '../../reports/html/report.ts'
 import { traceReport } from '../../reports/html/trace-report.ts'
@@ -9,13 +9,13 @@ import { traceItf } from '../../traces/document/itf.ts'
 import { traceMermaid } from '../../traces/document/mermaid.ts'
 import { traceTlc } from '../../traces/document/tlc.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
-import { exitStatus, printingTo } from '../io.ts'
-import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
-import { afterShow, commandLines } from '../output/next-commands.ts'
-import { quoted, reproduceCommand } from '../output/reproduce.ts'
-import { whole } from '../quantities.ts'
+import { exitStatus, textOptionsFor } from '../io.ts'
+import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { commandsAfterShow, commandLines } from '../output/next-commands.ts'
+import { shellQuote, reproduceCommand } from '../output/reproduce.ts'
+import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
-import { withConfiguration } from './configuration.ts'
+import { addConfigOption } from './configuration.ts'
 import { openDrawing } from './trace-file.ts'
 
 interface Flags {
@@ -28,7 +28,7 @@ interface Flags {
 }
 
 /** The export formats, by option name. */
-const forms = {
+const exporters = {
   html: (replayed: Replay | Drawable, options: TraceReportOptions): string => reportHtml(traceReport(replayed, options)),
   mermaid: traceMermaid,
   itf: traceItf,
@@ -36,9 +36,9 @@ const forms = {
 } as const
 
 export const defineShow: Command = (command, io, end) => {
-  withConfiguration(command, 'option')
+  addConfigOption(command, 'option')
     .option('--model <model>', 'model name or file (default: the model that the trace names)')
-    .option('--width <columns>', 'width of the drawing (default: that of the terminal, or 80)', whole(40))
+    .option('--width <columns>', 'width of the drawing (default: that of the terminal, or 80)', integerAtLeast(40))
     .option('--html <file>', 'write a self-contained HTML report instead')
     .option('--mermaid <file>', 'write a Mermaid sequence diagram instead')
     .option('--itf <file>', 'write the states as ITF, the format of Apalache and Quint, instead')
@@ -48,36 +48,36 @@ export const defineShow: Command = (command, io, end) => {
       '\nExamples:\n  counterpoint show trace.json\n  counterpoint show trace.json --width 100 > report.txt\n  counterpoint show trace.json --html report.html',
     )
     .action(async (file: string, { model, width, ...flags }: Flags) => {
-      const asked = (['html', 'mermaid', 'itf', 'tlc'] as const).flatMap((form) =>
+      const requested = (['html', 'mermaid', 'itf', 'tlc'] as const).flatMap((form) =>
         flags[form] === undefined ? [] : [{ form, to: flags[form] }],
       )
-      const writes = asked.map(({ form, to }): OutputFile => [`--${form}`, to])
+      const writes = requested.map(({ form, to }): OutputFile => [`--${form}`, to])
       const replayed = await openDrawing(file, io.cwd, model)
-      requireOutputs(writes, replayed.reads, io.cwd)
-      const { stdout } = besideFiles(io, writes)
-      for (const { form, to } of asked) {
-        const options = { command: commandOf(replayed, file, model), next: nextOf(replayed, file, model, to) }
-        saveText(forms[form](replayed, options), to, io, `--${form}`)
-        if (to !== '-') stdout.write(form === 'html' ? `open ${quoted(to)} in a browser\n` : `written: ${visible(to)}\n`)
+      validateOutputs(writes, replayed.reads, io.cwd)
+      const { stdout } = redirectForOutputs(io, writes)
+      for (const { form, to } of requested) {
+        const options = { command: commandOf(replayed, file, model), next: suggestNextCommands(replayed, file, model, to) }
+        saveText(exporters[form](replayed, options), to, io, `--${form}`)
+        if (to !== '-') stdout.write(form === 'html' ? `open ${shellQuote(to)} in a browser\n` : `written: ${escapeInvisible(to)}\n`)
       }
-      if (asked.length === 0) {
-        const next = nextOf(replayed, file, model, 'report.html').slice(1)
-        io.stdout.write(`${showReplay(replayed, { ...printingTo(io), ...(width !== undefined && { width }) })}\n${commandLines(next)}`)
+      if (requested.length === 0) {
+        const next = suggestNextCommands(replayed, file, model, 'report.html').slice(1)
+        io.stdout.write(`${showReplay(replayed, { ...textOptionsFor(io), ...(width !== undefined && { width }) })}\n${commandLines(next)}`)
       }
       end(exitStatus.holds)
     })
 }
 
-function nextOf(replayed: Replay | Drawable, file: string, model: string | undefined, html: string): readonly NextCommand[] {
+function suggestNextCommands(replayed: Replay | Drawable, file: string, model: string | undefined, html: string): readonly NextCommand[] {
   const check = replayed.trace.kind === 'path' ? null : commandOf(replayed, file, model)
-  return afterShow({ file, model, html, isAllowed: !('outdated' in replayed), check })
+  return commandsAfterShow({ file, model, html, isAllowed: !('outdated' in replayed), check })
 }
 
 /** Returns a command that finds this trace, or an equivalent one. */
 function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string | undefined): string {
   const { constants, bugs, property, kind, strategy, seed, fairness } = trace
   // A plain path violates and witnesses nothing, so no search would report it.
-  if (kind === 'path') return `counterpoint replay ${quoted(file)}`
+  if (kind === 'path') return `counterpoint replay ${shellQuote(file)}`
   return reproduceCommand({
     model: model ?? (trace.file === undefined ? trace.model : file === '-' ? trace.file : join(dirname(file), trace.file)),
     constants,

@@ -10,12 +10,12 @@ writeFileSync(join(folder, 'counter.ts'), tableModel)
 writeFileSync(join(folder, 'wrong.ts'), tableModel.replace("['not possible', 'if", "['possible', 'if"))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const ran = (...argv: string[]) => runCli(['check', ...argv], { cwd: folder })
+const runCheck = (...argv: string[]) => runCli(['check', ...argv], { cwd: folder })
 const untimed = (text: string): string => text.replaceAll(/\d+\.\d+ s\b/g, '? s')
 
 describe('counterpoint check --table', () => {
   it('prints the table with a legend of its columns', async () => {
-    const { status, stdout, stderr } = await ran('./counter.ts', '--table')
+    const { status, stdout, stderr } = await runCheck('./counter.ts', '--table')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(untimed(stdout)).toMatchInlineSnapshot(`
       "counter, locks: What each lock is good for
@@ -37,16 +37,16 @@ describe('counterpoint check --table', () => {
       reproduce: counterpoint check ./counter.ts --table
       "
     `)
-    expect(untimed((await ran('./counter.ts', '--table', 'locks')).stdout)).toBe(untimed(stdout).replace(/--table$/m, '--table locks'))
+    expect(untimed((await runCheck('./counter.ts', '--table', 'locks')).stdout)).toBe(untimed(stdout).replace(/--table$/m, '--table locks'))
   })
 
   it('separates a long column name from its description in the legend', async () => {
     writeFileSync(join(folder, 'long.ts'), tableModel.replaceAll("'stuck for ever'", "'stuck for ever and a day or longer'"))
-    expect((await ran('./long.ts', '--table')).stdout).toContain('stuck for ever and a day or longer  noDeadlock: ')
+    expect((await runCheck('./long.ts', '--table')).stdout).toContain('stuck for ever and a day or longer  noDeadlock: ')
   })
 
   it('lists the unexpected cells, each with a command that reproduces it', async () => {
-    const { status, stdout } = await ran('./wrong.ts', '--table')
+    const { status, stdout } = await runCheck('./wrong.ts', '--table')
     expect(status).toBe(1)
     expect(stdout).toMatch(/^long lock +✗ not possible/m)
     expect(stdout).toContain(`row "long lock", column "lost update": expected possible, got not possible
@@ -57,7 +57,7 @@ describe('counterpoint check --table', () => {
   })
 
   it('marks cells as inconclusive when their search reaches a limit', async () => {
-    const { status, stdout } = await ran('./counter.ts', '--table', '--max-states', '8')
+    const { status, stdout } = await runCheck('./counter.ts', '--table', '--max-states', '8')
     expect(status).toBe(3)
     expect(stdout).toMatch(/^long lock +not possible/m)
     expect(stdout).toMatch(/^no lock +\? inconclusive +\? inconclusive +\? inconclusive$/m)
@@ -92,7 +92,7 @@ describe('counterpoint check --table', () => {
   })
 
   it('prints one JSON document', async () => {
-    const { status, stdout, stderr } = await ran('./counter.ts', '--table', '--json')
+    const { status, stdout, stderr } = await runCheck('./counter.ts', '--table', '--json')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(JSON.parse(stdout)).toMatchObject({
       model: 'counter',
@@ -122,7 +122,7 @@ describe('counterpoint check --table', () => {
   })
 
   it('prints Markdown', async () => {
-    expect((await ran('./counter.ts', '--table', '--markdown')).stdout).toMatchInlineSnapshot(`
+    expect((await runCheck('./counter.ts', '--table', '--markdown')).stdout).toMatchInlineSnapshot(`
       "|  | lost update | stuck for ever | free |
       |---|---|---|---|
       | no lock | possible | if it is not released | holds |
@@ -134,7 +134,7 @@ describe('counterpoint check --table', () => {
 
   it('writes the traces of the cells into a folder', async () => {
     mkdirSync(join(folder, 'traces'))
-    const { status, stdout } = await ran('./counter.ts', '--table', '--out', 'traces')
+    const { status, stdout } = await runCheck('./counter.ts', '--table', '--out', 'traces')
     expect(status).toBe(0)
     expect(stdout).toContain('5 traces in traces; to draw one: counterpoint show traces/locks-no-lock-lost-update.json\n')
     expect(readdirSync(join(folder, 'traces')).sort()).toEqual([
@@ -146,7 +146,7 @@ describe('counterpoint check --table', () => {
     ])
     const shown = await runCli(['show', 'traces/locks-no-lock-lost-update.json'], { cwd: folder })
     expect(shown.stdout).toContain('✗ noLostUpdate is violated\n  no update is lost\n')
-    expect(await ran('./counter.ts', '--table', '--out', 'nowhere')).toMatchObject({
+    expect(await runCheck('./counter.ts', '--table', '--out', 'nowhere')).toMatchObject({
       status: 2,
       stdout: '',
       stderr: 'error: --out nowhere: folder not found; create it first\n',
@@ -155,7 +155,7 @@ describe('counterpoint check --table', () => {
 
   it('rejects options that each cell sets itself, conflicting formats and unknown tables', async () => {
     const refusal = async (...argv: string[]): Promise<string> => {
-      const { status, stdout, stderr } = await ran(...argv)
+      const { status, stdout, stderr } = await runCheck(...argv)
       expect({ status, stdout }, stderr).toEqual({ status: 2, stdout: '' })
       return stderr
     }

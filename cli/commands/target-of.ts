@@ -3,11 +3,11 @@
 import { isTarget, type Target, type TargetOptions, targetNamed } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
 import { requirePosix } from '../../io/posix.ts'
-import { type ExportKind, loadDefault, looksLikeFile } from '../loading/load-model.ts'
+import { type ExportKind, loadDefaultExport, looksLikeFile } from '../loading/load-model.ts'
 
 /** @throws UserError if the target is unknown or not installed, or does not support the level */
-export async function targetOf(name: string, options: TargetOptions, cwd: string): Promise<Target> {
-  const target = looksLikeFile(name) ? await loadDefault(name, cwd, targetKind) : targetNamed(name, options)
+export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target> {
+  const target = looksLikeFile(name) ? await loadDefaultExport(name, cwd, targetKind) : targetNamed(name, options)
   // Check the platform first: on an unsupported one, advice to install the server would not help.
   if (!looksLikeFile(name) && !target.isInProcess && options.url === undefined)
     requirePosix(`--on ${target.name}: a private server`, target.acceptsUrl ? 'give a server with --target, or run it in WSL' : undefined)
@@ -17,4 +17,4 @@ export async function targetOf(name: string, options: TargetOptions, cwd: string
   throw new UserError('bad-option', `--on ${target.name}: not installed; ${missing}${remedy}`)
 }
 
-const targetKind: ExportKind<Target> = { is: isTarget, noun: 'implementation', made: 'implementation' }
+const targetKind: ExportKind<Target> = { is: isTarget, noun: 'implementation', factory: 'implementation' }

@@ -3,23 +3,23 @@ import { existsSync } from 'node:fs'
 import { dirname, relative, resolve, sep } from 'node:path'
 import type { Drawable, Replay, TraceDocument } from '../../api/traces.ts'
 import type { CheckResult } from '../../checker/index.ts'
-import { foundBy } from '../../checker/search/result.ts'
+import { reportedFindings } from '../../checker/search/result.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { writeTrace } from '../../traces/document/format.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { selfContained, storedDrawable } from '../../traces/drawing/drawable.ts'
 import type { Io } from '../io.ts'
-import { catalogued, type LoadedModel, loadModel } from '../loading/load-model.ts'
-import { fileNamedIn, type InputFile, readText, requireOutputs, saveText } from '../output/files.ts'
+import { loadBundledModel, type LoadedModel, loadModel } from '../loading/load-model.ts'
+import { resolveRelativeTo, type InputFile, readText, validateOutputs, saveText } from '../output/files.ts'
 
-interface Opened {
+interface TraceInputs {
   /** The files that were read, which outputs must not overwrite. */
   readonly reads: readonly InputFile[]
 }
 
-export type OpenedTrace = Replay & Opened
-export type OpenedDrawing = Drawable & Opened
+export type OpenedTrace = Replay & TraceInputs
+export type OpenedDrawing = Drawable & TraceInputs
 
 /**
  * Reads a trace, loads its model, and re-executes it.
@@ -27,14 +27,14 @@ export type OpenedDrawing = Drawable & Opened
  * @throws UserError if the file or the model is invalid, or the model does not allow the trace
  */
 export async function openTrace(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace> {
-  return executed(readDocument(file, cwd), file, cwd, override)
+  return replayDocument(readDocument(file, cwd), file, cwd, override)
 }
 
 /** Like `openTrace`, but falls back to the drawing data stored in the trace if its model is missing or no longer allows it. */
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
   try {
-    return await executed(trace, file, cwd, override)
+    return await replayDocument(trace, file, cwd, override)
   } catch (error) {
     const prefix = `${file}: `
     const recorded = override === undefined && isUserError(error) ? storedDrawable(trace, error.message.replace(prefix, '')) : null
@@ -47,8 +47,8 @@ function readDocument(file: string, cwd: string): TraceDocument {
   return readTrace(readText(file, cwd, 'the path of a trace saved with counterpoint check --out'), file)
 }
 
-async function executed(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<OpenedTrace> {
-  const { model, file: modelFile } = await modelOf(trace, file, cwd, override)
+async function replayDocument(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<OpenedTrace> {
+  const { model, file: modelFile } = await loadModelOfTrace(trace, file, cwd, override)
   const reads: readonly InputFile[] = [
     ['trace', file],
     ['model', modelFile],
@@ -61,7 +61,7 @@ async function executed(trace: TraceDocument, file: string, cwd: string, overrid
 }
 
 /** The outcome of saving several traces. */
-export interface Saved {
+export interface SavedTraces {
   /** The files that were written. */
   readonly written: readonly string[]
   /** The error that stopped the remaining files from being written. */
@@ -83,13 +83,13 @@ export function saveTrace(
 /**
  * Saves the traces of a check: the first to `out`, the others with the suffixes -2, -3 and so on. Returns an error instead of throwing it.
  */
-export function saveTraces(result: CheckResult, out: string | undefined, io: Io, loaded: LoadedModel): Saved {
+export function saveTraces(result: CheckResult, out: string | undefined, io: Io, loaded: LoadedModel): SavedTraces {
   if (out === undefined) return { written: [] }
   const written: string[] = []
   try {
-    for (const [i, { trace, part }] of foundBy(result).entries()) {
+    for (const [i, { trace, part }] of reportedFindings(result).entries()) {
       const file = i === 0 || out === '-' ? out : out.replace(/(\.[^./\\]*)?$/, `-${i + 1}$1`)
-      if (i > 0) requireOutputs([['--out', file]], [['model', loaded.file]], io.cwd)
+      if (i > 0) validateOutputs([['--out', file]], [['model', loaded.file]], io.cwd)
       saveTrace({ ...trace, part }, file, io, loaded)
       written.push(file)
     }
@@ -100,17 +100,17 @@ export function saveTraces(result: CheckResult, out: string | undefined, io: Io,
 }
 
 /** Returns `file`, with a numeric suffix if needed to avoid an existing file. */
-export function freeName(file: string, cwd: string): string {
+export function findUnusedName(file: string, cwd: string): string {
   let name = file
   for (let i = 2; existsSync(resolve(cwd, name)); i++) name = file.replace(/(\.[^./\\]*)?$/, `-${i}$1`)
   return name
 }
 
-async function modelOf(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<LoadedModel> {
+async function loadModelOfTrace(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<LoadedModel> {
   if (override !== undefined) return loadModel(override, cwd)
   try {
-    if (trace.file === undefined) return await catalogued(trace.model)
-    return await loadModel(fileNamedIn(file, trace.file, cwd), cwd)
+    if (trace.file === undefined) return await loadBundledModel(trace.model)
+    return await loadModel(resolveRelativeTo(file, trace.file, cwd), cwd)
   } catch (error) {
     throw isUserError(error)
       ? new UserError('bad-trace', `${file}: model of this trace: ${error.message}; or name its file with --model`)

@@ -17,11 +17,11 @@ const header = { model: 'two-phase-commit', constants: { resourceManagers: 2 } }
 const prepared = [0, 1].map((rm) => ({ action: 'prepare', args: [rm] }))
 const commit = { action: 'commit', state: { tm: 'committed' } }
 const partial = logFile('partial.jsonl', header, ...prepared, commit)
-const validating = (...argv: readonly string[]) => runCli(['validate', ...argv], { cwd: folder })
+const runValidate = (...argv: readonly string[]) => runCli(['validate', ...argv], { cwd: folder })
 
 describe('counterpoint validate', () => {
   it('reports the first impossible line of a log and the actions enabled there', async () => {
-    const { status, stdout, stderr } = await validating(partial)
+    const { status, stdout, stderr } = await runValidate(partial)
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(stdout.replace(/\d+\.\d+ s/, '? s')).toMatchInlineSnapshot(`
       "✗ impossible: partial.jsonl:4 commit → {tm: committed}
@@ -43,7 +43,7 @@ describe('counterpoint validate', () => {
   })
 
   it('infers hidden actions, and saves a trace that show and replay accept', async () => {
-    const { status, stdout, stderr } = await validating(partial, '--hidden', 'receivePrepared,abort', '--out', 'trace.json')
+    const { status, stdout, stderr } = await runValidate(partial, '--hidden', 'receivePrepared,abort', '--out', 'trace.json')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toContain('✓ explained: partial.jsonl\n')
     expect(stdout).toContain('draw the path: counterpoint show trace.json')
@@ -58,19 +58,19 @@ describe('counterpoint validate', () => {
   })
 
   it('reads logs with a BOM, in UTF-16 or with CRLF, and rejects invalid UTF-8', async () => {
-    const { stdout } = await validating(partial, '--json')
+    const { stdout } = await runValidate(partial, '--json')
     const text = `\ufeff${readFileSync(join(folder, partial), 'utf8')}`
     for (const saved of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text.replaceAll('\n', '\r\n'))]) {
       writeFileSync(join(folder, 'saved.jsonl'), saved)
-      const found = JSON.parse((await validating('saved.jsonl', '--json')).stdout)
+      const found = JSON.parse((await runValidate('saved.jsonl', '--json')).stdout)
       expect(found).toEqual({ ...JSON.parse(stdout), file: 'saved.jsonl', seconds: found.seconds })
     }
     writeFileSync(join(folder, 'saved.jsonl'), Buffer.from('{"note":"caf\xe9"}\n', 'latin1'))
-    expect((await validating('saved.jsonl')).stderr).toMatch(/^error: saved\.jsonl: cannot read the file \(.*encoding utf-8.*\)/)
+    expect((await runValidate('saved.jsonl')).stderr).toMatch(/^error: saved\.jsonl: cannot read the file \(.*encoding utf-8.*\)/)
   })
 
   it('prints one JSON document', async () => {
-    const { status, stdout } = await validating(partial, '--json')
+    const { status, stdout } = await runValidate(partial, '--json')
     expect(status).toBe(1)
     expect(JSON.parse(stdout)).toMatchObject({
       file: 'partial.jsonl',
@@ -100,21 +100,21 @@ describe('counterpoint validate', () => {
   })
 
   it('exits with 3 when the search reaches a limit', async () => {
-    const { status, stdout } = await validating(partial, '--hidden', '*', '--max-hidden', '0')
+    const { status, stdout } = await runValidate(partial, '--hidden', '*', '--max-hidden', '0')
     expect(status).toBe(3)
     expect(stdout).toContain('? inconclusive: partial.jsonl:4 commit')
     expect(stdout).toContain('the search reached its limit on hidden steps in a row; allow more')
-    expect((await validating(partial, '--hidden', '*', '--max-states', '2')).status).toBe(3)
+    expect((await runValidate(partial, '--hidden', '*', '--max-states', '2')).status).toBe(3)
     const interrupted = await runCli(['validate', partial, '--hidden', '*'], { cwd: folder, interruptsAt: [0] })
     expect([0, 130]).toContain(interrupted.status)
   })
 
   it('uses the settings of the header unless a flag overrides them', async () => {
     const log = logFile('header.jsonl', { ...header, hidden: ['receivePrepared'], maxHidden: 2 }, ...prepared, commit)
-    expect((await validating(log)).status).toBe(0)
-    expect((await validating(log, '--max-hidden', '0')).status).toBe(3)
-    expect((await validating(log, '--hidden', 'abort')).status).toBe(1)
-    expect((await validating(log, '--set', 'resourceManagers=3')).status).toBe(1)
+    expect((await runValidate(log)).status).toBe(0)
+    expect((await runValidate(log, '--max-hidden', '0')).status).toBe(3)
+    expect((await runValidate(log, '--hidden', 'abort')).status).toBe(1)
+    expect((await runValidate(log, '--set', 'resourceManagers=3')).status).toBe(1)
   })
 
   it("resolves the header's model path relative to the log", async () => {
@@ -125,15 +125,15 @@ describe('counterpoint validate', () => {
       { action: 'acquire', args: [1] },
     ]
     const log = logFile('logs/lock.jsonl', { model: '../lock.ts' }, ...wrong)
-    expect((await validating(log)).status).toBe(1)
-    expect(await validating(log, '--bug', 'no-guard', '--out', 'logs/lock.json')).toMatchObject({ status: 0, stderr: '' })
+    expect((await runValidate(log)).status).toBe(1)
+    expect(await runValidate(log, '--bug', 'no-guard', '--out', 'logs/lock.json')).toMatchObject({ status: 0, stderr: '' })
     expect(JSON.parse(readFileSync(join(folder, 'logs/lock.json'), 'utf8'))).toMatchObject({
       file: '../lock.ts',
       bugs: ['no-guard'],
       kind: 'path',
     })
     expect((await runCli(['show', 'logs/lock.json'], { cwd: folder })).status).toBe(0)
-    expect((await validating(logFile('bare.jsonl', ...wrong), '--model', './lock.ts')).status).toBe(1)
+    expect((await runValidate(logFile('bare.jsonl', ...wrong), '--model', './lock.ts')).status).toBe(1)
   })
 
   it.each([
@@ -157,7 +157,7 @@ describe('counterpoint validate', () => {
     [[partial, '--out', 'none/trace.json'], /^error: --out none\/trace\.json: folder none not found; create it first\n$/],
     [[partial, '--max-hidden', '-1'], /max-hidden/],
   ])('rejects %j with a one-line error', async (argv, message) => {
-    const { status, stdout, stderr } = await validating(...argv)
+    const { status, stdout, stderr } = await runValidate(...argv)
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
     expect(stderr).toMatch(message)
     expect(stderr.trim().split('\n')).toHaveLength(1)

@@ -3,20 +3,20 @@
 import type { LogHeader, ValidateOptions, Validation } from '../../api/traces.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { UserError } from '../../core/errors.ts'
-import { counted } from '../../core/text/quantities.ts'
+import { formatCount } from '../../core/text/quantities.ts'
 import { readLog } from '../../traces/validation/log.ts'
 import { showValidation } from '../../traces/validation/show-validation.ts'
 import { validating } from '../../traces/validation/validate.ts'
-import { inSlices, interruptible } from '../interrupt.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
+import { runInSlices, handleInterrupts } from '../interrupt.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel, looksLikeFile } from '../loading/load-model.ts'
-import { besideFiles, fileNamedIn, type OutputFile, readText, requireOutputs } from '../output/files.ts'
-import { progressBeside } from '../output/progress.ts'
-import { quoted } from '../output/reproduce.ts'
+import { redirectForOutputs, resolveRelativeTo, type OutputFile, readText, validateOutputs } from '../output/files.ts'
+import { createCommandProgress } from '../output/progress.ts'
+import { shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { duration, elapsed, size, whole } from '../quantities.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
+import { parseDuration, formatSeconds, parseBytes, integerAtLeast } from '../quantities.ts'
+import { parseAssignments, type Command, collect } from './command.ts'
+import { addConfigOption } from './configuration.ts'
 import { saveTrace } from './trace-file.ts'
 
 interface Flags {
@@ -33,16 +33,16 @@ interface Flags {
 }
 
 export const defineValidate: Command = (command, io, end) => {
-  withConfiguration(command, 'option')
+  addConfigOption(command, 'option')
     .option('--model <model>', 'model name or file (default: the model that the header names)')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug (repeatable)', collect)
     .option('--hidden <actions>', 'actions that may occur without being logged, such as drop,restart, or * (repeatable)', collect)
     .optionsGroup('Limits (reaching one makes the verdict inconclusive):')
-    .option('--max-hidden <n>', 'maximum number of consecutive hidden actions', whole(0))
-    .option('--max-states <n>', 'maximum number of pairs of an event and a state', whole(1))
-    .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', duration)
-    .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', size)
+    .option('--max-hidden <n>', 'maximum number of consecutive hidden actions', integerAtLeast(0))
+    .option('--max-states <n>', 'maximum number of pairs of an event and a state', integerAtLeast(1))
+    .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', parseDuration)
+    .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', parseBytes)
     .optionsGroup('Output:')
     .option('--json', 'print the result as a single JSON document')
     .option('--out <file>', 'save the path that explains the log, or its longest possible part, for show')
@@ -57,12 +57,12 @@ Examples:
 
 Exit status: 0 explained, 1 impossible, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
 
-async function runValidate(file: string, flags: Flags, given: Io): Promise<number> {
+async function runValidate(file: string, flags: Flags, baseIo: Io): Promise<number> {
   const writes: readonly OutputFile[] = [['--out', flags.out]]
-  const io = besideFiles(given, writes, flags.json)
+  const io = redirectForOutputs(baseIo, writes, flags.json)
   const { header, events } = readLog(readText(file, io.cwd, 'the path of a log'), file)
-  const loaded = await modelOf(file, header, flags, io.cwd)
-  requireOutputs(
+  const loaded = await loadModelOfLog(file, header, flags, io.cwd)
+  validateOutputs(
     writes,
     [
       ['log', file],
@@ -71,13 +71,13 @@ async function runValidate(file: string, flags: Flags, given: Io): Promise<numbe
     io.cwd,
   )
   const json = flags.json === true
-  const progress = progressBeside(json, io, 'dfs')
-  const interruption = interruptible(io, progress)
+  const progress = createCommandProgress(json, io, 'dfs')
+  const interruption = handleInterrupts(io, progress)
   let validation: Validation
   try {
-    const run = validating(loaded.model, events, { ...optionsOf(header, flags, file), signal: interruption.signal })
-    validation = await inSlices(run, ({ explained, pairs, seconds }) => {
-      progress.say(`${counted(explained)} of ${counted(events.length)} events explained, ${counted(pairs)} pairs, ${elapsed(seconds)}`)
+    const run = validating(loaded.model, events, { ...resolveOptions(header, flags, file), signal: interruption.signal })
+    validation = await runInSlices(run, ({ explained, pairs, seconds }) => {
+      progress.show(`${formatCount(explained)} of ${formatCount(events.length)} events explained, ${formatCount(pairs)} pairs, ${formatSeconds(seconds)}`)
       return undefined
     })
   } finally {
@@ -89,9 +89,9 @@ async function runValidate(file: string, flags: Flags, given: Io): Promise<numbe
   if (flags.out !== undefined) saveTrace(validation.trace, flags.out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify({ file, ...validation, warnings }, null, 2)}\n`)
   else {
-    const printing = { where: file, ...printingTo(io) }
-    const see = flags.out === undefined || flags.out === '-' ? '' : `\ndraw the path: counterpoint show ${quoted(flags.out)}\n`
-    io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${see}`)
+    const printing = { where: file, ...textOptionsFor(io) }
+    const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndraw the path: counterpoint show ${shellQuote(flags.out)}\n`
+    io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${showHint}`)
   }
   return validation.limit === 'interrupted' ? exitStatus.interrupted : statuses[validation.verdict]
 }
@@ -103,11 +103,11 @@ const statuses: Readonly<Record<Validation['verdict'], number>> = {
 }
 
 /** Merges the log's header with the flags, which take precedence. */
-function optionsOf(header: LogHeader, flags: Flags, where: string): ValidateOptions {
+function resolveOptions(header: LogHeader, flags: Flags, where: string): ValidateOptions {
   const maxHidden = flags.maxHidden ?? header.maxHidden
   return {
     where,
-    constants: { ...header.constants, ...assigned(flags.set ?? []) },
+    constants: { ...header.constants, ...parseAssignments(flags.set ?? []) },
     bugs: [...new Set(flags.bug ?? header.bugs ?? [])],
     hidden: flags.hidden?.flatMap((names) => names.split(',').map((name) => name.trim())) ?? header.hidden ?? [],
     ...(maxHidden !== undefined && { maxHidden }),
@@ -118,9 +118,9 @@ function optionsOf(header: LogHeader, flags: Flags, where: string): ValidateOpti
 }
 
 /** Loads the model from `--model`, or else from the header, whose path is relative to the log. */
-async function modelOf(file: string, header: LogHeader, flags: Flags, cwd: string): Promise<LoadedModel> {
+async function loadModelOfLog(file: string, header: LogHeader, flags: Flags, cwd: string): Promise<LoadedModel> {
   if (flags.model !== undefined) return loadModel(flags.model, cwd)
   const { model } = header
   if (model === undefined) throw new UserError('bad-option', `${file}: no header names a model; name it with --model`)
-  return loadModel(looksLikeFile(model) ? fileNamedIn(file, model, cwd) : model, cwd)
+  return loadModel(looksLikeFile(model) ? resolveRelativeTo(file, model, cwd) : model, cwd)
 }

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { UserError } from '../../core/errors.ts'
-import { interruptible } from '../interrupt.ts'
+import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { OutageMonitor, openQueue, tryCleanup } from '../jobs/connection.ts'
 import { Consumer, type JobResult, type JobService } from '../jobs/consumer.ts'
 import { fitThreads, usableCores } from '../jobs/cores.ts'
 import { isolatedCapacity, needsIsolation, runIsolated } from '../jobs/isolated-check.ts'
-import { requestIn } from '../jobs/job-options.ts'
+import { parseJobOptions } from '../jobs/job-options.ts'
 import { runInThread } from '../jobs/job-runner.ts'
 import { type CheckOutcome, verdictOf } from '../jobs/outcome.ts'
 import { RunningJobs } from '../jobs/running-jobs.ts'
@@ -19,10 +19,10 @@ import type { WorkerSource } from '../jobs/worker-source.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
 import { packageBuild } from '../package.ts'
-import { whole } from '../quantities.ts'
+import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 import { type HistoryJob, historyTopic } from './verify/queued.ts'
-import { flagsIn, type HistoryOutcome } from './verify/remote-job.ts'
+import { parseHistoryJobOptions, type HistoryOutcome } from './verify/remote-job.ts'
 
 interface Flags {
   readonly queue: string
@@ -34,15 +34,15 @@ export const defineWorker: Command = (command, io, end) => {
   command
     .requiredOption('--queue <url>', 'the Redis or Valkey to which `check --queue` and `verify --queue` give their work')
     .option('--histories', 'also judge the histories of `verify --queue`, by the specifications of this package')
-    .option('--workers <n>', 'number of checks of each model at a time (default: as many as there are cores)', whole(1))
+    .option('--workers <n>', 'number of checks of each model at a time (default: as many as there are cores)', integerAtLeast(1))
     .addHelpText(
       'after',
       '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nRuns until it is interrupted; its checks then go back to the queue.\nThe password can also be given in COUNTERPOINT_QUEUE_PASSWORD.',
     )
-    .action(async (names: readonly string[], flags: Flags) => end(await work(names, flags, io)))
+    .action(async (names: readonly string[], flags: Flags) => end(await runWorker(names, flags, io)))
 }
 
-async function work(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
+async function runWorker(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
   const build = packageBuild()
   const count = names.length + (histories ? 1 : 0)
   if (count === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
@@ -52,13 +52,13 @@ async function work(names: readonly string[], { queue, histories = false, worker
   const services = sources.map(
     (source): JobService => ({
       ...source,
-      run: source.topic.noun === 'model' ? checkRunner(source.name, slots * count) : historyRunner(source.name),
+      run: source.topic.noun === 'model' ? createCheckHandler(source.name, slots * count) : createHistoryHandler(source.name),
     }),
   )
-  if (histories) services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: historyRunner(null) })
+  if (histories) services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: createHistoryHandler(null) })
 
   const connection = await openQueue(queue, io)
-  const interruption = interruptible(io, silentProgress(), 'the worker')
+  const interruption = handleInterrupts(io, silentProgress(), 'the worker')
   const interrupted = new Promise((resolve) => interruption.signal.addEventListener('abort', resolve))
   const stopping = new AbortController()
   const context = { connection, running: new RunningJobs(), build, slots, signal: stopping.signal, io }
@@ -100,10 +100,10 @@ async function loadInThread(name: string): Promise<WorkerSource> {
 }
 
 /** @param totalSlots how many jobs the worker runs at a time, of all kinds */
-function checkRunner(name: string, totalSlots: number): JobService['run'] {
+function createCheckHandler(name: string, totalSlots: number): JobService['run'] {
   return async (payload, edition, signal) => {
     // The submitter may use another name or path for the model.
-    const request: CheckRequest = { ...requestIn(payload), model: name }
+    const request: CheckRequest = { ...parseJobOptions(payload), model: name }
     const toResult = (outcome: CheckOutcome): JobResult => {
       const detail = 'result' in outcome ? verdictOf(outcome) : 'refused' in outcome ? outcome.refused : outcome.failed
       return { outcome, line: `${reproduceCommand(request)}: ${detail}`, hasVerdict: 'result' in outcome }
@@ -116,10 +116,10 @@ function checkRunner(name: string, totalSlots: number): JobService['run'] {
 }
 
 /** @param specFile the module of the user's specification; `null` for the bundled ones */
-function historyRunner(specFile: string | null): JobService['run'] {
+function createHistoryHandler(specFile: string | null): JobService['run'] {
   return async (payload, edition, signal) => {
     const job = payload as HistoryJob
-    const flags = { ...flagsIn(job.flags), ...(specFile !== null && { model: specFile }) }
+    const flags = { ...parseHistoryJobOptions(job.flags), ...(specFile !== null && { model: specFile }) }
     const folder = mkdtempSync(join(tmpdir(), 'counterpoint-history-'))
     try {
       const parts = job.parts.map(({ file, content }, i) => {

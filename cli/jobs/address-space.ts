@@ -1,6 +1,6 @@
 /** The limit on virtual memory (`ulimit -v`), which batch schedulers often set. V8 reserves far more address space than it uses. */
 import { readFileSync } from 'node:fs'
-import { sized } from '../quantities.ts'
+import { formatBytes } from '../quantities.ts'
 
 /** Returns the limit in bytes, or Infinity if there is none or the system is not Linux. */
 export function addressSpaceLimit(): number {
@@ -20,5 +20,5 @@ export function blameAddressSpace(shown: string): string | null {
   const limit = addressSpaceLimit()
   const hasGuardRegions = ![...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].some((options) => options.includes(noGuardRegions))
   if (!hasGuardRegions || limit >= 4 * guardRegionBytes) return null
-  return `Node cannot load ${shown} within the address space limit of ${sized(limit)} (ulimit -v); raise the limit, or set NODE_OPTIONS=${noGuardRegions}`
+  return `Node cannot load ${shown} within the address space limit of ${formatBytes(limit)} (ulimit -v); raise the limit, or set NODE_OPTIONS=${noGuardRegions}`
 }

@@ -9,11 +9,11 @@ import type { Job, Worker } from 'bullmq'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Io } from '../io.ts'
-import type { Edition } from '../loading/source-digests.ts'
+import type { SourceDigests } from '../loading/source-digests.ts'
 import { packageBuild } from '../package.ts'
 import { isPermissionError, isServerError, type OutageMonitor, type QueueConnection } from './connection.ts'
 import { runInThread } from './job-runner.ts'
-import { Channel, describeMismatch, type Failed, type JobData, type SubmitterPeer, triesMax } from './queue.ts'
+import { Channel, describeMismatch, type Failed, type JobData, type SubmitterPeer, maxTries } from './queue.ts'
 import type { RunningJobs } from './running-jobs.ts'
 import { type FileSnapshot, hasChanged, type WithLateFiles } from './snapshot.ts'
 import type { WorkerSource } from './worker-source.ts'
@@ -32,7 +32,7 @@ export interface JobService extends WorkerSource {
   /** The argument on the command line. */
   readonly name: string
   /** @returns `null` if the signal aborted the job */
-  run(payload: unknown, edition: Edition, signal: AbortSignal): Promise<JobResult | null>
+  run(payload: unknown, edition: SourceDigests, signal: AbortSignal): Promise<JobResult | null>
 }
 
 /** Shared by the consumers of a worker. */
@@ -57,7 +57,7 @@ const stalledCheckMs = 5000
 const orphanGraceMs = 3000
 const reloadRetryMs = 5000
 /** After this many rejections of a result, such as for its size, the worker reports the server's error instead. */
-const storeTriesMax = 20
+const maxStoreTries = 20
 
 /** The BullMQ queue for one version of the source files. */
 interface Subscription {
@@ -157,13 +157,13 @@ export class Consumer {
     const { connection, build } = this.#context
     const { bullmq } = connection
     const channel = new Channel(connection, this.#service.topic, { build, edition: this.#snapshot.edition })
-    const known = this.#subscriptions.get(channel.name)
-    if (known !== undefined) return known
+    const existing = this.#subscriptions.get(channel.name)
+    if (existing !== undefined) return existing
     const options = {
       ...channel.options,
       lockDuration: lockMs,
       stalledInterval: stalledCheckMs,
-      maxStalledCount: triesMax,
+      maxStalledCount: maxTries,
       removeOnComplete: { count: 0 },
     }
     // The default backend opens a second connection for blocking reads, which polling does not need.
@@ -175,10 +175,10 @@ export class Consumer {
   }
 
   async #runRound(): Promise<void> {
-    const known = new Set(this.#submitters.map(({ id }) => id))
+    const existing = new Set(this.#submitters.map(({ id }) => id))
     await this.announce()
     this.#cancelOrphans()
-    const isUpkeep = performance.now() - this.#lastUpkeep >= upkeepMs || this.#submitters.some(({ id }) => !known.has(id))
+    const isUpkeep = performance.now() - this.#lastUpkeep >= upkeepMs || this.#submitters.some(({ id }) => !existing.has(id))
     if (isUpkeep) {
       this.#lastUpkeep = performance.now()
       for (const { job, token } of this.#held.values()) await job.extendLock(token, lockMs)
@@ -227,10 +227,10 @@ export class Consumer {
       const token = randomUUID()
       const job: Job<JobData> | undefined = await worker.getNextJob(token, { block: false })
       if (job?.id === undefined) return
-      const known = this.#held.get(job.id)
-      if (known !== undefined) {
+      const existing = this.#held.get(job.id)
+      if (existing !== undefined) {
         // Its lock expired during an outage, but it is still running here.
-        known.token = token
+        existing.token = token
         continue
       }
       // The submitter may have arrived since the start of this round. A job whose hash was evicted has no data, and so no submitter.
@@ -238,7 +238,7 @@ export class Consumer {
       const held: HeldJob = { job, channel, token, cancel: new AbortController(), orphanedSince: null, storeTries: 0, ending: null }
       this.#held.set(job.id, held)
       if (!this.#isAlive(job.data.submitter)) held.ending = 'drop'
-      else if (job.stalledCounter >= triesMax) held.ending = { outcome: { failed: `ended ${triesMax} workers without a result` } }
+      else if (job.stalledCounter >= maxTries) held.ending = { outcome: { failed: `ended ${maxTries} workers without a result` } }
       else this.#start(held)
       if (held.ending !== null) await this.#releaseJobs()
     }
@@ -252,7 +252,7 @@ export class Consumer {
         const outcome: Failed = { failed: thrownText(error) }
         return { outcome, line: `${this.#service.name}: ${outcome.failed}`, hasVerdict: false }
       })
-    const isLastTry = held.job.stalledCounter >= triesMax - 1
+    const isLastTry = held.job.stalledCounter >= maxTries - 1
     // Hashing the build is slow. Only the comparison after the job decides whether its result counts; this one avoids wasted work.
     const isSameBuild = performance.now() - this.#buildVerifiedAt < upkeepMs || this.#verifyBuild()
     const begun = signal.aborted || !isSameBuild ? null : running.begin(run, isLastTry)
@@ -263,7 +263,7 @@ export class Consumer {
     const execution = begun.then(async (first) => {
       const { repeat } = first ?? {}
       const result = (repeat && (await running.run(repeat.run, repeat.isExclusive))) ?? first
-      held.ending = held.cancel.signal.aborted ? 'drop' : this.#judge(signal.aborted ? null : result, held)
+      held.ending = held.cancel.signal.aborted ? 'drop' : this.#decideEnding(signal.aborted ? null : result, held)
       this.#executions.delete(execution)
       this.#wake()
     })
@@ -271,7 +271,7 @@ export class Consumer {
   }
 
   /** A result counts only if it came from the version of the job's queue. Otherwise a worker that has this version must run the job. */
-  #judge(result: JobResult | null, { channel }: HeldJob): HeldJob['ending'] {
+  #decideEnding(result: JobResult | null, { channel }: HeldJob): HeldJob['ending'] {
     if (result === null || !this.#verifyBuild()) return 'requeue'
     // A thread compares the files that it loaded before it runs the job, so a change can cause a failure but not a wrong verdict.
     if (!result.hasVerdict && (channel !== this.#subscription.channel || this.#reloadIfChanged())) return 'requeue'
@@ -319,7 +319,7 @@ export class Consumer {
     } catch (error) {
       const failed = `a worker cannot store the result: ${this.#context.connection.explain(error)}`
       this.#logOnce(`${this.#service.name}: ${failed}`)
-      if (++held.storeTries >= storeTriesMax) held.ending = { outcome: { failed } }
+      if (++held.storeTries >= maxStoreTries) held.ending = { outcome: { failed } }
       return false
     }
   }

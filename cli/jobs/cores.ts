@@ -4,7 +4,7 @@ import { availableParallelism, loadavg } from 'node:os'
 import { memoryLimit } from '../../checker/strategies/limits.ts'
 import { clamp } from '../../core/collections.ts'
 import type { Io } from '../io.ts'
-import { sized } from '../quantities.ts'
+import { formatBytes } from '../quantities.ts'
 import { addressSpaceLimit } from './address-space.ts'
 
 /**
@@ -53,7 +53,7 @@ export function freeCores(): number {
  * Returns the default thread count for independent searches: one per free core and 512 MiB of memory. Returns 1 if the user set a memory
  * limit, which is meant for one search.
  */
-export function spareThreads(memoryBytes: number | undefined): number {
+export function defaultThreadCount(memoryBytes: number | undefined): number {
   return memoryBytes === undefined ? clamp(Math.floor(memoryLimit({}) / 2 ** 29), 1, freeCores()) : 1
 }
 
@@ -67,6 +67,6 @@ export function fitThreads(wanted: number, io: Io): number {
   const peakBytes = 1024 * Number(/^VmPeak:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? 2 ** 20)
   const fitting = Math.max(0, Math.floor(limit / (1.2 * peakBytes)) - 1)
   if (fitting >= wanted) return wanted
-  io.stderr.write(`using fewer threads: the address space limit of ${sized(limit)} (ulimit -v) has room for ${fitting} more\n`)
+  io.stderr.write(`using fewer threads: the address space limit of ${formatBytes(limit)} (ulimit -v) has room for ${fitting} more\n`)
   return fitting
 }

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
 import { checkOptionNames } from '../../checker/language/options.ts'
-import { askedOf, requestIn } from './job-options.ts'
+import { toJobOptions, parseJobOptions } from './job-options.ts'
 
 it('a worker accepts every serializable check option, and rejects unknown ones', () => {
   const request = { model: 'raft', out: 'trace.json', constants: { servers: '3' }, symmetry: true, time: '5m', timeMs: 300_000 }
-  const asked = JSON.parse(JSON.stringify(askedOf(request)))
-  expect(requestIn(asked)).toEqual({ constants: { servers: '3' }, symmetry: true, time: '5m', timeMs: 300_000 })
+  const asked = JSON.parse(JSON.stringify(toJobOptions(request)))
+  expect(parseJobOptions(asked)).toEqual({ constants: { servers: '3' }, symmetry: true, time: '5m', timeMs: 300_000 })
   for (const name of checkOptionNames.filter((one) => !['signal', 'journal', 'walked', 'workers'].includes(one)))
-    expect(() => requestIn({ [name]: Symbol() }), name).toThrow(/not know what is asked of it: (?!Unrecognized)/)
-  expect(() => requestIn({ ...asked, out: 'trace.json', hurry: true })).toThrow(
+    expect(() => parseJobOptions({ [name]: Symbol() }), name).toThrow(/not know what is asked of it: (?!Unrecognized)/)
+  expect(() => parseJobOptions({ ...asked, out: 'trace.json', hurry: true })).toThrow(
     'a worker does not know what is asked of it: Unrecognized keys: "out", "hurry"',
   )
 })

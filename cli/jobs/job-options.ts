@@ -4,11 +4,11 @@ import { UserError } from '../../core/errors.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
 /** A check request without its model, output files, and values that cannot be serialized. */
-export type Asked = Omit<CheckRequest, 'model' | 'out' | 'table' | 'signal' | 'journal' | 'walked' | 'workers'>
+export type CheckJobOptions = Omit<CheckRequest, 'model' | 'out' | 'table' | 'signal' | 'journal' | 'walked' | 'workers'>
 
-export function askedOf(request: CheckRequest): Asked {
-  const { model: _, out: __, table: ___, signal: ____, journal: _____, walked: ______, workers: _______, ...asked } = request
-  return asked
+export function toJobOptions(request: CheckRequest): CheckJobOptions {
+  const { model: _, out: __, table: ___, signal: ____, journal: _____, walked: ______, workers: _______, ...options } = request
+  return options
 }
 
 const request = z
@@ -33,15 +33,15 @@ const request = z
     checkPurity: z.boolean(),
     memoize: z.boolean(),
     minimize: z.boolean(),
-  } satisfies Record<keyof Asked, z.ZodType>)
+  } satisfies Record<keyof CheckJobOptions, z.ZodType>)
   .partial()
 
 /**
  * Validates the options of a job from the queue.
  * @throws UserError for an unknown option, which would otherwise be ignored
  */
-export function requestIn(data: unknown): Asked {
-  const { data: asked, error } = request.safeParse(data)
-  if (asked !== undefined) return asked as Asked
+export function parseJobOptions(data: unknown): CheckJobOptions {
+  const { data: options, error } = request.safeParse(data)
+  if (options !== undefined) return options as CheckJobOptions
   throw new UserError('bad-option', `a worker does not know what is asked of it: ${error.issues.map(({ message }) => message).join('; ')}`)
 }

@@ -110,15 +110,15 @@ async function setUp(settings: readonly string[] = []) {
 
   async function redis(name: string, ...args: readonly (string | number)[]) {
     const connection = await RedisConnection.open(server.address)
-    return connection.ask(name, ...args).finally(() => connection.close())
+    return connection.commandOrThrow(name, ...args).finally(() => connection.close())
   }
 
   function writeModel(subfolder: string, limit: number): string {
-    const place = join(folder, subfolder)
-    mkdirSync(place, { recursive: true })
-    writeFileSync(join(place, 'ring.mjs'), ringModel)
-    writeFileSync(join(place, 'limit.mjs'), `export const limit = ${limit}\n`)
-    return place
+    const directory = join(folder, subfolder)
+    mkdirSync(directory, { recursive: true })
+    writeFileSync(join(directory, 'ring.mjs'), ringModel)
+    writeFileSync(join(directory, 'limit.mjs'), `export const limit = ${limit}\n`)
+    return directory
   }
   writeModel('.', 999)
 
@@ -197,15 +197,15 @@ suite(`server configurations${needs}`, () => {
 
   it.skipIf(findProgram('openssl') === null)('TLS works with a trusted certificate (needs openssl)', async () => {
     const { launch, startWorker, redis, folder, sandbox } = await setUp()
-    const place = sandbox.makeFolder('tls')
-    const [key, certificate] = [join(place, 'key.pem'), join(folder, 'certificate.pem')]
+    const directory = sandbox.makeFolder('tls')
+    const [key, certificate] = [join(directory, 'key.pem'), join(folder, 'certificate.pem')]
     const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'.split(' ')
     spawnSync('openssl', [...request, '-keyout', key, '-out', certificate])
     // The server may run as another user.
-    cpSync(certificate, join(place, 'certificate.pem'))
+    cpSync(certificate, join(directory, 'certificate.pem'))
     chmodSync(key, 0o644)
     const port = await sandbox.freePort()
-    const files = ['tls-key-file', key, 'tls-cert-file', join(place, 'certificate.pem')]
+    const files = ['tls-key-file', key, 'tls-cert-file', join(directory, 'certificate.pem')]
     await redis('CONFIG', 'SET', ...files, 'tls-auth-clients', 'no', 'tls-port', port)
     const url = `rediss://127.0.0.1:${port}`
     const untrusted = launch(check, { url })
@@ -328,9 +328,9 @@ suite(`workers${needs}`, () => {
       .replace('existsSync,', '$& readFileSync,')
       .replace('s.n < limit', "s.n < Number(readFileSync('limit.txt', 'utf8'))")
     const [here, there] = [writeModel('.', 999), writeModel('there', 999)]
-    for (const place of [here, there]) {
-      writeFileSync(join(place, 'ring.mjs'), lazy)
-      writeFileSync(join(place, 'limit.txt'), place === here ? '1' : '999')
+    for (const directory of [here, there]) {
+      writeFileSync(join(directory, 'ring.mjs'), lazy)
+      writeFileSync(join(directory, 'limit.txt'), directory === here ? '1' : '999')
     }
     const stale = await startWorker(undefined, { cwd: there })
     const sweep = launch(`${check} --sweep top=2..3`)

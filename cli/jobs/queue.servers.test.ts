@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
 import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
-import { type Finished, root, start } from '../testing/process.ts'
+import { type ProcessResult, root, start } from '../testing/process.ts'
 import { lockModel } from '../testing/user-model.ts'
 
 const sweep = ['check', 'two-phase-commit', '--sweep', 'resourceManagers=3..7']
-const judged = ({ stdout }: Finished) =>
+const comparableResults = ({ stdout }: ProcessResult) =>
   JSON.parse(stdout).checks.map(({ constants, verdict, distinct }: Record<string, unknown>) => ({ constants, verdict, distinct }))
-const verdicts = ({ stdout }: Finished): string[] =>
+const verdicts = ({ stdout }: ProcessResult): string[] =>
   JSON.parse(stdout).checks.map(({ verdict, failed }: Record<string, unknown>) => verdict ?? failed)
 
 describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null ? ` (${redisRemedy})` : ''}`, () => {
@@ -29,13 +29,13 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     rmSync(folder, { recursive: true })
   })
 
-  const asked = (check: readonly string[], worker: readonly string[], workerFolder = folder, env = {}): Promise<Finished> =>
+  const checkOnWorker = (check: readonly string[], worker: readonly string[], workerFolder = folder, env = {}): Promise<ProcessResult> =>
     withWorker(worker, workerFolder, () => start(['check', ...check, '--json', '--queue', url], folder, undefined, env))
 
   /** Runs `use` while one worker is running in `workerFolder`. */
   async function withWorker<T>(worker: readonly string[], workerFolder: string, use: () => Promise<T>): Promise<T> {
     let stop = (): void => {}
-    let ended: Promise<Finished> | undefined
+    let ended: Promise<ProcessResult> | undefined
     await new Promise<void>((resolve, reject) => {
       ended = start(['worker', ...worker, '--queue', url], workerFolder, (text, kill) => {
         stop = () => kill('SIGTERM')
@@ -67,7 +67,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     await expect.poll(() => ready).toBe(3)
     const remote = await start([...sweep, '--json', '--queue', apart], tmpdir())
     expect(remote).toMatchObject({ status: 0, stderr: '' })
-    expect(judged(remote)).toEqual(judged(await start([...sweep, '--json'], tmpdir())))
+    expect(comparableResults(remote)).toEqual(comparableResults(await start([...sweep, '--json'], tmpdir())))
     for (const stop of stops) stop('SIGTERM')
     const ended = await Promise.all(workers)
     expect(ended.map(({ status, signal }) => status ?? signal)).toEqual(['SIGKILL', 0, 0])
@@ -105,9 +105,9 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
       writeFileSync(join(place, 'allowed.ts'), 'export const allowed = 2\n')
     }
     const check = ['./lock.ts', '--bug', 'no-guard']
-    expect(verdicts(await asked(check, ['./lock.ts'], there))).toEqual(['violated'])
+    expect(verdicts(await checkOnWorker(check, ['./lock.ts'], there))).toEqual(['violated'])
     writeFileSync(join(there, 'allowed.ts'), 'export const allowed = 9\n')
-    const mismatched = await asked(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '10' })
+    const mismatched = await checkOnWorker(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '10' })
     const difference = 'a worker has another version of the model (allowed.ts); copy the files to it'
     expect([mismatched.status, verdicts(mismatched)]).toEqual([3, [difference]])
     expect(mismatched.stderr).toContain(`no worker matches, waiting up to 10 s for one: ${difference}\n`)
@@ -119,8 +119,8 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     const text = readFileSync(lease.replace('.tla', '.cfg'), 'utf8')
     writeFileSync(join(folder, 'Lease.cfg'), text)
     writeFileSync(join(folder, 'broken.cfg'), text.replace('Fencing = TRUE', 'Fencing = FALSE'))
-    expect(verdicts(await asked(['Lease.tla', '--config', 'broken.cfg'], ['Lease.tla#broken.cfg']))).toEqual(['violated'])
-    const { stdout } = await asked(['two-phase-commit', '--symmetry'], ['two-phase-commit', 'Lease.tla'])
+    expect(verdicts(await checkOnWorker(['Lease.tla', '--config', 'broken.cfg'], ['Lease.tla#broken.cfg']))).toEqual(['violated'])
+    const { stdout } = await checkOnWorker(['two-phase-commit', '--symmetry'], ['two-phase-commit', 'Lease.tla'])
     expect(JSON.parse(stdout).checks).toMatchObject([{ verdict: 'holds', symmetry: { orbits: 314 } }])
   })
 
@@ -135,15 +135,15 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     writeFileSync(join(folder, 'write.jsonl'), history.join(''))
     writeFileSync(join(folder, 'large.jsonl'), history.join('').padEnd(2 ** 25 + 1, '\n'))
 
-    const untimed = ({ status, stdout, stderr }: Finished) => ({
+    const untimed = ({ status, stdout, stderr }: ProcessResult) => ({
       status,
       stdout: stdout.replace(/[\d.]+ m?s\b|"seconds": .*/g, ''),
       stderr: stderr.replace(/^\d+ of .* judged\n/gm, ''),
     })
     const both = async (...argv: readonly string[]) => {
       const [here, away] = await Promise.all([[], ['--queue', url]].map((more) => start(['verify', ...argv, ...more], folder)))
-      expect(untimed(away as Finished)).toEqual(untimed(here as Finished))
-      return away as Finished
+      expect(untimed(away as ProcessResult)).toEqual(untimed(here as ProcessResult))
+      return away as ProcessResult
     }
     await withWorker(['--histories', './own.ts'], there, async () => {
       expect((await both('stale-read.edn', 'none.edn', 'write-skew.edn', 'write.jsonl')).status).toBe(1)
@@ -165,8 +165,8 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(await run(url.replace('secret', 'secrets'))).toBe(
       `error: --queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST\n`,
     )
-    const nobody = `redis://bob:top@secret@127.0.0.1:${await place.freePort()}`
-    expect(await run(nobody)).toMatch(
+    const unreachableUrl = `redis://bob:top@secret@127.0.0.1:${await place.freePort()}`
+    expect(await run(unreachableUrl)).toMatch(
       /^error: --queue: no Redis server answers at redis:\/\/127\.0\.0\.1:\d+: .*; start one there, or correct the address\n$/,
     )
   })

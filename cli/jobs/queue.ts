@@ -16,7 +16,7 @@
 import { createHash } from 'node:crypto'
 import type { QueueBaseOptions } from 'bullmq'
 import { sortBy } from '../../core/collections.ts'
-import { differences, type Edition } from '../loading/source-digests.ts'
+import { findChangedFiles, type SourceDigests } from '../loading/source-digests.ts'
 import type { QueueConnection } from './connection.ts'
 import type { LateFiles } from './snapshot.ts'
 
@@ -30,7 +30,7 @@ export interface Topic {
 export interface CodeVersion {
   /** See `packageBuild`. */
   readonly build: string
-  readonly edition: Edition
+  readonly edition: SourceDigests
 }
 
 export interface SubmitterPeer extends CodeVersion {
@@ -73,7 +73,7 @@ export interface Failed {
 }
 
 /** A job fails after this many workers have died while running it. */
-export const triesMax = 3
+export const maxTries = 3
 
 const leaseMs = 15_000
 const dataMs = 60_000
@@ -86,7 +86,7 @@ export function describeMismatch(
 ): string | null {
   if (worker.build !== submitter.build)
     return `runs another build of Counterpoint (${worker.build}, not ${submitter.build}); install the same one`
-  const files = [...differences(submitter.edition, worker.edition), ...(submitter.rejected[worker.id] ?? [])]
+  const files = [...findChangedFiles(submitter.edition, worker.edition), ...(submitter.rejected[worker.id] ?? [])]
   return files.length === 0 ? null : `has another version of the ${noun} (${files.join(', ')}); copy the files to it`
 }
 

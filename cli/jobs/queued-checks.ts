@@ -7,8 +7,8 @@ import type { LoadedModel } from '../loading/load-model.ts'
 import { commandText } from '../output/reproduce.ts'
 import { packageBuild } from '../package.ts'
 import { openQueue } from './connection.ts'
-import { askedOf } from './job-options.ts'
-import type { CheckOutcome, Runner } from './outcome.ts'
+import { toJobOptions } from './job-options.ts'
+import type { CheckOutcome, CheckRunner } from './outcome.ts'
 import type { Topic } from './queue.ts'
 import { takeSnapshot } from './snapshot.ts'
 import { submit } from './submit.ts'
@@ -21,7 +21,7 @@ export function checkTopic({ model, file }: LoadedModel): Topic {
 }
 
 /** Connects to the queue. Rejects a specification that reads `IOEnv`, because workers have their own environments. */
-export async function queued(loaded: LoadedModel, url: string, io: Io): Promise<Runner> {
+export async function createQueueRunner(loaded: LoadedModel, url: string, io: Io): Promise<CheckRunner> {
   const reader = loaded.parts.find((part) => part.endsWith('.tla') && /\bIOEnv\b/.test(readFileSync(part, 'utf8')))
   if (reader !== undefined)
     throw new UserError(
@@ -34,7 +34,7 @@ export async function queued(loaded: LoadedModel, url: string, io: Io): Promise<
     run: (requests, signal, done) => {
       const command = commandText('worker', [requests[0]?.model ?? ''], [])
       const noWorkerHint = `no worker takes checks of ${loaded.model.name} yet; start one: ${command} --queue <url>`
-      return submit<CheckOutcome>(connection, { ...common, payloads: requests.map(askedOf), signal, done, noWorkerHint }, io)
+      return submit<CheckOutcome>(connection, { ...common, payloads: requests.map(toJobOptions), signal, done, noWorkerHint }, io)
     },
     end: async () => connection.close(),
   }

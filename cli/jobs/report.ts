@@ -1,38 +1,38 @@
 /** The text report of a sweep: one row per check with the worst verdicts first, then the shortest counterexample and its command. */
 import type { Model, Verdict, Violation } from '../../checker/index.ts'
-import { foundBy } from '../../checker/search/result.ts'
+import { reportedFindings } from '../../checker/search/result.ts'
 import { countBy, sortBy } from '../../core/collections.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
-import type { Printing } from '../io.ts'
+import type { TextOutputOptions } from '../io.ts'
 import { commandText, reproduceCommand } from '../output/reproduce.ts'
-import { verdictMarks, whyText } from '../output/summary.ts'
+import { verdictMarks, verdictReason } from '../output/summary.ts'
 import { warningsText } from '../output/warnings.ts'
-import { elapsed } from '../quantities.ts'
-import { type Checked, verdictOf } from './outcome.ts'
+import { formatSeconds } from '../quantities.ts'
+import { type CompletedCheck, verdictOf } from './outcome.ts'
 
-const order: readonly Verdict[] = ['violated', 'inconclusive', 'holds']
+const verdictOrder: readonly Verdict[] = ['violated', 'inconclusive', 'holds']
 
 /** Returns the counterexample or witness with the fewest steps, or `null` if there is none. */
-export function smallest(checked: readonly Checked[]): Violation | null {
-  return sortBy(checked.flatMap(foundIn), ({ trace }) => trace.steps.length)[0] ?? null
+export function findShortestTrace(checked: readonly CompletedCheck[]): Violation | null {
+  return sortBy(checked.flatMap(tracesOf), ({ trace }) => trace.steps.length)[0] ?? null
 }
 
-function foundIn({ outcome }: Checked): readonly Violation[] {
-  return 'result' in outcome ? foundBy(outcome.result) : []
+function tracesOf({ outcome }: CompletedCheck): readonly Violation[] {
+  return 'result' in outcome ? reportedFindings(outcome.result) : []
 }
 
-export function sweepText(model: Model, checked: readonly Checked[], warnings: readonly string[], printing: Printing): string {
+export function sweepText(model: Model, checked: readonly CompletedCheck[], warnings: readonly string[], printing: TextOutputOptions): string {
   const { width, colour } = printing
-  const rows = sortBy(checked, ({ outcome }) => ('refused' in outcome ? order.length : order.indexOf(verdictOf(outcome)))).map(
-    (each): StyledText => [...headOf(each), span(`  ${visible(variantOf(each, checked))}: ${visible(outcomeText(each))}`)],
+  const rows = sortBy(checked, ({ outcome }) => ('refused' in outcome ? verdictOrder.length : verdictOrder.indexOf(verdictOf(outcome)))).map(
+    (each): StyledText => [...verdictLabel(each), span(`  ${visible(describeVariant(each, checked))}: ${visible(outcomeText(each))}`)],
   )
   const results = checked.flatMap(({ outcome }) => ('result' in outcome ? [outcome.result] : []))
   const states = results.reduce((sum, { distinct }) => sum + distinct, 0)
   const seconds = results.reduce((sum, result) => sum + result.seconds, 0)
   const count = countBy(checked, ({ outcome }) => ('refused' in outcome ? 'refused' : verdictOf(outcome)))
-  const totals = Object.entries(count).map(([name, number]) => `${counted(number)} ${name === 'holds' && number > 1 ? 'hold' : name}`)
+  const totals = Object.entries(count).map(([name, number]) => `${formatCount(number)} ${name === 'holds' && number > 1 ? 'hold' : name}`)
   const actions = Object.keys(results[0]?.actions ?? {})
   const never = actions.filter((name) => results.every((result) => result.actions[name]?.enabled === 0))
   const lines: StyledText[] = [
@@ -40,12 +40,12 @@ export function sweepText(model: Model, checked: readonly Checked[], warnings: r
     [],
     ...rows.flatMap((row) => wrap(row, { width, indent: 4 })),
     [],
-    ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${elapsed(seconds)} of search`)], { width, indent: 2 }),
+    ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${formatSeconds(seconds)} of search`)], { width, indent: 2 }),
     ...(never.length === 0 ? [] : wrap([span(`never enabled in any of them: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
   ]
-  const summary = `${printed(lines, colour)}${warningsText(warnings, printing)}`
-  const found = smallest(checked)
-  const source = checked.find((each) => found !== null && foundIn(each).includes(found))
+  const summary = `${renderLines(lines, colour)}${warningsText(warnings, printing)}`
+  const found = findShortestTrace(checked)
+  const source = checked.find((each) => found !== null && tracesOf(each).includes(found))
   if (found === null || source === undefined) return summary
   const drawn = showTrace(model, { ...found.trace, part: found.part }, { width, colour })
   const { out } = source.request
@@ -53,7 +53,7 @@ export function sweepText(model: Model, checked: readonly Checked[], warnings: r
   return `${summary}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
 }
 
-function headOf({ outcome }: Checked): StyledText {
+function verdictLabel({ outcome }: CompletedCheck): StyledText {
   if ('refused' in outcome) return [span('- refused     ', 'dim')]
   const verdict = verdictOf(outcome)
   const { mark, style } = verdictMarks[verdict]
@@ -61,17 +61,17 @@ function headOf({ outcome }: Checked): StyledText {
 }
 
 /** Labels a check by the constants and the seed that vary across the sweep. */
-function variantOf({ request }: Checked, all: readonly Checked[]): string {
-  const names = Object.keys(request.constants ?? {}).filter((name) => all.some((other) => valueOf(other, name) !== valueOf(all[0], name)))
+function describeVariant({ request }: CompletedCheck, all: readonly CompletedCheck[]): string {
+  const names = Object.keys(request.constants ?? {}).filter((name) => all.some((other) => constantOf(other, name) !== constantOf(all[0], name)))
   const seed = all.some((other) => other.request.seed !== request.seed) ? [`seed ${request.seed}`] : []
   return [...names.map((name) => `${name}=${request.constants?.[name]}`), ...seed].join(' ') || 'as given'
 }
 
-function valueOf(checked: Checked | undefined, name: string): unknown {
+function constantOf(checked: CompletedCheck | undefined, name: string): unknown {
   return checked?.request.constants?.[name]
 }
 
-function outcomeText({ outcome }: Checked): string {
-  if ('result' in outcome) return whyText(outcome.result)
+function outcomeText({ outcome }: CompletedCheck): string {
+  if ('result' in outcome) return verdictReason(outcome.result)
   return 'refused' in outcome ? outcome.refused : outcome.failed
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { requestsOf, type Sweep } from './requests.ts'
+import { expandSweep, type SweepFlags } from './requests.ts'
 
-const given = { model: 'raft', constants: { inFlight: '2' } }
-const variants = (sweep: Sweep, more = {}) =>
-  requestsOf({ ...given, ...more }, sweep).map(({ constants, seed }) => [...Object.values(constants ?? {}), seed ?? ''].join(' '))
+const baseRequest = { model: 'raft', constants: { inFlight: '2' } }
+const variants = (sweep: SweepFlags, more = {}) =>
+  expandSweep({ ...baseRequest, ...more }, sweep).map(({ constants, seed }) => [...Object.values(constants ?? {}), seed ?? ''].join(' '))
 
 describe('the checks of a sweep', () => {
   it('are all combinations of ranges, lists and seeds, the last changing fastest', () => {
@@ -26,6 +26,6 @@ describe('the checks of a sweep', () => {
     [{ sweep: ['inFlight=1..2'] }, 'constant inFlight is set by --set and --sweep; remove one of them'],
     [{ seeds: '1..4' }, '--seeds is for random walks; add --strategy random or --strategy pct'],
   ])('are rejected for %o', (sweep, message) => {
-    expect(() => requestsOf(given, sweep)).toThrow(message)
+    expect(() => expandSweep(baseRequest, sweep)).toThrow(message)
   })
 })

@@ -1,22 +1,22 @@
 /** Detects files of a model that change while a command runs, or that differ between machines but are read only during a job. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
-import { partsOf } from '../loading/import-graph.ts'
-import { differences, type Edition, editionOf } from '../loading/source-digests.ts'
+import { sourceFilesOf } from '../loading/import-graph.ts'
+import { findChangedFiles, type SourceDigests, digestSources } from '../loading/source-digests.ts'
 
 /** The files of a model or specification, and their digests at one moment. */
 export interface FileSnapshot {
   readonly parts: readonly string[]
-  readonly edition: Edition
+  readonly edition: SourceDigests
 }
 
 export function takeSnapshot(parts: readonly string[]): FileSnapshot {
-  return { parts, edition: editionOf(parts) }
+  return { parts, edition: digestSources(parts) }
 }
 
 export function hasChanged({ parts, edition }: FileSnapshot): boolean {
   try {
-    return differences(edition, editionOf(parts)).length > 0
+    return findChangedFiles(edition, digestSources(parts)).length > 0
   } catch {
     // A file was deleted or is being replaced.
     return true
@@ -39,7 +39,7 @@ export function digestLateFiles(parts: readonly string[]): LateFiles {
   const [main] = parts
   if (main === undefined) return {}
   const known = new Set(parts)
-  const late = partsOf(main).filter((part, i) => i > 0 && !known.has(part))
+  const late = sourceFilesOf(main).filter((part, i) => i > 0 && !known.has(part))
   return Object.fromEntries(late.map((part) => [relative(dirname(main), part).split(sep).join('/'), digestFile(part)]))
 }
 
@@ -58,7 +58,7 @@ function locate(name: string, folder: string): string {
 
 function digestFile(file: string): string {
   try {
-    return statSync(file).isFile() ? Object.values(editionOf([file])).join() : 'missing'
+    return statSync(file).isFile() ? Object.values(digestSources([file])).join() : 'missing'
   } catch {
     return 'missing'
   }

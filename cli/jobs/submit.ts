@@ -23,12 +23,12 @@ export interface Submission<Outcome> {
 }
 
 /** Limits on the jobs that one submitter has in Redis. The count is in addition to two jobs for each slot of the workers. */
-const pendingJobsMax = 100
-const pendingBytesMax = 2 ** 27
+const maxPendingJobs = 100
+const maxPendingBytes = 2 ** 27
 /** Bytes per round trip, so that a large upload does not delay the renewal of the lease. */
-const batchBytesMax = 2 ** 22
+const maxBatchBytes = 2 ** 22
 /** A job fails after the server has lost it this many times. */
-const lossesMax = 5
+const maxLosses = 5
 const pollMs = { min: 25, max: 500 }
 /** Workers need a moment to reconnect after an outage, or to reload changed files. */
 const noticeDelayMs = 3000
@@ -145,7 +145,7 @@ class Submitter<Outcome> {
       total += bytes
       if (!isAdded) unsent += bytes
     }
-    while (this.#pending.size < pendingJobsMax + 2 * this.#workerSlots && total < pendingBytesMax && unsent < batchBytesMax) {
+    while (this.#pending.size < maxPendingJobs + 2 * this.#workerSlots && total < maxPendingBytes && unsent < maxBatchBytes) {
       const next = this.#payloads.next()
       this.#isExhausted = next.done === true
       if (next.done) return
@@ -183,8 +183,8 @@ class Submitter<Outcome> {
         if (job.copies > 0) this.#obsolete.add(jobId(job))
       } else if (job.isAdded && !queued.has(jobId(job))) {
         this.#replace(job)
-        if (++job.losses >= lossesMax)
-          outcomes.set(index, { failed: `was lost with the queue ${lossesMax} times; check the server's maxmemory and maxmemory-policy` })
+        if (++job.losses >= maxLosses)
+          outcomes.set(index, { failed: `was lost with the queue ${maxLosses} times; check the server's maxmemory and maxmemory-policy` })
       }
     }
     this.#observeWorkers(peers, isFirst)
@@ -205,7 +205,7 @@ class Submitter<Outcome> {
     const batch: PendingJob[] = []
     let bytes = 0
     for (const job of this.#pending.values())
-      if (!job.isAdded && bytes < batchBytesMax) {
+      if (!job.isAdded && bytes < maxBatchBytes) {
         batch.push(job)
         bytes += job.bytes
       }

@@ -18,7 +18,7 @@ function modelFile(name: string, first = '', inAction = '', model = tableModel):
 }
 
 /** Runs a check, and returns its JSON result without the fields that depend on timing or thread count. */
-async function found(...argv: string[]) {
+async function runCheck(...argv: string[]) {
   const { status, stdout, stderr } = await start(['check', ...argv, '--json'], folder)
   const varying = ['workers', 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns']
   const document = JSON.parse(stdout, (key, value) => (varying.includes(key) ? undefined : value))
@@ -46,7 +46,7 @@ describe('check --sweep', () => {
   })
 
   it('prints no listener warning with more than ten threads', async () => {
-    const { result, stderr } = await found('token-ring', '--strategy', 'random', '--walks', '1', '--seeds', '1..11', '--workers', '11')
+    const { result, stderr } = await runCheck('token-ring', '--strategy', 'random', '--walks', '1', '--seeds', '1..11', '--workers', '11')
     expect([result.document.checks.length, stderr]).toEqual([11, ''])
   })
 
@@ -64,16 +64,16 @@ describe('check --strategy random --workers', () => {
     ['where all holds', ['two-phase-commit', '--strategy', 'random', '--walks', '25000', '--max-depth', '5']],
     ['where there is a counterexample', ['raft', '--bug', 'vote-without-log-check', '--strategy', 'pct', '--walks', '30000']],
   ])('gives the same result as one thread, %s', async (_, argv) => {
-    const alone = await found(...argv, '--workers', '1')
-    expect((await found(...argv, '--workers', '2')).result).toEqual(alone.result)
-    expect((await found(...argv)).result).toEqual(alone.result)
+    const alone = await runCheck(...argv, '--workers', '1')
+    expect((await runCheck(...argv, '--workers', '2')).result).toEqual(alone.result)
+    expect((await runCheck(...argv)).result).toEqual(alone.result)
   })
 
   it('reports the number of threads that ran walks', async () => {
     // The first thread cannot take all walks before the second has begun.
     const waiting = modelFile('waiting.ts', '', "if (isMainThread) while (!existsSync('begun')) {} else writeFileSync('begun', '')")
     const argv = [waiting, '--strategy', 'random', '--walks', '25000']
-    const [together, alone] = [await found(...argv, '--workers', '2'), await found(...argv, '--workers', '1')]
+    const [together, alone] = [await runCheck(...argv, '--workers', '2'), await runCheck(...argv, '--workers', '1')]
     expect([together.workers, alone.workers]).toEqual([2, 1])
     expect(together.result).toEqual(alone.result)
   })
@@ -82,7 +82,7 @@ describe('check --strategy random --workers', () => {
 describe('check --table --workers', () => {
   it('gives the same cells as a sequential run', async () => {
     const file = modelFile('table.ts')
-    expect(await found(file, '--table', '--workers', '2')).toEqual(await found(file, '--table', '--workers', '1'))
+    expect(await runCheck(file, '--table', '--workers', '2')).toEqual(await runCheck(file, '--table', '--workers', '1'))
   })
 
   it('exits with 2 and names the cell when the model throws', async () => {
@@ -100,10 +100,10 @@ describe('a model that cannot be loaded twice', () => {
     ['sweeps', ['--sweep', 'rounds=1..3']],
   ])('falls back to the main thread with a notice: %s', async (_, argv) => {
     const once = modelFile('once.ts', "if (!isMainThread) throw new Error('only once')")
-    const { result, workers = 1, stderr } = await found(once, ...argv, '--workers', '2')
+    const { result, workers = 1, stderr } = await runCheck(once, ...argv, '--workers', '2')
     expect(stderr).toMatch(/^going on with one thread, as another one failed: \.\/once\.ts:3:\d+: .*only once\n$/)
     expect(workers).toBe(1)
-    expect(result).toEqual((await found(modelFile('twice.ts'), ...argv, '--workers', '1')).result)
+    expect(result).toEqual((await runCheck(modelFile('twice.ts'), ...argv, '--workers', '1')).result)
   })
 })
 
@@ -116,19 +116,19 @@ describe('--memory applies to each check', () => {
 
   it.each(['1', '3'])('a sweep with --workers %s does not count the memory of other checks', async (workers) => {
     const file = modelFile(`ballast-${workers}.ts`, ballast, allocate)
-    const { result } = await found(file, '--sweep', 'rounds=7..9', '--memory', '380m', '--workers', workers)
+    const { result } = await runCheck(file, '--sweep', 'rounds=7..9', '--memory', '380m', '--workers', workers)
     expect(verdicts(result.document.checks)).toEqual(['holds', 'holds', 'holds'])
   })
 
   it.each(['1', '3'])('a table with --workers %s does not count the memory of other cells', async (workers) => {
     const larger = tableModel.replace('default: 1,', 'default: 9,')
     const file = modelFile(`ballast-table-${workers}.ts`, ballast, allocate, larger)
-    const { result } = await found(file, '--table', '--memory', '380m', '--workers', workers)
-    expect(result).toEqual((await found(modelFile(`light-${workers}.ts`, '', '', larger), '--table', '--workers', '1')).result)
+    const { result } = await runCheck(file, '--table', '--memory', '380m', '--workers', workers)
+    expect(result).toEqual((await runCheck(modelFile(`light-${workers}.ts`, '', '', larger), '--table', '--workers', '1')).result)
   })
 
   it('a check that exceeds the limit by itself is inconclusive', async () => {
-    const { result } = await found(modelFile('heavy.ts', ballast, allocate), '--sweep', 'rounds=8..9', '--memory', '150m')
+    const { result } = await runCheck(modelFile('heavy.ts', ballast, allocate), '--sweep', 'rounds=8..9', '--memory', '150m')
     expect([result.status, verdicts(result.document.checks)]).toEqual([3, ['memory', 'memory']])
   })
 })

@@ -1,20 +1,20 @@
 /** `counterpoint check --sweep`: runs many checks of one model, on local threads or a queue, and prints one summary. */
-import { checkedProgram } from '../../checker/check.ts'
+import { programForCheck } from '../../checker/check.ts'
 import type { Verdict } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { saveTrace } from '../commands/trace-file.ts'
-import { interruptible } from '../interrupt.ts'
-import { exitStatus, type Io, printingTo } from '../io.ts'
+import { handleInterrupts } from '../interrupt.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
-import { requireOutputs } from '../output/files.ts'
-import { progressBeside } from '../output/progress.ts'
+import { validateOutputs } from '../output/files.ts'
+import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import { QueueOutageError } from './connection.ts'
-import { type Checked, type CheckOutcome, type Runner, verdictOf } from './outcome.ts'
-import { smallest, sweepText } from './report.ts'
+import { type CompletedCheck, type CheckOutcome, type CheckRunner, verdictOf } from './outcome.ts'
+import { findShortestTrace, sweepText } from './report.ts'
 
 export interface SweepOptions {
   readonly json: boolean
@@ -22,36 +22,36 @@ export interface SweepOptions {
   readonly failFast: boolean
   /** Warnings about the command as a whole. */
   readonly warnings?: readonly string[]
-  readonly runnerFor: (loaded: LoadedModel) => Promise<Runner>
+  readonly runnerFor: (loaded: LoadedModel) => Promise<CheckRunner>
 }
 
 /** Runs the checks of a sweep, prints the summary and returns the exit status. All requests must name the same model. */
-export async function checkAll(requests: readonly CheckRequest[], options: SweepOptions, io: Io): Promise<number> {
+export async function runSweep(requests: readonly CheckRequest[], options: SweepOptions, io: Io): Promise<number> {
   const { json, failFast, runnerFor } = options
   const [{ model: name, out } = { model: '' }] = requests
   const loaded = await loadModel(name, io.cwd)
-  requireOutputs([['--out', out]], [['model', loaded.file]], io.cwd)
-  const refused = requests.map((request) => refusalOf(loaded, request))
+  validateOutputs([['--out', out]], [['model', loaded.file]], io.cwd)
+  const refused = requests.map((request) => findConstantError(loaded, request))
   const first = refused.find((message) => message !== null)
   if (first !== undefined && first !== null && refused.every((message) => message !== null)) throw new UserError('bad-constant', first)
 
   const runner = await runnerFor(loaded)
   const outcomes: (CheckOutcome | null)[] = refused.map((message) => (message === null ? null : { refused: message }))
-  const wanted = [...requests.keys()].filter((i) => outcomes[i] === null)
-  const progress = progressBeside(json, io)
-  const interruption = interruptible(io, progress)
-  const enough = new AbortController()
-  const signal = AbortSignal.any([interruption.signal, enough.signal])
+  const runnable = [...requests.keys()].filter((i) => outcomes[i] === null)
+  const progress = createCommandProgress(json, io)
+  const interruption = handleInterrupts(io, progress)
+  const failFastStop = new AbortController()
+  const signal = AbortSignal.any([interruption.signal, failFastStop.signal])
   let done = 0
   let outage: QueueOutageError | null = null
   try {
     await runner.run(
-      wanted.map((i) => requests[i] as CheckRequest),
+      runnable.map((i) => requests[i] as CheckRequest),
       signal,
       (index, outcome) => {
-        outcomes[wanted[index] as number] = outcome
-        progress.say(`${++done} of ${plural(wanted.length, 'check')} done`)
-        if (failFast && verdictOf(outcome) === 'violated') enough.abort()
+        outcomes[runnable[index] as number] = outcome
+        progress.show(`${++done} of ${plural(runnable.length, 'check')} done`)
+        if (failFast && verdictOf(outcome) === 'violated') failFastStop.abort()
       },
     )
   } catch (error) {
@@ -63,22 +63,22 @@ export async function checkAll(requests: readonly CheckRequest[], options: Sweep
     await runner.end?.()
   }
   const why = interruption.signal.aborted ? 'interrupted' : (outage?.message ?? 'not run: another check found a violation')
-  const checked = requests.map((request, i): Checked => ({ request, outcome: outcomes[i] ?? { failed: why } }))
-  const found = smallest(checked)
+  const checked = requests.map((request, i): CompletedCheck => ({ request, outcome: outcomes[i] ?? { failed: why } }))
+  const found = findShortestTrace(checked)
   if (found !== null && out !== undefined) saveTrace({ ...found.trace, part: found.part }, out, io, loaded)
-  const verdict = worst(checked)
+  const verdict = worstVerdict(checked)
   const warnings = collectWarnings(options.warnings ?? [], checked)
-  const document = { model: loaded.model.name, verdict, warnings, checks: checked.map(documentOf) }
+  const document = { model: loaded.model.name, verdict, warnings, checks: checked.map(toJsonEntry) }
   if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
-  else io.stdout.write(sweepText(loaded.model, checked, warnings, printingTo(io)))
+  else io.stdout.write(sweepText(loaded.model, checked, warnings, textOptionsFor(io)))
   if (outage !== null && verdict !== 'violated') throw outage
   return interruption.signal.aborted ? exitStatus.interrupted : exitStatus[verdict]
 }
 
 /** Returns the message with which the model rejects this check's constants, or `null`. Rethrows other errors, which end the sweep. */
-function refusalOf({ model }: LoadedModel, request: CheckRequest): string | null {
+function findConstantError({ model }: LoadedModel, request: CheckRequest): string | null {
   try {
-    checkedProgram(model, pick(request, checkOptionNames))
+    programForCheck(model, pick(request, checkOptionNames))
     return null
   } catch (error) {
     if (isUserError(error) && error.code === 'bad-constant') return error.message
@@ -87,16 +87,16 @@ function refusalOf({ model }: LoadedModel, request: CheckRequest): string | null
 }
 
 /** Merges the warnings of all checks, without duplicates. */
-function collectWarnings(general: readonly string[], checked: readonly Checked[]): readonly string[] {
+function collectWarnings(general: readonly string[], checked: readonly CompletedCheck[]): readonly string[] {
   return [...new Set([...general, ...checked.flatMap(({ outcome }) => ('result' in outcome ? outcome.result.warnings : []))])]
 }
 
 /** Returns the worst verdict, ignoring checks whose constants the model rejected. */
-function worst(checked: readonly Checked[]): Verdict {
+function worstVerdict(checked: readonly CompletedCheck[]): Verdict {
   const verdicts = checked.filter(({ outcome }) => !('refused' in outcome)).map(({ outcome }) => verdictOf(outcome))
   return verdicts.find((verdict) => verdict === 'violated') ?? verdicts.find((verdict) => verdict === 'inconclusive') ?? 'holds'
 }
 
-function documentOf({ request: { constants, seed }, outcome }: Checked): object {
+function toJsonEntry({ request: { constants, seed }, outcome }: CompletedCheck): object {
   return 'result' in outcome ? outcome.result : { constants, ...(seed !== undefined && { seed }), ...outcome }
 }

@@ -1,7 +1,7 @@
 /** A worker thread and the messages that it accepts. Use it through `job-runner.ts`. */
 import { Worker } from 'node:worker_threads'
 import type { HistoryTask } from '../commands/verify/remote-job.ts'
-import type { Edition } from '../loading/source-digests.ts'
+import type { SourceDigests } from '../loading/source-digests.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import type { Failed } from './queue.ts'
 
@@ -11,7 +11,7 @@ export type WorkerTask = { readonly load: string } | { readonly source: string }
 export interface CheckTask {
   readonly request: CheckRequest
   /** For a queue job, the digests that the model's files must have. */
-  readonly edition?: Edition
+  readonly edition?: SourceDigests
 }
 
 /** A worker thread that runs one task at a time. It starts on demand, and is replaced if it exits. */
@@ -25,16 +25,16 @@ export class TaskThread {
     const thread = this.#thread
     return new Promise((resolve) => {
       const finish = (outcome: Result | Failed | null, isAlive: boolean): void => {
-        thread.off('message', answered).off('error', failed).off('exit', ended)
+        thread.off('message', onMessage).off('error', failed).off('exit', onExit)
         signal.removeEventListener('abort', abort)
         if (!isAlive) this.#thread = null
         resolve(outcome)
       }
-      const answered = (outcome: Result): void => finish(outcome, true)
+      const onMessage = (outcome: Result): void => finish(outcome, true)
       const failed = (error: Error): void => finish({ failed: `ended without a result: ${error.message}` }, false)
-      const ended = (): void => finish(signal.aborted ? null : { failed: 'ended without a result' }, false)
+      const onExit = (): void => finish(signal.aborted ? null : { failed: 'ended without a result' }, false)
       const abort = (): void => void thread.terminate()
-      thread.on('message', answered).on('error', failed).on('exit', ended)
+      thread.on('message', onMessage).on('error', failed).on('exit', onExit)
       signal.addEventListener('abort', abort)
       thread.postMessage(task)
     })

@@ -4,7 +4,7 @@ import { parentPort } from 'node:worker_threads'
 import { inlineLess } from '../../core/inlining.ts'
 import { processIo } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
-import { failureOf, outcomeOf } from './outcome.ts'
+import { toFailure, runCheckTask } from './outcome.ts'
 import type { Failed } from './queue.ts'
 import type { WorkerTask } from './task-thread.ts'
 
@@ -14,16 +14,16 @@ globalThis.console = new Console(process.stderr, process.stderr)
 const io = processIo()
 
 function loadFailureOf(error: unknown): Failed {
-  const failure = failureOf(error)
+  const failure = toFailure(error)
   return 'refused' in failure ? { failed: failure.refused } : failure
 }
 
 async function runTask(task: WorkerTask): Promise<object> {
-  if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), failureOf)
+  if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), toFailure)
   if ('source' in task) return (await import('./worker-source.ts')).loadSource(task.source, io.cwd).catch(loadFailureOf)
-  if ('request' in task) return outcomeOf(task, io)
-  if ('walks' in task) return (await import('./parallel-walks.ts')).walksOf(task, io).catch(failureOf)
-  const { judgeAway } = await import('../commands/verify/remote-job.ts')
+  if ('request' in task) return runCheckTask(task, io)
+  if ('walks' in task) return (await import('./parallel-walks.ts')).runWalkTask(task, io).catch(toFailure)
+  const { runHistoryJob: judgeAway } = await import('../commands/verify/remote-job.ts')
   return judgeAway(task, io)
 }
 

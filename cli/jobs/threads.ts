@@ -7,7 +7,7 @@ import type { CheckRequest } from '../output/reproduce.ts'
 import { fitThreads } from './cores.ts'
 import { isolatedCapacity, needsIsolation, repeatIsolated } from './isolated-check.ts'
 import { ThreadRunner } from './job-runner.ts'
-import { type CheckOutcome, outcomeFor, type Runner } from './outcome.ts'
+import { type CheckOutcome, runCheckJob, type CheckRunner } from './outcome.ts'
 import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'
 
@@ -16,7 +16,7 @@ import type { CheckTask } from './task-thread.ts'
  * @param count the maximum number of concurrent checks
  * @param model is checked on the main thread if no other thread can load it
  */
-export function threads(count: number, model: Model, io: Io): Runner {
+export function createLocalRunner(count: number, model: Model, io: Io): CheckRunner {
   const ending = new AbortController()
   let pool: ThreadRunner<CheckTask, CheckOutcome> | undefined
   let snapshot: FileSnapshot | undefined
@@ -30,7 +30,7 @@ export function threads(count: number, model: Model, io: Io): Runner {
       pool ??= new ThreadRunner<CheckTask, CheckOutcome>(fitThreads(count, io), {
         fallback: {
           warmUp: ({ request }) => ({ load: request.model }),
-          runOnMainThread: ({ request }, stop) => outcomeFor(model, request, io, stop),
+          runOnMainThread: ({ request }, stop) => runCheckJob(model, request, io, stop),
           io,
         },
         needsRestart: needsIsolation,

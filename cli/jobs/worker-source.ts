@@ -3,8 +3,8 @@ import { resolve } from 'node:path'
 import { isModel } from '../../checker/language/model.ts'
 import { isSpec } from '../../properties/spec.ts'
 import { historyTopic } from '../commands/verify/queued.ts'
-import { partsOf } from '../loading/import-graph.ts'
-import { loadDefault, loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { sourceFilesOf } from '../loading/import-graph.ts'
+import { loadDefaultExport, loadModel, looksLikeFile } from '../loading/load-model.ts'
 import type { Topic } from './queue.ts'
 import { checkTopic } from './queued-checks.ts'
 import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
@@ -21,8 +21,8 @@ export interface WorkerSource {
 export async function loadSource(name: string, cwd: string): Promise<WorkerSource> {
   if (looksLikeFile(name) && !/\.tla(#|$)/.test(name)) {
     const is = (value: unknown) => isModel(value) || isSpec(value)
-    const exported = await loadDefault(name, cwd, { is, noun: 'model or specification', made: 'defineModel or defineSpec' })
-    if (isSpec(exported)) return { topic: historyTopic(exported), snapshot: takeSnapshot(partsOf(resolve(cwd, name))) }
+    const exported = await loadDefaultExport(name, cwd, { is, noun: 'model or specification', factory: 'defineModel or defineSpec' })
+    if (isSpec(exported)) return { topic: historyTopic(exported), snapshot: takeSnapshot(sourceFilesOf(resolve(cwd, name))) }
   }
   const loaded = await loadModel(name, cwd)
   return { topic: checkTopic(loaded), snapshot: takeSnapshot(loaded.parts) }

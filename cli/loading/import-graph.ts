@@ -4,14 +4,14 @@ import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { getOrMake } from '../../core/get-or-make.ts'
-import type { Import } from './model-hooks.ts'
+import type { ImportEdge } from './model-hooks.ts'
 
 /** The directory of the running copy of this package, whose files are not part of any model. */
-const ownCode = fileURLToPath(new URL('../..', import.meta.url))
+const packageRoot = fileURLToPath(new URL('../..', import.meta.url))
 const { cache: commonJsModules } = createRequire(import.meta.url)
 
 const channel = new MessageChannel()
-/** Module hooks on the loader thread post each `Import` to this port. */
+/** Module hooks on the loader thread post each `ImportEdge` to this port. */
 export const importPort: MessagePort = channel.port2
 
 /** The key is '' where Node names no importer. */
@@ -22,7 +22,7 @@ export function addImport(from: string, to: string): void {
   getOrMake(importsOf, from, () => new Set()).add(to)
 }
 
-export function addResolvedImport({ from = '', to }: Import): void {
+export function addResolvedImport({ from = '', to }: ImportEdge): void {
   if (to.startsWith('file:')) addImport(from.startsWith('file:') ? fileURLToPath(from) : '', fileURLToPath(to))
 }
 
@@ -33,7 +33,7 @@ export function importedFiles(): ReadonlySet<string> {
 }
 
 /** Returns a loaded file, followed by everything that it has imported or read so far, directly or indirectly. */
-export function partsOf(file: string): readonly string[] {
+export function sourceFilesOf(file: string): readonly string[] {
   receiveImports()
   const parts = new Set([realpathSync(file)])
   // Iterating a set also visits the elements that are added meanwhile.
@@ -41,7 +41,7 @@ export function partsOf(file: string): readonly string[] {
     // `require` skips resolution, and with it our hook, when another file in the same directory has made the same request.
     const required = commonJsModules[part]?.children.map(({ filename }) => filename) ?? []
     const read = [...(dataFilesOf.get(part) ?? [])].filter(isRegularFile)
-    for (const next of [...(importsOf.get(part) ?? []), ...required]) if (next && !next.startsWith(ownCode)) parts.add(next)
+    for (const next of [...(importsOf.get(part) ?? []), ...required]) if (next && !next.startsWith(packageRoot)) parts.add(next)
     for (const next of read) parts.add(next)
   }
   return [...parts]
@@ -49,7 +49,7 @@ export function partsOf(file: string): readonly string[] {
 
 function receiveImports(): void {
   for (let next = receiveMessageOnPort(channel.port1); next !== undefined; next = receiveMessageOnPort(channel.port1))
-    addResolvedImport(next.message as Import)
+    addResolvedImport(next.message as ImportEdge)
 }
 
 /** The content of /proc and /sys differs from read to read, and is not part of a model. */
@@ -81,5 +81,5 @@ function findCaller(callee: (...args: never[]) => unknown): string | null {
   const name = holder.stack?.map((site) => site.getFileName()).find(Boolean) ?? 'node:'
   Error.prepareStackTrace = prepareStackTrace
   const file = name.startsWith('file:') ? fileURLToPath(name) : name
-  return name.startsWith('node:') || file.startsWith(ownCode) ? null : file
+  return name.startsWith('node:') || file.startsWith(packageRoot) ? null : file
 }

@@ -12,27 +12,27 @@ import { blameAddressSpace } from '../jobs/address-space.ts'
  * @param path the absolute path of the file
  * @param displayPath the path as the user wrote it
  */
-export function loadFailure(error: unknown, path: string, shown: string): string {
-  if (isUserError(error)) return `${shown}: ${error.message}`
-  if (!(error instanceof Error)) return `${shown}: threw ${String(error)} while loading; correct the file`
+export function describeLoadFailure(error: unknown, path: string, displayPath: string): string {
+  if (isUserError(error)) return `${displayPath}: ${error.message}`
+  if (!(error instanceof Error)) return `${displayPath}: threw ${String(error)} while loading; correct the file`
   const [message = ''] = error.message.split('\n')
-  const addressSpace = /WebAssembly.*(memory|allocate)/i.test(message) ? blameAddressSpace(shown) : null
+  const addressSpace = /WebAssembly.*(memory|allocate)/i.test(message) ? blameAddressSpace(displayPath) : null
   if (addressSpace !== null) return addressSpace
   // The error format of esbuild, which compiles TypeScript for tsx.
   const compiler = /^(.+):(\d+):(\d+): ERROR: (.+)$/m.exec(error.message)
   if (compiler) {
-    const [, file = path, line, column, what] = compiler
+    const [, file = path, line, column, detail] = compiler
     // esbuild counts columns from 0, editors from 1.
-    return `${name(file, path, shown)}:${line}:${Number(column) + 1}: syntax error: ${what}`
+    return `${displayNameOf(file, path, displayPath)}:${line}:${Number(column) + 1}: syntax error: ${detail}`
   }
-  if (error.name === 'SyntaxError') return syntaxError(error, message, path, shown)
-  if ((error as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND') return `${shown}: ${message}; install it, or correct the import`
-  return `${shown}${placeOfThrow(error, path)}: threw while loading: ${error.name}: ${message}`
+  if (error.name === 'SyntaxError') return describeSyntaxError(error, message, path, displayPath)
+  if ((error as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND') return `${displayPath}: ${message}; install it, or correct the import`
+  return `${displayPath}${throwLocation(error, path)}: threw while loading: ${error.name}: ${message}`
 }
 
-function syntaxError(error: Error, message: string, path: string, shown: string): string {
+function describeSyntaxError(error: Error, message: string, path: string, displayPath: string): string {
   const [, file, line] = /^(file:\/\/.+|\/.+):(\d+)$/m.exec(error.stack ?? '') ?? []
-  const at = file === undefined ? `${shown}${lineOfSyntaxError(path)}` : `${name(file, path, shown)}:${line}`
+  const at = file === undefined ? `${displayPath}${lineOfSyntaxError(path)}` : `${displayNameOf(file, path, displayPath)}:${line}`
   return /^The requested module/.test(message) ? `${at}: ${message}` : `${at}: syntax error: ${message}`
 }
 
@@ -44,18 +44,18 @@ function lineOfSyntaxError(path: string): string {
 }
 
 /** Describes an uncaught exception or unhandled rejection that came from a user's file. */
-export function uncaught(error: unknown, path: string, shown: string): string {
-  if (!(error instanceof Error)) return `${shown}: uncaught exception: ${String(error)}; correct the file`
-  return `${shown}${placeOfThrow(error, path)}: uncaught ${error.name}: ${error.message.split('\n')[0]}`
+export function describeUncaught(error: unknown, path: string, displayPath: string): string {
+  if (!(error instanceof Error)) return `${displayPath}: uncaught exception: ${String(error)}; correct the file`
+  return `${displayPath}${throwLocation(error, path)}: uncaught ${error.name}: ${error.message.split('\n')[0]}`
 }
 
-function placeOfThrow(error: Error, path: string): string {
+function throwLocation(error: Error, path: string): string {
   const frame = framesOf(error).find(({ file }) => file === path)
   return frame === undefined ? '' : `:${frame.line}:${frame.column}`
 }
 
-function name(file: string, path: string, shown: string): string {
-  return asPath(file) === path ? shown : relative(process.cwd(), asPath(file))
+function displayNameOf(file: string, path: string, displayPath: string): string {
+  return asPath(file) === path ? displayPath : relative(process.cwd(), asPath(file))
 }
 
 function asPath(file: string): string {

@@ -8,8 +8,8 @@ import { isModel } from '../../checker/language/model.ts'
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
-import { addImport, partsOf } from './import-graph.ts'
-import { loadFailure } from './load-failure.ts'
+import { addImport, sourceFilesOf } from './import-graph.ts'
+import { describeLoadFailure } from './load-failure.ts'
 import { prepareLoading } from './own-modules.ts'
 import { userFiles } from './user-files.ts'
 
@@ -31,8 +31,8 @@ export async function loadModel(name: string, cwd: string): Promise<LoadedModel>
   const [, specification, configuration] = /^(.+\.tla)(?:#(.+))?$/is.exec(name) ?? []
   const file = resolve(cwd, name)
   if (specification !== undefined) return { ...(await loadSpecification(specification, configuration, cwd)), file }
-  if (looksLikeFile(name)) return { model: await loadDefault(name, cwd, modelKind), file, parts: partsOf(file) }
-  return catalogued(name)
+  if (looksLikeFile(name)) return { model: await loadDefaultExport(name, cwd, modelKind), file, parts: sourceFilesOf(file) }
+  return loadBundledModel(name)
 }
 
 async function loadSpecification(
@@ -49,7 +49,7 @@ async function loadSpecification(
   return { model, parts }
 }
 
-export async function catalogued(name: string): Promise<LoadedModel> {
+export async function loadBundledModel(name: string): Promise<LoadedModel> {
   const model = await modelNamed(name)
   if (model !== null) return { model, file: null, parts: [] }
   const choice = suggest(name, modelNames)
@@ -57,7 +57,7 @@ export async function catalogued(name: string): Promise<LoadedModel> {
 }
 
 /** Prefixes a noun with "a" or "an". */
-function article(noun: string): string {
+function withArticle(noun: string): string {
   return `${/^[aeiou]/.test(noun) ? 'an' : 'a'} ${noun}`
 }
 
@@ -66,10 +66,10 @@ export interface ExportKind<T> {
   readonly is: (value: unknown) => value is T
   readonly noun: string
   /** The name of the function that creates such a value, such as `defineModel`. */
-  readonly made: string
+  readonly factory: string
 }
 
-const modelKind: ExportKind<Model> = { is: isModel, noun: 'model', made: 'defineModel' }
+const modelKind: ExportKind<Model> = { is: isModel, noun: 'model', factory: 'defineModel' }
 
 export function looksLikeFile(name: string): boolean {
   return /[\\/]/.test(name) || /\.([cm]?[jt]s|tla)$/.test(name)
@@ -79,11 +79,11 @@ export function looksLikeFile(name: string): boolean {
  * Imports a user's file and returns its default export. The file may import this package even if it is not installed there.
  * @throws UserError if the file cannot be loaded or exports the wrong kind of value
  */
-export async function loadDefault<T>(shown: string, cwd: string, { is, noun, made }: ExportKind<T>): Promise<T> {
+export async function loadDefaultExport<T>(shown: string, cwd: string, { is, noun, factory: made }: ExportKind<T>): Promise<T> {
   const path = resolve(cwd, shown)
-  if (!existsSync(path)) throw new UserError('bad-file', `${shown}: file not found; give the path of ${article(noun)} file`)
+  if (!existsSync(path)) throw new UserError('bad-file', `${shown}: file not found; give the path of ${withArticle(noun)} file`)
   if (!statSync(path).isFile() || !/\.[cm]?[jt]s$/.test(path)) {
-    throw new UserError('bad-file', `${shown}: not ${article(noun)} file; give the path of a .ts, .mts, .js or .mjs file`)
+    throw new UserError('bad-file', `${shown}: not ${withArticle(noun)} file; give the path of a .ts, .mts, .js or .mjs file`)
   }
   await prepareLoading(path)
   userFiles.push({ path, shown })
@@ -96,7 +96,7 @@ export async function loadDefault<T>(shown: string, cwd: string, { is, noun, mad
     throw new UserError('bad-file', `${shown}: no default export; ${remedy}`)
   }
   const kind = Array.isArray(exported) ? 'an array' : exported === null ? 'null' : `a value of type ${typeof exported}`
-  throw new UserError('bad-file', `${shown}: the default export is ${kind}, not ${article(noun)}; export the result of ${made}`)
+  throw new UserError('bad-file', `${shown}: the default export is ${kind}, not ${withArticle(noun)}; export the result of ${made}`)
 }
 
 async function importModule(path: string, shown: string): Promise<Record<string, unknown>> {
@@ -106,7 +106,7 @@ async function importModule(path: string, shown: string): Promise<Record<string,
     await setImmediate()
     return loaded
   } catch (error) {
-    throw new UserError('bad-file', loadFailure(error, path, shown))
+    throw new UserError('bad-file', describeLoadFailure(error, path, shown))
   }
 }
 

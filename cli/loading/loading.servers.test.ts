@@ -11,14 +11,14 @@ interface Coverage {
   readonly result: readonly { readonly url: string }[]
 }
 
-interface Loaded {
+interface LoadedModules {
   /** Paths relative to the package root. */
   readonly files: readonly string[]
   readonly packages: readonly string[]
 }
 
 /** Runs a command, and lists the modules that it loaded according to V8's coverage output. */
-function loadedBy(...argv: readonly string[]): Loaded {
+function listLoadedModules(...argv: readonly string[]): LoadedModules {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-loading-'))
   try {
     const env = { ...process.env, NODE_V8_COVERAGE: folder }
@@ -26,10 +26,10 @@ function loadedBy(...argv: readonly string[]): Loaded {
     expect(stderr).toBe('')
     const reports = readdirSync(folder).map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as Coverage)
     const urls = reports.flatMap(({ result }) => result.map(({ url }) => url))
-    const own = pathToFileURL(root).href
+    const rootUrl = pathToFileURL(root).href
     const packages = urls.flatMap((url) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url)?.[1] ?? [])
     return {
-      files: urls.flatMap((url) => (url.startsWith(own) && !url.includes('/node_modules/') ? [url.slice(own.length)] : [])),
+      files: urls.flatMap((url) => (url.startsWith(rootUrl) && !url.includes('/node_modules/') ? [url.slice(rootUrl.length)] : [])),
       // Ignore the TypeScript loader.
       packages: [...new Set(packages)].filter((name) => !/^(tsx$|@?esbuild)/.test(name)).sort(),
     }
@@ -40,7 +40,7 @@ function loadedBy(...argv: readonly string[]): Loaded {
 
 describe('lazy loading', () => {
   it('--help loads no command', () => {
-    const { files, packages } = loadedBy('--help')
+    const { files, packages } = listLoadedModules('--help')
     expect(files).toContain('cli/commands.ts')
     expect(files.filter((file) => /^(checker|models|properties|traces|histories|reports)\//.test(file))).toEqual([
       'checker/language/source-location.ts',
@@ -49,7 +49,7 @@ describe('lazy loading', () => {
   })
 
   it('check loads only its model, the checker and the trace printer', () => {
-    const { files, packages } = loadedBy('check', 'two-phase-commit')
+    const { files, packages } = listLoadedModules('check', 'two-phase-commit')
     expect(files).toContain('checker/strategies/bfs.ts')
     const printing = /^traces\/(document|drawing)\//
     expect(
@@ -64,11 +64,11 @@ describe('lazy loading', () => {
   })
 
   it('verify of a register history loads no model, search engine or isolation checker', () => {
-    const { files, packages } = loadedBy('verify', 'examples/stale-read.edn')
+    const { files, packages } = listLoadedModules('verify', 'examples/stale-read.edn')
     expect(files).toContain('histories/verdicts/verify-file.ts')
-    const needless =
+    const unwanted =
       /^(checker\/(engine|memo|strategies)|models\/\w+\/|properties\/isolation\/(inference|order-search)|reports\/|traces\/replay)/
-    expect(files.filter((file) => needless.test(file))).toEqual([])
+    expect(files.filter((file) => unwanted.test(file))).toEqual([])
     expect(packages).toEqual(['commander', 'fastest-levenshtein', 'lodash', 'ts-pattern'])
   })
 })

@@ -11,12 +11,12 @@ import type { MessagePort } from 'node:worker_threads'
 export interface HookData {
   /** The URL of each entry point of this package, by import specifier. */
   readonly ownModules: Readonly<Record<string, string>>
-  /** Receives an `Import` for every resolved import. */
+  /** Receives an `ImportEdge` for every resolved import. */
   readonly imports: MessagePort
 }
 
 /** An edge of the import graph, as URLs. Node does not always provide the importer. */
-export interface Import {
+export interface ImportEdge {
   readonly from: string | undefined
   readonly to: string
 }
@@ -24,20 +24,20 @@ export interface Import {
 type Next = (specifier: string, context: ResolveHookContext) => ResolveFnOutput
 
 /** Returns the synchronous resolve hook, for `registerHooks`. */
-export function resolveWith(ownModules: HookData['ownModules'], told: (made: Import) => void) {
+export function createResolveHook(ownModules: HookData['ownModules'], onImport: (edge: ImportEdge) => void) {
   return (specifier: string, context: ResolveHookContext, next: Next): ResolveFnOutput => {
     try {
-      return seen(next(specifier, context), context, told)
+      return finishResolution(next(specifier, context), context, onImport)
     } catch (error) {
-      return seen(next(instead(specifier, ownModules, error), context), context, told)
+      return finishResolution(next(resolveFallback(specifier, ownModules, error), context), context, onImport)
     }
   }
 }
 
 let data: HookData | null = null
 
-export const initialize: InitializeHook<HookData> = (given) => {
-  data = given
+export const initialize: InitializeHook<HookData> = (hookData) => {
+  data = hookData
 }
 
 const resolveScheme = 'counterpoint-resolve:'
@@ -52,24 +52,24 @@ export const resolve: ResolveHook = async (specifier, context, next) => {
     const [request, parentURL] = JSON.parse(Buffer.from(specifier.slice(resolveScheme.length), 'hex').toString()) as [string, string]
     return resolve(request, { ...context, parentURL }, next)
   }
-  const told = (made: Import): void => data?.imports.postMessage(made)
+  const onImport = (edge: ImportEdge): void => data?.imports.postMessage(edge)
   try {
-    return seen(await next(specifier, context), context, told)
+    return finishResolution(await next(specifier, context), context, onImport)
   } catch (error) {
-    return seen(await next(instead(specifier, data?.ownModules ?? {}, error), context), context, told)
+    return finishResolution(await next(resolveFallback(specifier, data?.ownModules ?? {}, error), context), context, onImport)
   }
 }
 
 /** Returns the URL of this package's entry point for a specifier that failed to resolve. Rethrows `error` for any other specifier. */
-function instead(specifier: string, ownModules: HookData['ownModules'], error: unknown): string {
+function resolveFallback(specifier: string, ownModules: HookData['ownModules'], error: unknown): string {
   const own = ownModules[specifier]
   if (own === undefined) throw error
   return own
 }
 
 /** Reports a resolved import, and forces the ES module format if the file needs it. */
-function seen(resolved: ResolveFnOutput, { parentURL }: ResolveHookContext, told: (made: Import) => void): ResolveFnOutput {
-  told({ from: parentURL, to: resolved.url })
+function finishResolution(resolved: ResolveFnOutput, { parentURL }: ResolveHookContext, onImport: (edge: ImportEdge) => void): ResolveFnOutput {
+  onImport({ from: parentURL, to: resolved.url })
   return isModule(resolved.url) ? { ...resolved, format: 'module' } : resolved
 }
 

@@ -4,7 +4,7 @@ import Module, { register } from 'node:module'
 import { dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { addImport, addResolvedImport, importPort, trackFileReads } from './import-graph.ts'
-import { type HookData, resolveRequest, resolveWith } from './model-hooks.ts'
+import { type HookData, resolveRequest, createResolveHook } from './model-hooks.ts'
 
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
 const moduleOf = (path: string): string => new URL(`../../${path}.${extension}`, import.meta.url).href
@@ -25,7 +25,7 @@ export async function prepareLoading(file: string): Promise<void> {
   // When running from source, the hooks are TypeScript themselves.
   if (extension === 'ts') tsx.register({ tsconfig: false })
   const { registerHooks } = Module as unknown as {
-    readonly registerHooks?: (hooks: { readonly resolve: ReturnType<typeof resolveWith> }) => void
+    readonly registerHooks?: (hooks: { readonly resolve: ReturnType<typeof createResolveHook> }) => void
   }
   if (registerHooks === undefined) {
     const { parse } = await import('es-module-lexer/js')
@@ -33,7 +33,7 @@ export async function prepareLoading(file: string): Promise<void> {
     register(`./model-hooks.${extension}`, import.meta.url, { data, transferList: [importPort] })
     hookRequire((required) => recordStaticImports(required, parse))
   } else {
-    registerHooks({ resolve: resolveWith(ownModules, addResolvedImport) })
+    registerHooks({ resolve: createResolveHook(ownModules, addResolvedImport) })
     hookRequire(() => {})
   }
   trackFileReads()

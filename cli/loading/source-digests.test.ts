@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { specificationFiles } from '../../tla/files.ts'
-import { differences, editionOf } from './source-digests.ts'
+import { findChangedFiles, digestSources } from './source-digests.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-edition-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -16,25 +16,25 @@ it('digests do not depend on the folder, and each changed file is reported', () 
   }
   cpSync(join(folder, 'here'), join(folder, 'there/deep'), { recursive: true })
   const [here, there] = ['here', 'there/deep'].map((root) => files.map((file) => join(folder, root, file))) as [string[], string[]]
-  expect(differences(editionOf(here), editionOf(there))).toEqual([])
+  expect(findChangedFiles(digestSources(here), digestSources(there))).toEqual([])
   // Packages may be installed beside the model instead of in a parent folder.
   cpSync(join(folder, 'here/node_modules'), join(folder, 'there/deep/models/node_modules'), { recursive: true })
   const beside = there.map((file) => file.replace('/node_modules', '/models/node_modules'))
-  expect(differences(editionOf(here), editionOf(beside))).toEqual([])
+  expect(findChangedFiles(digestSources(here), digestSources(beside))).toEqual([])
 
   const others = files.map((file, i) => {
     writeFileSync(there[i] as string, 'changed')
-    const different = differences(editionOf(here), editionOf(there))
+    const different = findChangedFiles(digestSources(here), digestSources(there))
     writeFileSync(there[i] as string, file)
     return different
   })
   const dependency = ['an imported package']
   expect(others).toEqual([['its file'], ['lib/held.ts'], ['../shared/ids.ts'], dependency, dependency])
-  expect(differences(editionOf(here), editionOf(there.slice(0, 2)))).toEqual(['../shared/ids.ts', ...dependency])
+  expect(findChangedFiles(digestSources(here), digestSources(there.slice(0, 2)))).toEqual(['../shared/ids.ts', ...dependency])
   const swapped = [there[0], there[2], there[1]] as string[]
   writeFileSync(there[1] as string, 'shared/ids.ts')
   writeFileSync(there[2] as string, 'models/lib/held.ts')
-  expect(differences(editionOf(here.slice(0, 3)), editionOf(swapped))).toEqual(['lib/held.ts', '../shared/ids.ts'])
+  expect(findChangedFiles(digestSources(here.slice(0, 3)), digestSources(swapped))).toEqual(['lib/held.ts', '../shared/ids.ts'])
 })
 
 it('the files of a TLA+ specification are its configuration and the modules that it extends or instantiates', () => {

@@ -5,7 +5,7 @@ import { dirname, relative, sep } from 'node:path'
 import { groupBy } from '../../core/collections.ts'
 
 /** The digest of each file, by its path relative to the model's own file. All installed packages share one entry. */
-export type Edition = Readonly<Record<string, string>>
+export type SourceDigests = Readonly<Record<string, string>>
 
 /** These keys are stored in checkpoints. */
 const mainKey = 'its file'
@@ -19,7 +19,7 @@ const sourceFile = /\.([cm]?[jt]sx?|json|tla|cfg)$/i
  * @param parts the model's own file first
  * @param keepLineEndings hashes the bytes as they are, as checkpoint schema 1 did
  */
-export function editionOf(parts: readonly string[], { keepLineEndings = false }: { readonly keepLineEndings?: boolean } = {}): Edition {
+export function digestSources(parts: readonly string[], { keepLineEndings = false }: { readonly keepLineEndings?: boolean } = {}): SourceDigests {
   const contents = parts.map((part, i) => {
     const name = relative(dirname(parts[0] ?? ''), part)
       .split(sep)
@@ -46,7 +46,7 @@ export function editionOf(parts: readonly string[], { keepLineEndings = false }:
 }
 
 /** Returns the keys whose digests differ, or that only one side has. */
-export function differences(one: Edition, other: Edition): readonly string[] {
+export function findChangedFiles(one: SourceDigests, other: SourceDigests): readonly string[] {
   return Object.keys({ ...one, ...other }).filter((name) => one[name] !== other[name])
 }
 

@@ -14,7 +14,7 @@ export function inputPath(file: string, cwd: string): string {
 }
 
 /** Resolves a path that `file` contains against the folder of `file`, or against `cwd` for stdin. The result is relative to `cwd`. */
-export function fileNamedIn(file: string, named: string, cwd: string): string {
+export function resolveRelativeTo(file: string, named: string, cwd: string): string {
   const folder = file === '-' || file === '/dev/stdin' ? '' : dirname(file)
   return relative(cwd, resolve(cwd, folder, named)) || named
 }
@@ -43,24 +43,24 @@ export type InputFile = readonly [what: string, file: string | null | undefined]
  * Throws if an output cannot be written, or would overwrite an input, an imported module or another output. Detects aliases through links.
  * Call it after loading the user's files, so that their imports are recorded, and before any long work.
  */
-export function requireOutputs(writes: readonly OutputFile[], reads: readonly InputFile[], cwd: string): void {
-  const taken = new Map<string, string>()
+export function validateOutputs(writes: readonly OutputFile[], reads: readonly InputFile[], cwd: string): void {
+  const conflicts = new Map<string, string>()
   for (const file of importedFiles())
-    for (const name of namesOf(file)) taken.set(name, 'this would overwrite a module that the command has imported')
+    for (const name of identityKeysOf(file)) conflicts.set(name, 'this would overwrite a module that the command has imported')
   for (const [what, file] of reads)
-    if (typeof file === 'string') for (const name of namesOf(inputPath(file, cwd))) taken.set(name, `this would overwrite the ${what}`)
+    if (typeof file === 'string') for (const name of identityKeysOf(inputPath(file, cwd))) conflicts.set(name, `this would overwrite the ${what}`)
   for (const [flag, file] of writes) {
     if (file === undefined) continue
-    const names = file === '-' ? ['-'] : namesOf(resolve(cwd, file))
-    const why = names.flatMap((name) => taken.get(name) ?? [])[0]
+    const names = file === '-' ? ['-'] : identityKeysOf(resolve(cwd, file))
+    const why = names.flatMap((name) => conflicts.get(name) ?? [])[0]
     if (why !== undefined) throw new UserError('bad-file', `${flag} ${file}: ${why}; choose another file`)
-    for (const name of names) taken.set(name, `${flag} writes this file, too`)
+    for (const name of names) conflicts.set(name, `${flag} writes this file, too`)
     if (file !== '-') requireWritable(file, cwd, flag)
   }
 }
 
 /** Returns the keys that identify a file: its real path and, if it exists, its inode, which hard links share. */
-function namesOf(path: string): readonly string[] {
+function identityKeysOf(path: string): readonly string[] {
   if (existsSync(path)) {
     const { dev, ino } = statSync(path, { bigint: true })
     return [realpathSync(path), `${dev}:${ino}`]
@@ -94,7 +94,7 @@ export function requireWritableFolder(folder: string, cwd: string, flag = '--out
 }
 
 /** Returns an `Io` that prints to stderr if one of the outputs is `-`, so that stdout contains only that file. */
-export function besideFiles(io: Io, writes: readonly OutputFile[], json = false): Io {
+export function redirectForOutputs(io: Io, writes: readonly OutputFile[], json = false): Io {
   const flag = writes.find(([, file]) => file === '-')?.[0]
   if (flag === undefined) return io
   if (json) throw new UserError('bad-option', `${flag} -: --json already uses standard output; name a file`)

@@ -1,8 +1,8 @@
 /** The follow-up commands at the end of a trace's HTML report or terminal drawing. Each can be run as printed. */
 import type { NextCommand } from '../../reports/html/document.ts'
-import { type CheckRequest, type CommandOption, commandText, quoted, reproduceCommand } from './reproduce.ts'
+import { type CheckRequest, type CommandOption, commandText, shellQuote, reproduceCommand } from './reproduce.ts'
 
-interface Checked {
+interface CheckContext {
   readonly request: CheckRequest
   /** Whether the check found a counterexample or witness. */
   readonly isFound: boolean
@@ -11,7 +11,7 @@ interface Checked {
   readonly html: string
 }
 
-export function afterCheck({ request, isFound, saved, html }: Checked): readonly NextCommand[] {
+export function commandsAfterCheck({ request, isFound, saved, html }: CheckContext): readonly NextCommand[] {
   const again = reproduceCommand(request)
   const replay =
     saved === undefined || saved === '-'
@@ -20,11 +20,11 @@ export function afterCheck({ request, isFound, saved, html }: Checked): readonly
   return [
     { what: isFound ? 'See it again' : 'Check it again', command: again },
     ...(isFound ? [replay] : []),
-    { what: 'Make this report', command: `${again} --html ${quoted(fileOr(html, 'report.html'))}` },
+    { what: 'Make this report', command: `${again} --html ${shellQuote(fileOr(html, 'report.html'))}` },
   ]
 }
 
-interface Shown {
+interface ShowContext {
   /** The path of the trace. */
   readonly file: string
   readonly model: string | undefined
@@ -35,7 +35,7 @@ interface Shown {
   readonly check: string | null
 }
 
-export function afterShow({ file, model, html, isAllowed, check }: Shown): readonly NextCommand[] {
+export function commandsAfterShow({ file, model, html, isAllowed, check }: ShowContext): readonly NextCommand[] {
   const options: readonly CommandOption[] = [['--model', model]]
   return [
     { what: 'See it again', command: commandText('show', [file], options) },
@@ -45,12 +45,12 @@ export function afterShow({ file, model, html, isAllowed, check }: Shown): reado
   ]
 }
 
-interface Replayed extends Omit<Shown, 'isAllowed' | 'check'> {
+interface ReplayContext extends Omit<ShowContext, 'isAllowed' | 'check'> {
   /** The options that select the target. */
   readonly target: readonly CommandOption[]
 }
 
-export function afterReplay({ file, model, target, html }: Replayed): readonly NextCommand[] {
+export function commandsAfterReplay({ file, model, target, html }: ReplayContext): readonly NextCommand[] {
   const options: readonly CommandOption[] = [['--model', model], ...target]
   return [
     { what: 'Replay it again', command: commandText('replay', [file], options) },

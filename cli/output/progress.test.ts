@@ -4,7 +4,7 @@ import { progressLine, progressText } from './progress.ts'
 const progress = { distinct: 1_234_567, generated: 9_876_543, frontier: 4321, depth: 17, seconds: 2, memoryBytes: 256e6 }
 
 /** Reports progress at each of the given times in milliseconds, and returns the writes. */
-function drawn(isTTY: boolean, columns: number, times: readonly number[]): string[] {
+function recordWrites(isTTY: boolean, columns: number, times: readonly number[]): string[] {
   const written: string[] = []
   let time = 0
   const line = progressLine({ isTTY, columns, write: (text) => void written.push(text) }, 'bfs', () => time)
@@ -15,25 +15,25 @@ function drawn(isTTY: boolean, columns: number, times: readonly number[]): strin
 
 describe('progress', () => {
   it('is one line on a terminal, redrawn at most ten times a second and cleared at the end', () => {
-    const written = drawn(true, 120, [50, 100, 150, 199, 200, 900])
+    const written = recordWrites(true, 120, [50, 100, 150, 199, 200, 900])
     expect(written).toHaveLength(4)
     expect(written[0]).toBe('\r\x1b[2K1,234,567 states (617,284/s), 9,876,543 generated, frontier 4,321, depth 17, 2.00 s, 256 MB')
     expect(written.at(-1)).toBe('\r\x1b[2K')
   })
 
   it('never fills the last column, where a terminal would wrap', () => {
-    expect(drawn(true, 40, [100])[0]).toBe('\r\x1b[2K1,234,567 states (617,284/s), 9,876,54…')
+    expect(recordWrites(true, 40, [100])[0]).toBe('\r\x1b[2K1,234,567 states (617,284/s), 9,876,54…')
   })
 
   it('is a plain line every ten seconds when not on a terminal', () => {
-    const written = drawn(false, 80, [100, 5000, 10_000, 15_000, 20_000])
+    const written = recordWrites(false, 80, [100, 5000, 10_000, 15_000, 20_000])
     expect(written).toHaveLength(2)
     for (const line of written) expect(line).toMatch(/^1,234,567 states .*256 MB\n$/)
   })
 
   it('includes the estimated state count and a growing slot when they are available', () => {
-    const told = { ...progress, expected: { least: 2_345_678, most: 19_876_543 }, growing: ['net.inbox', 'log'] }
-    expect(progressText(told, 'bfs')).toBe(
+    const withEstimate = { ...progress, expected: { least: 2_345_678, most: 19_876_543 }, growing: ['net.inbox', 'log'] }
+    expect(progressText(withEstimate, 'bfs')).toBe(
       '1,234,567 of 2,400,000 to 20,000,000 states (617,284/s), still growing: net.inbox, 9,876,543 generated, frontier 4,321, depth 17, 2.00 s, 256 MB',
     )
     const nearlyAll = { ...progress, expected: { least: 1_234_567, most: 1_234_567 } }
@@ -46,6 +46,6 @@ describe('progress', () => {
   })
 
   it('is not shown for a short search', () => {
-    expect(drawn(true, 80, [20, 60])).toEqual([])
+    expect(recordWrites(true, 80, [20, 60])).toEqual([])
   })
 })

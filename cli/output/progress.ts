@@ -1,15 +1,15 @@
 /** Throttled progress output: one line that is redrawn on a terminal, and otherwise a new line every ten seconds. */
 import type { Progress, Strategy } from '../../checker/index.ts'
-import { counted } from '../../core/text/quantities.ts'
+import { formatCount } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { clock, type Io, type Output } from '../io.ts'
-import { elapsed, sized } from '../quantities.ts'
+import { formatSeconds, formatBytes } from '../quantities.ts'
 
 export interface ProgressLine {
   /** Shows the statistics of a search, unless the last update was too recent. */
   report(progress: Progress): void
   /** Shows any text, with the same throttling. */
-  say(text: string): void
+  show(text: string): void
   /** Erases the line. Call it before printing anything else. */
   clear(): void
 }
@@ -19,20 +19,20 @@ const plainMs = 10_000
 
 /** @param now a monotonic clock in milliseconds */
 export function progressLine(output: Output, strategy: Strategy, now: () => number): ProgressLine {
-  const every = output.isTTY ? redrawMs : plainMs
+  const intervalMs = output.isTTY ? redrawMs : plainMs
   // Start with a full interval, so that a short search prints no progress.
   let last = now()
   let drawn = false
   const say = (text: string): void => {
     const time = now()
-    if (time - last < every) return
+    if (time - last < intervalMs) return
     last = time
     drawn = output.isTTY
     output.write(output.isTTY ? `\r\x1b[2K${clip(text, output.columns - 1)}` : `${text}\n`)
   }
   return {
     report: (progress) => say(progressText(progress, strategy)),
-    say,
+    show: say,
     clear: () => {
       if (drawn) output.write('\r\x1b[2K')
       drawn = false
@@ -41,25 +41,25 @@ export function progressLine(output: Output, strategy: Strategy, now: () => numb
 }
 
 export function silentProgress(): ProgressLine {
-  return { report: () => {}, say: () => {}, clear: () => {} }
+  return { report: () => {}, show: () => {}, clear: () => {} }
 }
 
 /** Creates a progress line on stderr. With `--json` it is silent, unless stderr is a terminal. */
-export function progressBeside(json: boolean, io: Io, strategy: Strategy = 'bfs'): ProgressLine {
+export function createCommandProgress(json: boolean, io: Io, strategy: Strategy = 'bfs'): ProgressLine {
   return json && !io.stderr.isTTY ? silentProgress() : progressLine(io.stderr, strategy, clock(io))
 }
 
 export function progressText(progress: Progress, strategy: Strategy): string {
   const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [] } = progress
-  const all = expected ? ` of ${expected.least > distinct ? rough(expected.least) : 'perhaps up'} to ${rough(expected.most)}` : ''
-  const rate = seconds > 0 ? ` (${counted((distinct - earlier) / seconds)}/s)` : ''
+  const all = expected ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}` : ''
+  const rate = seconds > 0 ? ` (${formatCount((distinct - earlier) / seconds)}/s)` : ''
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
   const left = strategy === 'random' || strategy === 'pct' ? 'walks left' : 'frontier'
-  return `${counted(distinct)}${all} states${rate}${grown}, ${counted(generated)} generated, ${left} ${counted(frontier)}, depth ${depth}, ${elapsed(seconds)}, ${sized(memoryBytes)}`
+  return `${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated, ${left} ${formatCount(frontier)}, depth ${depth}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
 }
 
 /** Formats an estimate, rounded up to two significant digits. */
-function rough(states: number): string {
+function formatEstimate(states: number): string {
   const unit = 10 ** Math.max(0, Math.floor(Math.log10(states)) - 1)
-  return counted(unit * Math.ceil(states / unit))
+  return formatCount(unit * Math.ceil(states / unit))
 }

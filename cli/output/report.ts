@@ -1,9 +1,9 @@
 /** The text report of a check: the summary, the counterexamples, and the follow-up commands. */
 import type { CheckResult, Program } from '../../checker/index.ts'
-import { foundBy } from '../../checker/search/result.ts'
+import { reportedFindings } from '../../checker/search/result.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
-import type { Printing } from '../io.ts'
-import { afterCheck, commandLines } from './next-commands.ts'
+import type { TextOutputOptions } from '../io.ts'
+import { commandsAfterCheck, commandLines } from './next-commands.ts'
 import { type CheckRequest, commandText } from './reproduce.ts'
 import { summaryText, verdictText } from './summary.ts'
 import { warningsText } from './warnings.ts'
@@ -13,12 +13,12 @@ export interface ReportContext {
   /** The files to which the counterexamples or the witness were saved. */
   readonly written: readonly string[]
   readonly minimal: boolean | null
-  readonly printing: Printing
+  readonly printing: TextOutputOptions
 }
 
 export function reportText(result: CheckResult, instance: Program, { request, written, minimal, printing }: ReportContext): string {
   const { properties, limit, witness } = result
-  const found = foundBy(result)
+  const found = reportedFindings(result)
   const parts = [summaryText(result, instance, printing, request.maxViolations)]
   for (const [i, { trace, part }] of found.entries()) {
     const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
@@ -31,9 +31,9 @@ export function reportText(result: CheckResult, instance: Program, { request, wr
   if (result.warnings.length > 0) parts.push(warningsText(result.warnings, printing))
   const violated = Object.values(properties).filter(({ verdict }) => verdict === 'violated')
   // The drawing of a witness or a single counterexample already ends with the verdict.
-  const isSaid = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))
-  if (!isSaid) parts.push(verdictText(result, printing))
-  const next = afterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })
+  const isVerdictShown = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))
+  if (!isVerdictShown) parts.push(verdictText(result, printing))
+  const next = commandsAfterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })
   const others = written.slice(1).map((file) => ({ what: 'Replay it', command: commandText('replay', [file], []) }))
   return `${parts.join('\n')}\n${commandLines(found.length === 0 ? next.slice(0, 1) : [...next, ...others])}`
 }

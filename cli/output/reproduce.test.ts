@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { quoted, reproduceCommand } from './reproduce.ts'
+import { shellQuote, reproduceCommand } from './reproduce.ts'
 
 describe('the command that reproduces a check', () => {
   it('omits options that have their default values', () => {
@@ -41,12 +41,12 @@ describe('the command that reproduces a check', () => {
   })
 
   it.each(['\x1b[45m', 'a\nb', "it's\t1\\", 'é\u202e7'])('escapes the control characters in %j, and bash restores them', (argument) => {
-    expect(quoted(argument)).not.toMatch(/[\p{Cc}\p{Cf}]/u)
-    expect(execFileSync('bash', ['-c', `printf %s ${quoted(argument)}`], { encoding: 'utf8' })).toBe(argument)
+    expect(shellQuote(argument)).not.toMatch(/[\p{Cc}\p{Cf}]/u)
+    expect(execFileSync('bash', ['-c', `printf %s ${shellQuote(argument)}`], { encoding: 'utf8' })).toBe(argument)
   })
 
   it('quotes arguments with shell metacharacters', () => {
-    expect(['a', 'a b', '', '$x', 'é', './a/b-c_1.ts', 'a=b'].map(quoted)).toEqual([
+    expect(['a', 'a b', '', '$x', 'é', './a/b-c_1.ts', 'a=b'].map(shellQuote)).toEqual([
       'a',
       "'a b'",
       "''",

@@ -1,6 +1,6 @@
 /** Builds shell commands, in particular the one that reproduces a check. */
 import type { CheckOptions } from '../../checker/index.ts'
-import { visible } from '../../core/text/characters.ts'
+import { escapeInvisible } from '../../core/text/characters.ts'
 
 export interface CheckRequest extends CheckOptions {
   /** The model's name or path, as the user wrote it. */
@@ -60,19 +60,19 @@ export type CommandOption = readonly [flag: string, value: string | number | boo
 
 /** Formats a `counterpoint` command, quoted for a POSIX shell. */
 export function commandText(name: string, args: readonly string[], options: readonly CommandOption[]): string {
-  const given = options.flatMap(([flag, value]) =>
+  const words = options.flatMap(([flag, value]) =>
     value === undefined || value === false ? [] : value === true ? [flag] : [flag, `${value}`],
   )
-  return ['counterpoint', name, ...args, ...given].map(quoted).join(' ')
+  return ['counterpoint', name, ...args, ...words].map(shellQuote).join(' ')
 }
 
 /** Quotes an argument for a POSIX shell. Control and invisible characters become `$'...'` escapes, so they cannot drive the terminal. */
-export function quoted(argument: string): string {
+export function shellQuote(argument: string): string {
   if (/^[\w@%+=:,./-]+$/.test(argument)) return argument
-  if (visible(argument) === argument) return `'${argument.replaceAll("'", "'\\''")}'`
+  if (escapeInvisible(argument) === argument) return `'${argument.replaceAll("'", "'\\''")}'`
   // Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the locale.
   const escapeBytes = (character: string): string =>
     [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')
-  const characters = [...argument].map((one) => (visible(one) === one ? one.replace(/['\\]/, '\\$&') : escapeBytes(one)))
+  const characters = [...argument].map((one) => (escapeInvisible(one) === one ? one.replace(/['\\]/, '\\$&') : escapeBytes(one)))
   return `$'${characters.join('')}'`
 }

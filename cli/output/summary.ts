@@ -2,14 +2,14 @@
 import { match, P } from 'ts-pattern'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
-import { falseText, livenessKinds } from '../../checker/language/properties.ts'
-import { foundBy, statesSeen, toldApart } from '../../checker/search/result.ts'
+import { defaultViolationMessage, livenessKinds } from '../../checker/language/properties.ts'
+import { reportedFindings, statesSeen, viewQualifier } from '../../checker/search/result.ts'
 import { sortBy } from '../../core/collections.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { renderLines, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
 import { findingText } from '../../traces/document/replay.ts'
-import type { Printing } from '../io.ts'
-import { elapsed, sized } from '../quantities.ts'
+import type { TextOutputOptions } from '../io.ts'
+import { formatSeconds, formatBytes } from '../quantities.ts'
 
 export const verdictMarks: Readonly<Record<Verdict, { readonly mark: string; readonly style: 'green' | 'red' | 'yellow' }>> = {
   holds: { mark: '✓', style: 'green' },
@@ -29,7 +29,7 @@ export function titleOf({ name, about }: Pick<Model, 'name' | 'about'>): StyledT
 }
 
 /** Formats the model, constants, bugs and strategy, for printing before the search starts. */
-export function headerText({ model, constants, bugs, fairness }: Program, strategy: string, { width, colour }: Printing): string {
+export function headerText({ model, constants, bugs, fairness }: Program, strategy: string, { width, colour }: TextOutputOptions): string {
   const fields: [string, string][] = [
     [
       'constants',
@@ -43,36 +43,36 @@ export function headerText({ model, constants, bugs, fairness }: Program, strate
   ]
   const title = titleOf(model)
   const rows = fields.map(([name, value]): StyledText => [span(`  ${name.padEnd(11)}`, 'dim'), span(visible(value))])
-  return printed([...wrap(title, { width, indent: 2 }), ...rows.flatMap((row) => wrap(row, { width, indent: 13 }))], colour)
+  return renderLines([...wrap(title, { width, indent: 2 }), ...rows.flatMap((row) => wrap(row, { width, indent: 13 }))], colour)
 }
 
 /**
  * Formats the verdict of each property, the counts, the coverage and the resource use.
  * @param maxViolations the number of violations at which the search stops
  */
-export function summaryText(result: CheckResult, program: Program, { width, colour }: Printing, violationsMax: number = 1): string {
+export function summaryText(result: CheckResult, program: Program, { width, colour }: TextOutputOptions, maxViolations: number = 1): string {
   // Lassos are found after the exploration is complete, so they do not stop it early.
-  const early = foundBy(result).filter(({ trace }) => trace.loop === undefined)
-  const stopped = result.limit !== null || early.length >= violationsMax
+  const early = reportedFindings(result).filter(({ trace }) => trace.loop === undefined)
+  const stopped = result.limit !== null || early.length >= maxViolations
   const blocks: StyledText[][] = [
     propertyRows(result, width, stopped && result.limit === null),
-    coverage(result, program, stopped).flatMap((line) => wrap(line, { width, indent: 2 })),
+    coverageLines(result, program, stopped).flatMap((line) => wrap(line, { width, indent: 2 })),
     actionRows(result, stopped).flatMap((line) => wrap(line, { width, indent: 4 })),
     slotRows(result).flatMap((line) => wrap(line, { width, indent: 4 })),
-    costs(result).flatMap((line) => wrap(line, { width, indent: 2 })),
+    costLines(result).flatMap((line) => wrap(line, { width, indent: 2 })),
   ]
-  return printed(
+  return renderLines(
     blocks.filter((block) => block.length > 0).flatMap((block, i) => (i === 0 ? block : [[], ...block])),
     colour,
   )
 }
 
 /** Returns the reason for the overall verdict, as a phrase. */
-export function whyText(result: CheckResult): string {
+export function verdictReason(result: CheckResult): string {
   const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
   const held = describeBuiltInChecks(result) ?? (result.unchecked.length === 0 ? 'every property holds' : 'every checked property holds')
   const [seen, orbits] = [statesSeen(result), result.symmetry === null ? '' : `, as ${plural(result.symmetry.orbits, 'orbit')}`]
-  const apart = toldApart(result)
+  const apart = viewQualifier(result)
   const why = match(result)
     .with({ verdict: 'holds', witness: P.string }, ({ witness }) => `${witness} has a witness; ${plural(seen, 'state')} explored${orbits}`)
     .with({ verdict: 'holds', outside: 0 }, () => `${held}; all ${plural(seen, 'reachable state')}${apart} explored${orbits}`)
@@ -91,9 +91,9 @@ export function whyText(result: CheckResult): string {
 }
 
 /** Formats the overall verdict with its reason. */
-export function verdictText(result: CheckResult, { width, colour }: Printing): string {
+export function verdictText(result: CheckResult, { width, colour }: TextOutputOptions): string {
   const { mark, style } = verdictMarks[result.verdict]
-  return printed(wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${whyText(result)}`)], { width, indent: 2 }), colour)
+  return renderLines(wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${verdictReason(result)}`)], { width, indent: 2 }), colour)
 }
 
 const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
@@ -106,17 +106,17 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
 }
 
 /** @param stoppedEarly whether the search stopped at a violation; if so, several undecided properties are folded into one line */
-function propertyRows({ properties, unchecked }: CheckResult, width: number, isEarly: boolean): StyledText[] {
+function propertyRows({ properties, unchecked }: CheckResult, width: number, stoppedEarly: boolean): StyledText[] {
   const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
   const undecided = shown.filter(([, { verdict }]) => verdict === 'inconclusive').length
-  const isFolded = isEarly && undecided > 1
+  const isFolded = stoppedEarly && undecided > 1
   const names = shown.map(([name]) => name)
   const column = Math.min(Math.max(0, ...names.map(textWidth)), 28)
   const others = unchecked.length === 0 ? [] : wrap([span(visible(`not checked: ${unchecked.join(', ')}`), 'yellow')], { width, indent: 2 })
   const rows = shown.flatMap(([name, property]) => {
     if (isFolded && property.verdict === 'inconclusive') return []
     const { mark, style } = verdictMarks[property.verdict]
-    const sentence = [property.sentence, outcome(name, property)].filter((part) => part !== '').join(' ')
+    const sentence = [property.sentence, propertyDetail(name, property)].filter((part) => part !== '').join(' ')
     const row: StyledText = [
       span(`${mark} ${name.padEnd(column)}  `, style),
       span(property.verdict.padEnd(12), ['bold', style]),
@@ -129,7 +129,7 @@ function propertyRows({ properties, unchecked }: CheckResult, width: number, isE
   return [...rows, ...left, ...others]
 }
 
-function outcome(name: string, property: PropertyResult): string {
+function propertyDetail(name: string, property: PropertyResult): string {
   const { kind, verdict, depth, part, message, trace } = property
   if (isLiveness(kind)) {
     if (message === null) return ''
@@ -137,7 +137,7 @@ function outcome(name: string, property: PropertyResult): string {
   }
   if (kind === 'sometimes' && verdict === 'holds') return `(witness at depth ${depth})`
   if (kind === 'sometimes') return `(${message ?? 'no witness so far'})`
-  if (verdict === 'violated' && part === null && message === falseText(property.sentence)) return `(depth ${depth})`
+  if (verdict === 'violated' && part === null && message === defaultViolationMessage(property.sentence)) return `(depth ${depth})`
   return verdict === 'violated' ? `(depth ${depth}: ${findingText({ property: name, part, message: message ?? '' })})` : ''
 }
 
@@ -145,16 +145,16 @@ function isLiveness(kind: PropertyResult['kind']): boolean {
   return livenessKinds.some((known) => known === kind)
 }
 
-function coverage(result: CheckResult, program: Program, stopped: boolean): StyledText[] {
+function coverageLines(result: CheckResult, program: Program, stopped: boolean): StyledText[] {
   const { strategy, symmetry, generated, depth, levels, terminal, outside, walks, limit } = result
   const lines: string[] = []
   const walked = walks === null ? '' : ` in ${plural(walks, 'walk')}`
   const states = `${symmetry === null ? '' : `${plural(symmetry.orbits, 'orbit')} of `}${plural(statesSeen(result), 'distinct state')}`
-  lines.push(`${states}${walked}, ${counted(generated)} generated, depth ${counted(depth)}`)
+  lines.push(`${states}${walked}, ${formatCount(generated)} generated, depth ${formatCount(depth)}`)
   if (result.alikeBy !== null) lines.push(`states that ${result.alikeBy} does not tell apart count as one, and the first is explored`)
   if (symmetry !== null) lines.push('all other counts are of the one state of each orbit that was explored')
   if (limit !== null && strategy === 'bfs' && levels.length > 0)
-    lines.push(`all states up to depth ${counted(Math.max(levels.length - 1, 0))} were explored`)
+    lines.push(`all states up to depth ${formatCount(Math.max(levels.length - 1, 0))} were explored`)
   if (levels.length > 0) lines.push(`${symmetry === null ? 'states' : 'orbits'} per depth: ${levelsText(levels)}`)
   if (program.model.spec.done !== undefined) lines.push(plural(terminal, 'terminal state'))
   else if (terminal > 0) {
@@ -178,15 +178,15 @@ function lassoText({ steps, loop = 0 }: Trace): string {
 
 /** Formats the state count of each depth, eliding the middle of a long list. */
 function levelsText(levels: readonly number[]): string {
-  const texts = levels.map(counted)
+  const texts = levels.map(formatCount)
   return (texts.length <= 60 ? texts : [...texts.slice(0, 40), '...', ...texts.slice(-15)]).join(' ')
 }
 
 /** Formats one row per action, and flags actions that were never enabled or never changed the state. */
 function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): StyledText[] {
-  const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, counted(taken), counted(enabled)] as const)
+  const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, formatCount(taken), formatCount(enabled)] as const)
   const never = stopped ? 'not enabled so far' : 'never enabled'
-  return table(['action', 'taken', 'enabled in states'], rows, (i) => {
+  return formatTable(['action', 'taken', 'enabled in states'], rows, (i) => {
     const name = rows[i]?.[0] ?? ''
     return actions[name]?.enabled === 0 ? never : ineffective.includes(name) ? 'never changed the state' : ''
   })
@@ -194,15 +194,15 @@ function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): St
 
 function slotRows({ slots }: CheckResult): StyledText[] {
   const sorted = sortBy(Object.entries(slots), ([, values]) => -values)
-  return table(
+  return formatTable(
     ['slot', 'distinct values'],
-    sorted.map(([name, values]) => [name, counted(values)] as const),
+    sorted.map(([name, values]) => [name, formatCount(values)] as const),
     () => '',
   )
 }
 
 /** Formats a table with the first column left-aligned, the others right-aligned, and an optional remark after each row. */
-function table(head: readonly string[], rows: readonly (readonly string[])[], remark: (row: number) => string): StyledText[] {
+function formatTable(head: readonly string[], rows: readonly (readonly string[])[], remark: (row: number) => string): StyledText[] {
   const widths = head.map((title, column) => Math.max(textWidth(title), ...rows.map((row) => textWidth(row[column] ?? ''))))
   const line = (cells: readonly string[]): string =>
     cells.map((cell, column) => (column === 0 ? cell.padEnd(widths[column] ?? 0) : cell.padStart(widths[column] ?? 0))).join('  ')
@@ -213,7 +213,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[], re
   ]
 }
 
-function costs({
+function costLines({
   workers,
   seconds,
   statesPerSecond,
@@ -223,10 +223,10 @@ function costs({
   modelRuns,
   guarantee,
 }: CheckResult): StyledText[] {
-  const speed = `${elapsed(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${counted(statesPerSecond)} states/s, ${bytesPerState.toFixed(1)} bytes/state`
-  const memory = `states ${sized(stateBytes)}, memo ${sized(memoBytes)}`
+  const speed = `${formatSeconds(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${formatCount(statesPerSecond)} states/s, ${bytesPerState.toFixed(1)} bytes/state`
+  const memory = `states ${formatBytes(stateBytes)}, memo ${formatBytes(memoBytes)}`
   return [
-    [span(`${speed} (${memory}); the model's functions ran ${counted(modelRuns)} times`)],
+    [span(`${speed} (${memory}); the model's functions ran ${formatCount(modelRuns)} times`)],
     ...(guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]),
   ]
 }

@@ -2,14 +2,14 @@
 import type { TableCell, TableResult } from '../../checker/index.ts'
 import { groupBy } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { printed, type Style, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
-import type { Printing } from '../io.ts'
-import { elapsed } from '../quantities.ts'
+import { renderLines, type Style, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import type { TextOutputOptions } from '../io.ts'
+import { formatSeconds } from '../quantities.ts'
 import { reproduceCommand } from './reproduce.ts'
 import { verdictMarks } from './summary.ts'
 
 /** Formats the table, a legend of its columns, and the verdict with any unexpected cells. */
-export function tableText(result: TableResult, modelName: string, { width, colour }: Printing): string {
+export function tableText(result: TableResult, modelName: string, { width, colour }: TextOutputOptions): string {
   const { model, table, about, source, columns, cells, searches, distinct, seconds } = result
   const title = wrap([span(`${model}, ${table}`, 'bold'), span(`: ${visible(about)}`)], { width, indent: 2 })
   const from = source === '' ? [] : wrap([span('  source  ', 'dim'), span(visible(source))], { width, indent: 10 })
@@ -21,15 +21,15 @@ export function tableText(result: TableResult, modelName: string, { width, colou
     }),
   )
   const searched = `${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')}`
-  const cost = wrap([span(`${plural(cells.length, 'cell')} by ${searched}, ${elapsed(seconds)}`)], { width, indent: 2 })
-  const lines = [...title, ...from, [], ...grid(result, width), [], ...legend, [], ...cost, [], ...verdict(result, modelName, width)]
-  return printed(lines, colour)
+  const cost = wrap([span(`${plural(cells.length, 'cell')} by ${searched}, ${formatSeconds(seconds)}`)], { width, indent: 2 })
+  const lines = [...title, ...from, [], ...formatGrid(result, width), [], ...legend, [], ...cost, [], ...verdictLines(result, modelName, width)]
+  return renderLines(lines, colour)
 }
 
 export function tableMarkdown({ rows, columns, cells }: TableResult): string {
   const line = (texts: readonly string[]): string => `| ${texts.map(escapeMarkdown).join(' | ')} |`
   const head = [line(['', ...columns.map(({ name }) => name)]), `|${'---|'.repeat(columns.length + 1)}`]
-  const body = rows.map((row) => line([row.name, ...columns.map((column) => wordOf(cellAt(cells, row.name, column.name)).text)]))
+  const body = rows.map((row) => line([row.name, ...columns.map((column) => cellTextOf(cellAt(cells, row.name, column.name)).text)]))
   return `${[...head, ...body].join('\n')}\n`
 }
 
@@ -38,7 +38,7 @@ function escapeMarkdown(text: string): string {
   return visible(text).replace(/[\\`*_[\]<>&|~$]/g, '\\$&')
 }
 
-interface Word {
+interface CellText {
   readonly text: string
   readonly style?: Style
 }
@@ -48,7 +48,7 @@ function cellAt(cells: Grid['cells'], row: string, column: string): Grid['cells'
 }
 
 /** Returns the text and style of a cell. An unexpected or undecided cell gets a mark, so it stands out without colour too. */
-function wordOf(cell: Grid['cells'][number] | undefined): Word {
+function cellTextOf(cell: Grid['cells'][number] | undefined): CellText {
   if (cell === undefined) return { text: '-', style: 'dim' }
   if (cell.word === null) return { text: `${verdictMarks.inconclusive.mark} ${cell.verdict}`, style: verdictMarks.inconclusive.style }
   if (cell.expected !== null && cell.word !== cell.expected)
@@ -65,12 +65,12 @@ export interface Grid {
 }
 
 /** Lays out the cells within `width`. Wraps cells at spaces if needed, and continues below with the columns that still do not fit. */
-export function grid({ rows, columns, cells }: Grid, width: number): StyledText[] {
+export function formatGrid({ rows, columns, cells }: Grid, width: number): StyledText[] {
   const headings = rows.map(({ name }) => visible(name))
   const margin = Math.min(Math.max(...headings.map(textWidth)), Math.floor(0.4 * width))
   const words = columns.map(({ name }) => [
-    { text: visible(name), style: 'dim' } satisfies Word,
-    ...rows.map((row) => wordOf(cellAt(cells, row.name, name))),
+    { text: visible(name), style: 'dim' } satisfies CellText,
+    ...rows.map((row) => cellTextOf(cellAt(cells, row.name, name))),
   ])
   const narrowest = words.map((column) => Math.max(...column.flatMap(({ text }) => text.split(' ').map(textWidth))))
   const widest = words.map((column) => Math.max(...column.map(({ text }) => textWidth(text))))
@@ -92,7 +92,7 @@ export function grid({ rows, columns, cells }: Grid, width: number): StyledText[
   })
 }
 
-function sideBySide(texts: readonly Word[], widths: readonly number[]): StyledText[] {
+function sideBySide(texts: readonly CellText[], widths: readonly number[]): StyledText[] {
   const columns = texts.map(({ text, style }, i) => wrap([span(text, style)], { width: widths[i] ?? 1 }))
   const height = Math.max(...columns.map((lines) => lines.length))
   return Array.from({ length: height }, (_, at) =>
@@ -104,12 +104,12 @@ function sideBySide(texts: readonly Word[], widths: readonly number[]): StyledTe
   )
 }
 
-function verdict({ verdict: found, cells }: TableResult, modelName: string, width: number): StyledText[] {
+function verdictLines({ verdict: found, cells }: TableResult, modelName: string, width: number): StyledText[] {
   const { mark, style } = verdictMarks[found]
   const wrong = cells.filter(({ word, expected }) => word !== null && expected !== null && word !== expected)
   const free = cells.filter(({ expected }) => expected === null)
   const open = cells.filter(({ word }) => word === null)
-  const problems = [...wrong.flatMap((cell) => difference(cell, modelName, width)), ...doubts(open, width)]
+  const problems = [...wrong.flatMap((cell) => describeUnexpectedCell(cell, modelName, width)), ...describeUndecidedCells(open, width)]
   const of = plural(cells.length, 'cell')
   const sum = [
     ...(wrong.length > 0 ? [`${wrong.length} of ${of} not as expected`] : []),
@@ -122,10 +122,10 @@ function verdict({ verdict: found, cells }: TableResult, modelName: string, widt
 }
 
 /** Describes a cell that differs from its expectation, with the commands that reproduce it. */
-function difference(cell: TableCell, model: string, width: number): StyledText[] {
+function describeUnexpectedCell(cell: TableCell, model: string, width: number): StyledText[] {
   const { word, expected, property, checks } = cell
   return [
-    ...wrap([span(`${place(cell)}: expected ${visible(expected ?? '')}, got ${visible(word ?? '')}`)], { width, indent: 2 }),
+    ...wrap([span(`${cellLocation(cell)}: expected ${visible(expected ?? '')}, got ${visible(word ?? '')}`)], { width, indent: 2 }),
     ...checks.map(({ constants, bugs }): StyledText => {
       const command = reproduceCommand({ model, constants, bugs, properties: [property] })
       return [span(`  reproduce: ${command}`, 'dim')]
@@ -134,7 +134,7 @@ function difference(cell: TableCell, model: string, width: number): StyledText[]
 }
 
 /** Lists the undecided cells, grouped by reason and then by row. */
-function doubts(open: readonly TableCell[], width: number): StyledText[] {
+function describeUndecidedCells(open: readonly TableCell[], width: number): StyledText[] {
   const reason = ({ checks }: TableCell): string => {
     const limits = [...new Set(checks.flatMap(({ limit }) => limit ?? []))]
     if (limits.length === 0) return visible(checks.find(({ verdict }) => verdict === 'inconclusive')?.message ?? 'undecided')
@@ -148,6 +148,6 @@ function doubts(open: readonly TableCell[], width: number): StyledText[] {
   })
 }
 
-function place({ row, column }: TableCell): string {
+function cellLocation({ row, column }: TableCell): string {
   return `row "${visible(row)}", column "${visible(column)}"`
 }

@@ -2,7 +2,7 @@
 import type { Io, Output } from '../io.ts'
 import { run } from '../run.ts'
 
-export interface Ran {
+export interface CliResult {
   readonly status: number
   readonly stdout: string
   readonly stderr: string
@@ -26,7 +26,7 @@ export interface TestIoOptions {
 }
 
 /** Runs the command line in this process. */
-export async function runCli(argv: readonly string[], options: TestIoOptions = {}): Promise<Ran> {
+export async function runCli(argv: readonly string[], options: TestIoOptions = {}): Promise<CliResult> {
   const [stdout, stderr] = [recorder(options.outputTerminal), recorder(options.terminal)]
   let ended: number | undefined
   let time = 0

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 export const root: string = fileURLToPath(new URL('../..', import.meta.url))
 export const binary: string = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
 
-export interface Finished {
+export interface ProcessResult {
   /** `null` if a signal ended the process. */
   readonly status: number | null
   readonly signal: NodeJS.Signals | null
@@ -14,7 +14,7 @@ export interface Finished {
 }
 
 /** Matches progress lines, such as `2 of 3 checks done`. They appear only in slow runs, so they are removed from stderr. */
-const progress = /^[\d,]+ (?:of .*|states .*)\n/gm
+const progressLines = /^[\d,]+ (?:of .*|states .*)\n/gm
 
 /** Runs the binary to completion. `onOutput` receives each chunk of stdout and stderr, and a function that sends a signal. */
 export function start(
@@ -22,7 +22,7 @@ export function start(
   cwd: string,
   onOutput: (text: string, kill: (signal: NodeJS.Signals) => void) => void = () => {},
   env: Readonly<Record<string, string>> = {},
-): Promise<Finished> {
+): Promise<ProcessResult> {
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [binary, ...argv], { cwd, env: { ...process.env, NO_COLOR: '1', ...env } })
     const texts = { stdout: '', stderr: '' }
@@ -32,20 +32,20 @@ export function start(
         onOutput(text, (signal) => child.kill(signal))
       })
     }
-    child.on('close', (status, signal) => resolve({ status, signal, ...texts, stderr: texts.stderr.replace(progress, '') }))
+    child.on('close', (status, signal) => resolve({ status, signal, ...texts, stderr: texts.stderr.replace(progressLines, '') }))
   })
 }
 
 /** Runs several commands sequentially in one child process, to save startup time. None of them may exit the process. */
-export function startInTurn(commandLines: readonly (readonly string[])[], cwd: string): readonly Omit<Finished, 'signal'>[] {
+export function runSequentially(commandLines: readonly (readonly string[])[], cwd: string): readonly Omit<ProcessResult, 'signal'>[] {
   const run = new URL('../../dist/cli/run.js', import.meta.url).href
-  const args = ['--input-type=module', '-e', inTurn, run, JSON.stringify(commandLines)]
+  const args = ['--input-type=module', '-e', sequentialScript, run, JSON.stringify(commandLines)]
   const { stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', env: { ...process.env, NO_COLOR: '1' } })
   if (stderr !== '') throw new Error(stderr)
-  return JSON.parse(stdout) as readonly Omit<Finished, 'signal'>[]
+  return JSON.parse(stdout) as readonly Omit<ProcessResult, 'signal'>[]
 }
 
-const inTurn = `
+const sequentialScript = `
 const [path, commandLines] = process.argv.slice(1)
 const { run } = await import(path)
 const { env } = process
@@ -60,7 +60,7 @@ console.log(JSON.stringify(finished))
 `
 
 /** Runs a bash command, in which `$COUNTERPOINT` starts the binary. */
-export function shell(command: string, cwd: string): Finished {
+export function shell(command: string, cwd: string): ProcessResult {
   const { status, signal, stdout, stderr } = spawnSync('bash', ['-c', command], {
     cwd,
     encoding: 'utf8',

@@ -5,7 +5,7 @@ export const isolate = '\u2068'
 export const endIsolate = '\u2069'
 
 /** Escapes control, bidirectional and invisible characters, so that a file's contents cannot control the user's terminal. */
-export function visible(text: string): string {
+export function escapeInvisible(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`)
 }
 
@@ -19,14 +19,14 @@ export function textWidth(text: string): number {
 /** Truncates a string to `max` columns, ending with an ellipsis if it was too wide. */
 export function clip(text: string, max: number): string {
   if (textWidth(text) <= max) return text
-  let kept = ''
+  let prefix = ''
   let columns = 0
   for (const character of text) {
     columns += columnsOf(character)
     if (columns > max - 1) break
-    kept += character
+    prefix += character
   }
-  return `${kept}…`
+  return `${prefix}…`
 }
 
 // East Asian wide characters and emoji, which take two columns.

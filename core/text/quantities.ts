@@ -1,17 +1,17 @@
 /** Formats numbers and durations for display. */
 
 /** Rounds a number and adds thousands separators: `1,745,408`. */
-export function counted(value: number): string {
+export function formatCount(value: number): string {
   // Avoid `toLocaleString`, whose first call takes longer than many searches.
   return String(Math.round(value)).replace(/\B(?=(?:\d{3})+$)/g, ',')
 }
 
 /** Formats a count with its noun: `1 state`, `2 states`. */
 export function plural(value: number, noun: string, nouns: string = `${noun}s`): string {
-  return `${counted(value)} ${value === 1 ? noun : nouns}`
+  return `${formatCount(value)} ${value === 1 ? noun : nouns}`
 }
 
 /** Formats a short duration: `2.4 ms`, `0.21 s`. */
-export function shortTime(seconds: number): string {
+export function formatShortDuration(seconds: number): string {
   return seconds < 0.1 ? `${(1000 * seconds).toFixed(1)} ms` : `${seconds.toFixed(2)} s`
 }

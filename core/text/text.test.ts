@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { clip, isolated, paint, richWidth, type StyledText, span, textWidth, visible, wrap } from './text.ts'
+import { clip, isolateDirection, paint, styledWidth, type StyledText, span, textWidth, visible, wrap } from './text.ts'
 
 const plain = (lines: readonly StyledText[]): string[] => lines.map((line) => paint(line, false))
 
@@ -34,7 +34,7 @@ describe('text', () => {
     fc.assert(
       fc.property(spans, fc.integer({ min: 4, max: 30 }), fc.integer({ min: 0, max: 2 }), (text, width, indent) => {
         const lines = wrap(text as StyledText, { width, indent })
-        for (const line of lines) expect(richWidth(line)).toBeLessThanOrEqual(width)
+        for (const line of lines) expect(styledWidth(line)).toBeLessThanOrEqual(width)
         const bare = (rich: readonly StyledText[]): string => plain(rich).join('').replaceAll(' ', '')
         expect(bare(lines)).toBe(bare([text as StyledText]))
         const colours = (rich: readonly StyledText[]): string =>
@@ -62,9 +62,9 @@ describe('right-to-left text', () => {
   })
 
   it('stays inside a balanced isolate even if it contains unbalanced ones', () => {
-    expect(isolated('plain')).toBe('plain')
-    expect(isolated('\u202eabc')).toBe('\u2068\u202eabc\u2069')
-    expect(isolated('\u2067abc')).toBe('\u2068\u2067abc\u2069\u2069')
-    expect(isolated('ab\u2069\u202ec')).toBe('\u2068\u2068ab\u2069\u202ec\u2069')
+    expect(isolateDirection('plain')).toBe('plain')
+    expect(isolateDirection('\u202eabc')).toBe('\u2068\u202eabc\u2069')
+    expect(isolateDirection('\u2067abc')).toBe('\u2068\u2067abc\u2069\u2069')
+    expect(isolateDirection('ab\u2069\u202ec')).toBe('\u2068\u2068ab\u2069\u202ec\u2069')
   })
 })

@@ -1,12 +1,12 @@
 /** Styled terminal text: spans, word wrapping and rendering. */
 import { styleText } from 'node:util'
-import { columnsOf, endIsolate, isolate, textWidth, visible } from './characters.ts'
+import { columnsOf, endIsolate, isolate, textWidth, escapeInvisible } from './characters.ts'
 
-export { clip, textWidth, visible } from './characters.ts'
+export { clip, textWidth, escapeInvisible as visible } from './characters.ts'
 
 // Listed here instead of imported, so that users of the package do not need Node's type definitions.
-type Name = 'bold' | 'dim' | 'inverse' | 'underline' | 'red' | 'green' | 'yellow' | 'blue' | 'magenta' | 'cyan' | 'gray'
-export type Style = Name | Name[]
+type StyleName = 'bold' | 'dim' | 'inverse' | 'underline' | 'red' | 'green' | 'yellow' | 'blue' | 'magenta' | 'cyan' | 'gray'
+export type Style = StyleName | StyleName[]
 
 export interface Span {
   readonly text: string
@@ -26,8 +26,8 @@ export function span(text: string, style?: Style): Span {
 export function paint(line: StyledText, colour: boolean): string {
   return line
     .map(({ text, style }) => {
-      const shown = text.replace(/[^\n]+/g, visible).replace(rightToLeft, isolated)
-      return colour && style !== undefined && text !== '' ? styleText(style, shown, { validateStream: false }) : shown
+      const escaped = text.replace(/[^\n]+/g, escapeInvisible).replace(rightToLeft, isolateDirection)
+      return colour && style !== undefined && text !== '' ? styleText(style, escaped, { validateStream: false }) : escaped
     })
     .join('')
 }
@@ -37,20 +37,20 @@ const rightToLeft =
   /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]+(?: +[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]+)*/gu
 
 /** Wraps a string in a Unicode directional isolate if it contains right-to-left text or bidirectional controls. */
-export function isolated(text: string): string {
+export function isolateDirection(text: string): string {
   if (!/[\u200e\u200f\u061c\u202a-\u202e\u2066-\u2069]/.test(text) && text.search(rightToLeft) < 0) return text
   // Balance the text's own unmatched isolates, so that they cannot pair with ours.
-  let [open, ended] = [0, 0]
+  let [open, unmatchedEnds] = [0, 0]
   for (const character of text) {
     if (/[\u2066-\u2068]/.test(character)) open++
     else if (character === endIsolate && open > 0) open--
-    else if (character === endIsolate) ended++
+    else if (character === endIsolate) unmatchedEnds++
   }
-  return `${isolate.repeat(ended + 1)}${text}${endIsolate.repeat(open + 1)}`
+  return `${isolate.repeat(unmatchedEnds + 1)}${text}${endIsolate.repeat(open + 1)}`
 }
 
 /** Returns the width of a line in terminal columns. */
-export function richWidth(line: StyledText): number {
+export function styledWidth(line: StyledText): number {
   return line.reduce((columns, { text }) => columns + textWidth(text), 0)
 }
 
@@ -84,7 +84,7 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
       let rest = token
       while (columns + textWidth(rest.trimEnd()) > width) {
         // Take at least one character per line, to guarantee progress.
-        const head = cut(rest, width - columns) || (columns > indent ? '' : (Array.from(rest)[0] ?? ''))
+        const head = prefixWithin(rest, width - columns) || (columns > indent ? '' : (Array.from(rest)[0] ?? ''))
         if (head !== '') put(head, style)
         rest = rest.slice(head.length)
         next()
@@ -92,29 +92,29 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
       put(rest, style)
     }
   }
-  return limit(lines, width, linesMax)
+  return limitLines(lines, width, linesMax)
 }
 
 /** Joins items with `separator`, putting as many on each line as fit. */
-export function packed(texts: readonly StyledText[], width: number, separator: string): StyledText[] {
+export function packLines(texts: readonly StyledText[], width: number, separator: string): StyledText[] {
   const lines: StyledText[] = []
   for (const text of texts) {
     const last = lines.at(-1)
-    if (last !== undefined && richWidth(last) + separator.length + richWidth(text) <= width)
+    if (last !== undefined && styledWidth(last) + separator.length + styledWidth(text) <= width)
       lines[lines.length - 1] = [...last, span(separator), ...text]
     else lines.push(text)
   }
   return lines
 }
 
-function limit(lines: readonly Span[][], width: number, linesMax: number): StyledText[] {
+function limitLines(lines: readonly Span[][], width: number, linesMax: number): StyledText[] {
   const kept = lines.slice(0, linesMax).map(trimEnd)
   const last = kept.at(-1)
   if (kept.length === lines.length || last === undefined) return kept
   const room = width - 2
   let columns = 0
   const shortened = last.flatMap(({ text, style }) => {
-    const piece = columns >= room ? '' : cut(text, room - columns)
+    const piece = columns >= room ? '' : prefixWithin(text, room - columns)
     columns += textWidth(piece)
     return piece === '' ? [] : [span(piece, style)]
   })
@@ -122,7 +122,7 @@ function limit(lines: readonly Span[][], width: number, linesMax: number): Style
 }
 
 /** Renders lines for output, each trimmed and terminated by a newline. */
-export function printed(lines: readonly StyledText[], colour: boolean): string {
+export function renderLines(lines: readonly StyledText[], colour: boolean): string {
   return lines.map((line) => `${paint(trimEnd(line), colour)}\n`).join('')
 }
 
@@ -136,7 +136,7 @@ export function trimEnd(line: StyledText): StyledText {
 }
 
 /** Returns the longest prefix that fits in `width` columns. */
-function cut(text: string, width: number): string {
+function prefixWithin(text: string, width: number): string {
   let kept = ''
   let columns = 0
   for (const character of text) {

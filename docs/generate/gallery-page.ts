@@ -1,5 +1,5 @@
 /** docs/gallery.md: pictures of real runs, each with the commands that make it. */
-import { quoted } from '../../cli/output/reproduce.ts'
+import { shellQuote } from '../../cli/output/reproduce.ts'
 
 /** Beside the page. */
 export const galleryFolder = 'gallery'
@@ -241,5 +241,5 @@ Open \`${report}${hash}\`.
 }
 
 function commandLine(argv: readonly string[]): string {
-  return ['counterpoint', ...argv.map(quoted)].join(' ')
+  return ['counterpoint', ...argv.map(shellQuote)].join(' ')
 }

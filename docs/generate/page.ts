@@ -5,7 +5,7 @@ import sortBy from 'lodash/sortBy.js'
 import { describeConstants, type Instance, type Model, type PropertyKind, program, type Table } from '../../checker/index.ts'
 import { deadlockProperty, deadlockSentence } from '../../checker/language/program.ts'
 import { reproduceCommand } from '../../cli/output/reproduce.ts'
-import { counted } from '../../core/text/quantities.ts'
+import { formatCount } from '../../core/text/quantities.ts'
 
 /** Where the pages are, beside the manual. */
 export const pagesFolder = 'docs/models'
@@ -61,7 +61,7 @@ export function indexPage(models: readonly Model[]): string {
     `${Object.keys(propertiesOf(model)).length}`,
     `${Object.keys(model.bugs).length}`,
     `${Object.keys(model.tables).length || '-'}`,
-    counted(Math.max(0, ...model.instances.map(({ distinct = 0 }) => distinct))),
+    formatCount(Math.max(0, ...model.instances.map(({ distinct = 0 }) => distinct))),
   ])
   const head = ['model', 'description', 'properties', 'known bugs', 'tables', 'largest instance, in states']
   return `# The models\n\n${written}\n\n${table(head, rows)}\n\nTwo pages show [how many random walks](walks.md) find each known bug, and [that no smaller constants](smallest.md) expose it. [Models](../models.md) explains the terms.\n`
@@ -186,7 +186,7 @@ function stateSpace(model: Model): string {
     if (instance === undefined) return []
     const { constants: values = {}, distinct = 0, generated = 0, depth = 0 } = instance
     const named = Object.entries(values).map(([constant, value]) => `${constant}=${value}`)
-    return [[named.join(' ') || 'default', counted(distinct), counted(generated), `${depth}`]]
+    return [[named.join(' ') || 'default', formatCount(distinct), formatCount(generated), `${depth}`]]
   })
   return table(['constants', 'distinct states', 'generated states', 'depth'], rows)
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../../properties/index.ts'
-import { arbitraryOperations, drawn } from '../testing/pictured.ts'
+import { arbitraryOperations, buildOperations } from '../testing/pictured.ts'
 import { isOpen, layOut } from './picture-layout.ts'
 
 const widthOf = ({ id }: Operation): number => 3 + (id % 5) * 3
@@ -54,20 +54,20 @@ describe('the layout of operations', () => {
   })
 
   it('draws operations that touch as concurrent', () => {
-    const [band] = layOut(drawn([0, 'write', 1, 1, 0, 2], [1, 'read', null, 1, 2, 3]), 80, () => 4)
+    const [band] = layOut(buildOperations([0, 'write', 1, 1, 0, 2], [1, 'read', null, 1, 2, 3]), 80, () => 4)
     const [write, read] = band?.lanes.map(({ bars }) => bars[0]) ?? []
     expect(read?.from).toBeLessThan(write?.to ?? 0)
   })
 
   it('gives a process two adjacent lanes if its operations overlap', () => {
-    const operations = drawn([0, 'write', 1, 1, 0, 5], [1, 'read', null, 1, 1, 2], [0, 'write', 2, 2, 3, 4])
+    const operations = buildOperations([0, 'write', 1, 1, 0, 5], [1, 'read', null, 1, 1, 2], [0, 'write', 2, 2, 3, 4])
     expect(layOut(operations, 80, () => 4).map(({ lanes }) => lanes.map(({ process }) => process))).toEqual([[0, 0, 1]])
   })
 
   it('breaks bands at points with few running operations', () => {
     const four = (first: number) => [0, 1, 2, 3].map((i) => [i, 'write', i, i, first + i, first + i + 4] as const)
     for (const columns of [21, 22, 23]) {
-      const bands = layOut(drawn(...four(0), ...four(10)), columns, () => 9)
+      const bands = layOut(buildOperations(...four(0), ...four(10)), columns, () => 9)
       expect(bands).toHaveLength(2)
       expect(bands.flatMap(({ lanes }) => lanes.flatMap(({ bars }) => bars.filter(({ continues }) => continues)))).toEqual([])
     }

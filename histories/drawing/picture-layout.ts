@@ -3,7 +3,7 @@
  * several bands. Columns show only the order of events, not durations.
  */
 import { sortBy } from '../../core/collections.ts'
-import { type Placed, placedInTime, type RankedEvent, type Track } from '../../core/tracks.ts'
+import { type TimelineOperation, layOutTimeline, type RankedEvent, type Track } from '../../core/tracks.ts'
 import type { Operation } from '../../properties/index.ts'
 
 /** The part of an operation that is drawn in one band. */
@@ -36,14 +36,14 @@ export type BarWidth = (operation: Operation) => number
 
 /** Lays out operations in bands of at most `columns` columns. Every bar must be at least three columns narrower, or a band may overflow. */
 export function layOut(operations: readonly Operation[], columns: number, barWidth: BarWidth): Band[] {
-  const { placed, events } = placedInTime(operations)
+  const { placed, events } = layOutTimeline(operations)
   const bands: Band[] = []
-  let begun: readonly Placed<Operation>[] = []
+  let begun: readonly TimelineOperation<Operation>[] = []
   for (let first = 0; first < events.length; ) {
     const part = { events, first, begun, barWidth }
-    const end = bandEnd(part, columns)
-    bands.push(bandOf(placed, part, end))
-    begun = columnsOf(part, end).crossing
+    const end = findBandEnd(part, columns)
+    bands.push(buildBand(placed, part, end))
+    begun = assignColumns(part, end).crossing
     first = end
   }
   return bands
@@ -55,22 +55,22 @@ export function isOpen({ return: end }: Operation): boolean {
 }
 
 /** The start of a band: `first` is the rank of its first event, and `begun` holds the operations that are running then. */
-interface Part {
+interface BandStart {
   readonly events: readonly RankedEvent<Operation>[]
   readonly first: number
   /** Excludes operations that never return. */
-  readonly begun: readonly Placed<Operation>[]
+  readonly begun: readonly TimelineOperation<Operation>[]
   readonly barWidth: BarWidth
 }
 
 /** Returns the rank of the first event of the next band. */
-function bandEnd(part: Part, columns: number): number {
+function findBandEnd(part: BandStart, columns: number): number {
   const { events, first } = part
   // Each band takes at least one event, which guarantees progress.
   let last = first + 1
   const cuts = new Map<number, number>()
   for (let end = first + 1; end <= events.length; end++) {
-    const { right, crossing } = columnsOf(part, end)
+    const { right, crossing } = assignColumns(part, end)
     if (right >= columns) break
     cuts.set(end, crossing.length)
     last = end
@@ -82,21 +82,21 @@ function bandEnd(part: Part, columns: number): number {
   return best
 }
 
-interface Columns {
+interface BandColumns {
   /** The column of each event of the band, in order. */
   readonly at: readonly number[]
   /** The last column of the band. */
   readonly right: number
   /** The operations that are cut at the right edge, excluding those that never return. */
-  readonly crossing: readonly Placed<Operation>[]
+  readonly crossing: readonly TimelineOperation<Operation>[]
 }
 
 /** Assigns the leftmost columns that leave room for every bar, for a band that ends before the event of rank `end`. */
-function columnsOf({ events, first, begun, barWidth }: Part, end: number): Columns {
+function assignColumns({ events, first, begun, barWidth }: BandStart, end: number): BandColumns {
   const at: number[] = []
   const running = new Set(begun)
   const freeAt = new Map<Track, number>()
-  const rightOf = (of: Placed<Operation>): number => (of.call < first ? 0 : (at[of.call - first] ?? 0)) + barWidth(of.item) - 1
+  const rightOf = (of: TimelineOperation<Operation>): number => (of.call < first ? 0 : (at[of.call - first] ?? 0)) + barWidth(of.item) - 1
   // Column 0 is reserved for the mark of operations that began in an earlier band.
   let next = begun.length > 0 ? 1 : 0
   for (const { of, isCall } of events.slice(first, end)) {
@@ -113,13 +113,13 @@ function columnsOf({ events, first, begun, barWidth }: Part, end: number): Colum
   return { at, right: Math.max(crossing.length > 0 ? next : next - 1, ...[...running].map(rightOf)), crossing }
 }
 
-function bandOf(placed: readonly Placed<Operation>[], part: Part, end: number): Band {
+function buildBand(placed: readonly TimelineOperation<Operation>[], part: BandStart, end: number): Band {
   const { first } = part
-  const { at, right } = columnsOf(part, end)
-  const isOld = (of: Placed<Operation>): boolean => isOpen(of.item) && of.call < first
+  const { at, right } = assignColumns(part, end)
+  const isOld = (of: TimelineOperation<Operation>): boolean => isOpen(of.item) && of.call < first
   const inside = placed.filter((of) => of.call < end && of.return >= first && !isOld(of))
   const tracks = sortBy([...new Set(inside.map(({ track }) => track))], ({ position }) => position)
-  const barOf = ({ item: operation, call, return: end_ }: Placed<Operation>): Bar => ({
+  const barOf = ({ item: operation, call, return: end_ }: TimelineOperation<Operation>): Bar => ({
     operation,
     from: call < first ? 0 : (at[call - first] ?? 0),
     to: end_ < end ? (at[end_ - first] ?? right) : right,

@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { textWidth } from '../../core/text/text.ts'
-import { arbitraryOperations, drawn } from '../testing/pictured.ts'
+import { arbitraryOperations, buildOperations } from '../testing/pictured.ts'
 import { showOperations } from './picture-operations.ts'
 
-const stale = drawn(
+const stale = buildOperations(
   [0, 'write', 1, 1, 0, 3],
   [1, 'read', null, 1, 1, 2],
   [2, 'write', 4, 4, 4, null],
@@ -42,7 +42,7 @@ describe('the picture of operations', () => {
   })
 
   it('wraps into bands when it exceeds the width', () => {
-    const operations = drawn(...[0, 1, 2, 3, 4, 5, 6, 7].map((i) => [i % 3, 'write', `v${i}`, null, 3 * i, 3 * i + 4] as const), [
+    const operations = buildOperations(...[0, 1, 2, 3, 4, 5, 6, 7].map((i) => [i % 3, 'write', `v${i}`, null, 3 * i, 3 * i + 4] as const), [
       'crashing',
       'write',
       9,
@@ -68,7 +68,7 @@ describe('the picture of operations', () => {
   })
 
   it('aligns lanes that contain wide characters, and shortens long values in the middle', () => {
-    const operations = drawn(
+    const operations = buildOperations(
       [0, 'write', '日本語', null, 0, 2],
       ['東京', 'read', null, '日本語', 1, 3],
       [0, 'append', 'abcdefghijklmnopqrstuvwxyz-abcdefghijklmnopqrstuvwxyz-abcdefghijklmnopqrstuvwxyz', null, 4, 5],
@@ -82,7 +82,7 @@ describe('the picture of operations', () => {
   })
 
   it('names the key of each operation', () => {
-    expect(showOperations(drawn([0, 'write', 1, 1, 0, 2, 'x'], [1, 'read', null, 1, 1, 3, 'y']), plain)).toMatchInlineSnapshot(`
+    expect(showOperations(buildOperations([0, 'write', 1, 1, 0, 2, 'x'], [1, 'read', null, 1, 1, 3, 'y']), plain)).toMatchInlineSnapshot(`
       "process  time →
             0  ├─ x: write 1 ─┤
             1   ├─ y: read → 1 ─┤
@@ -98,7 +98,7 @@ describe('the picture of operations', () => {
   })
 
   it('leaves room to see that an operation never returned', () => {
-    expect(showOperations(drawn([0, 'write', 4, null, 0, null]), plain)).toContain('  ├─ write 4 ╌╌ ?\n')
+    expect(showOperations(buildOperations([0, 'write', 4, null, 0, null]), plain)).toContain('  ├─ write 4 ╌╌ ?\n')
   })
 
   it('is empty without operations', () => {

@@ -3,11 +3,11 @@
  * requested width and is readable without colour.
  */
 import { requireOptions } from '../../core/history-options.ts'
-import { printed, type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
+import { renderLines, type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
 import type { Operation } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
 import { type Band, type Bar, isOpen, layOut } from './picture-layout.ts'
-import { whole, wrapWhole } from './picture-text.ts'
+import { unbreakable, wrapKeepingPhrases } from './picture-text.ts'
 
 export interface OperationsOptions {
   /** The maximum width in columns; 80 by default. */
@@ -26,22 +26,22 @@ export const widthMin = 40
 /** Returns the timeline as text, or an empty string if there are no operations. */
 export function showOperations(operations: readonly Operation[], options: OperationsOptions): string {
   requireOptions('showOperations', options, { width: true, colours: true, mark: true, core: true })
-  return printed(operationRows(operations, options), options.colours)
+  return renderLines(operationRows(operations, options), options.colours)
 }
 
 /** Returns the timeline and its legend as styled lines. */
 export function operationRows(
   operations: readonly Operation[],
-  { width: asked = 80, mark = new Set(), core }: OperationsOptions,
+  { width: requestedWidth = 80, mark = new Set(), core }: OperationsOptions,
 ): StyledText[] {
   if (operations.length === 0) return []
-  const width = Math.max(asked, widthMin)
+  const width = Math.max(requestedWidth, widthMin)
   const names = new Map(
-    operations.map(({ process }) => [process, fitted(nameOf(process), Math.max(heading.length, Math.floor(width / 6)))]),
+    operations.map(({ process }) => [process, fitToColumns(nameOf(process), Math.max(heading.length, Math.floor(width / 6)))]),
   )
   const margin = Math.max(heading.length, ...[...names.values()].map(textWidth))
   const differs = operations.some(({ id }) => core !== undefined && !core.has(id))
-  const drawing: Drawing = {
+  const drawing: TimelineStyle = {
     name: (process) => names.get(process) ?? '',
     margin,
     width,
@@ -50,7 +50,7 @@ export function operationRows(
     light: (id) => differs && !mark.has(id) && core?.has(id) !== true,
     label: (operation) => operationText(operation),
   }
-  const { bands, label } = fittedBands(operations, width - margin - gap, drawing)
+  const { bands, label } = fitBands(operations, width - margin - gap, drawing)
   const rows = bands.flatMap((band, i) => [...(i === 0 ? [] : [[]]), ...bandRows(band, { ...drawing, label })])
   return [[span(`${heading.padStart(margin)}${' '.repeat(gap)}time →`, 'dim')], ...rows, ...legend(bands, drawing)]
 }
@@ -58,7 +58,7 @@ export function operationRows(
 const heading = 'process'
 const gap = 2
 
-interface Drawing {
+interface TimelineStyle {
   readonly name: (process: Operation['process']) => string
   readonly margin: number
   readonly width: number
@@ -69,11 +69,11 @@ interface Drawing {
 }
 
 /** Uses the longest labels with which the timeline fits in one band. If none fit, wraps it with labels of medium length. */
-function fittedBands(
+function fitBands(
   operations: readonly Operation[],
   columns: number,
-  { mark }: Drawing,
-): { readonly bands: Band[]; readonly label: Drawing['label'] } {
+  { mark }: TimelineStyle,
+): { readonly bands: Band[]; readonly label: TimelineStyle['label'] } {
   const longest = columns - openExtra - bandExtra
   for (const labelMax of [60, 40, 28, 20]) {
     const tried = attempt(Math.min(labelMax, longest))
@@ -81,9 +81,9 @@ function fittedBands(
   }
   return attempt(Math.min(32, longest))
 
-  function attempt(labelMax: number): { bands: Band[]; label: Drawing['label'] } {
+  function attempt(labelMax: number): { bands: Band[]; label: TimelineStyle['label'] } {
     const labels = new Map(operations.map((operation) => [operation, labelOf(operation, mark.has(operation.id), labelMax)]))
-    const label: Drawing['label'] = (operation) => labels.get(operation) ?? ''
+    const label: TimelineStyle['label'] = (operation) => labels.get(operation) ?? ''
     const bands = layOut(operations, columns, (operation) => textWidth(label(operation)) + (isOpen(operation) ? openExtra : returnedExtra))
     return { bands, label }
   }
@@ -96,38 +96,38 @@ const bandExtra = 3
 
 function labelOf(operation: Operation, marked: boolean, columns: number): string {
   const sign = marked ? '✗ ' : ''
-  return `${sign}${fitted((width) => operationText(operation, width), columns - sign.length)}`
+  return `${sign}${fitToColumns((width) => operationText(operation, width), columns - sign.length)}`
 }
 
 /** Shortens a text until it fits in `columns` columns. Wide characters take two. */
-function fitted(text: string | ((characters: number) => string), columns: number): string {
+function fitToColumns(text: string | ((characters: number) => string), columns: number): string {
   const version = typeof text === 'string' ? (characters: number) => shortened(text, characters) : text
   let characters = columns
   while (textWidth(version(characters)) > columns) characters--
   return version(characters)
 }
 
-function bandRows({ lanes, stillOpen }: Band, drawing: Drawing): StyledText[] {
+function bandRows({ lanes, stillOpen }: Band, drawing: TimelineStyle): StyledText[] {
   const { name, margin, width } = drawing
   const rows = lanes.map(({ process, bars }): StyledText => {
-    const line = [span(padded(name(process), margin), 'bold'), span(' '.repeat(gap))]
+    const line = [span(padToColumns(name(process), margin), 'bold'), span(' '.repeat(gap))]
     let column = 0
     for (const bar of bars) {
-      line.push(span(' '.repeat(bar.from - column)), span(drawn(bar, drawing), styleOf(bar, drawing)))
+      line.push(span(' '.repeat(bar.from - column)), span(drawBar(bar, drawing), styleOf(bar, drawing)))
       column = bar.to + 1
     }
     return line
   })
   if (stillOpen.length === 0) return rows
-  const texts = stillOpen.slice(0, stillOpenMax).map((operation) => whole(`${operationText(operation, 24)} (${name(operation.process)})`))
+  const texts = stillOpen.slice(0, stillOpenMax).map((operation) => unbreakable(`${operationText(operation, 24)} (${name(operation.process)})`))
   const more = stillOpen.length > stillOpenMax ? ` and ${stillOpen.length - stillOpenMax} more` : ''
-  const note = wrapWhole([span(`still open: ${texts.join(', ')}${more}`, 'dim')], { width: width - margin - gap, indent: 2, linesMax: 3 })
+  const note = wrapKeepingPhrases([span(`still open: ${texts.join(', ')}${more}`, 'dim')], { width: width - margin - gap, indent: 2, linesMax: 3 })
   return [...rows, ...note.map((line): StyledText => [span(' '.repeat(margin + gap)), ...line])]
 }
 
 const stillOpenMax = 6
 
-function drawn({ operation, from, to, begun, continues }: Bar, { heavy, label }: Drawing): string {
+function drawBar({ operation, from, to, begun, continues }: Bar, { heavy, label }: TimelineStyle): string {
   const [start, end, line, dashed] = heavy(operation.id) ? '┣┫━╍' : '├┤─╌'
   const open = isOpen(operation)
   const left = `${begun ? '…' : start}${line} ${label(operation)} `
@@ -135,12 +135,12 @@ function drawn({ operation, from, to, begun, continues }: Bar, { heavy, label }:
   return `${left}${(open ? dashed : line)?.repeat(to - from + 1 - textWidth(left) - right.length)}${right}`
 }
 
-function styleOf({ operation: { id } }: Bar, { mark, light }: Drawing): Style | undefined {
+function styleOf({ operation: { id } }: Bar, { mark, light }: TimelineStyle): Style | undefined {
   return mark.has(id) ? ['bold', 'red'] : light(id) ? 'dim' : undefined
 }
 
 /** Explains the symbols that occur in the timeline. */
-function legend(bands: readonly Band[], { mark, heavy, width }: Drawing): StyledText[] {
+function legend(bands: readonly Band[], { mark, heavy, width }: TimelineStyle): StyledText[] {
   const bars = bands.flatMap(({ lanes }) => lanes.flatMap((lane) => lane.bars))
   const signs: readonly (readonly [string, (bar: Bar) => boolean])[] = [
     ['✗ cannot be explained', ({ operation }) => mark.has(operation.id)],
@@ -149,13 +149,13 @@ function legend(bands: readonly Band[], { mark, heavy, width }: Drawing): Styled
     ['… continues in the next part', ({ continues }) => continues],
   ]
   const shown = signs.filter(([, isShown]) => bars.some(isShown)).map(([meaning]) => meaning)
-  return shown.length === 0 ? [] : [[], ...wrapWhole([span(shown.map(whole).join('   '), 'dim')], { width })]
+  return shown.length === 0 ? [] : [[], ...wrapKeepingPhrases([span(shown.map(unbreakable).join('   '), 'dim')], { width })]
 }
 
 function nameOf(process: Operation['process']): string {
   return visible(String(process))
 }
 
-function padded(text: string, columns: number): string {
+function padToColumns(text: string, columns: number): string {
   return `${' '.repeat(Math.max(0, columns - textWidth(text)))}${text}`
 }

@@ -2,14 +2,14 @@
 import { type StyledText, span, type WrapOptions, wrap } from '../../core/text/text.ts'
 
 // Marks a space at which a line must not break.
-const bond = '\u00a0'
+const noBreakSpace = '\u00a0'
 
 /** Marks a phrase so that `wrapKeepingPhrases` breaks it only if it is wider than a line. */
-export function whole(text: string): string {
-  return text.replaceAll(' ', bond)
+export function unbreakable(text: string): string {
+  return text.replaceAll(' ', noBreakSpace)
 }
 
 /** Wraps text, then restores the spaces that `unbreakable` replaced. */
-export function wrapWhole(text: StyledText, options: WrapOptions): StyledText[] {
-  return wrap(text, options).map((line) => line.map(({ text: piece, style }) => span(piece.replaceAll(bond, ' '), style)))
+export function wrapKeepingPhrases(text: StyledText, options: WrapOptions): StyledText[] {
+  return wrap(text, options).map((line) => line.map(({ text: piece, style }) => span(piece.replaceAll(noBreakSpace, ' '), style)))
 }

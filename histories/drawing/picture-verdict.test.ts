@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { LevelName } from '../../properties/index.ts'
 import { verdictText } from './picture-verdict.ts'
 
-const said = (level: LevelName): string[] =>
+const verdictLines = (level: LevelName): string[] =>
   (['holds', 'violated', 'unknown', 'inapplicable'] as const).map((verdict) => {
     const { sign, text } = verdictText({ level, verdict })
     return `${sign} ${text}`
@@ -10,17 +10,17 @@ const said = (level: LevelName): string[] =>
 
 describe('a verdict', () => {
   it('uses the adjective of a level that has one', () => {
-    expect(said('linearizable')).toEqual([
+    expect(verdictLines('linearizable')).toEqual([
       '✓ linearizable',
       '✗ not linearizable',
       '? unknown whether linearizable',
       '– linearizable: not applicable',
     ])
-    expect(said('causal')[1]).toBe('✗ not causally consistent')
+    expect(verdictLines('causal')[1]).toBe('✗ not causally consistent')
   })
 
   it('uses the name of a level that has no adjective', () => {
-    expect(said('read-your-writes')).toEqual([
+    expect(verdictLines('read-your-writes')).toEqual([
       '✓ read-your-writes holds',
       '✗ read-your-writes is violated',
       '? unknown whether read-your-writes holds',

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { textWidth } from '../../core/text/text.ts'
 import type { Decision, HistoryJudgement, Violated } from '../../properties/index.ts'
-import { arbitraryOperations, drawn } from '../testing/pictured.ts'
+import { arbitraryOperations, buildOperations } from '../testing/pictured.ts'
 import { showJudgement } from './show-history.ts'
 
-const operations = drawn(
+const operations = buildOperations(
   [0, 'write', 1, 1, 0, 3, 'x'],
   [1, 'read', null, 1, 1, 2, 'x'],
   [2, 'write', 4, 4, 4, null, 'x'],
@@ -163,7 +163,7 @@ describe('showJudgement', () => {
   })
 
   it('includes the failing operation when the conflict is too large to draw', () => {
-    const core = drawn(...Array.from({ length: 300 }, (_, i) => [i % 4, 'write', i, i, 2 * i, 2 * i + 5] as const))
+    const core = buildOperations(...Array.from({ length: 300 }, (_, i) => [i % 4, 'write', i, i, 2 * i, 2 * i + 5] as const))
     const text = showJudgement(judgement({ ...violated, core, failing: core[100] ?? null }), plain)
     expect(text).toContain('40 of the 300 operations of the conflict:')
     expect(text).toMatch(/✗ write 100 /)

@@ -7,13 +7,13 @@ import { match } from 'ts-pattern'
 import { sortBy } from '../../core/collections.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { keyOf, showValue } from '../../core/value.ts'
 import { isResourceLimit } from '../../properties/decision.ts'
 import type { HistoryJudgement, Holds, Operation, Unknown, Violated } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
 import { operationRows, widthMin } from './picture-operations.ts'
-import { whole, wrapWhole } from './picture-text.ts'
+import { unbreakable, wrapKeepingPhrases } from './picture-text.ts'
 import { verdictText } from './picture-verdict.ts'
 
 export { type OperationsOptions, showOperations } from './picture-operations.ts'
@@ -47,7 +47,7 @@ export function showJudgement(judgement: HistoryJudgement, options: JudgementOpt
     .with({ verdict: 'unknown' }, (unknown) => unknownLines(unknown, width, options.hint))
     .with({ verdict: 'inapplicable' }, ({ reason }) => paragraph([span(reason)], width))
     .exhaustive()
-  return printed([...headline(judgement, width, options.file), ...evidence], options.colours)
+  return renderLines([...headline(judgement, width, options.file), ...evidence], options.colours)
 }
 
 /** The most operations in one timeline; more would be unreadable. */
@@ -61,9 +61,9 @@ const indent = 2
 function headline(judgement: HistoryJudgement, width: number, file: string | undefined): StyledText[] {
   const { model, operations, algorithm, seconds } = judgement
   const { sign, text, style } = verdictText(judgement)
-  const facts = [model, plural(operations, 'operation'), ...keyFact(judgement), algorithm, elapsed(seconds)]
+  const facts = [model, plural(operations, 'operation'), ...keyFact(judgement), algorithm, formatElapsed(seconds)]
   const title = [span(`${sign} ${visible(text)}`, style), span(file === undefined ? '' : `: ${visible(file)}`)]
-  return [...wrap(title, { width, indent }), ...paragraph([span(facts.map(whole).join(' · '), 'dim')], width)]
+  return [...wrap(title, { width, indent }), ...paragraph([span(facts.map(unbreakable).join(' · '), 'dim')], width)]
 }
 
 function keyFact({ objects, key }: HistoryJudgement): string[] {
@@ -74,9 +74,9 @@ function keyFact({ objects, key }: HistoryJudgement): string[] {
 function holdsLines({ witness, note }: Holds, width: number): StyledText[] {
   const lines = note === undefined ? [] : paragraph([span(note)], width)
   if (witness === null || witness.length === 0) return lines
-  const texts = witness.slice(0, witnessShown).map((operation) => whole(operationText(operation, 30)))
+  const texts = witness.slice(0, witnessShown).map((operation) => unbreakable(operationText(operation, 30)))
   const order =
-    witness.length > witnessShown ? `${texts.join(', ')}, … ${whole(`(${plural(witness.length, 'operation')})`)}` : texts.join(', ')
+    witness.length > witnessShown ? `${texts.join(', ')}, … ${unbreakable(`(${plural(witness.length, 'operation')})`)}` : texts.join(', ')
   return [...lines, ...paragraph([span('explaining order: ', 'dim'), span(order)], width)]
 }
 
@@ -100,47 +100,47 @@ function violatedLines(
 ): StyledText[] {
   const { sentence, states = [], longest } = violated
   const { width } = options
-  const why = span(operationsWhole(visible(sentence), violated), 'bold')
-  const lines = [[], ...wrapWhole([why], { width, linesMax: 12 }), ...picture(violated, judgement, options)]
+  const why = span(keepOperationsUnbroken(visible(sentence), violated), 'bold')
+  const lines = [[], ...wrapKeepingPhrases([why], { width, linesMax: 12 }), ...drawConflict(violated, judgement, options)]
   const ending: StyledText[] = []
   if (states.length > 0) {
-    const possible = states.map((state) => whole(shortened(visible(state), 60))).join(', ')
-    ending.push(...wrapWhole([span('States possible at that point: ', 'dim'), span(possible)], { width, indent, linesMax: 6 }))
+    const possible = states.map((state) => unbreakable(shortened(visible(state), 60))).join(', ')
+    ending.push(...wrapKeepingPhrases([span('States possible at that point: ', 'dim'), span(possible)], { width, indent, linesMax: 6 }))
   }
-  if (longest !== undefined) ending.push(...wrapWhole(longestText(longest, judgement), { width, indent, linesMax: 6 }))
+  if (longest !== undefined) ending.push(...wrapKeepingPhrases(longestText(longest, judgement), { width, indent, linesMax: 6 }))
   return ending.length === 0 ? lines : [...lines, [], ...ending]
 }
 
 /** Marks the operations that the sentence mentions as unbreakable. */
-function operationsWhole(sentence: string, { core, failing, longest = [] }: Violated): string {
+function keepOperationsUnbroken(sentence: string, { core, failing, longest = [] }: Violated): string {
   const operations = [...(failing === null ? [] : [failing]), ...core.slice(0, drawnMax), ...longest.slice(-longestShown)]
   const texts = operations.map((operation) => operationText({ ...operation, key: undefined }))
-  return texts.reduce((text, name) => text.replaceAll(name, whole(name)), sentence)
+  return texts.reduce((text, name) => text.replaceAll(name, unbreakable(name)), sentence)
 }
 
-function picture(
+function drawConflict(
   { core, failing }: Violated,
   judgement: HistoryJudgement,
   options: JudgementOptions & { readonly width: number },
 ): StyledText[] {
-  const matter = failing === null || core.some(({ id }) => id === failing.id) ? core : [...core, failing]
-  if (matter.length === 0) return []
+  const conflict = failing === null || core.some(({ id }) => id === failing.id) ? core : [...core, failing]
+  if (conflict.length === 0) return []
   const around = withoutOtherKeys(options.operations ?? [], judgement)
-  const wanted = around.length > 0 && around.length <= contextMax ? union(around, matter) : matter
-  const drawn = lastOf(wanted, failing)
+  const wanted = around.length > 0 && around.length <= contextMax ? union(around, conflict) : conflict
+  const drawn = selectDrawn(wanted, failing)
   const caption =
     drawn.length < wanted.length
-      ? `${drawn.length} of the ${plural(matter.length, 'operation')} of the conflict:`
-      : wanted.length > matter.length || matter.length === judgement.operations
+      ? `${drawn.length} of the ${plural(conflict.length, 'operation')} of the conflict:`
+      : wanted.length > conflict.length || conflict.length === judgement.operations
         ? null
-        : `the conflict, ${matter.length} of ${plural(judgement.operations, 'operation')}:`
+        : `the conflict, ${conflict.length} of ${plural(judgement.operations, 'operation')}:`
   const { key } = judgement
   // The headline already names the key.
   const plain = key === undefined ? drawn : drawn.map((operation) => ({ ...operation, key: undefined }))
   const rows = operationRows(plain, {
     width: options.width,
     colours: options.colours,
-    core: new Set(matter.map(({ id }) => id)),
+    core: new Set(conflict.map(({ id }) => id)),
     ...(failing === null ? {} : { mark: new Set([failing.id]) }),
   })
   return [[], ...(caption === null ? [] : wrap([span(caption, 'dim')], { width: options.width })), ...rows]
@@ -158,7 +158,7 @@ function union(operations: readonly Operation[], others: readonly Operation[]): 
 }
 
 /** Selects up to `drawnMax` operations in call order: the last ones that were called before the failing one returned. */
-function lastOf(operations: readonly Operation[], failing: Operation | null): readonly Operation[] {
+function selectDrawn(operations: readonly Operation[], failing: Operation | null): readonly Operation[] {
   const sorted = sortBy(operations, ({ call }) => call)
   const at = failing === null ? sorted.length : sorted.findIndex(({ id }) => id === failing.id)
   const called = sorted.filter(({ call }) => failing === null || call < failing.return).length
@@ -171,19 +171,19 @@ function longestText(longest: readonly Operation[], { level, key }: HistoryJudge
   if (longest.length === 0) return [span(`The longest ${noun} found is empty.`, 'dim')]
   const texts = longest
     .slice(-longestShown)
-    .map((operation) => whole(operationText(key === undefined ? operation : { ...operation, key: undefined }, 30)))
+    .map((operation) => unbreakable(operationText(key === undefined ? operation : { ...operation, key: undefined }, 30)))
   const order = `${longest.length > longestShown ? '…, ' : ''}${texts.join(', ')}`
-  return [span(`The longest ${noun} found: `, 'dim'), span(order), span(` ${whole(`(${plural(longest.length, 'operation')})`)}`, 'dim')]
+  return [span(`The longest ${noun} found: `, 'dim'), span(order), span(` ${unbreakable(`(${plural(longest.length, 'operation')})`)}`, 'dim')]
 }
 
 /** Indents and wraps text under the headline, and escapes control characters. */
 function paragraph(text: StyledText, width: number): StyledText[] {
   const escaped = text.map(({ text: piece, style }) => span(visible(piece), style))
-  return wrapWhole(escaped, { width: width - indent, linesMax: 8 }).map((line) => [span(' '.repeat(indent)), ...line])
+  return wrapKeepingPhrases(escaped, { width: width - indent, linesMax: 8 }).map((line) => [span(' '.repeat(indent)), ...line])
 }
 
 /** Formats a duration as `3.2 ms`, `0.02 s` or `34.0 s`. */
-function elapsed(seconds: number): string {
+function formatElapsed(seconds: number): string {
   if (seconds < 0.01) return `${(seconds * 1000).toFixed(1)} ms`
   return `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`
 }

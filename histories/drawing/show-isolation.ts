@@ -1,7 +1,7 @@
 /** Formats isolation verdicts: one level with its proof, or a table of levels with proofs for the weakest violated ones. */
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
-import { shortTime } from '../../core/text/quantities.ts'
-import { printed, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { formatShortDuration } from '../../core/text/quantities.ts'
+import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import type { IsolationJudgement, LevelJudgement, Story } from '../../properties/index.ts'
 import { explanationText, storyOf } from '../../properties/isolation/evidence/explain.ts'
 import { storyOfLevel } from '../../properties/isolation/evidence/story-of-level.ts'
@@ -27,8 +27,8 @@ const textOptionNames: OptionNames<IsolationTextOptions> = { file: true, model: 
 export function showIsolation(judgement: IsolationJudgement, options: IsolationTextOptions): string {
   requireOptions('showIsolation', options, textOptionNames)
   const [only] = judgement.levels
-  if (only && judgement.levels.length === 1) return oneLevel(judgement, only, options)
-  return allLevels(judgement, options)
+  if (only && judgement.levels.length === 1) return showSingleLevel(judgement, only, options)
+  return showLevelTable(judgement, options)
 }
 
 /** Lists the anomalies that were found, with a proof of the first of each kind. */
@@ -38,13 +38,13 @@ export function showAnomalies(judgement: IsolationJudgement, options: IsolationT
   const { anomalies, counts, facts, anomaliesLimit } = judgement
   const stopped = anomaliesLimit === null ? '' : ` before the ${anomaliesLimit} limit`
   const named = [...new Map([...anomalies].reverse().map((anomaly) => [anomaly.name, anomaly])).values()].reverse()
-  if (named.length === 0) return printed([[], [span(`no anomaly found${stopped}`, stopped ? 'yellow' : 'green')]], colours)
+  if (named.length === 0) return renderLines([[], [span(`no anomaly found${stopped}`, stopped ? 'yellow' : 'green')]], colours)
   const counted = named.map(({ name }) => {
     const count = counts.get(name) ?? 1
     return count === 1 ? name : `${name} (${count.toLocaleString('en-US')})`
   })
-  const stories = named.flatMap((anomaly) => proof(storyOf(anomaly, facts), width))
-  return printed(
+  const stories = named.flatMap((anomaly) => proofLines(storyOf(anomaly, facts), width))
+  return renderLines(
     [[], ...wrap([span(`anomalies${stopped && ` found${stopped}`}: ${counted.join(', ')}`, 'bold')], { width, indent: 2 }), ...stories],
     colours,
   )
@@ -57,13 +57,13 @@ export function isolationReason(judgement: IsolationJudgement): string {
   return story === null || story === undefined ? '' : story.explanation.title
 }
 
-function oneLevel(
+function showSingleLevel(
   judgement: IsolationJudgement,
   level: LevelJudgement,
   { file, model, width = 80, colours, hint }: IsolationTextOptions,
 ): string {
   const { sign, text: verdict, style } = verdictText(level)
-  const facts = [model, transactionsText(judgement), level.algorithm, shortTime(judgement.seconds)].join(' · ')
+  const facts = [model, transactionsText(judgement), level.algorithm, formatShortDuration(judgement.seconds)].join(' · ')
   const head = [
     ...wrap([span(`${sign} ${verdict}`, style), span(file === undefined ? '' : `: ${visible(file)}`)], { width, indent: 2 }),
     ...wrap([span(`  ${facts}`, 'dim')], { width, indent: 2 }),
@@ -72,7 +72,7 @@ function oneLevel(
   const { because } = level
   const rest: StyledText[] =
     story !== null
-      ? proof(story, width)
+      ? proofLines(story, width)
       : because.kind === 'limit'
         ? wrap([span(`  stopped by the ${because.limit} limit: ${because.reached}${hint === undefined ? '' : `; hint: ${hint}`}`)], {
             width,
@@ -81,14 +81,14 @@ function oneLevel(
         : because.kind === 'inapplicable'
           ? wrap([span(`  ${because.reason}`)], { width, indent: 2 })
           : []
-  return printed([...head, ...rest], colours)
+  return renderLines([...head, ...rest], colours)
 }
 
 const columns: readonly LevelOrder[] = ['none', 'session', 'real-time']
 const columnNames: Readonly<Record<LevelOrder, string>> = { none: 'plain', session: 'session', 'real-time': 'real time' }
 const columnWidth = 11
 
-function allLevels(judgement: IsolationJudgement, { file, model, width = 80, colours }: IsolationTextOptions): string {
+function showLevelTable(judgement: IsolationJudgement, { file, model, width = 80, colours }: IsolationTextOptions): string {
   const { levels, weakest, strongest } = judgement
   const nameWidth = Math.max(...levelBases.map((base) => base.length)) + 2
   const title = [
@@ -100,14 +100,14 @@ function allLevels(judgement: IsolationJudgement, { file, model, width = 80, col
     .reverse()
     .map((base): StyledText => [span(base.padEnd(nameWidth)), ...columns.map((order) => cell(levels, base, order))])
   const shown = levels.filter(({ level, because }) => weakest.includes(level) && because.kind !== 'implied')
-  const stories = distinct(shown.flatMap((level) => storyOfLevel(level, judgement) ?? []))
+  const stories = distinctStories(shown.flatMap((level) => storyOfLevel(level, judgement) ?? []))
   const limits = levels.flatMap(({ level, because }) =>
     because.kind === 'limit'
       ? wrap([span(`? ${level}: stopped by the ${because.limit} limit: ${because.reached}`)], { width, indent: 2 })
       : [],
   )
   const reasons = new Set(levels.flatMap(({ verdict, because }) => (verdict === 'unknown' && 'reason' in because ? [because.reason] : [])))
-  return printed(
+  return renderLines(
     [
       ...wrap(title, { width, indent: 2 }),
       [],
@@ -118,7 +118,7 @@ function allLevels(judgement: IsolationJudgement, { file, model, width = 80, col
       ...wrap([span(`weakest violated: ${weakest.join(', ') || 'none'}`)], { width, indent: 2 }),
       ...limits,
       ...[...reasons].flatMap((reason) => wrap([span(`? ${reason}`)], { width, indent: 2 })),
-      ...stories.flatMap((story) => proof(story, width)),
+      ...stories.flatMap((story) => proofLines(story, width)),
     ],
     colours,
   )
@@ -139,12 +139,12 @@ function cell(levels: readonly LevelJudgement[], base: LevelBase, order: LevelOr
   return span(sign.padEnd(columnWidth), style as Style)
 }
 
-function proof(story: Story, width: number): StyledText[] {
+function proofLines(story: Story, width: number): StyledText[] {
   const [title = '', ...lines] = explanationText(story.explanation, width)
   return [[], [span(title, 'bold')], ...lines.map((line): StyledText => [span(visible(line))])]
 }
 
-function distinct(stories: readonly Story[]): Story[] {
+function distinctStories(stories: readonly Story[]): Story[] {
   return [...new Map(stories.map((story) => [explanationText(story.explanation, 80).join('\n'), story])).values()]
 }
 

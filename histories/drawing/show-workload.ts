@@ -1,7 +1,7 @@
 /** Formats the verdict on a workload, with the explanation and the events of each finding. */
 import { requireOptions } from '../../core/history-options.ts'
-import { shortTime } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { formatShortDuration } from '../../core/text/quantities.ts'
+import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { showValue } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadDecision, WorkloadFinding, WorkloadName } from '../../properties/index.ts'
 import { processName } from '../../properties/operation-text.ts'
@@ -34,7 +34,7 @@ export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOption
   const { model, history, decision, seconds } = judged
   const { verdict, findings, counts, operations, note } = decision
   const { sign, text, style } = verdictText({ level: workloadLevel(model), verdict })
-  const facts = [model, `${operations.toLocaleString('en-US')} ${operations === 1 ? 'operation' : 'operations'}`, shortTime(seconds)]
+  const facts = [model, `${operations.toLocaleString('en-US')} ${operations === 1 ? 'operation' : 'operations'}`, formatShortDuration(seconds)]
   const names = [...new Set(findings.map(({ name }) => name))]
   const others = [...counts].filter(([name]) => !names.includes(name)).map(([name, count]) => `${name} ${count.toLocaleString('en-US')}`)
   const lines: StyledText[] = [
@@ -42,7 +42,7 @@ export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOption
     ...wrap([span(`  ${facts.join(' · ')}`, 'dim')], { width, indent: 2 }),
     ...wrap([span(`  ${visible(note)}`)], { width, indent: 2 }),
     ...names.flatMap((name) =>
-      ofName(
+      findingGroupLines(
         findings.filter((finding) => finding.name === name),
         counts.get(name) ?? 1,
         history,
@@ -51,7 +51,7 @@ export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOption
     ),
     ...(others.length === 0 ? [] : [[], ...wrap([span(`also counted, but not violations: ${others.join(', ')}`)], { width, indent: 2 })]),
   ]
-  return printed(lines, colours)
+  return renderLines(lines, colours)
 }
 
 /** Returns the phrase that stands for the level in a workload's verdict. */
@@ -59,7 +59,7 @@ export function workloadLevel(model: WorkloadName): string {
   return `the ${model} invariant`
 }
 
-function ofName(findings: readonly WorkloadFinding[], count: number, history: readonly HistoryEvent<Value>[], width: number): StyledText[] {
+function findingGroupLines(findings: readonly WorkloadFinding[], count: number, history: readonly HistoryEvent<Value>[], width: number): StyledText[] {
   const [{ name, violates }] = findings as [WorkloadFinding]
   const times = count === 1 ? '' : ` (${count.toLocaleString('en-US')})`
   const rulesOut = violates.length === 0 ? '' : `, which rules out ${violates.join(', ')} and all levels above`
@@ -68,12 +68,12 @@ function ofName(findings: readonly WorkloadFinding[], count: number, history: re
   return [
     [],
     ...wrap([span(`${name}${times}`, 'bold'), span(rulesOut)], { width, indent: 2 }),
-    ...shown.flatMap((finding, i) => [...(i === 0 ? [] : [[]]), ...proof(finding, history, width)]),
+    ...shown.flatMap((finding, i) => [...(i === 0 ? [] : [[]]), ...findingLines(finding, history, width)]),
     ...(rest === 0 ? [] : [[], ...wrap([span(`${rest} more ${rest === 1 ? 'is' : 'are'} listed by --json`, 'dim')], { width })]),
   ]
 }
 
-function proof({ sentence, events }: WorkloadFinding, history: readonly HistoryEvent<Value>[], width: number): StyledText[] {
+function findingLines({ sentence, events }: WorkloadFinding, history: readonly HistoryEvent<Value>[], width: number): StyledText[] {
   const text = `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`
   const digits = Math.max(...events.map((event) => String(event).length))
   return [
@@ -87,8 +87,8 @@ function proof({ sentence, events }: WorkloadFinding, history: readonly HistoryE
 
 /** `process 3 ok read [1 2]` */
 export function eventText({ process, type, f, value, key }: HistoryEvent<Value>): string {
-  const said = value === null ? '' : ` ${showValue(value, valueMax)}`
-  return `${processName(process)} ${type} ${f}${key === undefined ? '' : ` of ${showValue(key)}`}${said}`
+  const valueText = value === null ? '' : ` ${showValue(value, valueMax)}`
+  return `${processName(process)} ${type} ${f}${key === undefined ? '' : ` of ${showValue(key)}`}${valueText}`
 }
 
 /** Values, such as large sets, are truncated to this many characters. */

@@ -4,7 +4,7 @@
  * 2025).
  */
 import { committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
-import { scalarOf } from './container-names.ts'
+import { parseScalar } from './container-names.ts'
 import type { RawEvent } from './raw-event.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
@@ -23,7 +23,7 @@ export function* awditEvents(source: TextSource): Generator<RawEvent, void, unde
     if (match !== null) {
       const [, f, key = '', value = ''] = match
       if (steps.length === 0) first = number
-      steps.push([f as 'r' | 'w', scalarOf(key), scalarOf(value)])
+      steps.push([f as 'r' | 'w', parseScalar(key), parseScalar(value)])
       continue
     }
     const text = line.trim()

@@ -12,7 +12,7 @@ export function modelOfObject(object: string): string {
   }
 }
 
-const everywhere: Readonly<Record<string, string>> = {
+const commonAliases: Readonly<Record<string, string>> = {
   enq: 'enqueue',
   deq: 'dequeue',
   push_front: 'push-front',
@@ -23,7 +23,7 @@ const everywhere: Readonly<Record<string, string>> = {
   peek_back: 'peek-back',
 }
 
-const byModel: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const aliasesByModel: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   queue: { add: 'enqueue', offer: 'enqueue', put: 'enqueue', remove: 'dequeue', poll: 'dequeue', take: 'dequeue' },
   stack: { add: 'push', remove: 'pop' },
   set: { add: 'insert', delete: 'remove' },
@@ -32,13 +32,13 @@ const byModel: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 /** Returns the operation name for a method. Unknown methods are passed through. */
 export function operationOfMethod(method: string, model: string | null): string {
-  const inModel = model === null ? undefined : byModel[model]
+  const inModel = model === null ? undefined : aliasesByModel[model]
   if (inModel !== undefined && Object.hasOwn(inModel, method)) return inModel[method] as string
-  return Object.hasOwn(everywhere, method) ? (everywhere[method] as string) : method
+  return Object.hasOwn(commonAliases, method) ? (commonAliases[method] as string) : method
 }
 
 /** Parses an integer of any size. Returns any other text unchanged. */
-export function scalarOf(text: string): number | bigint | string {
+export function parseScalar(text: string): number | bigint | string {
   if (!/^-?\d+$/.test(text)) return text
   const value = Number(text)
   return Number.isSafeInteger(value) ? value : BigInt(text)

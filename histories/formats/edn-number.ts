@@ -9,8 +9,8 @@ const decimal = /^[+-]?(?:0|[1-9]\d*)(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/
  * Parses a number token. Integers keep every digit, and a ratio such as `1/3` stays text. Returns null if the token is invalid or overflows
  * a double.
  */
-export function ednNumber(token: string): Value {
-  if (decimalInteger.test(token)) return integer(BigInt(token.replace(/^\+|N$/g, '')))
+export function parseEdnNumber(token: string): Value {
+  if (decimalInteger.test(token)) return narrowInteger(BigInt(token.replace(/^\+|N$/g, '')))
   if (decimal.test(token)) {
     const value = Number(token.replace('M', ''))
     return Number.isFinite(value) ? value : null
@@ -24,10 +24,10 @@ export function ednNumber(token: string): Value {
     if (weight >= base) return null
     value = value * base + weight
   }
-  return digits === '' ? null : integer(sign === '-' ? -value : value)
+  return digits === '' ? null : narrowInteger(sign === '-' ? -value : value)
 }
 
-function integer(value: bigint): number | bigint {
+function narrowInteger(value: bigint): number | bigint {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : value
 }

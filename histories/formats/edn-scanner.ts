@@ -15,9 +15,9 @@ export const closers: Readonly<Record<number, number>> = { 40: 41, 91: 93, 123: 
 const isSpace = 1
 const isDelimiter = 2
 /** The class of each ASCII character: whitespace, delimiter, or 0 for a part of a token. */
-export const kinds: Uint8Array = new Uint8Array(128)
-for (const space of ' \t\n\v\f\r,') kinds[space.charCodeAt(0)] = isSpace
-for (const delimiter of '()[]{}";') kinds[delimiter.charCodeAt(0)] = isDelimiter
+export const characterClasses: Uint8Array = new Uint8Array(128)
+for (const space of ' \t\n\v\f\r,') characterClasses[space.charCodeAt(0)] = isSpace
+for (const delimiter of '()[]{}";') characterClasses[delimiter.charCodeAt(0)] = isDelimiter
 
 /**
  * Scans the buffered text of a source, starting at `pos`. Any method may throw `needMore` at the end of the buffer, so callers must wrap
@@ -55,21 +55,21 @@ export abstract class EdnScanner {
     for (;;) {
       const code = this.code()
       if (code > comma && code !== semicolon && code !== caret) return
-      if (kinds[code] === isSpace) this.pos++
-      else if (code === semicolon) this.#comment()
+      if (characterClasses[code] === isSpace) this.pos++
+      else if (code === semicolon) this.#skipComment()
       else if (code === caret || (code === hash && this.codeAt(this.pos + 1) === underscore)) {
         this.pos += code === caret ? 1 : 2
-        this.pass()
+        this.skipValue()
       } else return
     }
   }
 
   /** Skips one value without building it. */
-  pass(): void {
+  skipValue(): void {
     const open: number[] = []
     for (;;) {
       this.skip()
-      this.tag()
+      this.skipTags()
       const code = this.code()
       const closer = closers[code]
       if (closer !== undefined) {
@@ -81,12 +81,12 @@ export abstract class EdnScanner {
         this.pos++
         continue
       }
-      if (code === quote) this.passString()
+      if (code === quote) this.skipString()
       else if (code === backslash) this.characterName()
       else if (code >= 0 && code === open.at(-1)) {
         open.pop()
         this.pos++
-      } else if (code < 0 || kinds[code] === isDelimiter) {
+      } else if (code < 0 || characterClasses[code] === isDelimiter) {
         this.unexpected(open.length === 0 ? 'a value' : String.fromCharCode(open.at(-1) as number))
       } else this.token()
       if (open.length === 0) return
@@ -94,7 +94,7 @@ export abstract class EdnScanner {
   }
 
   /** Skips any tags, such as `#inst`, at the current position. */
-  tag(): void {
+  skipTags(): void {
     while (this.code() === hash) {
       const next = this.codeAt(this.pos + 1)
       // Sets, `##Inf`, `#'name`, `#"..."` and `#(...)` are not tags.
@@ -108,7 +108,7 @@ export abstract class EdnScanner {
   unexpected(expected: string): never {
     const code = this.code()
     if (code < 0) this.fail(`the file ends, expected ${expected}; it may be truncated`)
-    const end = kinds[code] === isDelimiter ? this.pos + 1 : this.tokenEnd(this.pos + 1)
+    const end = characterClasses[code] === isDelimiter ? this.pos + 1 : this.tokenEnd(this.pos + 1)
     this.fail(`found ${quoted(this.text.slice(this.pos, end))}, expected ${expected}`)
   }
 
@@ -132,7 +132,7 @@ export abstract class EdnScanner {
     let end = from
     while (end < text.length) {
       const code = text.charCodeAt(end)
-      if (code < 128 && kinds[code] !== 0) return end
+      if (code < 128 && characterClasses[code] !== 0) return end
       end++
     }
     if (!this.source.ended) throw needMore
@@ -147,7 +147,7 @@ export abstract class EdnScanner {
     return this.text.slice(start, this.pos)
   }
 
-  protected passString(): void {
+  protected skipString(): void {
     for (let at = this.pos + 1; at < this.text.length; at++) {
       const code = this.text.charCodeAt(at)
       if (code === backslash) at++
@@ -156,10 +156,10 @@ export abstract class EdnScanner {
         return
       }
     }
-    this.unendedString()
+    this.failUnterminatedString()
   }
 
-  protected unendedString(): never {
+  protected failUnterminatedString(): never {
     if (!this.source.ended) throw needMore
     this.fail('the file ends inside the string that starts here, expected "; it may be truncated')
   }
@@ -170,7 +170,7 @@ export abstract class EdnScanner {
     return next === 40 || next === 123 || next === quote
   }
 
-  #comment(): void {
+  #skipComment(): void {
     const end = this.text.indexOf('\n', this.pos)
     if (end < 0 && !this.source.ended) throw needMore
     this.pos = end < 0 ? this.text.length : end + 1

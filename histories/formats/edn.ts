@@ -7,8 +7,8 @@
 import { sortBy } from '../../core/collections.ts'
 import { keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
-import { ednNumber } from './edn-number.ts'
-import { apostrophe, backslash, closers, colon, EdnScanner, hash, kinds, quote } from './edn-scanner.ts'
+import { parseEdnNumber } from './edn-number.ts'
+import { apostrophe, backslash, closers, colon, EdnScanner, hash, characterClasses, quote } from './edn-scanner.ts'
 import { needMore, quoted } from './text-source.ts'
 
 /** Deeper nesting is rejected, so that recursion over a value cannot overflow the stack. */
@@ -83,7 +83,7 @@ export class EdnReader extends EdnScanner {
       value = value * 10 + digit
     }
     const code = this.codeAt(end)
-    const isPlain = end - start <= 15 && (end === text.length || (code < 128 && kinds[code] !== 0))
+    const isPlain = end - start <= 15 && (end === text.length || (code < 128 && characterClasses[code] !== 0))
     if (!isPlain || (end - start > 1 && text.charCodeAt(start) === 48)) return this.#anyNumber()
     this.pos = end
     return value
@@ -92,7 +92,7 @@ export class EdnReader extends EdnScanner {
   #anyNumber(): Value {
     const start = this.pos
     const token = this.token()
-    return ednNumber(token) ?? this.fail(`found ${quoted(token)}, expected a number that a double can hold, or an integer`, start)
+    return parseEdnNumber(token) ?? this.fail(`found ${quoted(token)}, expected a number that a double can hold, or an integer`, start)
   }
 
   #symbol(code: number): Value {
@@ -132,7 +132,7 @@ export class EdnReader extends EdnScanner {
       at += 1 + hex.length
       from = at + 1
     }
-    return this.unendedString()
+    return this.failUnterminatedString()
   }
 
   #character(): string {
@@ -152,7 +152,7 @@ export class EdnReader extends EdnScanner {
       this.skip()
       const code = this.code()
       if (code === closer) break
-      if (code < 0) this.#unclosed(start, closer)
+      if (code < 0) this.#failUnclosed(start, closer)
       values.push(this.value())
     }
     this.pos++
@@ -170,7 +170,7 @@ export class EdnReader extends EdnScanner {
       this.skip()
       const code = this.code()
       if (code === 125) break
-      if (code < 0) this.#unclosed(start, 125)
+      if (code < 0) this.#failUnclosed(start, 125)
       const at = this.pos
       const name = this.name()
       const isString = code === quote
@@ -180,10 +180,10 @@ export class EdnReader extends EdnScanner {
         // If the string key "a" or "1" collides with `:a` or 1, the string keeps its quotes, in either order.
         const exact = JSON.stringify(key)
         if (isString) key = exact
-        else set(entries, exact, entries[key] as Value)
+        else setOwnProperty(entries, exact, entries[key] as Value)
       }
       if (isString) strings.add(key)
-      set(entries, key, this.value())
+      setOwnProperty(entries, key, this.value())
     }
     this.pos++
     this.#depth--
@@ -200,7 +200,7 @@ export class EdnReader extends EdnScanner {
       return this.#pattern()
     }
     const start = this.pos
-    this.tag()
+    this.skipTags()
     if (this.pos === start) return this.unexpected('a value')
     return this.value()
   }
@@ -208,7 +208,7 @@ export class EdnReader extends EdnScanner {
   /** Reads a regular expression literal, leaving its backslashes as they are. */
   #pattern(): string {
     const start = this.pos
-    this.passString()
+    this.skipString()
     return this.text.slice(start + 1, this.pos - 1)
   }
 
@@ -216,13 +216,13 @@ export class EdnReader extends EdnScanner {
     if (++this.#depth > nestingMax) this.fail(`found values nested more than ${nestingMax} levels deep, expected plain data`, start)
   }
 
-  #unclosed(start: number, closer: number): never {
+  #failUnclosed(start: number, closer: number): never {
     this.fail(`the file ends inside what starts here, expected ${String.fromCharCode(closer)}; it may be truncated`, start)
   }
 }
 
 /** Sets an own property, even if the key is `__proto__`. */
-function set(record: { [key: string]: Value }, key: string, value: Value): void {
+function setOwnProperty(record: { [key: string]: Value }, key: string, value: Value): void {
   if (key === '__proto__') Object.defineProperty(record, key, { value, writable: true, enumerable: true, configurable: true })
   else record[key] = value
 }

@@ -4,7 +4,7 @@ import { distance } from 'fastest-levenshtein'
 export type Field = 'process' | 'type' | 'f' | 'value' | 'time' | 'key'
 
 /** Synonyms, in lower case and without hyphens or underscores. */
-const otherNames: Readonly<Record<Field, readonly string[]>> = {
+const synonyms: Readonly<Record<Field, readonly string[]>> = {
   process: ['client', 'clientid', 'processid', 'pid', 'thread', 'worker'],
   type: ['kind', 'phase', 'status', 'event'],
   f: ['fn', 'func', 'function', 'op', 'operation', 'method', 'command', 'action'],
@@ -13,22 +13,22 @@ const otherNames: Readonly<Record<Field, readonly string[]>> = {
   key: ['k'],
 }
 
-const known = new Map<string, Field | null>()
+const suggestionCache = new Map<string, Field | null>()
 /** Bounds the cache, in case every event has a new field name. */
-const knownMax = 1000
+const cacheLimit = 1000
 
 /** Returns the standard field that a name probably stands for. Returns null if there is none, or the name is itself standard. */
-export function fieldMeant(name: string): Field | null {
-  const seen = known.get(name)
-  if (seen !== undefined) return seen
-  const meant = Object.hasOwn(otherNames, name) ? null : guessed(name.toLowerCase().replace(/[-_]/g, ''))
-  if (known.size < knownMax) known.set(name, meant)
-  return meant
+export function suggestField(name: string): Field | null {
+  const cached = suggestionCache.get(name)
+  if (cached !== undefined) return cached
+  const field = Object.hasOwn(synonyms, name) ? null : findSimilarField(name.toLowerCase().replace(/[-_]/g, ''))
+  if (suggestionCache.size < cacheLimit) suggestionCache.set(name, field)
+  return field
 }
 
-function guessed(name: string): Field | null {
-  const fields = Object.keys(otherNames) as Field[]
-  return fields.find((field) => field === name || otherNames[field].includes(name)) ?? fields.find((field) => isTypo(name, field)) ?? null
+function findSimilarField(name: string): Field | null {
+  const fields = Object.keys(synonyms) as Field[]
+  return fields.find((field) => field === name || synonyms[field].includes(name)) ?? fields.find((field) => isTypo(name, field)) ?? null
 }
 
 /** Whether the name differs from the field by one edit or by two swapped letters. */

@@ -49,7 +49,7 @@ function openCollection(reader: EdnReader): number {
 function readEvent(reader: EdnReader, closer: number): RawEvent | null {
   const start = reader.pos
   if (reader.code() === closer) return null
-  reader.tag()
+  reader.skipTags()
   switch (reader.code()) {
     case 123:
       return readMap(reader, start)
@@ -91,7 +91,7 @@ function readMap(reader: EdnReader, start: number): RawEvent {
 function readOtherField(reader: EdnReader): Value {
   reader.skip()
   const start = reader.pos
-  reader.pass()
+  reader.skipValue()
   const text = reader.source.text.slice(start, reader.pos)
   if (/^\d{1,15}$/.test(text)) return Number(text)
   const part = new EdnReader(TextSource.part(text, reader.source.file, 1, 1))

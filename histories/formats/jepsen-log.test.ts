@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 
 const events = ['0\t:invoke\t:write\t1', '0\t:ok\t:write\t1', '1\t:invoke\t:read\tnil', '1\t:ok\t:read\t7']
 const read = ['0 invoke write 1', '0 ok write 1', '1 invoke read null', '1 ok read 7']
@@ -16,28 +16,28 @@ describe('a Jepsen log', () => {
   ])('is read with %s before each event', (_, prefix) => {
     const text = events.map((event) => `${prefix}${event}\n`).join('')
     expect(readText(text)).toMatchObject({ format: 'jepsen-log', model: 'cas-register', setAside: null })
-    expect(shortly(readText(text).history)).toEqual(read)
-    expect(shortly(readText(text.replaceAll('\t', '  '), { format: 'jepsen-log' }).history)).toEqual(read)
+    expect(summarizeEvents(readText(text).history)).toEqual(read)
+    expect(summarizeEvents(readText(text.replaceAll('\t', '  '), { format: 'jepsen-log' }).history)).toEqual(read)
   })
 
   it('counts the lines without an event, and reports the first', () => {
     const text = `\nINFO  jepsen.core - Running test:\n {:name "x",\n  :type :ok :f :read}\n${events.join('\nWARN  node 3 :ok\n')}\n`
     const { history, setAside } = readText(text)
-    expect(shortly(history)).toEqual(read)
+    expect(summarizeEvents(history)).toEqual(read)
     expect(setAside).toEqual({ lines: 6, first: { line: 2, text: 'INFO  jepsen.core - Running test:' } })
   })
 
   it('may have events after carriage returns, and several on one line', () => {
-    expect(shortly(readText(`\r 10%\r 20%\r${events.join('\r\n 30%\r')}\n`).history)).toEqual(read)
-    expect(shortly(readText(`${events.join(' INFO  jepsen.util - ')}\n`).history)).toEqual(read)
+    expect(summarizeEvents(readText(`\r 10%\r 20%\r${events.join('\r\n 30%\r')}\n`).history)).toEqual(read)
+    expect(summarizeEvents(readText(`${events.join(' INFO  jepsen.util - ')}\n`).history)).toEqual(read)
   })
 
   it('may have ANSI colours and named processes', () => {
     const coloured = events.map((event) => `\u001b[32mINFO  jepsen.util - ${event}\u001b[0m\n`).join('')
-    expect(shortly(readText(coloured).history)).toEqual(read)
+    expect(summarizeEvents(readText(coloured).history)).toEqual(read)
     const named = events.join('\n').replace(/^\d/gm, (process) => `client-${process}`)
     for (const text of [named, named.replaceAll('\t', ' ')])
-      expect(shortly(readText(text).history)).toEqual(read.map((event) => `client-${event}`))
+      expect(summarizeEvents(readText(text).history)).toEqual(read.map((event) => `client-${event}`))
   })
 
   it.each([
@@ -79,7 +79,7 @@ describe('a Jepsen log', () => {
 
   it('does not treat text inside a value as an event', () => {
     const text = '0 :invoke :write "1 :ok :read 2"\n0 :ok :write "1 :ok :read 2"\n:nemesis :info :start [:n1 :ok :up 0 :ok :x]\n'
-    expect(shortly(readText(text).history)).toEqual(['0 invoke write "1 :ok :read 2"', '0 ok write "1 :ok :read 2"'])
+    expect(summarizeEvents(readText(text).history)).toEqual(['0 invoke write "1 :ok :read 2"', '0 ok write "1 :ok :read 2"'])
   })
 
   it.each([
@@ -90,12 +90,12 @@ describe('a Jepsen log', () => {
     ['in the value', '1\t:ok\t:read\t[7 8'],
   ])('may be truncated %s: the line is set aside, and the operation stays open', (_, end) => {
     const { history, setAside } = readText(`${events.slice(0, 3).join('\n')}\n${end}`)
-    expect(shortly(history)).toEqual(read.slice(0, 3))
+    expect(summarizeEvents(history)).toEqual(read.slice(0, 3))
     expect(setAside).toEqual({ lines: 1, first: { line: 4, text: end.trim() } })
   })
 
   it('may omit the values of operations that have none', () => {
-    expect(shortly(readText('0 :invoke :acquire\n0 :ok :acquire\n0 :invoke :release\n0 :ok :release').history)).toHaveLength(4)
+    expect(summarizeEvents(readText('0 :invoke :acquire\n0 :ok :acquire\n0 :invoke :release\n0 :ok :release').history)).toHaveLength(4)
   })
 
   it('is rejected if it has no event', () => {

@@ -56,7 +56,7 @@ class LogReader {
   /** Whether an earlier event had no value. Jepsen itself always writes one, even nil. */
   #omitsValues = false
   /** The processes whose last call had the value nil, so that the completion must carry a result. */
-  readonly #reading = new Set<Value>()
+  readonly #readingProcesses = new Set<Value>()
   readonly #operations = new Set<string | undefined>()
 
   constructor(source: TextSource) {
@@ -100,12 +100,12 @@ class LogReader {
     const { process, type } = event
     const text = line.slice(start)
     if (text === '') {
-      if ((type === 'ok' && this.#reading.has(process as Value)) || (this.#source.isCutOff && !this.#omitsValues)) return null
+      if ((type === 'ok' && this.#readingProcesses.has(process as Value)) || (this.#source.isTruncated && !this.#omitsValues)) return null
       this.#omitsValues = true
       return line.length
     }
-    if (type === 'invoke' && text.trimEnd() === 'nil') this.#reading.add(process as Value)
-    else this.#reading.delete(process as Value)
+    if (type === 'invoke' && text.trimEnd() === 'nil') this.#readingProcesses.add(process as Value)
+    else this.#readingProcesses.delete(process as Value)
     if (text === 'nil' || /^\d{1,15}$/.test(text)) {
       event.value = text === 'nil' ? null : Number(text)
       return line.length
@@ -117,7 +117,7 @@ class LogReader {
     } catch (error) {
       if (!isHistoryError(error)) throw error
       if (typeof process !== 'string') {
-        if (this.#source.isCutOff) return null
+        if (this.#source.isTruncated) return null
         throw error
       }
       event.value = text

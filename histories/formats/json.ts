@@ -43,10 +43,10 @@ export class JsonReader {
   /** Reads the next complete value. */
   value(): Value {
     if (this.code() < 0) this.unexpected('a value')
-    const length = Math.max(1, this.#length())
+    const length = Math.max(1, this.#scanLength())
     const { source } = this
     const text = source.text.slice(source.at, source.at + length)
-    const value = /\d{16}|\de\+?\d{3}/i.test(text) ? this.#exact(text) : this.#parse(text)
+    const value = /\d{16}|\de\+?\d{3}/i.test(text) ? this.#parseExactly(text) : this.#parse(text)
     source.at += length
     return value
   }
@@ -62,20 +62,20 @@ export class JsonReader {
     try {
       const value = JSON.parse(text) as Value
       // JSON.parse silently drops duplicate keys, so compare the key counts.
-      if (this.#objects === 0 || keysIn(value, this.#objects === 1) === this.#keys) return value
+      if (this.#objects === 0 || countKeys(value, this.#objects === 1) === this.#keys) return value
     } catch {
       // The exact parser reports the location of the error.
     }
-    return this.#exact(text)
+    return this.#parseExactly(text)
   }
 
-  #exact(text: string): Value {
+  #parseExactly(text: string): Value {
     const { source } = this
     return parseJson(text, (offset, message) => source.fail(source.at + offset, message))
   }
 
   /** Returns the length of the next value. For malformed text, the length extends to the point at which the error is evident. */
-  #length(): number {
+  #scanLength(): number {
     const { source } = this
     let depth = 0
     let inString = false
@@ -153,11 +153,11 @@ export function* arrayItems<T>(reader: JsonReader, what: string, read: (reader: 
 }
 
 /** Counts the keys of all objects in a value. If it contains only one object, the members of that object are not searched. */
-function keysIn(value: Value, isAlone: boolean): number {
+function countKeys(value: Value, hasOneObject: boolean): number {
   if (typeof value !== 'object' || value === null) return 0
   const members = Object.values(value)
   const own = Array.isArray(value) ? 0 : members.length
-  return isAlone && own > 0 ? own : members.reduce<number>((sum, member) => sum + keysIn(member as Value, isAlone), own)
+  return hasOneObject && own > 0 ? own : members.reduce<number>((sum, member) => sum + countKeys(member as Value, hasOneObject), own)
 }
 
 /** Whether an opening bracket is valid after the preceding non-space character. */
@@ -195,7 +195,7 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
     if (mark === '[') return nested(list)
     if (mark === '{') return nested(record)
     if (mark.startsWith('"')) return string()
-    const read = scalar(mark) ?? unexpected('a value')
+    const read = parseLiteral(mark) ?? unexpected('a value')
     advance()
     return read.value
   }
@@ -256,7 +256,7 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
 }
 
 /** Parses a number, `true`, `false` or `null`. Returns null for any other token. */
-function scalar(text: string): { readonly value: Value } | null {
+function parseLiteral(text: string): { readonly value: Value } | null {
   if (/^-?(?:0|[1-9]\d*)$/.test(text)) {
     const value = Number(text)
     return { value: Number.isSafeInteger(value) ? value : BigInt(text) }

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { operations } from '../../properties/index.ts'
-import { readText, shortly } from '../testing/read-text.ts'
+import { readText, summarizeEvents } from '../testing/read-text.ts'
 
 describe('the LiMo reader', () => {
   it('leaves a call pending if its thread makes a second call', () => {
     const { history } = readText(
       '# @object atomic-queue\n[7] call add(1)\n[7] call add(2)\n[7] return\n[7] call remove\n[7] call remove\n[7] return 2\n',
     )
-    expect(shortly(history)).toEqual([
+    expect(summarizeEvents(history)).toEqual([
       '7 invoke enqueue 1',
       "7'2 invoke enqueue 2",
       "7'2 ok enqueue null",
@@ -20,7 +20,7 @@ describe('the LiMo reader', () => {
 
   it('translates method names according to the object', () => {
     const of = (object: string, ...calls: string[]): string[] =>
-      shortly(readText(`# @object ${object}\n${calls.map((call, i) => `[${i}] call ${call}\n`).join('')}`).history)
+      summarizeEvents(readText(`# @object ${object}\n${calls.map((call, i) => `[${i}] call ${call}\n`).join('')}`).history)
     expect(of('atomic-queue', 'enq 1', 'deq()')).toEqual(['0 invoke enqueue 1', '1 invoke dequeue null'])
     expect(of('atomic-set', 'add(x)', 'delete(-3)', 'contains(9007199254740990)')).toEqual([
       '0 invoke insert "x"',
@@ -33,7 +33,7 @@ describe('the LiMo reader', () => {
 
   it('uses the argument of a removal as its result if the return has none', () => {
     const { history } = readText('# @object atomic-stack\n[1] call pop(c)\n[1] return\n[1] call pop(a)\n[1] return b\n')
-    expect(shortly(history)).toEqual(['1 invoke pop null', '1 ok pop "c"', '1 invoke pop null', '1 ok pop "b"'])
+    expect(summarizeEvents(history)).toEqual(['1 invoke pop null', '1 ok pop "c"', '1 invoke pop null', '1 ok pop "b"'])
   })
 
   it('leaves a removal pending if the file is truncated before its result', () => {
@@ -46,7 +46,7 @@ describe('the LiMo reader', () => {
 
   it('reads empty and missing results as null, and true as a boolean', () => {
     const { history, model } = readText('[a] call remove(1)\n[a] return true\n[a] call pop\n[a] return empty\n[a] call pop\n[a] return\n')
-    expect(shortly(history.filter(({ type }) => type === 'ok'))).toEqual(['a ok remove true', 'a ok pop null', 'a ok pop null'])
+    expect(summarizeEvents(history.filter(({ type }) => type === 'ok'))).toEqual(['a ok remove true', 'a ok pop null', 'a ok pop null'])
     expect(model).toBeNull()
   })
 })

@@ -5,7 +5,7 @@
  */
 import { equal } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
-import { operationOfMethod, scalarOf } from './container-names.ts'
+import { operationOfMethod, parseScalar } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { quoted, type TextSource } from './text-source.ts'
@@ -48,31 +48,31 @@ export function* limoEvents(source: TextSource, model: string | null, notes: Rea
         throw source.refuse(number, event.column, `found the call ${quoted(rest)}, expected a method such as push(1) or pop`)
       event.type = 'invoke'
       event.f = operationOfMethod(method, model)
-      const given = argument((inParentheses ?? bare).trim())
+      const given = parseArgument((inParentheses ?? bare).trim())
       // Some files give the result of a removal as the argument of its call.
       const taken = removals.has(event.f) ? (given ?? undefined) : null
-      event.process = called(threads, thread, taken)
+      event.process = beginCall(threads, thread, taken)
       // A missing argument stays undefined, so that it is reported if the operation needs one.
       event.value = taken !== null ? null : (given ?? undefined)
-    } else if (rest === '' && source.isCutOff && threads.has(thread) && threads.get(thread)?.taken === undefined) {
+    } else if (rest === '' && source.isTruncated && threads.has(thread) && threads.get(thread)?.taken === undefined) {
       source.setAside(line)
       return
     } else {
       event.type = 'ok'
       const announced = threads.get(thread)?.taken ?? null
-      event.value = rest === '' ? announced : result(rest)
+      event.value = rest === '' ? announced : parseResult(rest)
       if (announced !== null && !equal(announced, event.value))
         notes.warn(
           'announced',
           () => `The argument of a removal was ignored where it differs from the result, first at ${source.file}:${number}.`,
         )
-      event.process = returned(threads, thread)
+      event.process = endCall(threads, thread)
     }
     yield event
   }
 }
 
-function called(threads: Map<string, Thread>, thread: string, taken: Value | undefined): number | string {
+function beginCall(threads: Map<string, Thread>, thread: string, taken: Value | undefined): number | string {
   const last = threads.get(thread)
   const calls = last?.open ? last.calls + 1 : (last?.calls ?? 1)
   const process = calls === 1 ? processOf(thread) : `${thread}'${calls}`
@@ -80,7 +80,7 @@ function called(threads: Map<string, Thread>, thread: string, taken: Value | und
   return process
 }
 
-function returned(threads: Map<string, Thread>, thread: string): number | string {
+function endCall(threads: Map<string, Thread>, thread: string): number | string {
   const last = threads.get(thread)
   if (last === undefined) return processOf(thread)
   if (last.calls === 1) threads.delete(thread)
@@ -89,16 +89,16 @@ function returned(threads: Map<string, Thread>, thread: string): number | string
 }
 
 function processOf(thread: string): number | string {
-  const process = scalarOf(thread)
+  const process = parseScalar(thread)
   return typeof process === 'bigint' ? thread : process
 }
 
-function argument(text: string): Value {
+function parseArgument(text: string): Value {
   if (text === '') return null
-  return text.includes(',') ? text.split(',').map((part) => scalarOf(part.trim())) : scalarOf(text)
+  return text.includes(',') ? text.split(',').map((part) => parseScalar(part.trim())) : parseScalar(text)
 }
 
-function result(text: string): Value {
+function parseResult(text: string): Value {
   if (text === '' || text === 'empty') return null
-  return text === 'true' ? true : text === 'false' ? false : scalarOf(text)
+  return text === 'true' ? true : text === 'false' ? false : parseScalar(text)
 }

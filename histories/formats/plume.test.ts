@@ -11,7 +11,7 @@ function tableOf(text: string): TransactionTable {
 }
 
 /** Summarizes each transaction, as in `1 committed r 2=0, w 3=4`. */
-function shortly(table: TransactionTable): string[] {
+function summarizeTable(table: TransactionTable): string[] {
   return Array.from({ length: table.count }, (_, t) => {
     const { process, status, steps } = transactionOf(table, t)
     return `${process} ${status} ${steps.map(({ f, key, value }) => `${f.charAt(0)} ${key}=${value}`).join(', ')}`
@@ -20,7 +20,7 @@ function shortly(table: TransactionTable): string[] {
 
 describe('the Plume reader', () => {
   it('groups steps by session and transaction number', () => {
-    expect(shortly(tableOf('w(1,10,0,0)\nw(2,20,0,0)\nr(1,10,1,0)\nw(1,11,1,1)\nr(1,11,0,1)\n'))).toEqual([
+    expect(summarizeTable(tableOf('w(1,10,0,0)\nw(2,20,0,0)\nr(1,10,1,0)\nw(1,11,1,1)\nr(1,11,0,1)\n'))).toEqual([
       '1 committed r 1=10',
       '0 committed w 1=10, w 2=20',
       '0 committed r 1=11',
@@ -29,7 +29,7 @@ describe('the Plume reader', () => {
   })
 
   it('keeps every digit of 64-bit keys, values and sessions', () => {
-    const [line] = shortly(tableOf('w(18446744073709551615,9223372036854775807,18446744073709551614,18446744073709551613)'))
+    const [line] = summarizeTable(tableOf('w(18446744073709551615,9223372036854775807,18446744073709551614,18446744073709551613)'))
     expect(line).toBe('18446744073709551614 committed w 18446744073709551615=9223372036854775807')
   })
 
@@ -80,7 +80,7 @@ describe('the Plume reader', () => {
     const line = fc.tuple(fc.constantFrom('r', 'w'), number, number, number)
     const tableOrError = (text: string): unknown => {
       try {
-        return shortly(tableOf(text))
+        return summarizeTable(tableOf(text))
       } catch (error) {
         return String(error)
       }

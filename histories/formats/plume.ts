@@ -6,14 +6,14 @@
  */
 import type { Value } from '../../properties/index.ts'
 import { abortedEvents, committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
-import { scalarOf } from './container-names.ts'
+import { parseScalar } from './container-names.ts'
 import type { RawEvent } from './raw-event.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
 const stepLine = /^\s*([rw])\(\s*(-?\d+)\s*,\s*(-?\d+)\s*,\s*(-?\d+)\s*,\s*(-?\d+)\s*\)\s*$/
 
 /** The four fields of a step. */
-type Numbers = [key: Value, value: Value, session: number | string, transaction: number | string]
+type StepFields = [key: Value, value: Value, session: number | string, transaction: number | string]
 
 interface Session {
   readonly process: number | string
@@ -32,11 +32,11 @@ export function isPlumeStep(line: string): boolean {
 
 export function* plumeEvents(source: TextSource): Generator<RawEvent, void, undefined> {
   const sessions = new Map<number | string, Session>()
-  const numbers: Numbers = [0, 0, 0, 0]
+  const numbers: StepFields = [0, 0, 0, 0]
   for (let line = source.nextLine(), number = source.lineNumber; line !== null; line = source.nextLine(), number++) {
-    let f = plainStep(line, numbers)
+    let f = parseSimpleStep(line, numbers)
     if (f === null) {
-      f = anyStep(line, numbers)
+      f = parseStep(line, numbers)
       if (f === null) {
         if (/^\s*(?:#|$)/.test(line)) continue
         throw source.refuse(
@@ -77,9 +77,9 @@ export function* plumeEvents(source: TextSource): Generator<RawEvent, void, unde
   for (const { process, steps, line, column } of sessions.values()) yield* committedEvents(process, steps, line, column)
 }
 
-const opened = 40
+const openParenthesis = 40
 const comma = 44
-const closed = 41
+const closeParenthesis = 41
 const zero = 48
 
 /** A number with more digits may not be exact as a double. */
@@ -88,9 +88,9 @@ const digitsMax = 15
 /**
  * The fast path, for lines without spaces, signs or large numbers. Fills `numbers` and returns the step's type, or null for other lines.
  */
-function plainStep(line: string, numbers: Numbers): 'r' | 'w' | null {
+function parseSimpleStep(line: string, numbers: StepFields): 'r' | 'w' | null {
   const f = line.charCodeAt(0) === 114 ? 'r' : line.charCodeAt(0) === 119 ? 'w' : null
-  if (f === null || line.charCodeAt(1) !== opened) return null
+  if (f === null || line.charCodeAt(1) !== openParenthesis) return null
   let at = 2
   for (let i = 0; i < 4; i++) {
     const start = at
@@ -102,26 +102,26 @@ function plainStep(line: string, numbers: Numbers): 'r' | 'w' | null {
     }
     const length = at - start
     if (length === 0 || length > digitsMax || (length > 1 && line.charCodeAt(start) === zero)) return null
-    if (line.charCodeAt(at++) !== (i === 3 ? closed : comma)) return null
+    if (line.charCodeAt(at++) !== (i === 3 ? closeParenthesis : comma)) return null
     numbers[i] = value
   }
   return at === line.length ? f : null
 }
 
 /** The general path. It must produce the same values as `parseSimpleStep` for lines that both accept. */
-function anyStep(line: string, numbers: Numbers): 'r' | 'w' | null {
+function parseStep(line: string, numbers: StepFields): 'r' | 'w' | null {
   const match = stepLine.exec(line)
   if (match === null) return null
   const [, f, key = '', value = '', session = '', transaction = ''] = match
-  numbers[0] = scalarOf(key)
-  numbers[1] = scalarOf(value)
-  numbers[2] = nameOf(session)
-  numbers[3] = nameOf(transaction)
+  numbers[0] = parseScalar(key)
+  numbers[1] = parseScalar(value)
+  numbers[2] = parseId(session)
+  numbers[3] = parseId(transaction)
   return f as 'r' | 'w'
 }
 
 /** Parses a session or transaction ID. It stays text unless it is a small canonical number, so that distinct spellings stay distinct. */
-function nameOf(text: string): number | string {
+function parseId(text: string): number | string {
   return /^(?:0|[1-9]\d*)$/.test(text) && text.length <= digitsMax ? Number(text) : text
 }
 
@@ -130,6 +130,6 @@ function columnOf(line: string): number {
 }
 
 function processOf(name: number | string): number | string {
-  const process = scalarOf(String(name))
+  const process = parseScalar(String(name))
   return typeof process === 'bigint' ? name : process
 }

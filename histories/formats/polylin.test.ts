@@ -2,12 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { operations } from '../../properties/index.ts'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 
 describe('the PolyLin reader', () => {
   it('treats touching intervals as concurrent unless ties are sequential', () => {
     const text = '# stack\npush 1 0 5\npop 1 5 6\npush 2 6 6\n'
-    expect(shortly(readText(text).history)).toEqual([
+    expect(summarizeEvents(readText(text).history)).toEqual([
       '0 invoke push 1',
       '1 invoke pop null',
       '0 ok push null',
@@ -15,7 +15,7 @@ describe('the PolyLin reader', () => {
       '1 ok pop 1',
       '0 ok push null',
     ])
-    expect(shortly(readText(text, { ties: 'sequential' }).history)).toEqual([
+    expect(summarizeEvents(readText(text, { ties: 'sequential' }).history)).toEqual([
       '0 invoke push 1',
       '0 ok push null',
       '0 invoke pop null',
@@ -58,7 +58,7 @@ describe('the PolyLin reader', () => {
   })
 
   it('reads the result of a set operation before its times', () => {
-    expect(shortly(readText('# set\ninsert 7 1 0 1\nremove 7 0 2 3\ncontains 7 true 4 5\n').history)).toEqual([
+    expect(summarizeEvents(readText('# set\ninsert 7 1 0 1\nremove 7 0 2 3\ncontains 7 true 4 5\n').history)).toEqual([
       '0 invoke insert 7',
       '0 ok insert true',
       '0 invoke remove 7',
@@ -74,7 +74,7 @@ describe('the PolyLin reader', () => {
   it('reads deque and priority queue operations, with -1 for empty', () => {
     const { history, model } = readText('# deque\npush_front 1 0 1\npeek_back 1 2 3\npop_front 1 4 5\npop_back -1 6 7')
     expect(model).toBe('deque')
-    expect(shortly(history).filter((_, i) => i % 2)).toEqual([
+    expect(summarizeEvents(history).filter((_, i) => i % 2)).toEqual([
       '0 ok push-front null',
       '0 ok peek-back 1',
       '0 ok pop-front 1',
@@ -82,7 +82,7 @@ describe('the PolyLin reader', () => {
     ])
     const priorities = readText('# pqueue\ninsert -1 0 1\npoll 5 2 3\npeek -1 4 5')
     expect(priorities.model).toBe('priority-queue')
-    expect(shortly(priorities.history)).toEqual([
+    expect(summarizeEvents(priorities.history)).toEqual([
       '0 invoke insert -1',
       '0 ok insert null',
       '0 invoke poll null',
@@ -94,6 +94,6 @@ describe('the PolyLin reader', () => {
 
   it('orders times beyond 2^53 exactly', () => {
     const { history } = readText('# queue\nenq 2 9007199254740993 9007199254740994\nenq 1 9007199254740990 9007199254740992\n')
-    expect(shortly(history)).toEqual(['0 invoke enqueue 1', '0 ok enqueue null', '0 invoke enqueue 2', '0 ok enqueue null'])
+    expect(summarizeEvents(history)).toEqual(['0 invoke enqueue 1', '0 ok enqueue null', '0 invoke enqueue 2', '0 ok enqueue null'])
   })
 })

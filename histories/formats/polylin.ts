@@ -4,7 +4,7 @@
  * Source: the tests of PolyLin (Lee and Mathur, OOPSLA 2025).
  */
 import type { Value } from '../../properties/index.ts'
-import { operationOfMethod, scalarOf } from './container-names.ts'
+import { operationOfMethod, parseScalar } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { quoted, type TextSource } from './text-source.ts'
@@ -22,7 +22,7 @@ interface Interval {
   lane: number
 }
 
-interface Edge {
+interface IntervalEndpoint {
   readonly time: number | bigint
   /** Orders endpoints with equal times; lower phases come first. */
   readonly phase: number
@@ -30,7 +30,7 @@ interface Edge {
   readonly type: 'invoke' | 'ok'
 }
 
-const observers = /^(?:pop|deq|dequeue|poll|peek|remove|take)/
+const returnsItem = /^(?:pop|deq|dequeue|poll|peek|remove|take)/
 
 export function isPolylinEvent(line: string): boolean {
   return /^\s*[a-z]\w*\s+-?\d+(?:\s+[01])?\s+\d+\s+\d+\s*$/.test(line)
@@ -42,7 +42,7 @@ export function* polylinEvents(
   ties: Ties,
   notes: ReadNotes,
 ): Generator<RawEvent, void, undefined> {
-  const edges = resolveMinusOne(readIntervals(source, model), source, notes).flatMap((interval) => edgesOf(interval, ties))
+  const edges = resolveMinusOne(readIntervals(source, model), source, notes).flatMap((interval) => endpointsOf(interval, ties))
   // The sort is stable, so remaining ties keep the order of the file.
   edges.sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : a.phase - b.phase))
   const busy: boolean[] = []
@@ -75,7 +75,7 @@ function resolveMinusOne(intervals: readonly Interval[], source: TextSource, not
   return isValue ? intervals.map((interval) => (isEmptyResult(interval) ? { ...interval, output: -1 } : interval)) : intervals
 }
 
-function edgesOf(interval: Interval, ties: Ties): Edge[] {
+function endpointsOf(interval: Interval, ties: Ties): IntervalEndpoint[] {
   const { start, end } = interval
   const [invocation, completion] = ties === 'concurrent' ? [0, 1] : start === end ? [1, 1] : [2, 0]
   return [
@@ -88,12 +88,12 @@ function readIntervals(source: TextSource, model: string | null): Interval[] {
   const intervals: Interval[] = []
   for (let line = source.nextLine(), number = source.lineNumber; line !== null; line = source.nextLine(), number++) {
     const text = line.trim()
-    if (text !== '' && !text.startsWith('#')) intervals.push(intervalOf(text, model, number, line.indexOf(text) + 1, source))
+    if (text !== '' && !text.startsWith('#')) intervals.push(parseInterval(text, model, number, line.indexOf(text) + 1, source))
   }
   return intervals
 }
 
-function intervalOf(text: string, model: string | null, line: number, column: number, source: TextSource): Interval {
+function parseInterval(text: string, model: string | null, line: number, column: number, source: TextSource): Interval {
   const words = text.split(/\s+/)
   const [method = '', value = ''] = words
   const [flag, start, end] = words.length === 5 ? words.slice(2) : [undefined, ...words.slice(2)]
@@ -107,11 +107,11 @@ function intervalOf(text: string, model: string | null, line: number, column: nu
   const interval = { f: operationOfMethod(method, model), start: timeOf(start), end: timeOf(end), line, lane: 0 }
   if (interval.end < interval.start)
     throw source.refuse(line, column, `found ${method} that ends at ${end}, before it starts at ${start}; expected start before end`)
-  const scalar = scalarOf(value)
+  const scalar = parseScalar(value)
   if (flag !== undefined) return { ...interval, input: scalar, output: flag === '1' || flag === 'true' }
   if (model === 'set')
     throw source.refuse(line, column, `found ${quoted(text)}, expected also what a set answered, 0 or 1, as in insert 7 1 0 5`)
-  if (!observers.test(method)) return { ...interval, input: scalar, output: null }
+  if (!returnsItem.test(method)) return { ...interval, input: scalar, output: null }
   return { ...interval, input: null, output: scalar === -1 ? null : scalar }
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { etcd, keyValue, type Value, verify } from '../../properties/index.ts'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 
 const operation = (ClientId: number, Input: Value, Call: number, Output: Value, Return?: number): string =>
   JSON.stringify({ ClientId, Input, Call, Output, ...(Return === undefined ? {} : { Return }) })
@@ -19,7 +19,7 @@ describe('Porcupine operations', () => {
     ]) {
       const { format, model, history, reading } = readText(text)
       expect({ format, model, reading }).toMatchObject({ format: 'porcupine-json', model: 'key-value', reading: { initial: '' } })
-      expect(shortly(history)).toEqual([
+      expect(summarizeEvents(history)).toEqual([
         '0 invoke put "a" of "x" at 0',
         '1 invoke get null of "x" at 5',
         '0 ok put "" of "x" at 10',
@@ -39,7 +39,7 @@ describe('Porcupine operations', () => {
       operation(3, { op: 'read' }, 10, 2),
       operation(3, { op: 'transfer', from: 'a', to: 'b' }, 11, null, 12),
     ].join('\n')
-    expect(shortly(readText(text).history)).toEqual([
+    expect(summarizeEvents(readText(text).history)).toEqual([
       '3 invoke write 1 at 0',
       '3 info write null at 5',
       "3'2 invoke write 2 at 6",
@@ -100,7 +100,7 @@ describe("the output of etcd's robustness tests", () => {
     const { model, history: events, reading, setAside } = readText(history(seen))
     expect(model).toBe('etcd')
     expect(setAside).toMatchObject({ lines: 1, first: { line: 2 } })
-    expect(shortly(events)[0]).toBe('1 invoke put {"key":"k","value":"16"} at 0')
+    expect(summarizeEvents(events)[0]).toBe('1 invoke put {"key":"k","value":"16"} at 0')
     expect(events.filter(({ type, f, value }) => type === 'ok' && f === 'range' && value === null)).toHaveLength(1)
     expect(verify(events, etcd, { reading }).verdict).toBe(verdict)
   })

@@ -1,6 +1,6 @@
 /** A parsed event, before any validation beyond syntax. */
 import type { Value } from '../../properties/index.ts'
-import { type Field, fieldMeant } from './field-names.ts'
+import { type Field, suggestField } from './field-names.ts'
 
 export interface RawEvent {
   /** This and the following fields are `undefined` if the event lacks them. */
@@ -13,7 +13,7 @@ export interface RawEvent {
   /** The position of the event in the history, as Jepsen numbers them. */
   index: Value | undefined
   /** For each standard field, a field of this event whose name is probably a synonym or a typo of it. */
-  misnamed: Partial<Record<Field, Misnamed>> | undefined
+  misnamed: Partial<Record<Field, MisnamedField>> | undefined
   /** See `HistoryEvent.observed`. */
   observed: boolean | undefined
   /** All non-standard fields, by name. */
@@ -22,7 +22,7 @@ export interface RawEvent {
   readonly column: number
 }
 
-export interface Misnamed {
+export interface MisnamedField {
   readonly name: string
   readonly value: Value
 }
@@ -52,6 +52,6 @@ export function noteOther(event: RawEvent, name: string, value: Value): void {
   }
   event.others ??= new Map()
   event.others.set(name, value)
-  const field = fieldMeant(name)
+  const field = suggestField(name)
   if (field !== null && value !== null) event.misnamed = { [field]: { name, value }, ...event.misnamed }
 }

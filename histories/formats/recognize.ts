@@ -9,7 +9,7 @@ import { isPlumeStep } from './plume.ts'
 import { isPolylinEvent } from './polylin.ts'
 import { isPorcupineJson, modelOfPorcupineJson } from './porcupine-json.ts'
 
-export interface Recognized {
+export interface DetectedFormat {
   readonly format: FormatName
   /** The name of a specification, such as `queue`; null if the file does not indicate one. */
   readonly model: string | null
@@ -22,20 +22,20 @@ export interface Recognized {
  * @param head the start of the file: complete lines, or the whole text
  * @throws HistoryError `history-syntax` if the file is a model trace
  */
-export function recognize(head: string, file: string): Recognized | null {
-  const format = documentFormat(head, file)
-  const found = format === null ? lineFormat(head, file) : { format, titleLines: 0 }
-  return found && { ...found, model: modelIn(head, found.format) }
+export function recognize(head: string, file: string): DetectedFormat | null {
+  const format = detectDocumentFormat(head, file)
+  const found = format === null ? detectLineFormat(head, file) : { format, titleLines: 0 }
+  return found && { ...found, model: detectModel(head, found.format) }
 }
 
 /** Creates the error for a file that is empty or in an unknown format. */
-export function unrecognized(head: string, file: string): HistoryError {
-  if (head.trim() === '') return refuse(file, `the file is empty, expected a history; the formats are ${listFormats()}`)
-  return refuse(file, `unknown format; choose one with --format: ${listFormats()}`)
+export function unknownFormatError(head: string, file: string): HistoryError {
+  if (head.trim() === '') return syntaxError(file, `the file is empty, expected a history; the formats are ${listFormats()}`)
+  return syntaxError(file, `unknown format; choose one with --format: ${listFormats()}`)
 }
 
 /** Returns the specification that the start of a file indicates, or null. */
-export function modelIn(head: string, format: FormatName): string | null {
+export function detectModel(head: string, format: FormatName): string | null {
   switch (format) {
     case 'porcupine-kv':
       return 'key-value'
@@ -62,7 +62,7 @@ export function modelIn(head: string, format: FormatName): string | null {
 const polylinHeader = /^[ \t]*#[ \t]*([\w-]+)[ \t]*$/m
 
 /** Detects the EDN and JSON formats by their first characters. */
-function documentFormat(head: string, file: string): FormatName | null {
+function detectDocumentFormat(head: string, file: string): FormatName | null {
   // Skip leading whitespace and EDN comments.
   const start = head.replace(/^(?:[\s,]+|;[^\n]*(?:\n|$))+/, '')
   if (/^\{\s*"/.test(start) || /^\[\s*\{\s*"[^"]*"\s*:/.test(start)) return jsonFormat(start, file)
@@ -76,7 +76,7 @@ function jsonFormat(start: string, file: string): FormatName {
   if (/"counterpoint"\s*:\s*"history"/.test(start)) return 'counterpoint'
   const hasEvents = /"type"\s*:\s*"(?:invoke|ok|fail|info)"/.test(start)
   if (!hasEvents && /"schema"\s*:/.test(start) && /"model"\s*:/.test(start))
-    throw refuse(file, 'this is a trace of a model, not a recorded history; show it with counterpoint show, or give a history')
+    throw syntaxError(file, 'this is a trace of a model, not a recorded history; show it with counterpoint show, or give a history')
   return isPorcupineJson(start) ? 'porcupine-json' : 'jepsen-json'
 }
 
@@ -86,7 +86,7 @@ function ednFormat(start: string): FormatName {
 }
 
 /** Detects the line-based formats, and EDN or JSON below a title. In a log, pages of messages may precede the first event. */
-function lineFormat(head: string, file: string): Omit<Recognized, 'model'> | null {
+function detectLineFormat(head: string, file: string): Omit<DetectedFormat, 'model'> | null {
   if (/^\s*#\s*@object\b/.test(head)) return { format: 'limo', titleLines: 0 }
   const lines = head.split('\n')
   let hasTitle = false
@@ -125,12 +125,12 @@ function formatOfEvent(line: string, file: string): FormatName | null {
   if (isLogEvent(line)) return 'jepsen-log'
   if (isPlumeStep(line)) return 'plume'
   if (isAwditStep(line)) return 'awdit'
-  return documentEvent.test(line) ? documentFormat(line, file) : null
+  return documentEvent.test(line) ? detectDocumentFormat(line, file) : null
 }
 
 /** Matches the start of an EDN or JSON event, but not the other data in log messages. */
 const documentEvent = /[:"]type"?[\s:]+[:"](?:invoke|ok|fail|info)\b|^\[+[^\s,\]]+[\s,]+:(?:invoke|ok|fail|info)\s|^\{\s*"counterpoint"/
 
-function refuse(file: string, message: string): HistoryError {
+function syntaxError(file: string, message: string): HistoryError {
   return new HistoryError('history-syntax', `${file}:1:1: ${message}`)
 }

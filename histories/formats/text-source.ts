@@ -3,11 +3,11 @@
  * element that a parser needs at once, not by the size of the file.
  */
 import { HistoryError } from '../../core/history-error.ts'
-import { type DecodedPiece, TextFileDecoder } from '../../io/text-file.ts'
+import { type DecodedChunk, TextFileDecoder } from '../../io/text-file.ts'
 import type { HistoryErrorCode } from '../../properties/index.ts'
 
 /** The most bytes that are decoded at once, so that a huge chunk never becomes one string. */
-const decodedAtOnce = 1 << 20
+const maxPieceBytes = 1 << 20
 
 /** Thrown by a parser that reaches the end of the window before the end of the file; see `TextSource.retry`. */
 export const needMore: unique symbol = Symbol('needMore')
@@ -46,7 +46,7 @@ export class TextSource {
 
   constructor(chunks: Iterable<Uint8Array>, file: string) {
     this.file = file
-    this.#pieces = pieces(chunks)
+    this.#pieces = splitChunks(chunks)
   }
 
   /** Creates a source for a fragment of one line, which reports errors at the fragment's original location. */
@@ -68,12 +68,12 @@ export class TextSource {
     this.at = 0
     const added: string[] = []
     for (let length = 0; length <= rest.length && !this.ended; ) {
-      const { text: piece, isWhole } = this.#next()
+      const { text: piece, isWhole } = this.#decodeNext()
       added.push(piece)
       length += piece.length
       if (!isWhole) this.#refuseBytes(rest + added.join(''))
     }
-    this.#show(rest + added.join(''))
+    this.#setWindow(rest + added.join(''))
   }
 
   /** Returns the 1-based line of an offset, and sets `column`. Offsets must not go back to an earlier line. */
@@ -106,7 +106,7 @@ export class TextSource {
   }
 
   /** Whether the most recent line ended the file without a newline, and so may be truncated. */
-  get isCutOff(): boolean {
+  get isTruncated(): boolean {
     return this.ended && this.at === this.text.length && !this.text.endsWith('\n')
   }
 
@@ -158,20 +158,20 @@ export class TextSource {
     return newline < 0 ? this.text.length : newline
   }
 
-  #show(text: string): void {
+  #setWindow(text: string): void {
     this.text = text
     this.#lineEnd = this.#newlineFrom(Math.max(this.#lineStart, 0))
   }
 
   /** Invalid bytes are an error, because replacement characters could make different values equal. */
   #refuseBytes(before: string): never {
-    this.#show(before)
+    this.#setWindow(before)
     const encoding = this.#decoder.encoding.slice(0, 6).toUpperCase()
     this.fail(before.length, `found bytes that are not ${encoding}, expected text in ${encoding}; convert the file`)
   }
 
   /** Decodes the next piece, up to the first invalid bytes. */
-  #next(): DecodedPiece {
+  #decodeNext(): DecodedChunk {
     const { done, value } = this.#pieces.next()
     if (done) this.ended = true
     return this.#decoder.decode(done ? undefined : value)
@@ -184,6 +184,6 @@ export function quoted(text: string): string {
   return line.length <= 40 ? line : `${line.slice(0, 39)}…`
 }
 
-function* pieces(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
-  for (const chunk of chunks) for (let at = 0; at < chunk.length; at += decodedAtOnce) yield chunk.subarray(at, at + decodedAtOnce)
+function* splitChunks(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
+  for (const chunk of chunks) for (let at = 0; at < chunk.length; at += maxPieceBytes) yield chunk.subarray(at, at + maxPieceBytes)
 }

@@ -7,7 +7,7 @@ export type TimeUnit = 'ns' | 'us' | 'ms' | 's'
 export const nanosecondsIn: Readonly<Record<TimeUnit, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 }
 
 /** The inferred unit of a history's timestamps. */
-export interface TimesRead {
+export interface InferredTimeUnit {
   readonly unit: TimeUnit
   /** If the times could also be Unix timestamps, their unit in that case. They are still read as nanoseconds. */
   readonly doubtful: TimeUnit | null
@@ -21,7 +21,7 @@ const date = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:[.,](\d{1,9}))? ?(Z|
  * Parses a timestamp. A number is returned unchanged, and an ISO 8601 date as nanoseconds since 1970, in UTC if it has no zone. Returns
  * null for anything else.
  */
-export function momentOf(time: Value | undefined): number | bigint | null {
+export function parseTimestamp(time: Value | undefined): number | bigint | null {
   if (typeof time === 'number' || typeof time === 'bigint') return time
   // JavaScript programs write bigints to JSON as strings.
   if (typeof time === 'string' && /^\d+$/.test(time)) return BigInt(time)
@@ -31,11 +31,11 @@ export function momentOf(time: Value | undefined): number | bigint | null {
 }
 
 /** The range of plausible Unix timestamps, 2010 to 2040, in nanoseconds. */
-const epoch = [1.26e18, 2.21e18] as const
+const epochRange = [1.26e18, 2.21e18] as const
 /** A median duration below this many nanoseconds is implausible for a client. */
-const shortest = 1000
+const minDurationNs = 1000
 /** A median duration above this many nanoseconds is implausible too. */
-const longest = 100e9
+const maxDurationNs = 100e9
 
 /**
  * Infers the time unit from the first events. A time such as 1700000000000 is either a Unix timestamp in milliseconds or 28 minutes of
@@ -48,15 +48,15 @@ export class TimeUnitEvidence {
   readonly #durations: number[] = []
 
   /** Whether further events can change the result. */
-  get isOpen(): boolean {
+  get needsMoreEvents(): boolean {
     return this.#since1970 !== null
   }
 
   add({ process, type, time }: RawEvent): void {
-    const at = Number(momentOf(time) ?? Number.NaN)
+    const at = Number(parseTimestamp(time) ?? Number.NaN)
     if (this.#since1970 === undefined) {
       this.#areMissing = Number.isNaN(at)
-      const isDate = (unit: TimeUnit): boolean => at * nanosecondsIn[unit] > epoch[0] && at * nanosecondsIn[unit] < epoch[1]
+      const isDate = (unit: TimeUnit): boolean => at * nanosecondsIn[unit] > epochRange[0] && at * nanosecondsIn[unit] < epochRange[1]
       this.#since1970 = (['us', 'ms', 's'] as const).find(isDate) ?? null
     }
     const called = this.#calls.get(process)
@@ -64,12 +64,12 @@ export class TimeUnitEvidence {
     else if (type === 'ok' && called !== undefined) this.#durations.push(at - called)
   }
 
-  get found(): TimesRead {
+  get found(): InferredTimeUnit {
     const unit = this.#since1970 ?? null
     if (unit === null) return { unit: 'ns', doubtful: null, areMissing: this.#areMissing }
     const median = this.#durations.sort((a, b) => a - b)[this.#durations.length >> 1]
-    if (median !== undefined && median < shortest) return { unit, doubtful: null }
-    return { unit: 'ns', doubtful: median !== undefined && median * nanosecondsIn[unit] > longest ? null : unit }
+    if (median !== undefined && median < minDurationNs) return { unit, doubtful: null }
+    return { unit: 'ns', doubtful: median !== undefined && median * nanosecondsIn[unit] > maxDurationNs ? null : unit }
   }
 }
 
@@ -94,11 +94,11 @@ export class HistoryClock {
     const first = this.#first
     if (typeof time === 'number' && typeof first === 'number') return this.#scale * (time - first)
     return (
-      (isDate ? 1 : this.#scale) * (isWhole(time) && isWhole(first) ? Number(BigInt(time) - BigInt(first)) : Number(time) - Number(first))
+      (isDate ? 1 : this.#scale) * (isInteger(time) && isInteger(first) ? Number(BigInt(time) - BigInt(first)) : Number(time) - Number(first))
     )
   }
 }
 
-function isWhole(time: number | bigint): boolean {
+function isInteger(time: number | bigint): boolean {
   return typeof time === 'bigint' || Number.isInteger(time)
 }

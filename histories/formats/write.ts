@@ -7,7 +7,7 @@ import { showDigits } from './digits.ts'
 import { showEdn, showEdnName } from './write-edn.ts'
 
 /** A header for EDN files that makes a read of nil a real value rather than an unknown result. */
-export const nilIsValue = '; counterpoint: --nil value'
+export const nilIsValueHeader = '; counterpoint: --nil value'
 
 export type WrittenFormat = 'jepsen-edn' | 'jepsen-json' | 'counterpoint'
 
@@ -21,7 +21,7 @@ export type WrittenFormat = 'jepsen-edn' | 'jepsen-json' | 'counterpoint'
 export function writeHistory(history: History, format: WrittenFormat): string {
   for (const event of history) keyOf(event.value, `event ${event.index}: value`)
   if (format === 'counterpoint') {
-    const lines = history.map((event) => `  ${ownEvent(event)}`)
+    const lines = history.map((event) => `  ${counterpointEvent(event)}`)
     return `{"counterpoint": "history", "version": ${historyVersion}, "events": [${lines.length === 0 ? '' : `\n${lines.join(',\n')}\n`}]}\n`
   }
   checkKeys(history)
@@ -47,7 +47,7 @@ function jsonEvent(event: HistoryEvent): string {
   return `{${head},"value":${showJson(value)}${at},"index":${index}${event.observed === undefined ? '' : `,"observed":${event.observed}`}}`
 }
 
-function ownEvent({ process, type, f, value, key, time, observed }: HistoryEvent): string {
+function counterpointEvent({ process, type, f, value, key, time, observed }: HistoryEvent): string {
   const head = `"process": ${JSON.stringify(process)}, "type": "${type}", "f": ${JSON.stringify(f)}, "value": ${showJson(value as Value)}`
   const optional = Object.entries({ key, time, observed }).map(([name, field]) =>
     field === undefined ? '' : `, "${name}": ${showJson(field)}`,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 
 describe('invalid events', () => {
   it.each([
@@ -200,7 +200,7 @@ describe('client events', () => {
   it('are sorted if times decrease across processes', () => {
     const text =
       '{:process 0 :type :invoke :f :read :time 100}\n{:process 1 :type :invoke :f :read :time 90}\n{:process 1 :type :ok :f :read :time 90}'
-    expect(shortly(readText(text).history)).toEqual(['1 invoke read null at 0', '1 ok read null at 0', '0 invoke read null at 10'])
+    expect(summarizeEvents(readText(text).history)).toEqual(['1 invoke read null at 0', '1 ok read null at 0', '0 invoke read null at 10'])
   })
 
   it('have times relative to the first, exact beyond 2^53', () => {
@@ -210,7 +210,7 @@ describe('client events', () => {
 
   it('without a process belong to one sequential client, which gets a new process after a crash', () => {
     const text = ['invoke', 'ok', 'invoke', 'info', 'invoke', 'fail', 'invoke'].map((type) => `{:type :${type} :f :read}`).join('\n')
-    expect(shortly(readText(text).history)).toEqual([
+    expect(summarizeEvents(readText(text).history)).toEqual([
       '0 invoke read null',
       '0 ok read null',
       '0 invoke read null',
@@ -222,7 +222,7 @@ describe('client events', () => {
   })
 
   it('take a missing f of a completion from its invocation', () => {
-    expect(shortly(readText('{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :value 1}').history)[1]).toBe('0 ok read 1')
+    expect(summarizeEvents(readText('{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :value 1}').history)[1]).toBe('0 ok read 1')
   })
 
   it('exclude the nemesis and other reporters, whose events become annotations', () => {
@@ -234,7 +234,7 @@ describe('client events', () => {
       '{:process 0 :type :ok :f :read :time 25}',
     ].join('\n')
     const { history, annotations } = readText(text)
-    expect(shortly(history)).toEqual(['0 invoke read null at 10', '0 ok read null at 20'])
+    expect(summarizeEvents(history)).toEqual(['0 invoke read null at 10', '0 ok read null at 20'])
     expect(annotations).toEqual([
       { index: 0, process: 'nemesis', type: 'info', f: 'start', value: null, time: 0 },
       { index: 1, process: -1, type: 'info', f: 'kill', value: 'n1' },

@@ -7,18 +7,18 @@ import type { Completion, HistoryError, HistoryEvent, Value } from '../../proper
 import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
-import { type HistoryClock, momentOf } from '../formats/time-unit.ts'
+import { type HistoryClock, parseTimestamp } from '../formats/time-unit.ts'
 import type { CompletionOutcomes, InterpretedCompletion } from './completion-outcomes.ts'
 import { EventOrder } from './event-order.ts'
 import { isNemesis, isTuple } from './independent.ts'
 import { MissingValues } from './missing-values.ts'
-import type { Mended } from './repairs.ts'
+import type { HistoryRepairs } from './repairs.ts'
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
-type Type = HistoryEvent['type']
+type EventType = HistoryEvent['type']
 
 /** The state of a process and its most recent call. */
-interface Client {
+interface ClientState {
   state: 'open' | 'closed' | 'crashed'
   f: string
   key: Value | undefined
@@ -30,17 +30,17 @@ interface Client {
 }
 
 /** Idle clients are evicted once there are more than this many clients, which bounds memory. */
-const clientsKept = 1 << 16
+const evictionThreshold = 1 << 16
 
 export interface ClientEventOptions {
   /** Whether values are `[key value]` tuples. */
   readonly tuples: boolean
   /** Whether operations with and without a key may be mixed. */
-  readonly someKeys: boolean
+  readonly allowsMixedKeys: boolean
   readonly clock: HistoryClock
   /** Whether a process that continues after an `info` gets a new ID. Otherwise that is an error. */
   readonly renumber: boolean
-  readonly mended: Mended
+  readonly mended: HistoryRepairs
   readonly outcomes: CompletionOutcomes
 }
 
@@ -51,26 +51,26 @@ export class ClientEvents {
   readonly missing: MissingValues
   readonly #source: TextSource
   readonly #options: ClientEventOptions
-  readonly #clients = new Map<number | string, Client>()
+  readonly #clients = new Map<number | string, ClientState>()
   /** The current ID of each process that continued after an `info`, by its ID in the file. */
   readonly #renumbered = new Map<number | string, { readonly process: string; readonly times: number }>()
   /** Interned operation names, so that events do not retain the large strings that they were sliced from. */
   readonly #names = new Map<string, string>()
-  #sweepAt = clientsKept
+  #evictAt = evictionThreshold
   #index = 0
   /** Whether events have a process; undefined before the first event. */
-  #named: boolean | undefined
+  #hasProcesses: boolean | undefined
   #misnamedKey: Value | undefined
   /** Whether calls have a key; undefined before the first. */
-  #keyed: boolean | undefined
+  #hasKeys: boolean | undefined
   /** The current process of events that have none. */
-  #unnamed = 0
+  #implicitProcess = 0
 
   constructor(source: TextSource, options: ClientEventOptions) {
     this.#source = source
     this.#options = options
-    this.order = new EventOrder((raw, message) => this.#impossible(raw, message))
-    this.missing = new MissingValues((raw, message) => this.#malformed(raw, message))
+    this.order = new EventOrder((raw, message) => this.#sequenceError(raw, message))
+    this.missing = new MissingValues((raw, message) => this.#syntaxError(raw, message))
   }
 
   /**
@@ -81,16 +81,16 @@ export class ClientEvents {
     const time = this.#timeOf(raw)
     if (isNemesis(raw.process)) return this.#annotate(raw, 'nemesis', time)
     const type = this.#typeOf(raw)
-    const process = this.#processNow(this.#processOf(raw, type), type)
+    const process = this.#currentProcess(this.#processOf(raw, type), type)
     const client = this.#clients.get(process)
     if (type === 'info' && client === undefined && (typeof process === 'string' || process < 0)) return this.#annotate(raw, process, time)
     if (type === 'invoke' || type === 'ok') this.#requireName(raw, 'value')
     if (raw.misnamed?.key !== undefined) this.#requireKey(raw, raw.misnamed.key.value)
-    const event = type === 'invoke' ? this.#invocation(raw, process, client) : this.#completion(raw, type, process, client)
+    const event = type === 'invoke' ? this.#acceptInvocation(raw, process, client) : this.#acceptCompletion(raw, type, process, client)
     if (time !== undefined) {
-      const clock = this.#clients.get(process) as Client
+      const clock = this.#clients.get(process) as ClientState
       if (time < clock.time)
-        throw this.#impossible(raw, `the time of process ${process} decreases by ${clock.time - time} ns; sort its events by time`)
+        throw this.#sequenceError(raw, `the time of process ${process} decreases by ${clock.time - time} ns; sort its events by time`)
       clock.time = time
       event.time = time
     }
@@ -98,24 +98,24 @@ export class ClientEvents {
     return event
   }
 
-  #invocation(raw: RawEvent, process: number | string, client: Client | undefined): Mutable<HistoryEvent<Value>> {
+  #acceptInvocation(raw: RawEvent, process: number | string, client: ClientState | undefined): Mutable<HistoryEvent<Value>> {
     const { line } = raw
-    const f = this.#calledF(raw)
-    if (client !== undefined && client.state !== 'closed') throw this.#occupied(raw, f, process, client)
+    const f = this.#operationName(raw)
+    if (client !== undefined && client.state !== 'closed') throw this.#busyProcessError(raw, f, process, client)
     let key = raw.key
     let value = raw.value ?? null
     if (this.#options.tuples) {
       if (!isTuple(value))
-        throw this.#noTuple(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
+        throw this.#tupleError(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
       key = value[0]
       value = value[1]
     }
-    this.#keyed ??= key !== undefined
-    if (this.#keyed !== (key !== undefined) && !this.#options.someKeys)
-      throw this.#malformed(raw, `found ${someOrNone(!this.#keyed, 'key')}; give every event its key`)
+    this.#hasKeys ??= key !== undefined
+    if (this.#hasKeys !== (key !== undefined) && !this.#options.allowsMixedKeys)
+      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasKeys, 'key')}; give every event its key`)
     if (client === undefined) {
       this.#clients.set(process, { state: 'open', f, key, input: value, line, endLine: 0, time: Number.NEGATIVE_INFINITY })
-      if (this.#clients.size > this.#sweepAt) this.#sweep()
+      if (this.#clients.size > this.#evictAt) this.#evictIdleClients()
     } else {
       client.state = 'open'
       client.f = f
@@ -123,18 +123,18 @@ export class ClientEvents {
       client.input = value
       client.line = line
     }
-    this.missing.call(process, f, raw)
+    this.missing.addCall(process, f, raw)
     this.#options.outcomes.noteInvocation(f, value)
     const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: 'invoke', f, value }
     if (key !== undefined) event.key = key
     return event
   }
 
-  #completion(raw: RawEvent, type: Completion, process: number | string, client: Client | undefined): Mutable<HistoryEvent<Value>> {
-    if (client === undefined || client.state !== 'open') throw this.#unasked(raw, type, process, client)
+  #acceptCompletion(raw: RawEvent, type: Completion, process: number | string, client: ClientState | undefined): Mutable<HistoryEvent<Value>> {
+    if (client === undefined || client.state !== 'open') throw this.#unmatchedCompletionError(raw, type, process, client)
     const f = raw.f ?? client.f
     if (f !== client.f)
-      throw this.#impossible(
+      throw this.#sequenceError(
         raw,
         `process ${process} returns ${type} of ${name(f)}, but its open operation is ${client.f} (line ${client.line}); a completion has the f of its invocation`,
       )
@@ -143,23 +143,23 @@ export class ClientEvents {
     if (this.#options.tuples) {
       if (isTuple(value)) {
         if (!equal(key, value[0]))
-          throw this.#noTuple(
+          throw this.#tupleError(
             raw,
             `the key ${showValue(value[0], 40)}, expected ${showValue(key, 40)} as in its invocation (line ${client.line})`,
           )
         value = value[1]
       } else if (type === 'ok') {
-        throw this.#noTuple(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
+        throw this.#tupleError(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
       }
     } else if (raw.key !== undefined && raw.key !== key && !equal(raw.key, key ?? null)) {
-      throw this.#impossible(
+      throw this.#sequenceError(
         raw,
         `the ${f} of process ${process} returns with key ${showValue(raw.key, 40)}, expected ${key === undefined ? 'none' : showValue(key, 40)} as in its invocation (line ${client.line})`,
       )
     }
     const outcome: InterpretedCompletion = { type, value, observed: raw.observed }
     this.#options.outcomes.interpret(raw, client.f, client.input, outcome)
-    this.missing.completion(process, client.f, raw)
+    this.missing.addCompletion(process, client.f, raw)
     client.state = outcome.type === 'info' ? 'crashed' : 'closed'
     client.endLine = raw.line
     const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: outcome.type, f: client.f, value: outcome.value }
@@ -177,12 +177,12 @@ export class ClientEvents {
   }
 
   /** Returns the operation name of an invocation. Elle's own histories omit `f` for transactions. */
-  #calledF(raw: RawEvent): string {
+  #operationName(raw: RawEvent): string {
     const { f } = raw
-    if (typeof f === 'string' && f !== '') return this.#nameOf(f)
+    if (typeof f === 'string' && f !== '') return this.#intern(f)
     if (f === undefined && isTransaction(raw.value)) return 'txn'
     this.#requireName(raw, 'f')
-    throw this.#malformed(
+    throw this.#syntaxError(
       raw,
       `found ${f === undefined ? 'an invocation without f' : `the f ${showValue(f, 40)}`}, expected the name of an operation such as read`,
     )
@@ -190,16 +190,16 @@ export class ClientEvents {
 
   /** Whether no event has a process. All then belong to one client, which gets a new process after each crash. */
   get isOneClient(): boolean {
-    return this.#named === false
+    return this.#hasProcesses === false
   }
 
-  #nameOf(f: string): string {
+  #intern(f: string): string {
     const known = this.#names.get(f)
     if (known === undefined) this.#names.set(f, f)
     return known ?? f
   }
 
-  #typeOf(raw: RawEvent): Type {
+  #typeOf(raw: RawEvent): EventType {
     const { type } = raw
     switch (type) {
       case 'invoke':
@@ -209,39 +209,39 @@ export class ClientEvents {
         return type
       case undefined:
         this.#requireName(raw, 'type')
-        throw this.#malformed(raw, 'found an event without a type, expected invoke, ok, fail or info')
+        throw this.#syntaxError(raw, 'found an event without a type, expected invoke, ok, fail or info')
       default:
-        throw this.#malformed(raw, `found the type ${name(type)}, expected invoke, ok, fail or info`)
+        throw this.#syntaxError(raw, `found the type ${name(type)}, expected invoke, ok, fail or info`)
     }
   }
 
-  #processOf(raw: RawEvent, type: Type): number | string {
+  #processOf(raw: RawEvent, type: EventType): number | string {
     this.#requireName(raw, 'process')
     const process = raw.process ?? undefined
-    this.#named ??= process !== undefined
-    if (this.#named !== (process !== undefined))
-      throw this.#malformed(raw, `found ${someOrNone(!this.#named, 'process')}; give every event its process`)
-    if (process === undefined) return this.#unnamedProcess(raw, type)
+    this.#hasProcesses ??= process !== undefined
+    if (this.#hasProcesses !== (process !== undefined))
+      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasProcesses, 'process')}; give every event its process`)
+    if (process === undefined) return this.#assignImplicitProcess(raw, type)
     if (typeof process === 'string' && process !== '') return process
     if (typeof process === 'number' && Number.isInteger(process)) return process
     if (typeof process === 'bigint') return process.toString()
-    throw this.#malformed(raw, `found the process ${showValue(process, 40)}, expected an integer or a name`)
+    throw this.#syntaxError(raw, `found the process ${showValue(process, 40)}, expected an integer or a name`)
   }
 
   /** Returns the process for an event without one. Calls and completions must then alternate. */
-  #unnamedProcess(raw: RawEvent, type: Type): number {
-    if (type !== 'invoke') return this.#unnamed
-    const client = this.#clients.get(this.#unnamed)
+  #assignImplicitProcess(raw: RawEvent, type: EventType): number {
+    if (type !== 'invoke') return this.#implicitProcess
+    const client = this.#clients.get(this.#implicitProcess)
     if (client?.state === 'open')
-      throw this.#malformed(
+      throw this.#syntaxError(
         raw,
         `found an event without a process, invoked while the ${client.f} of line ${client.line} is open; give every event its process`,
       )
-    return client?.state === 'crashed' ? ++this.#unnamed : this.#unnamed
+    return client?.state === 'crashed' ? ++this.#implicitProcess : this.#implicitProcess
   }
 
   /** Returns the current ID of a process, renumbering it if needed: `3'2` is process 3 after its first `info`. */
-  #processNow(named: number | string, type: Type): number | string {
+  #currentProcess(named: number | string, type: EventType): number | string {
     const { process, times } = this.#renumbered.get(named) ?? { process: named, times: 1 }
     if (!this.#options.renumber || type !== 'invoke' || this.#clients.get(process)?.state !== 'crashed') return process
     const next = `${named}'${times + 1}`
@@ -253,19 +253,19 @@ export class ClientEvents {
   #timeOf(raw: RawEvent): number | undefined {
     const time = raw.time ?? undefined
     if (time === undefined) return undefined
-    const moment = momentOf(time)
+    const moment = parseTimestamp(time)
     const read = moment === null ? null : this.#options.clock.read(moment, typeof time === 'string' && time.includes('-'))
     if (read !== null) return read
     const expected =
       moment === null ? 'nanoseconds as a number, or a date such as 2026-12-01T10:00:00.123456Z' : 'one as in the events before'
-    throw this.#malformed(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)
+    throw this.#syntaxError(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)
   }
 
   /** @throws HistoryError if the event has the field only under a synonym or a typo */
   #requireName(raw: RawEvent, field: Field): void {
     const name = raw.misnamed?.[field]?.name
     if (name !== undefined && raw[field] === undefined)
-      throw this.#malformed(raw, `found the field ${quoted(name)}, but no ${field}; rename it to ${field}`)
+      throw this.#syntaxError(raw, `found the field ${quoted(name)}, but no ${field}; rename it to ${field}`)
   }
 
   /** Rejects a field such as `k` once it has two values, because it then probably names the object. */
@@ -275,22 +275,22 @@ export class ClientEvents {
   }
 
   /** Evicts idle clients. Some histories use a new process for every operation. */
-  #sweep(): void {
+  #evictIdleClients(): void {
     for (const [process, { state }] of this.#clients) if (state === 'closed') this.#clients.delete(process)
-    this.#sweepAt = Math.max(clientsKept, 2 * this.#clients.size)
+    this.#evictAt = Math.max(evictionThreshold, 2 * this.#clients.size)
   }
 
-  #occupied(raw: RawEvent, f: string, process: number | string, client: Client): Error {
+  #busyProcessError(raw: RawEvent, f: string, process: number | string, client: ClientState): Error {
     const problem =
       client.state === 'crashed'
         ? `ended in info; give the operation a new process, or add --renumber`
         : `is still open; put its completion before this event, or give this operation another process`
-    return this.#impossible(raw, `process ${process} invokes ${f}, but its ${client.f} (line ${client.line}) ${problem}`)
+    return this.#sequenceError(raw, `process ${process} invokes ${f}, but its ${client.f} (line ${client.line}) ${problem}`)
   }
 
-  #unasked(raw: RawEvent, type: Type, process: number | string, client: Client | undefined): Error {
+  #unmatchedCompletionError(raw: RawEvent, type: EventType, process: number | string, client: ClientState | undefined): Error {
     const what = raw.f === undefined ? type : `${type} of ${name(raw.f)}`
-    return this.#impossible(
+    return this.#sequenceError(
       raw,
       client === undefined
         ? `process ${process} completes ${what}, which it did not invoke; add the invocation before it, or remove this event`
@@ -298,15 +298,15 @@ export class ClientEvents {
     )
   }
 
-  #noTuple(raw: RawEvent, found: string): Error {
-    return this.#impossible(raw, `found ${found}; if these values are not tuples, add --no-independent`)
+  #tupleError(raw: RawEvent, found: string): Error {
+    return this.#sequenceError(raw, `found ${found}; if these values are not tuples, add --no-independent`)
   }
 
-  #malformed(raw: RawEvent, message: string): HistoryError {
+  #syntaxError(raw: RawEvent, message: string): HistoryError {
     return this.#source.refuse(raw.line, raw.column, message)
   }
 
-  #impossible(raw: RawEvent, message: string): HistoryError {
+  #sequenceError(raw: RawEvent, message: string): HistoryError {
     return this.#source.refuse(raw.line, raw.column, message, 'history-events')
   }
 }
@@ -315,7 +315,7 @@ function name(value: Value | undefined): string {
   return typeof value === 'string' ? quoted(value) : showValue(value, 40)
 }
 
-function someOrNone(has: boolean, field: Field): string {
+function describeInconsistentField(has: boolean, field: Field): string {
   return has ? `an event with a ${field} after others without` : `an event without a ${field} after others with`
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 
 const write = '{:process 0, :type :ok, :f :write, :value 1}'
 const read = '{:process 1, :type :ok, :f :read, :value 1}'
@@ -7,7 +7,7 @@ const read = '{:process 1, :type :ok, :f :read, :value 1}'
 describe('a history with only completions', () => {
   it('gets synthetic invocations, and is marked as untimed', () => {
     const { history, timed, mended } = readText(`${write}\n${read}`)
-    expect(shortly(history)).toEqual(['0 invoke write null', '0 ok write 1', '1 invoke read null', '1 ok read 1'])
+    expect(summarizeEvents(history)).toEqual(['0 invoke write null', '0 ok write 1', '1 invoke read null', '1 ok read 1'])
     expect({ timed, mended }).toEqual({ timed: false, mended: { renumbered: 0, calls: 2 } })
   })
 

@@ -5,7 +5,7 @@
 import { type RawEvent, rawEvent } from '../formats/raw-event.ts'
 import type { TextSource } from '../formats/text-source.ts'
 import { isNemesis } from './independent.ts'
-import type { Mended } from './repairs.ts'
+import type { HistoryRepairs } from './repairs.ts'
 
 /** Detects from the first events whether a history has only completions. */
 export class CompletionEvidence {
@@ -13,7 +13,7 @@ export class CompletionEvidence {
   #completed = false
 
   /** Whether further events can change the result. */
-  get isOpen(): boolean {
+  get needsMoreEvents(): boolean {
     return !this.#invoked
   }
 
@@ -22,7 +22,7 @@ export class CompletionEvidence {
     if (type === 'ok') this.#completed = true
   }
 
-  get areAlone(): boolean {
+  get hasOnlyCompletions(): boolean {
     return this.#completed && !this.#invoked
   }
 }
@@ -31,7 +31,7 @@ export class CompletionEvidence {
  * Inserts an invocation before each completion of a client.
  * @throws HistoryError if the events contain a real invocation, since the others are then missing
  */
-export function* withCalls(events: Iterable<RawEvent>, mended: Mended, source: TextSource): Generator<RawEvent, void, undefined> {
+export function* addInvocations(events: Iterable<RawEvent>, mended: HistoryRepairs, source: TextSource): Generator<RawEvent, void, undefined> {
   for (const event of events) {
     const { line, column, process, type, f, value, time, key, index } = event
     if (type === 'invoke') {

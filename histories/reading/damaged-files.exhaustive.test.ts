@@ -1,6 +1,6 @@
 /**
  * Damages one line or field of a file by dropping, moving or renaming it. The file must be rejected, or get the verdict that the
- * brute-force reference `slowlyRead` gives to the damaged content.
+ * brute-force reference `checkByBruteForce` gives to the damaged content.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,15 +9,15 @@ import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import type { FormatName } from '../formats/formats.ts'
-import { damaged, damages, type Fields, histories } from '../testing/damaged-records.ts'
+import { applyDamage, damages, type Fields, histories } from '../testing/damaged-records.ts'
 import { errorOf } from '../testing/read-text.ts'
-import { slowlyRead } from '../testing/slow-reading.ts'
+import { checkByBruteForce } from '../testing/slow-reading.ts'
 import { verifyFile } from '../verdicts/verify-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'damaged-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-interface Written {
+interface FormatWriter {
   /** Adapts an undamaged register event to this format. */
   readonly event?: (event: Fields) => Fields
   readonly line: (event: Fields) => string
@@ -34,7 +34,7 @@ const edn = (event: Fields): string =>
     .map(([name, value]) => `:${name} ${value === null ? 'nil' : names.has(String(value)) ? `:${value}` : JSON.stringify(value)}`)
     .join(', ')}}`
 
-const formats: Partial<Record<FormatName, Written>> = {
+const formats: Partial<Record<FormatName, FormatWriter>> = {
   'jepsen-edn': { line: edn, nilIsValue: false },
   'jepsen-json': { line: (event) => JSON.stringify(event), nilIsValue: false },
   counterpoint: {
@@ -70,7 +70,7 @@ describe.each(Object.entries(formats))('a damaged file in %s', (format, { event,
     const seen = { holds: 0, violated: 0, refused: 0, unknown: 0 }
     fc.assert(
       fc.property(histories, damages, (history, damage) => {
-        const lines = damaged(event === undefined ? history : history.map(event), damage)
+        const lines = applyDamage(event === undefined ? history : history.map(event), damage)
         const text = file?.(lines.map(line)) ?? lines.map((one) => `${line(one)}\n`).join('')
         const path = join(folder, 'history')
         writeFileSync(path, text)
@@ -80,9 +80,9 @@ describe.each(Object.entries(formats))('a damaged file in %s', (format, { event,
           found = { verdict: judgements[0]?.verdict ?? '', operations: judgements[0]?.operations ?? 0 }
         })
         // In a log, a line without an operation is not an event.
-        const whole = slowlyRead(hasNoise ? lines.filter(({ f }) => f !== undefined) : lines, initial, nilIsValue)
+        const whole = checkByBruteForce(hasNoise ? lines.filter(({ f }) => f !== undefined) : lines, initial, nilIsValue)
         const right =
-          whole === 'unclear' && hasNoise ? slowlyRead(lines.toSpliced(damage.line % lines.length, 1), initial, nilIsValue) : whole
+          whole === 'unclear' && hasNoise ? checkByBruteForce(lines.toSpliced(damage.line % lines.length, 1), initial, nilIsValue) : whole
         if (found === undefined) {
           seen.refused++
           expect(damage.kind === 'none' ? `${error}\n${text}` : '').toBe('')

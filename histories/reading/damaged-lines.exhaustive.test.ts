@@ -10,7 +10,7 @@ import { afterAll, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { errorOf } from '../testing/read-text.ts'
-import { type Action, hasOrder } from '../testing/try-all-orders.ts'
+import { type Action, hasLinearization } from '../testing/try-all-orders.ts'
 import { verifyFile } from '../verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../verdicts/verify-transactions.ts'
 
@@ -121,7 +121,7 @@ function limoVerdict(lines: readonly string[]): Verdict | 'unclear' {
       return result === undefined || result === top ? JSON.stringify(items) : undefined
     },
   }))
-  return { verdict: hasOrder(applied, '[]') ? 'holds' : 'violated', operations: actions.length }
+  return { verdict: hasLinearization(applied, '[]') ? 'holds' : 'violated', operations: actions.length }
 }
 
 /** Generates a queue history with start and end times. */
@@ -152,24 +152,24 @@ function polylinVerdict(lines: readonly string[]): Verdict | 'unclear' {
       },
     })
   }
-  return { verdict: hasOrder(actions, '[]') ? 'holds' : 'violated', operations: actions.length }
+  return { verdict: hasLinearization(actions, '[]') ? 'holds' : 'violated', operations: actions.length }
 }
 
-type Steplike = readonly [f: string, key: string | number, value: string | number]
+type StepTuple = readonly [f: string, key: string | number, value: string | number]
 
 /** Generates serial transactions of two steps. A faulty one reads the value `wrong`. */
-function transactionsOf(steps: Steps, wrong: number): { readonly client: number; readonly steps: readonly Steplike[] }[] {
+function transactionsOf(steps: Steps, wrong: number): { readonly client: number; readonly steps: readonly StepTuple[] }[] {
   const registers: [number, number] = [0, 0]
   return steps.slice(0, 6).map(({ client, adds, isWrong }, i) => {
     const key = i % 2
-    const read: Steplike = ['r', key, isWrong ? wrong : (registers[key] as number)]
+    const read: StepTuple = ['r', key, isWrong ? wrong : (registers[key] as number)]
     if (!adds) return { client, steps: [read, ['r', 1 - key, registers[1 - key] as number]] }
     registers[key] = i + 1
     return { client, steps: [read, ['w', key, i + 1]] }
   })
 }
 
-function serializable(transactions: readonly (readonly Steplike[])[], initial: string | undefined): Verdict {
+function serializable(transactions: readonly (readonly StepTuple[])[], initial: string | undefined): Verdict {
   if (transactions.length === 0) return { verdict: 'unknown', operations: 0 }
   const actions = transactions.map((steps) => ({
     call: 0,
@@ -183,7 +183,7 @@ function serializable(transactions: readonly (readonly Steplike[])[], initial: s
       return JSON.stringify(registers)
     },
   }))
-  return { verdict: hasOrder(actions, '{}') ? 'holds' : 'violated', operations: transactions.length }
+  return { verdict: hasLinearization(actions, '{}') ? 'holds' : 'violated', operations: transactions.length }
 }
 
 function plumeLines(steps: Steps): string[] {
@@ -193,7 +193,7 @@ function plumeLines(steps: Steps): string[] {
 }
 
 function plumeVerdict(lines: readonly string[]): Verdict | 'unclear' {
-  const transactions = new Map<string, Steplike[]>()
+  const transactions = new Map<string, StepTuple[]>()
   const last = new Map<string, string>()
   for (const line of lines) {
     const [, f, key = '', value = '', session = '', number = ''] = /^([rw])\((\d+),(\d+),(\d+),(\d+)\)$/.exec(line) ?? []
@@ -221,7 +221,7 @@ function awditLines(steps: Steps): string[] {
 }
 
 function awditVerdict(lines: readonly string[]): Verdict | 'unclear' {
-  const transactions: Steplike[][] = [[]]
+  const transactions: StepTuple[][] = [[]]
   for (const line of lines) {
     if (line === '') continue
     const [, f, key = '', value = ''] = /^([rw]) (\d+) (\d+)$/.exec(line) ?? []
@@ -235,21 +235,21 @@ function awditVerdict(lines: readonly string[]): Verdict | 'unclear' {
   )
 }
 
-function ofOperations(path: string, format: FormatName): Verdict {
+function checkOperationsFile(path: string, format: FormatName): Verdict {
   const [judgement] = verifyFile(path, { format, evidence: 'any' }).judgements
   return { verdict: `${judgement?.verdict}`, operations: judgement?.operations ?? 0 }
 }
 
-function ofTransactions(path: string, format: FormatName): Verdict {
+function checkTransactionsFile(path: string, format: FormatName): Verdict {
   const { levels, transactions } = verifyTransactionsFile(path, { format, levels: ['serializable'] }).judgement
   return { verdict: `${levels[0]?.verdict}`, operations: transactions.committed }
 }
 
-it.each<[FormatName, (steps: Steps) => string[], (lines: string[]) => Verdict | 'unclear', typeof ofOperations]>([
-  ['limo', limoLines, limoVerdict, ofOperations],
-  ['polylin', polylinLines, polylinVerdict, ofOperations],
-  ['plume', plumeLines, plumeVerdict, ofTransactions],
-  ['awdit', awditLines, awditVerdict, ofTransactions],
+it.each<[FormatName, (steps: Steps) => string[], (lines: string[]) => Verdict | 'unclear', typeof checkOperationsFile]>([
+  ['limo', limoLines, limoVerdict, checkOperationsFile],
+  ['polylin', polylinLines, polylinVerdict, checkOperationsFile],
+  ['plume', plumeLines, plumeVerdict, checkTransactionsFile],
+  ['awdit', awditLines, awditVerdict, checkTransactionsFile],
 ])('a damaged file in %s gets the reference verdict, or is rejected', (format, linesOf, verdictOf, judged) => {
   const seen = { holds: 0, violated: 0, refused: 0, unknown: 0 }
   const path = join(folder, format)

@@ -6,7 +6,7 @@ import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted } from '../formats/text-source.ts'
-import { momentOf } from '../formats/time-unit.ts'
+import { parseTimestamp } from '../formats/time-unit.ts'
 import { groupByTime, type TieBreaker } from './ties.ts'
 
 /** A streamed file is not in chronological order. Callers can recover by reading it into memory and sorting it. */
@@ -20,11 +20,11 @@ export class EventOrder {
   #index = Number.NEGATIVE_INFINITY
   #latest = Number.NEGATIVE_INFINITY
   /** The latest value of a field that is probably a misnamed `time`. */
-  #misnamed = Number.NEGATIVE_INFINITY
+  #latestMisnamedTime = Number.NEGATIVE_INFINITY
   /** The first event without a time. */
-  #timeless: RawEvent | null = null
+  #firstWithoutTime: RawEvent | null = null
   /** The first event that is out of chronological order. */
-  #misplaced: RawEvent | null = null
+  #firstOutOfOrder: RawEvent | null = null
 
   constructor(refuse: (raw: RawEvent, message: string) => HistoryError) {
     this.#refuse = refuse
@@ -37,18 +37,18 @@ export class EventOrder {
     if (index === undefined || indexFalls) this.#hasIndexes = false
     this.#index = index ?? this.#index
     if (time === undefined) {
-      this.#timeless ??= raw
+      this.#firstWithoutTime ??= raw
       this.#addMisnamed(raw)
     } else {
-      if (time < this.#latest) this.#misplaced ??= raw
+      if (time < this.#latest) this.#firstOutOfOrder ??= raw
       this.#hasEqualTimes ||= time === this.#latest
       this.#latest = Math.max(this.#latest, time)
     }
-    if (indexFalls && time === undefined) this.#misplaced ??= raw
-    if (this.isOfFile || this.#timeless === null || this.#misplaced === null) return
-    const { line } = this.#timeless
+    if (indexFalls && time === undefined) this.#firstOutOfOrder ??= raw
+    if (this.isFileOrder || this.#firstWithoutTime === null || this.#firstOutOfOrder === null) return
+    const { line } = this.#firstWithoutTime
     throw this.#refuse(
-      this.#misplaced,
+      this.#firstOutOfOrder,
       `found an event older than others above it, and the events cannot be sorted: that of line ${line} has no time; give every event its time`,
     )
   }
@@ -60,19 +60,19 @@ export class EventOrder {
 
   /** Whether there are equal times and non-increasing indexes. Only the whole file shows whether those indexes can break the ties. */
   get needsIndexOrder(): boolean {
-    return this.#hasEqualTimes && !this.#hasIndexes && this.#index > Number.NEGATIVE_INFINITY && this.#timeless === null
+    return this.#hasEqualTimes && !this.#hasIndexes && this.#index > Number.NEGATIVE_INFINITY && this.#firstWithoutTime === null
   }
 
   /** Whether the events so far happened in the order of the file. */
-  get isOfFile(): boolean {
-    return this.#hasIndexes || this.#misplaced === null
+  get isFileOrder(): boolean {
+    return this.#hasIndexes || this.#firstOutOfOrder === null
   }
 
   /** The error for a streaming reader if an event is out of order; otherwise null. */
   get misplaced(): OrderError | null {
-    if (this.isOfFile || this.#misplaced === null) return null
+    if (this.isFileOrder || this.#firstOutOfOrder === null) return null
     const { code, message } = this.#refuse(
-      this.#misplaced,
+      this.#firstOutOfOrder,
       'found an event older than others above it, and a streamed file cannot be sorted; sort it by time first, or add --no-stream',
     )
     return new OrderError(code, message)
@@ -80,20 +80,20 @@ export class EventOrder {
 
   /** The error for the first event without a time; null if all have one. */
   get timeless(): HistoryError | null {
-    if (this.#timeless === null) return null
-    const { name } = this.#timeless.misnamed?.time ?? {}
+    if (this.#firstWithoutTime === null) return null
+    const { name } = this.#firstWithoutTime.misnamed?.time ?? {}
     const remedy = name === undefined ? 'give every event its time' : `rename ${quoted(name)} to time`
-    return this.#refuse(this.#timeless, `found an event without a time; ${remedy}`)
+    return this.#refuse(this.#firstWithoutTime, `found an event without a time; ${remedy}`)
   }
 
   #addMisnamed(raw: RawEvent): void {
     const { name, value } = raw.misnamed?.time ?? {}
-    const moment = momentOf(value)
+    const moment = parseTimestamp(value)
     if (moment === null) return
     const time = Number(moment)
-    if (time < this.#misnamed && !this.#hasIndexes)
+    if (time < this.#latestMisnamedTime && !this.#hasIndexes)
       throw this.#refuse(raw, `found events that are not sorted by ${name}, and have no time; rename ${name} to time`)
-    this.#misnamed = Math.max(this.#misnamed, time)
+    this.#latestMisnamedTime = Math.max(this.#latestMisnamedTime, time)
   }
 }
 

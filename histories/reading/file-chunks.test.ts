@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
-import { errorOf, shortly } from '../testing/read-text.ts'
+import { errorOf, summarizeEvents } from '../testing/read-text.ts'
 import { fileChunks } from './file-chunks.ts'
 import { readHistoryFile } from './read.ts'
 
@@ -31,7 +31,7 @@ describe('fileChunks', () => {
   it('feeds readHistoryFile, whose errors name the file', () => {
     const path = join(folder, 'h.log')
     writeFileSync(path, gzipSync('# queue\nenq 1 0 5\n'))
-    expect(shortly(readHistoryFile(path).history)).toEqual(['0 invoke enqueue 1', '0 ok enqueue null'])
+    expect(summarizeEvents(readHistoryFile(path).history)).toEqual(['0 invoke enqueue 1', '0 ok enqueue null'])
     writeFileSync(path, '# queue\nenq 1 6 5\n')
     expect(errorOf(() => readHistoryFile(path))).toContain(`history-syntax ${path}:2:1: found enq`)
     expect(errorOf(() => readHistoryFile(path, { file: 'shown' }))).toContain('history-syntax shown:2:1: found enq')

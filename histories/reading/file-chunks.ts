@@ -9,7 +9,7 @@ const chunkBytes = 1 << 20
  * Caches the contents of pipes and standard input by path, because they can be read only once and a history is opened several times. This
  * includes a regular file redirected to standard input, whose offset all readers share.
  */
-const piped = new Map<string, Buffer>()
+const pipeCache = new Map<string, Buffer>()
 
 /**
  * Yields the bytes of a file in chunks of 1 MiB. A gzip file or a pipe is read completely and yielded as one chunk.
@@ -19,27 +19,27 @@ const piped = new Map<string, Buffer>()
  * @example
  * const { events } = openHistory(fileChunks('history.edn'), { file: 'history.edn' })
  */
-export function* fileChunks(path: string, shown: string = path): Generator<Uint8Array, void, undefined> {
-  const kept = piped.get(path)
-  if (kept !== undefined) return yield kept
+export function* fileChunks(path: string, displayName: string = path): Generator<Uint8Array, void, undefined> {
+  const cached = pipeCache.get(path)
+  if (cached !== undefined) return yield cached
   // Node cannot open standard input by name if it is a socket.
-  const descriptor = attempt(shown, () => (path === '/dev/stdin' ? 0 : openSync(path, 'r')))
+  const descriptor = withReadError(displayName, () => (path === '/dev/stdin' ? 0 : openSync(path, 'r')))
   try {
-    const status = attempt(shown, () => fstatSync(descriptor))
+    const status = withReadError(displayName, () => fstatSync(descriptor))
     if (descriptor === 0 || (!status.isFile() && !status.isDirectory())) {
-      const bytes = attempt(shown, () => unpacked(pipeBytes(descriptor)))
-      piped.set(path, bytes)
+      const bytes = withReadError(displayName, () => gunzipIfCompressed(readPipe(descriptor)))
+      pipeCache.set(path, bytes)
       return yield bytes
     }
     let first = true
     for (;;) {
       // Each chunk gets its own buffer, because the consumer may retain it.
       const buffer = Buffer.allocUnsafe(chunkBytes)
-      const length = attempt(shown, () => readSync(descriptor, buffer, 0, chunkBytes, null))
+      const length = withReadError(displayName, () => readSync(descriptor, buffer, 0, chunkBytes, null))
       if (length === 0) return
       if (first && buffer[0] === 0x1f && length > 1 && buffer[1] === 0x8b) {
-        const rest = attempt(shown, () => readFileSync(descriptor))
-        yield attempt(shown, () => unpacked(Buffer.concat([buffer.subarray(0, length), rest])))
+        const rest = withReadError(displayName, () => readFileSync(descriptor))
+        yield withReadError(displayName, () => gunzipIfCompressed(Buffer.concat([buffer.subarray(0, length), rest])))
         return
       }
       first = false
@@ -51,7 +51,7 @@ export function* fileChunks(path: string, shown: string = path): Generator<Uint8
 }
 
 /** Reads a pipe to its end. A non-blocking pipe fails with EAGAIN while it is empty, so the read is retried. */
-function pipeBytes(descriptor: number): Buffer {
+function readPipe(descriptor: number): Buffer {
   const chunks: Buffer[] = []
   for (;;) {
     const buffer = Buffer.allocUnsafe(chunkBytes)
@@ -66,19 +66,19 @@ function pipeBytes(descriptor: number): Buffer {
   }
 }
 
-function unpacked(bytes: Buffer): Buffer {
+function gunzipIfCompressed(bytes: Buffer): Buffer {
   return bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes
 }
 
-function attempt<T>(shown: string, action: () => T): T {
+function withReadError<T>(displayName: string, action: () => T): T {
   try {
     return action()
   } catch (error) {
-    throw new HistoryError('history-syntax', `cannot read ${shown}: ${reason(error)}`)
+    throw new HistoryError('history-syntax', `cannot read ${displayName}: ${describeReadError(error)}`)
   }
 }
 
-function reason(error: unknown): string {
+function describeReadError(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException
   switch (code) {
     case 'ENOENT':

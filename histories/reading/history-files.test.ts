@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { lease, mutex, queue, type Spec } from '../../properties/index.ts'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 import { type VerifyFileOptions, verifyFile } from '../verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from '../verdicts/verify-workload.ts'
@@ -13,17 +13,17 @@ import { readTransactionsFile } from './read-transactions.ts'
 const folder = mkdtempSync(join(tmpdir(), 'history-files-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function saved(text: string, file = 'h'): { path: string; file: string } {
+function saveFile(text: string, file = 'h'): { path: string; file: string } {
   const path = join(folder, file)
   writeFileSync(path, text)
   return { path, file }
 }
 
 /** Returns the verdict with the number of operations, or the error message. */
-function judged(text: string, options: VerifyFileOptions = {}): string {
+function verdictOf(text: string, options: VerifyFileOptions = {}): string {
   let verdict = ''
   const error = errorOf(() => {
-    const { path, file } = saved(text)
+    const { path, file } = saveFile(text)
     const [judgement] = verifyFile(path, { file, ...options }).judgements
     verdict = `${judgement?.verdict} of ${judgement?.operations}`
   })
@@ -62,17 +62,17 @@ describe('a missing value', () => {
       'h:4:1: found a completed read without a value; rename result to value',
     ],
   ] as const)('of %s is an error, with and without streaming', (_, text, options, message) => {
-    for (const stream of [false, true]) expect(judged(text, { ...options, stream })).toContain(message)
+    for (const stream of [false, true]) expect(verdictOf(text, { ...options, stream })).toContain(message)
   })
 
   it('is accepted if the operation needs none', () => {
-    expect(judged(lines(...written))).toBe('holds of 1')
+    expect(verdictOf(lines(...written))).toBe('holds of 1')
     const locked = lines([0, 'invoke', 'acquire'], [0, 'ok', 'acquire'], [0, 'invoke', 'release'], [0, 'ok', 'release'])
-    expect(judged(locked, { spec: mutex as unknown as Spec })).toBe('holds of 2')
+    expect(verdictOf(locked, { spec: mutex as unknown as Spec })).toBe('holds of 2')
   })
 
   it('is an error in a workload too', () => {
-    const { path } = saved(lines([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1], [0, 'invoke', 'read'], [0, 'ok', 'read']))
+    const { path } = saveFile(lines([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1], [0, 'invoke', 'read'], [0, 'ok', 'read']))
     expect(errorOf(() => verifyWorkloadFile(path, { file: 'h', model: 'set' }))).toContain('h:4:1: found a completed read without a value')
   })
 })
@@ -81,19 +81,19 @@ describe('an argument that appears only in the completion', () => {
   it.each([false, true])('is used as the input of the operation; streamed: %s', (stream) => {
     const read = (value: number): string => edn('1 :type :invoke :f :read', `1 :type :ok :f :read :value ${value}`)
     const write = edn('0 :type :invoke :f :write :value nil', '0 :type :ok :f :write :value 7')
-    expect(judged(write + read(7), { stream })).toBe('holds of 2')
-    expect(judged(write + read(8), { stream })).toBe('violated of 2')
-    expect(judged(write.replace(':value nil', '') + read(7), { stream })).toBe('holds of 2')
+    expect(verdictOf(write + read(7), { stream })).toBe('holds of 2')
+    expect(verdictOf(write + read(8), { stream })).toBe('violated of 2')
+    expect(verdictOf(write.replace(':value nil', '') + read(7), { stream })).toBe('holds of 2')
     // An info completion can supply the argument too.
-    expect(judged(write.replace(':ok', ':info') + read(7), { stream })).toBe('holds of 2')
+    expect(verdictOf(write.replace(':ok', ':info') + read(7), { stream })).toBe('holds of 2')
   })
 })
 
 describe('a workload argument that appears only in the completion', () => {
   it('is used as the input of the operation', () => {
     const text = lines([0, 'invoke', 'add', null], [0, 'ok', 'add', 7], [0, 'invoke', 'read', null], [0, 'ok', 'read', [7]])
-    expect(verifyWorkloadFile(saved(text).path).decision.verdict).toBe('holds')
-    expect(verifyWorkloadFile(saved(text.replace('[7]', '[8]')).path).decision.verdict).toBe('violated')
+    expect(verifyWorkloadFile(saveFile(text).path).decision.verdict).toBe('holds')
+    expect(verifyWorkloadFile(saveFile(text.replace('[7]', '[8]')).path).decision.verdict).toBe('violated')
   })
 })
 
@@ -121,7 +121,7 @@ describe('a field under another name', () => {
 
   it('is ignored if the standard field is present or not needed', () => {
     const text = '{"process":0,"type":"invoke","f":"write","value":1,"val":2,"client":"a","op":"x","k":"x","ts":"noon","result":null}\n'
-    expect(shortly(readText(text + text.replace('invoke', 'ok')).history)).toEqual(['0 invoke write 1', '0 ok write 1'])
+    expect(summarizeEvents(readText(text + text.replace('invoke', 'ok')).history)).toEqual(['0 invoke write 1', '0 ok write 1'])
   })
 })
 
@@ -145,8 +145,8 @@ describe('the order of events', () => {
       [2, 300, 'violated of 3'],
       [2, 700, 'holds of 3'],
     ] as const) {
-      expect(judged(lines(...writer, ...reader(value, from)))).toBe(verdict)
-      expect(judged(lines(...reader(value, from), ...writer))).toBe(verdict)
+      expect(verdictOf(lines(...writer, ...reader(value, from)))).toBe(verdict)
+      expect(verdictOf(lines(...reader(value, from), ...writer))).toBe(verdict)
     }
   })
 
@@ -158,11 +158,11 @@ describe('the order of events', () => {
         .split('\n')
         .map((line, i) => `${line.slice(0, -1)},"index":${numberOf(i)}}`)
         .join('\n')
-    expect(judged(numbered((i) => 2 * i))).toContain('the field index or the field time')
-    expect(judged(numbered((i) => 2 * i).replace(/"time":\d+,/g, ''))).toBe('violated of 3')
-    expect(judged(numbered((i) => i % 4))).toBe('holds of 3')
+    expect(verdictOf(numbered((i) => 2 * i))).toContain('the field index or the field time')
+    expect(verdictOf(numbered((i) => 2 * i).replace(/"time":\d+,/g, ''))).toBe('violated of 3')
+    expect(verdictOf(numbered((i) => i % 4))).toBe('holds of 3')
     const timeless = numbered((i) => i % 4).replace(/"time":\d+,/g, '')
-    expect(judged(timeless)).toContain(
+    expect(verdictOf(timeless)).toContain(
       'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 1 has no time',
     )
   })
@@ -176,7 +176,7 @@ describe('the order of events', () => {
       ['b', 'invoke', 'read', null, 20],
       ['b', 'ok', 'read', 1, 30],
     )
-    expect(shortly(readText(text).history).map((event) => event.replace(/ (write|read).* at/, ''))).toEqual([
+    expect(summarizeEvents(readText(text).history).map((event) => event.replace(/ (write|read).* at/, ''))).toEqual([
       'a invoke 0',
       'b invoke 10',
       'a ok 10',
@@ -201,9 +201,9 @@ describe('the order of events', () => {
       ['b', 'invoke', 'read', null, 5],
       ['b', 'ok', 'read', 1, 8],
     ]
-    expect(judged(lines(...overwriting(5), ...reading))).toBe('holds of 5')
-    expect(judged(lines(...overwriting(4), ...reading))).toBe('violated of 5')
-    expect(judged(lines(...overwriting(6), ...reading))).toBe('holds of 5')
+    expect(verdictOf(lines(...overwriting(5), ...reading))).toBe('holds of 5')
+    expect(verdictOf(lines(...overwriting(4), ...reading))).toBe('violated of 5')
+    expect(verdictOf(lines(...overwriting(6), ...reading))).toBe('holds of 5')
   })
 
   it('treats equal times as concurrent in transactions and workloads too', () => {
@@ -217,32 +217,32 @@ describe('the order of events', () => {
         ['b', 'ok', f, read, 7],
       )
     const strict = (ms: number): unknown => {
-      const { path } = saved(late('txn', [['w', 'x', 1]], [['r', 'x', null]], ms))
+      const { path } = saveFile(late('txn', [['w', 'x', 1]], [['r', 'x', null]], ms))
       return verifyTransactionsFile(path, { levels: ['strict-serializable'] }).judgement.levels[0]?.verdict
     }
     expect([strict(5), strict(6)]).toEqual(['holds', 'violated'])
-    const counted = (ms: number): unknown => verifyWorkloadFile(saved(late('read', 1, 0, ms)).path, { model: 'counter' }).decision.verdict
+    const counted = (ms: number): unknown => verifyWorkloadFile(saveFile(late('read', 1, 0, ms)).path, { model: 'counter' }).decision.verdict
     expect([counted(5), counted(6)]).toEqual(['holds', 'violated'])
   })
 
   it('is an error if unsorted events lack a time or have it under another name', () => {
     const rows = [...writer, ...reader(1, 300)]
     const partly = lines(...rows.map((row, i): Row => (i === 2 ? [row[0], row[1], row[2], row[3]] : row)))
-    expect(judged(partly)).toContain(
+    expect(verdictOf(partly)).toContain(
       'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 3 has no time',
     )
-    expect(judged(lines(...rows).replaceAll('"time"', '"ts"'))).toContain('h:5:1: found events that are not sorted by ts, and have no time')
-    expect(judged(lines(...writer, ...reader(1, 700)).replaceAll('"time"', '"ts"'))).toBe('violated of 3')
+    expect(verdictOf(lines(...rows).replaceAll('"time"', '"ts"'))).toContain('h:5:1: found events that are not sorted by ts, and have no time')
+    expect(verdictOf(lines(...writer, ...reader(1, 700)).replaceAll('"time"', '"ts"'))).toBe('violated of 3')
   })
 
   it('must be chronological in a streamed file', () => {
-    expect(judged(lines(...writer, ...reader(1, 300)), { stream: true })).toContain(
+    expect(verdictOf(lines(...writer, ...reader(1, 300)), { stream: true })).toContain(
       'h:5:1: found an event older than others above it, and a streamed file cannot be sorted',
     )
   })
 
   it('follows the times for transactions too', () => {
-    const { path } = saved(
+    const { path } = saveFile(
       lines(
         ['a', 'invoke', 'txn', [['r', 'x', null]], 500],
         ['a', 'ok', 'txn', [['r', 'x', 1]], 600],
@@ -256,7 +256,7 @@ describe('the order of events', () => {
 
   describe('in merged files', () => {
     const merged = (first: string, ...others: string[]): string =>
-      judged(first, { merge: others.map((text, i) => saved(text, `other ${i}`)) })
+      verdictOf(first, { merge: others.map((text, i) => saveFile(text, `other ${i}`)) })
 
     it('follows the times', () => {
       expect(merged(lines(...writer), lines(...reader(1, 300)))).toBe('holds of 3')
@@ -288,7 +288,7 @@ describe('the order of events', () => {
     })
 
     it('cannot be streamed', () => {
-      expect(judged(lines(...writer), { stream: true, merge: [saved(lines(...reader(1, 300)), 'other')] })).toContain(
+      expect(verdictOf(lines(...writer), { stream: true, merge: [saveFile(lines(...reader(1, 300)), 'other')] })).toContain(
         'option files are merged as a whole',
       )
     })
@@ -299,12 +299,12 @@ describe('events without processes', () => {
   const held = lines([undefined, 'invoke', 'acquire', null], [undefined, 'ok', 'acquire', null])
 
   it('are treated as one client, and the result reports it', () => {
-    const { path } = saved(held.replaceAll('acquire', 'write'))
+    const { path } = saveFile(held.replaceAll('acquire', 'write'))
     expect(verifyFile(path)).toMatchObject({ isOneClient: true, judgements: [{ verdict: 'holds' }] })
   })
 
   it('are rejected if the specification depends on processes', () => {
-    expect(judged(held, { spec: mutex as unknown as Spec })).toContain('h: the events have no process, which the check of a mutex needs')
+    expect(verdictOf(held, { spec: mutex as unknown as Spec })).toContain('h: the events have no process, which the check of a mutex needs')
   })
 })
 
@@ -336,8 +336,8 @@ describe('the time unit', () => {
     ['milliseconds since 1970, as texts', stale(1_766_000_000_000, 1).replace(/"time":(\d+)/g, '"time":"$1"'), {}],
     ['dates without a zone, which need no unit', dated.replaceAll('Z"', '"'), { timeUnit: 'ms' }],
   ] as const)('is determined for %s', (_, text, options) => {
-    expect(judged(text, { ...within(2.9), ...options })).toBe('violated of 3')
-    expect(judged(text, { ...within(3.1), ...options })).toBe('holds of 3')
+    expect(verdictOf(text, { ...within(2.9), ...options })).toBe('violated of 3')
+    expect(verdictOf(text, { ...within(3.1), ...options })).toBe('holds of 3')
   })
 
   it('preserves the nanoseconds and the zone of a date', () => {
@@ -352,22 +352,22 @@ describe('the time unit', () => {
 
   it('rejects dates mixed with numbers, and invalid dates', () => {
     const mixed = `${dated}${lines([2, 'invoke', 'read', null, 1_766_000_004_000])}`
-    expect(judged(mixed)).toContain('h:7:1: found the time 1766000004000, expected one as in the events before')
+    expect(verdictOf(mixed)).toContain('h:7:1: found the time 1766000004000, expected one as in the events before')
     const expected = 'expected nanoseconds as a number, or a date such as'
-    expect(judged(dated.replace(/2025-[^"]+/, 'yesterday'))).toContain(`h:1:1: found the time yesterday, ${expected}`)
-    expect(judged(dated.replace('2025-12-', '2025-13-'))).toContain(expected)
+    expect(verdictOf(dated.replace(/2025-[^"]+/, 'yesterday'))).toContain(`h:1:1: found the time yesterday, ${expected}`)
+    expect(verdictOf(dated.replace('2025-12-', '2025-13-'))).toContain(expected)
   })
 
   it('makes duration-based levels inapplicable if it is ambiguous', () => {
     const text = stale(1_766_000_000_000_000, 1000)
-    expect(judged(text, within(2.9))).toBe('inapplicable of 3')
-    expect(judged(text)).toBe('violated of 3')
-    const { path } = saved(text)
+    expect(verdictOf(text, within(2.9))).toBe('inapplicable of 3')
+    expect(verdictOf(text)).toBe('violated of 3')
+    const { path } = saveFile(text)
     expect(verifyFile(path, within(1)).judgements[0]?.decision).toMatchObject({ reason: expect.stringContaining('--time-unit us') })
   })
 
   it('makes bounded staleness inapplicable if there are no times', () => {
-    expect(judged(stale(0, 1).replace(/,"time":\d+/g, ''), within(1))).toBe('inapplicable of 3')
+    expect(verdictOf(stale(0, 1).replace(/,"time":\d+/g, ''), within(1))).toBe('inapplicable of 3')
   })
 
   it('affects when a lease expires', () => {
@@ -377,7 +377,7 @@ describe('the time unit', () => {
       [1, 'invoke', 'acquire', 5000, 4000],
       [1, 'ok', 'acquire', null, 4002],
     )
-    expect(judged(text, { spec: lease as unknown as Spec, timeUnit: 'ms' })).toBe('violated of 2')
-    expect(judged(text, { spec: lease as unknown as Spec, timeUnit: 's' })).toBe('holds of 2')
+    expect(verdictOf(text, { spec: lease as unknown as Spec, timeUnit: 'ms' })).toBe('violated of 2')
+    expect(verdictOf(text, { spec: lease as unknown as Spec, timeUnit: 's' })).toBe('holds of 2')
   })
 })

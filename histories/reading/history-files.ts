@@ -5,14 +5,14 @@ import type { OptionNames } from '../../core/history-options.ts'
 import type { HistoryEvent, Reading, Spec, Value } from '../../properties/index.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
-import type { TimesRead } from '../formats/time-unit.ts'
+import type { InferredTimeUnit } from '../formats/time-unit.ts'
 import { sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { eventsOfParts, type FilePart, openParts } from './merged-files.ts'
-import { type OpenFile, type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames, streamed } from './read.ts'
-import { mendedInAll } from './repairs.ts'
+import { type OpenFile, type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames, requireChronological } from './read.ts'
+import { sumRepairs } from './repairs.ts'
 import type { TieBreaker } from './ties.ts'
-import { watched } from './watched.ts'
+import { tap } from './watched.ts'
 
 export interface ReadFileOptions extends Partial<ReadOptions> {
   /** Further files of the same history, such as one per client. All events are sorted by time. */
@@ -25,10 +25,10 @@ export const readFileOptionNames: OptionNames<ReadFileOptions> = { ...readOption
 
 export interface HistoryFiles extends OpenHistory {
   readonly file: string
-  readonly times: TimesRead
+  readonly times: InferredTimeUnit
   readonly ties: TieBreaker
   /** Returns facts about the history. They are final only after all events have been read. */
-  readonly found: () => FoundInFiles
+  readonly found: () => HistoryFileSummary
   /** @throws HistoryError for a read without its result */
   readonly requireReads: () => void
   /**
@@ -39,7 +39,7 @@ export interface HistoryFiles extends OpenHistory {
   readonly requireFor: (spec: Spec, reading: Reading, isWhole: boolean) => void
 }
 
-export interface FoundInFiles {
+export interface HistoryFileSummary {
   /** Whether the events had to be sorted by time. */
   readonly isSorted: boolean
   /** Whether no event has a process. */
@@ -75,7 +75,7 @@ export function openHistoryFiles(
   let bytes = 0
   let count = 0
   const chunksOf = (part: FilePart): Iterable<Uint8Array> =>
-    watched(fileChunks(part.path, part.file), ({ length }) => {
+    tap(fileChunks(part.path, part.file), ({ length }) => {
       bytes += length
       onProgress?.(size === 0 ? 1 : Math.min(1, bytes / size), count)
     })
@@ -84,9 +84,9 @@ export function openHistoryFiles(
   const [first] = opens as [OpenFile]
   let isSorted = merged !== null
   const isOneClient = (): boolean => merged === null && first.clients.isOneClient
-  const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> => watched(open.events, () => count++)
+  const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> => tap(open.events, () => count++)
   /** Reads all events before it yields the first. */
-  function* held(): Generator<HistoryEvent<Value>, void, undefined> {
+  function* readSorted(): Generator<HistoryEvent<Value>, void, undefined> {
     if (merged !== null) {
       yield* sortByTime(eventsOfParts(parts, opens, eventsOf), first.ties)
       return
@@ -99,7 +99,7 @@ export function openHistoryFiles(
     ...first,
     file,
     times: merged?.times ?? first.times,
-    events: streams ? streamed(eventsOf(first), first.clients) : held(),
+    events: streams ? requireChronological(eventsOf(first), first.clients) : readSorted(),
     get line() {
       return first.line
     },
@@ -107,10 +107,10 @@ export function openHistoryFiles(
       return first.warnings
     },
     get setAside() {
-      return together(opens.map(({ setAside }, i) => ({ file: (parts[i] as FilePart).file, setAside })))
+      return combineSetAside(opens.map(({ setAside }, i) => ({ file: (parts[i] as FilePart).file, setAside })))
     },
     get mended() {
-      return mendedInAll(opens.map(({ mended }) => mended))
+      return sumRepairs(opens.map(({ mended }) => mended))
     },
     get annotations() {
       return opens.flatMap(({ annotations }) => annotations)
@@ -162,7 +162,7 @@ export function describeUnusedOptions(options: readonly (readonly [flag: string,
 }
 
 /** Sums the skipped lines of all files. If there are several files, the first skipped line names its own. */
-function together(parts: readonly { readonly file: string; readonly setAside: SetAside | null }[]): SetAside | null {
+function combineSetAside(parts: readonly { readonly file: string; readonly setAside: SetAside | null }[]): SetAside | null {
   const found = parts.flatMap(({ file, setAside }) => (setAside === null ? [] : [{ file, ...setAside }]))
   const [first] = found
   if (first === undefined) return null

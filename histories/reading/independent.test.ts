@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 
 const edn = (...events: string[]): string =>
   events
@@ -22,7 +22,7 @@ describe('[key value] tuples', () => {
       ),
     )
     expect(independent).toBe(true)
-    expect(shortly(history)).toEqual([
+    expect(summarizeEvents(history)).toEqual([
       '0 invoke write 1 of 7',
       '1 invoke read null of 8',
       '0 ok write 1 of 7',
@@ -35,9 +35,9 @@ describe('[key value] tuples', () => {
   it('are split in JSON and logs too, and despite nemesis events', () => {
     const json =
       '{"process":0,"type":"invoke","f":"read","value":["a",null]}\n{"process":"nemesis","type":"info","f":"start","value":3}\n{"process":0,"type":"ok","f":"read","value":["a",1]}'
-    expect(shortly(readText(json).history)).toEqual(['0 invoke read null of "a"', '0 ok read 1 of "a"'])
+    expect(summarizeEvents(readText(json).history)).toEqual(['0 invoke read null of "a"', '0 ok read 1 of "a"'])
     const log = 'jepsen.util - 0\t:invoke\t:cas\t[:x [1 2]]\njepsen.util - 0\t:ok\t:cas\t[:x [1 2]]\n'
-    expect(shortly(readText(log).history)).toEqual(['0 invoke cas [1,2] of ":x"', '0 ok cas [1,2] of ":x"'])
+    expect(summarizeEvents(readText(log).history)).toEqual(['0 invoke cas [1,2] of ":x"', '0 ok cas [1,2] of ":x"'])
   })
 
   it.each<[string, string[]]>([
@@ -56,9 +56,9 @@ describe('[key value] tuples', () => {
 
   it('are split or kept as the independent option requests', () => {
     const cas = edn('0 invoke cas [1 2]', '0 ok cas [1 2]')
-    expect(shortly(readText(cas, { independent: true }).history)).toEqual(['0 invoke cas 2 of 1', '0 ok cas 2 of 1'])
+    expect(summarizeEvents(readText(cas, { independent: true }).history)).toEqual(['0 invoke cas 2 of 1', '0 ok cas 2 of 1'])
     const keyed = edn('0 invoke read [1 nil]', '0 ok read [1 2]')
-    expect(shortly(readText(keyed, { independent: false }).history)).toEqual(['0 invoke read [1,null]', '0 ok read [1,2]'])
+    expect(summarizeEvents(readText(keyed, { independent: false }).history)).toEqual(['0 invoke read [1,null]', '0 ok read [1,2]'])
   })
 
   it('are reported as null in formats without them', () => {

@@ -7,14 +7,14 @@ import type { Value } from '../../properties/index.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 
 /** The most events that detection inspects. */
-export const independentEvents = 1000
+export const detectionWindow = 1000
 
 /** Detects tuples. It needs one event that cannot be a compare-and-set: a nested list, or a read of `[key nil]`. */
 export class TupleEvidence {
   /** Whether every client event so far could be a tuple. */
   possible = true
   #events = 0
-  #telling = false
+  #hasDistinctiveTuple = false
   readonly #open = new Map<Value | undefined, Value>()
 
   add(event: RawEvent): void {
@@ -27,14 +27,14 @@ export class TupleEvidence {
       return
     }
     this.#events++
-    if (isList(value[1]) || (event.f === 'read' && value[1] === null)) this.#telling = true
+    if (isList(value[1]) || (event.f === 'read' && value[1] === null)) this.#hasDistinctiveTuple = true
     if (type === 'invoke') this.#open.set(process, value[0])
     else if (this.#open.has(process) && !equal(this.#open.get(process), value[0])) this.possible = false
   }
 
   /** Whether the events so far show that values are tuples. */
   get tuples(): boolean {
-    return this.possible && this.#telling && this.#events >= 2
+    return this.possible && this.#hasDistinctiveTuple && this.#events >= 2
   }
 }
 

@@ -2,7 +2,7 @@
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
-import { HistoryClock, type TimesRead, type TimeUnit } from '../formats/time-unit.ts'
+import { HistoryClock, type InferredTimeUnit, type TimeUnit } from '../formats/time-unit.ts'
 import type { IndexedEvent } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { type OpenFile, openFile, type ReadOptions } from './read.ts'
@@ -22,26 +22,26 @@ export function openParts(
   options: Partial<ReadOptions>,
   chunksOf: (part: FilePart) => Iterable<Uint8Array>,
   notes: ReadNotes,
-): { readonly opens: OpenFile[]; readonly times: TimesRead } {
-  const looks = parts.map(({ path, file }) => {
+): { readonly opens: OpenFile[]; readonly times: InferredTimeUnit } {
+  const probes = parts.map(({ path, file }) => {
     const open = openFile(fileChunks(path, file), { ...options, file }, { notes: new ReadNotes(notes.context) })
     open.close()
     return { ...open, file }
   })
-  const [first, ...others] = looks as [(typeof looks)[number], ...typeof looks]
+  const [first, ...others] = probes as [(typeof probes)[number], ...typeof probes]
   const other = others.find(({ format, model }) => format !== first.format || model !== first.model)
   if (other !== undefined)
     throw new HistoryError(
       'option',
       `${other.file}: its format is ${other.format}, but that of ${first.file} is ${first.format}; merge files of the same format`,
     )
-  const independent = options.independent ?? looks.some((look) => look.independent)
-  const timeUnit = unitOf(looks)
+  const independent = options.independent ?? probes.some((look) => look.independent)
+  const timeUnit = commonTimeUnit(probes)
   const clock = new HistoryClock(timeUnit, true)
-  const alike = { ...options, format: first.format, independent, timeUnit }
-  const doubtful = timeUnit === 'ns' ? (looks.find(({ times }) => times.doubtful !== null)?.times.doubtful ?? null) : null
+  const commonOptions = { ...options, format: first.format, independent, timeUnit }
+  const doubtful = timeUnit === 'ns' ? (probes.find(({ times }) => times.doubtful !== null)?.times.doubtful ?? null) : null
   return {
-    opens: parts.map((part) => openFile(chunksOf(part), { ...alike, file: part.file }, { clock, notes })),
+    opens: parts.map((part) => openFile(chunksOf(part), { ...commonOptions, file: part.file }, { clock, notes })),
     times: { unit: timeUnit, doubtful },
   }
 }
@@ -80,8 +80,8 @@ export function eventsOfParts(
 }
 
 /** Returns the time unit inferred from any of the files. Throws if another file contradicts it. */
-function unitOf(looks: readonly (OpenFile & { readonly file: string })[]): TimeUnit {
-  const timed = looks.filter(({ times }) => !times.areMissing)
+function commonTimeUnit(probes: readonly (OpenFile & { readonly file: string })[]): TimeUnit {
+  const timed = probes.filter(({ times }) => !times.areMissing)
   const sure = timed.find(({ times }) => times.unit !== 'ns') ?? timed[0]
   const unit = sure?.times.unit ?? 'ns'
   const other = timed.find(({ times }) => times.unit !== unit && times.doubtful !== unit)

@@ -24,13 +24,13 @@ export class MissingValues {
     this.#refuse = refuse
   }
 
-  call(process: number | string, f: string, raw: RawEvent): void {
+  addCall(process: number | string, f: string, raw: RawEvent): void {
     if (raw.value !== undefined) return
     this.#open.set(process, [f, raw])
     if (!this.#calls.has(f)) this.#calls.set(f, raw)
   }
 
-  completion(process: number | string, f: string, raw: RawEvent): void {
+  addCompletion(process: number | string, f: string, raw: RawEvent): void {
     const call = this.#open.get(process)?.[1]
     if (call !== undefined) this.#open.delete(process)
     const isElsewhere = raw.value === null && raw.misnamed?.value !== undefined

@@ -1,7 +1,7 @@
 /** Raises an ambiguity if the `time` field may not give the order of the events: it is constant, or `index` contradicts it. */
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
-import { momentOf } from '../formats/time-unit.ts'
+import { parseTimestamp } from '../formats/time-unit.ts'
 import { isNemesis } from './independent.ts'
 
 const constantTimeId = 'constant time'
@@ -25,7 +25,7 @@ export function* detectOrderConflicts(
   let isConstant = !hasTieOption
   let indexesRise = true
   for (const event of events) {
-    const time = (isConstant || indexesRise) && !isNemesis(event.process) ? momentOf(event.time) : null
+    const time = (isConstant || indexesRise) && !isNemesis(event.process) ? parseTimestamp(event.time) : null
     if (time !== null) {
       const { index, line, process } = event
       if (latestTime === null) firstProcess = process

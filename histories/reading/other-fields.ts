@@ -8,7 +8,7 @@ import { isOutcomeField, memoizeByText, splitWords } from '../../properties/outc
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
-import { momentOf } from '../formats/time-unit.ts'
+import { parseTimestamp } from '../formats/time-unit.ts'
 import { FieldBehaviour } from './field-behaviour.ts'
 import { isNemesis } from './independent.ts'
 
@@ -120,7 +120,7 @@ export class OtherFields {
     // A nested text that is not a date, such as an uptime, must not reject the file for being unsorted.
     else
       for (const [inner, nested] of Object.entries(value))
-        if (isRecord(nested) || momentOf(nested) !== null) this.#findTimes(event, `${name}.${inner}`, nested)
+        if (isRecord(nested) || parseTimestamp(nested) !== null) this.#findTimes(event, `${name}.${inner}`, nested)
   }
 
   #inspectKey(event: RawEvent, name: string, value: Value): void {
@@ -140,7 +140,7 @@ export class OtherFields {
 
   #inspectTime(event: RawEvent, name: string, value: Value, { clock, isNamedLikeTime, isSequenceNumber }: FieldRole): void {
     const id = `time ${clock}`
-    const moment = momentOf(typeof value === 'string' && /^\d+\.\d+$/.test(value) ? Number(value) : value)
+    const moment = parseTimestamp(typeof value === 'string' && /^\d+\.\d+$/.test(value) ? Number(value) : value)
     if (moment === null && !(isNamedLikeTime && typeof value === 'string' && /\d:\d\d/.test(value))) return
     if (!this.#clocks.has(id) && this.#clocks.size < clocksLimit)
       this.#clocks.set(id, {

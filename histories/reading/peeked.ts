@@ -1,10 +1,10 @@
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 
 /** The most events that are inspected to infer the specification. */
-const peekedMax = 1000
+const peekLimit = 1000
 
 /** An event stream whose first events can be inspected without consuming them. `onEvent` is called for each event that is consumed. */
-export class Peeked implements Iterable<HistoryEvent<Value>> {
+export class PeekableEvents implements Iterable<HistoryEvent<Value>> {
   readonly head: HistoryEvent<Value>[] = []
   readonly #rest: Iterator<HistoryEvent<Value>>
   readonly #onEvent: () => void
@@ -15,7 +15,7 @@ export class Peeked implements Iterable<HistoryEvent<Value>> {
   }
 
   peek(): readonly HistoryEvent<Value>[] {
-    while (this.head.length < peekedMax) {
+    while (this.head.length < peekLimit) {
       const next = this.#rest.next()
       if (next.done) break
       this.head.push(next.value)

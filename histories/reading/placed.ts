@@ -4,7 +4,7 @@ import { HistoryError } from '../../core/history-error.ts'
  * Calls `run`, and prefixes any `HistoryError` with the file name. If the error refers to an event, its line replaces the event index.
  * @param lineOf returns the line of an event, if it can be determined
  */
-export function placed<T>(file: string, run: () => T, lineOf?: (event: number) => number | undefined): T {
+export function withErrorLocation<T>(file: string, run: () => T, lineOf?: (event: number) => number | undefined): T {
   try {
     return run()
   } catch (error) {

@@ -1,19 +1,19 @@
 /** Allocates unique process IDs for a recorder. The number 1 and the string "1" count as the same ID. */
 export class ProcessNames {
-  readonly #known = new Set<string>()
+  readonly #used = new Set<string>()
   #next = 0
 
   has(process: number | string): boolean {
-    return this.#known.has(String(process))
+    return this.#used.has(String(process))
   }
 
   claim(process: number | string): number | string {
-    this.#known.add(String(process))
+    this.#used.add(String(process))
     return process
   }
 
   /** Allocates an unused ID: `name/N` for a client with a name, otherwise a number. */
-  fresh(client: number | string | undefined): number | string {
+  allocate(client: number | string | undefined): number | string {
     for (;;) {
       const process = typeof client === 'string' ? `${client}/${this.#next++}` : this.#next++
       if (!this.has(process)) return this.claim(process)

@@ -1,6 +1,6 @@
 /** Reads transactions in any supported format into a table. Events are streamed unless they must be sorted. */
 import { HistoryError } from '../../core/history-error.ts'
-import { type OptionNames, optionsIn, requireOptions } from '../../core/history-options.ts'
+import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
 import { equal, isList, showValue } from '../../core/value.ts'
 import type { HistoryEvent, Transaction, TransactionTable, Value } from '../../properties/index.ts'
 import { TableBuilder } from '../../properties/isolation/table/table-builder.ts'
@@ -10,11 +10,11 @@ import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { OrderError } from './event-order.ts'
 import { describeUnusedReadOptions, historyName, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from './history-files.ts'
-import { placed } from './placed.ts'
+import { withErrorLocation } from './placed.ts'
 import { type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames } from './read.ts'
-import type { Mended } from './repairs.ts'
+import type { HistoryRepairs } from './repairs.ts'
 import { findTieBounds, type TieBreaker } from './ties.ts'
-import { watched } from './watched.ts'
+import { tap } from './watched.ts'
 
 /** The data type that transactions operate on: append-only lists or read-write registers. */
 export type TransactionModel = 'list-append' | 'rw-register'
@@ -40,7 +40,7 @@ export interface ReadTransactions {
   readonly events: number
   readonly annotations: number
   readonly setAside: SetAside | null
-  readonly mended: Mended
+  readonly mended: HistoryRepairs
   /** Complete sentences about fields that were ignored or are ambiguous, and about options that had no effect. */
   readonly warnings: readonly string[]
 }
@@ -69,7 +69,7 @@ export function readTransactionsWith(
   const file = historyName(path, options)
   const attempt = (streams: boolean): ReturnType<typeof readTransactionsWith> & { readonly isExact: boolean } => {
     const open = openHistoryFiles(path, options, streams, notes)
-    const read = transactionsIn(open, options, file, streams ? null : open.ties)
+    const read = buildTransactionTable(open, options, file, streams ? null : open.ties)
     const isExact = !open.ties.hasOpenTies && !open.found().needsIndexOrder
     return { open, read: { ...read, warnings: describeUnusedReadOptions(open, options) }, isExact }
   }
@@ -94,19 +94,19 @@ export function readTransactions(
   options: Omit<ReadTransactionsOptions, 'onProgress' | 'merge'> & ReadOptions,
 ): ReadTransactions {
   requireOptions('readTransactions', options, transactionOptionNames)
-  const open = openFile(chunks, { ...optionsIn(options, readOptionNames), file: options.file })
+  const open = openFile(chunks, { ...pickOptions(options, readOptionNames), file: options.file })
   const { history } = readInOrder(open, open.events)
-  return transactionsIn({ ...open, events: history }, options, options.file, open.ties)
+  return buildTransactionTable({ ...open, events: history }, options, options.file, open.ties)
 }
 
 /** @param breaker given if the events may be held, so that transactions which touch at an open tie can be made concurrent */
-function transactionsIn(open: OpenHistory, options: ReadTransactionsOptions, file: string, breaker: TieBreaker | null): ReadTransactions {
+function buildTransactionTable(open: OpenHistory, options: ReadTransactionsOptions, file: string, breaker: TieBreaker | null): ReadTransactions {
   let count = 0
-  const events = ofOneObject(watched(open.events, () => count++))
+  const events = requireOneObject(tap(open.events, () => count++))
   const initial = options.initial ?? open.reading.initial
   const builder = new TableBuilder(initial === undefined ? {} : { initial, explicitSetup: open.format === 'plume' })
   const model = new ModelEvidence(options.model)
-  return placed(file, () => {
+  return withErrorLocation(file, () => {
     const given = breaker === null ? events : [...events]
     const ties = breaker?.hasOpenTies ? findTieBounds(given as HistoryEvent<Value>[]) : null
     const at = (positions: Int32Array | undefined, event: number | null): number | null =>
@@ -130,7 +130,7 @@ function transactionsIn(open: OpenHistory, options: ReadTransactionsOptions, fil
 }
 
 /** @throws HistoryError `history-operation` if the transactions belong to several objects, whose keys would be confused */
-function* ofOneObject(events: Iterable<HistoryEvent<Value>>): Generator<HistoryEvent<Value>> {
+function* requireOneObject(events: Iterable<HistoryEvent<Value>>): Generator<HistoryEvent<Value>> {
   let object: Value | undefined
   for (const event of events) {
     const { key } = event
@@ -148,16 +148,16 @@ function* ofOneObject(events: Iterable<HistoryEvent<Value>>): Generator<HistoryE
 
 /** Infers the transaction model, and checks that all transactions agree with it. */
 class ModelEvidence {
-  readonly #named: TransactionModel | undefined
-  #shown: TransactionModel | undefined
+  readonly #explicit: TransactionModel | undefined
+  #inferred: TransactionModel | undefined
   #readsLists = false
 
   constructor(named: TransactionModel | undefined) {
-    this.#named = named
+    this.#explicit = named
   }
 
   get model(): TransactionModel {
-    return this.#named ?? this.#shown ?? (this.#readsLists ? 'list-append' : 'rw-register')
+    return this.#explicit ?? this.#inferred ?? (this.#readsLists ? 'list-append' : 'rw-register')
   }
 
   /** @throws HistoryError `history-operation` */
@@ -167,16 +167,16 @@ class ModelEvidence {
         this.#readsLists ||= isList(value)
         continue
       }
-      this.#shown ??= f === 'append' ? 'list-append' : 'rw-register'
-      if ((f === 'append') !== (this.model === 'list-append')) throw this.#otherStep(f, began)
+      this.#inferred ??= f === 'append' ? 'list-append' : 'rw-register'
+      if ((f === 'append') !== (this.model === 'list-append')) throw this.#mixedModelError(f, began)
     }
   }
 
-  #otherStep(f: 'append' | 'write', began: number | null): HistoryError {
+  #mixedModelError(f: 'append' | 'write', began: number | null): HistoryError {
     const step = f === 'append' ? 'an append' : 'a write'
     const other = f === 'append' ? 'list-append' : 'rw-register'
     const why =
-      this.#named === undefined
+      this.#explicit === undefined
         ? `but earlier operations are of ${this.model}; use one of the two in a history`
         : `but the model given is ${this.model}; use --model ${other}, or remove it`
     return new HistoryError('history-operation', `event ${began}: found ${step}, ${why}`)

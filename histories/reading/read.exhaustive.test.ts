@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { HistoryEvent } from '../../properties/index.ts'
 import type { FormatName } from '../formats/formats.ts'
-import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 import { openHistory, readHistory } from './read.ts'
 
 /** One small history per format, with multi-byte characters and lines that are not events. */
@@ -137,7 +137,7 @@ const samples: Record<string, { format: FormatName; model: string | null; text: 
 describe.each(Object.entries(samples))('%s', (_, { format, model, text, events }) => {
   // JSON has no bigints.
   const plain = (history: readonly HistoryEvent[]): string[] =>
-    shortly(history.map((event) => JSON.parse(withNumbers(event)) as HistoryEvent))
+    summarizeEvents(history.map((event) => JSON.parse(withNumbers(event)) as HistoryEvent))
   const withNumbers = (event: HistoryEvent): string =>
     JSON.stringify(event, (_name, value: unknown) => (typeof value === 'bigint' ? `big ${value}` : value)).replace(/"big (\d+)"/g, '"$1"')
   const expected = events.map((event) => event.replace('9007199254740993', '"9007199254740993"'))
@@ -241,7 +241,7 @@ describe('the order of events', () => {
 describe('a log that begins with pages of noise', () => {
   it('is recognized by its first event', () => {
     const noise = '-----\nINFO  jepsen.core - installing\n'.repeat(10_000)
-    expect(shortly(readText(`${noise}INFO  jepsen.util - 0\t:invoke\t:read\tnil\n`).history)).toEqual(['0 invoke read null'])
+    expect(summarizeEvents(readText(`${noise}INFO  jepsen.util - 0\t:invoke\t:read\tnil\n`).history)).toEqual(['0 invoke read null'])
   })
 })
 

@@ -18,19 +18,19 @@ import { polylinEvents, type Ties } from '../formats/polylin.ts'
 import { porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
-import { modelIn, type Recognized, recognize, unrecognized } from '../formats/recognize.ts'
+import { detectModel, type DetectedFormat, recognize, unknownFormatError } from '../formats/recognize.ts'
 import { type SetAside, TextSource } from '../formats/text-source.ts'
-import { HistoryClock, type TimesRead, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
-import { nilIsValue } from '../formats/write.ts'
+import { HistoryClock, type InferredTimeUnit, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
+import { nilIsValueHeader } from '../formats/write.ts'
 import { ClientEvents } from './client-events.ts'
 import { CompletionOutcomes } from './completion-outcomes.ts'
-import { CompletionEvidence, withCalls } from './completions-alone.ts'
+import { CompletionEvidence, addInvocations } from './completions-alone.ts'
 import { type IndexedEvent, sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
-import { independentEvents, TupleEvidence } from './independent.ts'
+import { detectionWindow, TupleEvidence } from './independent.ts'
 import { detectOrderConflicts } from './order-conflicts.ts'
 import { OtherFields } from './other-fields.ts'
-import type { Mended } from './repairs.ts'
+import type { HistoryRepairs } from './repairs.ts'
 import { TieBreaker } from './ties.ts'
 
 export interface ReadOptions {
@@ -75,7 +75,7 @@ export interface OpenHistory {
   /** The lines that were skipped because they hold no event; null if there are none. */
   readonly setAside: SetAside | null
   /** The repairs that were needed to read the history. */
-  readonly mended: Mended
+  readonly mended: HistoryRepairs
   /** Whether tuples `[key value]` are split into `key` and `value`; `null` in formats that have none. */
   readonly independent: boolean | null
   /** Warnings about ignored or ambiguous fields. Ambiguities are resolved only by `verifyFile` and its counterparts. */
@@ -90,7 +90,7 @@ export interface ReadHistory extends OpenHistory {
 
 /** An open history with its internal reader state. Its events are in file order. */
 export interface OpenFile extends OpenHistory {
-  readonly times: TimesRead
+  readonly times: InferredTimeUnit
   /** After all events have been read, reports whether they were in chronological order and which values are missing. */
   readonly clients: ClientEvents
   readonly ties: TieBreaker
@@ -125,7 +125,7 @@ export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
   const { clients, events } = file
   return {
     ...publicFields(file),
-    events: streamed(events, clients),
+    events: requireChronological(events, clients),
     // These change as the events are read.
     get setAside() {
       return file.setAside
@@ -169,7 +169,7 @@ export function readInOrder(
     indexes.push(file.fileIndex)
   }
   const { order } = file.clients
-  if (order.isOfFile && !order.needsIndexOrder) return { history, isSorted: false }
+  if (order.isFileOrder && !order.needsIndexOrder) return { history, isSorted: false }
   const indexed = history.map((event, i): IndexedEvent => ({ event, fileIndex: indexes[i] }))
   return { history: sortByTime(indexed, file.ties), isSorted: true }
 }
@@ -178,7 +178,7 @@ export function readInOrder(
 export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, shared: SharedReadState = {}): OpenFile {
   const source = new TextSource(chunks, options.file)
   try {
-    return opened(source, options, shared)
+    return buildReader(source, options, shared)
   } catch (error) {
     source.close()
     throw error
@@ -189,14 +189,14 @@ export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, sha
 export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOptions): string | null {
   const source = new TextSource(chunks, options.file)
   try {
-    return told(source, options).model
+    return detectFormat(source, options).model
   } finally {
     source.close()
   }
 }
 
 /** Yields the events, and throws an `OrderError` at the first one that is out of chronological order. */
-export function* streamed(events: Iterable<HistoryEvent<Value>>, { order }: ClientEvents): Generator<HistoryEvent<Value>, void, undefined> {
+export function* requireChronological(events: Iterable<HistoryEvent<Value>>, { order }: ClientEvents): Generator<HistoryEvent<Value>, void, undefined> {
   for (const event of events) {
     const { misplaced } = order
     if (misplaced !== null) throw misplaced
@@ -205,7 +205,7 @@ export function* streamed(events: Iterable<HistoryEvent<Value>>, { order }: Clie
 }
 
 /** The path that each history was read from, so that saving it never overwrites its source. */
-export const sources: WeakMap<object, string> = new WeakMap()
+export const sourcePaths: WeakMap<object, string> = new WeakMap()
 
 /**
  * Reads a whole history file, which may be gzipped. Errors name it by `options.file`, or by its path.
@@ -217,24 +217,24 @@ export const sources: WeakMap<object, string> = new WeakMap()
 export function readHistoryFile(path: string, options: Partial<ReadOptions> = {}): ReadHistory {
   const file = options.file ?? path
   const read = readHistory(fileChunks(path, file), { ...options, file })
-  sources.set(read.history, path)
+  sourcePaths.set(read.history, path)
   return read
 }
 
-function opened(source: TextSource, options: ReadOptions, shared: SharedReadState): OpenFile {
+function buildReader(source: TextSource, options: ReadOptions, shared: SharedReadState): OpenFile {
   const { notes = new ReadNotes() } = shared
-  const { format, model, titleLines } = told(source, options)
-  const isMarked = format === 'jepsen-edn' && source.text.split(/[{[]/, 1)[0]?.includes(nilIsValue)
+  const { format, model, titleLines } = detectFormat(source, options)
+  const isMarked = format === 'jepsen-edn' && source.text.split(/[{[]/, 1)[0]?.includes(nilIsValueHeader)
   for (let i = 0; i < titleLines; i++) source.setAside(source.nextLine() ?? '')
   const { ties: tieOption = 'concurrent' } = options
-  const parsed = rawEvents(source, format, model, tieOption, notes)
+  const parsed = parseEvents(source, format, model, tieOption, notes)
   const isJepsen = format === 'jepsen-edn' || format === 'jepsen-json' || format === 'porcupine-kv'
   const ordered = isJepsen ? detectOrderConflicts(parsed, source.file, notes, options.ties !== undefined) : parsed
   const raw = formats[format].timed ? new OtherFields(source, notes).apply(ordered) : ordered
-  const { events, independent, times, areCompletions } = peeked(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
+  const { events, independent, times, areCompletions } = inferDialect(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
   // Only in these formats does a completion repeat the argument.
   const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')
-  const mended: Mended = { renumbered: 0, calls: 0 }
+  const mended: HistoryRepairs = { renumbered: 0, calls: 0 }
   const reading: Reading = {
     ...formats[format].reading,
     ...(isMarked && { nil: 'value' }),
@@ -243,7 +243,7 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
   const clock = shared.clock ?? new HistoryClock(times.unit, format !== 'counterpoint')
   const clients = new ClientEvents(source, {
     tuples: independent,
-    someKeys: format === 'counterpoint',
+    allowsMixedKeys: format === 'counterpoint',
     clock,
     // An alternative meaning may turn a completion into an info, after which its process continues.
     renumber: options.renumber === true || notes.context.alternatives !== undefined,
@@ -251,14 +251,14 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
     outcomes: new CompletionOutcomes(source, notes, { hasZeroValues: format === 'porcupine-json', startsEmpty: reading.initial === '' }),
   })
   const ties = new TieBreaker(tieOption, format !== 'porcupine-json')
-  const last: Position = { line: 0, fileIndex: undefined }
+  const last: EventPosition = { line: 0, fileIndex: undefined }
   return {
     format,
     model,
     reading,
     timed: formats[format].timed && !areAlone,
-    events: accepted(
-      areAlone ? withCalls(events, mended, source) : events,
+    events: validateEvents(
+      areAlone ? addInvocations(events, mended, source) : events,
       clients,
       source,
       last,
@@ -288,20 +288,20 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
 }
 
 /** Detects the format, doubling the inspected prefix as needed, because a log may begin with pages of other output. */
-function told(source: TextSource, { file, format }: ReadOptions): Recognized {
+function detectFormat(source: TextSource, { file, format }: ReadOptions): DetectedFormat {
   for (let length = headLength; ; length *= 2) {
     while (source.text.length < length && !source.ended) source.fill()
     const { text, ended } = source
     // Ignore an incomplete last line.
     const head = ended ? text : text.slice(0, text.lastIndexOf('\n') + 1) || text
     const recognized = recognize(head, file)
-    if (format !== undefined && recognized?.format !== format) return { format, model: modelIn(head, format), titleLines: 0 }
+    if (format !== undefined && recognized?.format !== format) return { format, model: detectModel(head, format), titleLines: 0 }
     if (recognized !== null) return recognized
-    if (ended || length >= headLengthMax) throw unrecognized(head, file)
+    if (ended || length >= headLengthMax) throw unknownFormatError(head, file)
   }
 }
 
-function rawEvents(source: TextSource, format: FormatName, model: string | null, ties: Ties, notes: ReadNotes): Iterable<RawEvent> {
+function parseEvents(source: TextSource, format: FormatName, model: string | null, ties: Ties, notes: ReadNotes): Iterable<RawEvent> {
   switch (format) {
     case 'jepsen-edn':
     case 'porcupine-kv':
@@ -332,19 +332,19 @@ function hasTuples(format: FormatName): boolean {
 /**
  * Infers from the first events whether values are tuples, the time unit, and whether there are only completions. Returns all events too.
  */
-function peeked(
+function inferDialect(
   events: Iterable<RawEvent>,
   tuples: boolean | undefined,
   unit: TimeUnit | undefined,
-): { events: Iterable<RawEvent>; independent: boolean; times: TimesRead; areCompletions: boolean } {
+): { events: Iterable<RawEvent>; independent: boolean; times: InferredTimeUnit; areCompletions: boolean } {
   const rest = events[Symbol.iterator]()
   const first: RawEvent[] = []
   const tupleEvidence = new TupleEvidence()
   const unitEvidence = new TimeUnitEvidence()
   const completionEvidence = new CompletionEvidence()
   while (
-    first.length < independentEvents &&
-    (completionEvidence.isOpen || (tuples === undefined && tupleEvidence.possible) || (unit === undefined && unitEvidence.isOpen))
+    first.length < detectionWindow &&
+    (completionEvidence.needsMoreEvents || (tuples === undefined && tupleEvidence.possible) || (unit === undefined && unitEvidence.needsMoreEvents))
   ) {
     const { done, value } = rest.next()
     if (done) break
@@ -354,19 +354,19 @@ function peeked(
     completionEvidence.add(value)
   }
   return {
-    events: joined(first, rest),
+    events: concatEvents(first, rest),
     independent: tuples ?? tupleEvidence.tuples,
     times: unit === undefined ? unitEvidence.found : { unit, doubtful: null },
-    areCompletions: completionEvidence.areAlone,
+    areCompletions: completionEvidence.hasOnlyCompletions,
   }
 }
 
-function* joined(first: readonly RawEvent[], rest: Iterator<RawEvent>): Generator<RawEvent, void, undefined> {
+function* concatEvents(first: readonly RawEvent[], rest: Iterator<RawEvent>): Generator<RawEvent, void, undefined> {
   yield* first
   for (let next = rest.next(); !next.done; next = rest.next()) yield next.value
 }
 
-interface Position {
+interface EventPosition {
   line: number
   fileIndex: number | undefined
 }
@@ -376,11 +376,11 @@ interface Position {
  * @param last is set to the position of each event before it is yielded
  * @param ties null if the order of the lines decides, as in the files of a recorder
  */
-function* accepted(
+function* validateEvents(
   events: Iterable<RawEvent>,
   clients: ClientEvents,
   source: TextSource,
-  last: Position,
+  last: EventPosition,
   ties: TieBreaker | null,
 ): Generator<HistoryEvent<Value>, void, undefined> {
   /** The current run of events with one time, and their raw events. */

@@ -1,5 +1,5 @@
 /** Counts the repairs that were needed to read a history. */
-export interface Mended {
+export interface HistoryRepairs {
   /** The number of times that a process continued after an `info` and got a new ID. */
   renumbered: number
   /** The number of invocations that were added, because only completions were recorded. */
@@ -9,7 +9,7 @@ export interface Mended {
 }
 
 /** Sums the repairs of merged files. */
-export function mendedInAll(parts: readonly Mended[]): Mended {
+export function sumRepairs(parts: readonly HistoryRepairs[]): HistoryRepairs {
   return {
     renumbered: parts.reduce((sum, { renumbered }) => sum + renumbered, 0),
     calls: parts.reduce((sum, { calls }) => sum + calls, 0),
@@ -18,6 +18,6 @@ export function mendedInAll(parts: readonly Mended[]): Mended {
 }
 
 /** Returns the `mended` field of a JSON document, or an empty object if there were no repairs. */
-export function mendedField(mended: Mended | undefined): { readonly mended?: Mended } {
+export function repairsField(mended: HistoryRepairs | undefined): { readonly mended?: HistoryRepairs } {
   return mended && mended.renumbered + mended.calls > 0 ? { mended } : {}
 }

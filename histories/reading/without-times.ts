@@ -9,29 +9,29 @@ import { openTiesReason, settleOpenTies } from './ties.ts'
  * Checks operations at one level; the level does not apply if the times of the history cannot decide it.
  * @param history the events of the operations
  */
-export function judgeByTimes(
+export function checkWithTimes(
   open: HistoryFiles,
   history: History,
   operations: readonly Operation[],
   spec: Spec,
   options: JudgeOptions,
 ): HistoryJudgement {
-  const unjudged = withoutTimes(open, operations, spec, options)
-  if (unjudged !== null) return unjudged
+  const withoutVerdict = verdictIfTimesMissing(open, operations, spec, options)
+  if (withoutVerdict !== null) return withoutVerdict
   const started = clock.now()
   const judgement = judge(operations, spec, options)
   const { decision, level } = judgement
-  if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || ofProcesses.includes(level)) return judgement
+  if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || processOrderLevels.includes(level)) return judgement
   const elapsed = (): number => (clock.now() - started) / 1000
   const settled = settleOpenTies(history, open.ties.ordersClients, decision.failing?.process, (events) =>
-    judgeReordered(operations, events, spec, withTimeLeft({ ...options, evidence: 'any' }, elapsed())),
+    checkReordered(operations, events, spec, withTimeLeft({ ...options, evidence: 'any' }, elapsed())),
   )
-  if (settled === 'open') return inapplicable(operations, spec, options, openTiesReason)
+  if (settled === 'open') return inapplicableVerdict(operations, spec, options, openTiesReason)
   return { ...(settled === 'confirmed' ? judgement : settled), seconds: elapsed() }
 }
 
 /** Checks the operations as if their events had come in another order. A witness refers to the original operations. */
-function judgeReordered(operations: readonly Operation[], events: History, spec: Spec, options: JudgeOptions): HistoryJudgement {
+function checkReordered(operations: readonly Operation[], events: History, spec: Spec, options: JudgeOptions): HistoryJudgement {
   const positions = new Int32Array(events.length)
   for (const [position, { index }] of events.entries()) positions[index] = position
   // A write that was not recorded has no call event, and an indeterminate operation has no return event.
@@ -52,17 +52,17 @@ function judgeReordered(operations: readonly Operation[], events: History, spec:
 }
 
 /** Returns an `inapplicable` verdict if the level or the specification needs times that the history lacks; otherwise null. */
-export function withoutTimes(
+export function verdictIfTimesMissing(
   open: HistoryFiles,
   operations: readonly Operation[],
   spec: Spec,
   options: JudgeOptions,
 ): HistoryJudgement | null {
-  const reason = reasonOf(open, operations, spec, options)
-  return reason === null ? null : inapplicable(operations, spec, options, reason)
+  const reason = describeMissingTimes(open, operations, spec, options)
+  return reason === null ? null : inapplicableVerdict(operations, spec, options, reason)
 }
 
-export function inapplicable(
+export function inapplicableVerdict(
   operations: readonly Operation[],
   spec: Spec,
   { level = 'linearizable' }: JudgeOptions,
@@ -82,18 +82,18 @@ export function inapplicable(
 }
 
 /** The levels that depend only on the order within each process. */
-const ofProcesses: readonly LevelName[] = [
+const processOrderLevels: readonly LevelName[] = [
   ...['sequential', 'causal', 'causal-convergence', 'pram'],
   ...['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'],
 ] as const
 
-function reasonOf(
+function describeMissingTimes(
   { times, found, timed }: HistoryFiles,
   operations: readonly Operation[],
   spec: Spec,
   { level = 'linearizable', k, deltaNs, quietNs = 0 }: JudgeOptions,
 ): string | null {
-  if (!timed && (spec.timed || !ofProcesses.includes(level)))
+  if (!timed && (spec.timed || !processOrderLevels.includes(level)))
     return 'its events are completions alone, so nobody knows when the operations began; choose a level that needs no times, such as --level sequential'
   const isStaleness = level === 'bounded-staleness' && (deltaNs !== undefined || k === undefined)
   if (!spec.timed && !isStaleness && !(level === 'eventual' && quietNs > 0)) return null

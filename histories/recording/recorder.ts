@@ -9,7 +9,7 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { sinceNow, TimeoutError, withinTime } from './within-time.ts'
+import { startClock, TimeoutError, withTimeout } from './within-time.ts'
 
 /** The failed call that is passed to the `errors` option. */
 export interface RecordedCall {
@@ -81,12 +81,12 @@ export interface Recorder {
 export function recorder(options: RecorderOptions = {}): Recorder {
   requireOptions('recorder', options, { clock: true, timeoutMs: true, errors: true })
   const events: HistoryEvent[] = []
-  const clock = options.clock ?? sinceNow()
+  const clock = options.clock ?? startClock()
   const names = new ProcessNames()
   return {
     client: (process) => {
       if (process !== undefined && names.has(process)) throw new RangeError(`process ${process} already exists`)
-      return clientOf(process === undefined ? names.fresh(undefined) : names.claim(process))
+      return clientOf(process === undefined ? names.allocate(undefined) : names.claim(process))
     },
     get history() {
       return [...events]
@@ -101,10 +101,10 @@ export function recorder(options: RecorderOptions = {}): Recorder {
       call: async (f, input, run, callOptions = {}) => {
         requireOptions(`call of ${f}`, callOptions, { key: true, result: true, timeoutMs: true })
         const call = recordedCall(f, input, callOptions.key)
-        const process = idle.shift() ?? names.fresh(first)
+        const process = idle.shift() ?? names.allocate(first)
         push(process, 'invoke', call, call.input)
-        const result = await withinTime(run, callOptions.timeoutMs ?? options.timeoutMs, f).catch((error: unknown) => {
-          const outcome: unknown = outcomeOf(error, call, options)
+        const result = await withTimeout(run, callOptions.timeoutMs ?? options.timeoutMs, f).catch((error: unknown) => {
+          const outcome: unknown = classifyError(error, call, options)
           complete(process, outcome === 'fail' ? 'fail' : 'info', call, call.input)
           if (outcome === 'fail' || outcome === 'info') throw error
           throw new HistoryError('option', `recorder: errors returned ${String(outcome)} for an error of ${f}; expected "fail" or "info"`)
@@ -143,7 +143,7 @@ function recordedCall(f: string, input: unknown, key: Value | undefined): Record
   }
 }
 
-function outcomeOf(error: unknown, call: RecordedCall, { errors }: RecorderOptions): 'fail' | 'info' {
+function classifyError(error: unknown, call: RecordedCall, { errors }: RecorderOptions): 'fail' | 'info' {
   if (error instanceof TimeoutError) return 'info'
   return errors?.(error, call) ?? 'info'
 }

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import type { History } from '../../properties/index.ts'
-import { nilIsValue, type WrittenFormat, writeHistory } from '../formats/write.ts'
-import { sources } from '../reading/read.ts'
+import { nilIsValueHeader, type WrittenFormat, writeHistory } from '../formats/write.ts'
+import { sourcePaths } from '../reading/read.ts'
 
 /**
  * Writes a history atomically, creating its directory if needed.
@@ -19,7 +19,7 @@ export function saveHistory(
   format: WrittenFormat = path.endsWith('.edn') ? 'jepsen-edn' : 'counterpoint',
 ): void {
   // Jepsen's tools ignore this header as a comment. It makes Counterpoint treat a read of nil as a real value.
-  const text = `${format === 'jepsen-edn' ? `${nilIsValue}\n` : ''}${writeHistory(history, format)}`
+  const text = `${format === 'jepsen-edn' ? `${nilIsValueHeader}\n` : ''}${writeHistory(history, format)}`
   mkdirSync(dirname(path), { recursive: true })
   writeFileAtomically(path, text)
 }
@@ -27,9 +27,9 @@ export function saveHistory(
 /**
  * Saves the history of a failed test if `save` is set, and returns a line for the failure message. Never overwrites the history's source.
  */
-export function savedText(history: History, save: string | undefined): string {
+export function saveAndDescribe(history: History, save: string | undefined): string {
   if (save === undefined) return ''
-  const source = sources.get(history)
+  const source = sourcePaths.get(history)
   if (source !== undefined && existsSync(save) && isSameFile(source, save)) return `the history was read from ${save}, which is unchanged\n`
   saveHistory(history, save)
   return `the history is in ${save}\n`

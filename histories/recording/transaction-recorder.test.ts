@@ -18,10 +18,10 @@ function events({ history }: TransactionRecorder): string[] {
 }
 
 function summary({ history }: TransactionRecorder): string[] {
-  return [...transactionsOf(history)].map(shortly)
+  return [...transactionsOf(history)].map(summarizeTransaction)
 }
 
-function shortly({ process, status, steps }: Transaction): string {
+function summarizeTransaction({ process, status, steps }: Transaction): string {
   return `${process} ${status}: ${steps.map(({ f, key, value }) => `${f} ${showValue(key)} ${showValue(value)}`).join(', ')}`
 }
 

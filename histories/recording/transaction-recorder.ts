@@ -10,7 +10,7 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { sinceNow, TimeoutError, withinTime } from './within-time.ts'
+import { startClock, TimeoutError, withTimeout } from './within-time.ts'
 
 export interface TransactionRecorderOptions {
   /** Returns monotonic nanoseconds since any origin. Defaults to the monotonic clock of the process. */
@@ -69,15 +69,15 @@ export interface TransactionRecorder {
 /** `['r' | 'w' | 'append', key, value]`. */
 type RecordedStep = readonly ['r' | 'w' | 'append', Value, Value]
 
-interface Attempt {
+interface TransactionState {
   readonly process: number | string
   readonly steps: RecordedStep[]
   outcome: Completion | 'open'
 }
 
 /** An event whose value is computed only when the history is read, since steps are added after the invocation. */
-interface Moment {
-  readonly attempt: Attempt
+interface DeferredEvent {
+  readonly attempt: TransactionState
   readonly type: HistoryEvent['type']
   readonly time: number
 }
@@ -97,8 +97,8 @@ interface Moment {
  */
 export function transactionRecorder(options: TransactionRecorderOptions = {}): TransactionRecorder {
   requireOptions('transactionRecorder', options, { clock: true, timeoutMs: true, isAbort: true })
-  const clock = options.clock ?? sinceNow()
-  const moments: Moment[] = []
+  const clock = options.clock ?? startClock()
+  const moments: DeferredEvent[] = []
   const names = new ProcessNames()
   /** For each client, its processes that have no open transaction. */
   const idle = new Map<string, (number | string)[]>()
@@ -107,7 +107,7 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
     run: async (process, body) => {
       const transaction = begin(process)
       try {
-        const result = await withinTime(() => body(transaction), options.timeoutMs, 'a transaction')
+        const result = await withTimeout(() => body(transaction), options.timeoutMs, 'a transaction')
         if (transaction.isOpen) transaction.commit()
         return result
       } catch (error) {
@@ -122,7 +122,7 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
   }
 
   function begin(client?: number | string): RecordedTransaction {
-    const attempt: Attempt = { process: processFor(client), steps: [], outcome: 'open' }
+    const attempt: TransactionState = { process: processFor(client), steps: [], outcome: 'open' }
     moments.push({ attempt, type: 'invoke', time: clock() })
     return {
       read: (key, value) => {
@@ -140,12 +140,12 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
     }
 
     function record(f: RecordedStep[0], key: unknown, value: unknown): void {
-      refuseAfterEnd(attempt)
+      requireNotEnded(attempt)
       attempt.steps.push([f, plainCopy(key, `the key of ${f}`), plainCopy(value, `the value of ${f}`)])
     }
 
     function end(outcome: Completion): void {
-      refuseAfterEnd(attempt)
+      requireNotEnded(attempt)
       if (attempt.outcome === 'info') return
       attempt.outcome = outcome
       moments.push({ attempt, type: outcome, time: clock() })
@@ -154,22 +154,22 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
   }
 
   function processFor(client: number | string | undefined): number | string {
-    if (client === undefined) return names.fresh(undefined)
+    if (client === undefined) return names.allocate(undefined)
     const free = idle.get(String(client))
-    if (free !== undefined) return free.shift() ?? names.fresh(client)
+    if (free !== undefined) return free.shift() ?? names.allocate(client)
     idle.set(String(client), [])
     // This ID may already have been allocated to another client.
-    return names.has(client) ? names.fresh(client) : names.claim(client)
+    return names.has(client) ? names.allocate(client) : names.claim(client)
   }
 }
 
-function eventOf({ attempt: { process, steps }, type, time }: Moment, index: number): HistoryEvent<Value> {
+function eventOf({ attempt: { process, steps }, type, time }: DeferredEvent, index: number): HistoryEvent<Value> {
   // Read results appear only in the completion of a transaction that may have committed.
   const value = type === 'ok' || type === 'info' ? [...steps] : steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step))
   return { index, process, type, f: 'txn', value, time }
 }
 
-function refuseAfterEnd({ process, outcome }: Attempt): void {
+function requireNotEnded({ process, outcome }: TransactionState): void {
   if (outcome === 'ok' || outcome === 'fail')
     throw new HistoryError(
       'history-events',

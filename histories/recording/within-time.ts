@@ -11,7 +11,7 @@ export class TimeoutError extends Error {
  * Calls `run` with an optional timeout.
  * @throws TimeoutError after `timeoutMs` of real time, or of fake time if a test advances that first
  */
-export async function withinTime<T>(run: () => T | PromiseLike<T>, timeoutMs: number | undefined, what: string): Promise<T> {
+export async function withTimeout<T>(run: () => T | PromiseLike<T>, timeoutMs: number | undefined, what: string): Promise<T> {
   if (timeoutMs === undefined) return run()
   let expire = (): void => {}
   const timeout = new Promise<never>((_, reject) => {
@@ -31,7 +31,7 @@ export async function withinTime<T>(run: () => T | PromiseLike<T>, timeoutMs: nu
  * Returns a clock that counts nanoseconds from now. It follows fake time if a test advances it, for example to expire a lease, and real
  * time otherwise.
  */
-export function sinceNow(): () => number {
+export function startClock(): () => number {
   let [lastTest, lastReal] = [process.hrtime.bigint(), clock.wall()]
   let elapsed = 0
   return () => {

@@ -66,7 +66,7 @@ export const damages: fc.Arbitrary<Damage> = fc.record({
   name: fc.nat(2),
 })
 
-export function damaged(events: readonly Fields[], { kind, line, to, field, name }: Damage): Fields[] {
+export function applyDamage(events: readonly Fields[], { kind, line, to, field, name }: Damage): Fields[] {
   const result = [...events]
   const at = line % events.length
   const event = events[at] as Fields

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { Operation, Value } from '../../properties/index.ts'
 
 /** An operation in compact form. `call` and `end` are event positions; `end` is null if it never returned. */
-export type Drawn = readonly [
+export type OperationTuple = readonly [
   process: number | string,
   f: string,
   input: Value,
@@ -13,7 +13,7 @@ export type Drawn = readonly [
   key?: Value | undefined,
 ]
 
-export function drawn(...operations: readonly Drawn[]): Operation[] {
+export function buildOperations(...operations: readonly OperationTuple[]): Operation[] {
   return operations.map(([process, f, input, output, call, end, key], id) => ({
     id,
     process,
@@ -47,9 +47,9 @@ export const arbitraryOperations: fc.Arbitrary<Operation[]> = fc
     { maxLength: 30 },
   )
   .map((all) =>
-    drawn(
+    buildOperations(
       ...all.map(
-        ([process, f, input, output, call, took, key]): Drawn => [process, f, input, output, call, took === null ? null : call + took, key],
+        ([process, f, input, output, call, took, key]): OperationTuple => [process, f, input, output, call, took === null ? null : call + took, key],
       ),
     ),
   )

@@ -7,7 +7,7 @@ export function readText(text: string, options: Partial<ReadOptions> = {}): Read
 }
 
 /** Formats each event as a short string such as `0 invoke write 1`, with its key and time if it has them. */
-export function shortly(history: readonly HistoryEvent[]): string[] {
+export function summarizeEvents(history: readonly HistoryEvent[]): string[] {
   return history.map(({ process, type, f, value, key, time }) =>
     [
       process,

@@ -1,9 +1,9 @@
 /** A brute-force reference for register histories: it sorts events by time, pairs calls with completions, and tries every order. */
 import sortBy from 'lodash/sortBy.js'
 import type { Fields } from './damaged-records.ts'
-import { type Action, hasOrder } from './try-all-orders.ts'
+import { type Action, hasLinearization } from './try-all-orders.ts'
 
-export interface Plain {
+export interface ReferenceVerdict {
   /** `unknown` if no informative operation completed, or the verdict depends on an unspecified initial value. */
   readonly verdict: 'holds' | 'violated' | 'unknown'
   /** The number of writes that may have happened, plus reads that returned a result. */
@@ -14,7 +14,7 @@ export interface Plain {
  * Checks the events for linearizability. Returns `unclear` if they are malformed or lack a field that the verdict needs.
  * @param initial the initial value; null if it is unspecified
  */
-export function slowlyRead(lines: readonly Fields[], initial: string | null, nilIsValue: boolean): Plain | 'unclear' {
+export function checkByBruteForce(lines: readonly Fields[], initial: string | null, nilIsValue: boolean): ReferenceVerdict | 'unclear' {
   const times = lines.flatMap(({ time }) => (typeof time === 'number' ? [time] : []))
   const isOrdered = times.every((time, i) => i === 0 || time > (times[i - 1] as number))
   if (!isOrdered && times.length < lines.length) return 'unclear'
@@ -59,10 +59,10 @@ export function slowlyRead(lines: readonly Fields[], initial: string | null, nil
     actions.push({ call: at, return: until, apply: (state) => (!isRead ? shown : state === shown ? state : undefined) })
   }
   if (actions.every((action) => action.return === Number.POSITIVE_INFINITY)) return { verdict: 'unknown', operations: actions.length }
-  const holdsFrom = (start: string): boolean => hasOrder(actions, start)
-  const mayStartSo =
+  const holdsFrom = (start: string): boolean => hasLinearization(actions, start)
+  const hasExplainingInitial =
     initial === null && [...found].some(([start, read]) => read < (failed.get(start) ?? Number.POSITIVE_INFINITY) && holdsFrom(start))
-  return { verdict: holdsFrom(JSON.stringify(initial)) ? 'holds' : mayStartSo ? 'unknown' : 'violated', operations: actions.length }
+  return { verdict: holdsFrom(JSON.stringify(initial)) ? 'holds' : hasExplainingInitial ? 'unknown' : 'violated', operations: actions.length }
 }
 
 /** Returns the argument of a write. If nil means unknown, the completion may be the only event that carries it. */

@@ -9,12 +9,12 @@ export interface Action {
 }
 
 /** Whether some order of the actions respects their intervals and is legal from `state`. */
-export function hasOrder(actions: readonly Action[], state: string): boolean {
+export function hasLinearization(actions: readonly Action[], state: string): boolean {
   if (actions.every(({ return: end }) => end === Number.POSITIVE_INFINITY)) return true
   return actions.some((action) => {
     if (actions.some((other) => other.return < action.call)) return false
     const after = action.apply(state)
     const rest = actions.filter((other) => other !== action)
-    return after !== undefined && hasOrder(rest, after)
+    return after !== undefined && hasLinearization(rest, after)
   })
 }

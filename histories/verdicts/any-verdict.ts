@@ -4,7 +4,7 @@ import { anomalyDocument } from '../../properties/isolation/evidence/anomaly-doc
 import { cycleDot, cycleMermaid } from '../../properties/isolation/evidence/draw-cycle.ts'
 import { storyOfLevel } from '../../properties/isolation/evidence/story-of-level.ts'
 import { subHistory } from '../../properties/isolation/evidence/sub-history.ts'
-import { mendedField } from '../reading/repairs.ts'
+import { repairsField } from '../reading/repairs.ts'
 import { verdictDocument, worstVerdict } from './verdict-document.ts'
 import type { FileVerdict } from './verify-file.ts'
 import type { TransactionsVerdict } from './verify-transactions.ts'
@@ -48,12 +48,12 @@ function transactionsDocument(found: TransactionsVerdict): Readonly<Record<strin
     events,
     annotations,
     setAside,
-    ...mendedField(mended),
+    ...repairsField(mended),
     warnings: found.warnings,
   }
   if (only && levels.length === 1) {
     const { level, verdict, algorithm } = only
-    return { file, model, level, verdict, operations, algorithm, seconds, evidence: evidence(only, judgement), ...about }
+    return { file, model, level, verdict, operations, algorithm, seconds, evidence: evidenceDocument(only, judgement), ...about }
   }
   return {
     file,
@@ -69,14 +69,14 @@ function transactionsDocument(found: TransactionsVerdict): Readonly<Record<strin
       verdict: one.verdict,
       algorithm: one.algorithm,
       seconds: one.seconds,
-      evidence: evidence(one, judgement),
+      evidence: evidenceDocument(one, judgement),
     })),
     ...about,
   }
 }
 
 /** Returns the JSON evidence for one level. For an implied verdict, that is the level that implies it. */
-function evidence(level: LevelJudgement, judgement: IsolationJudgement): Readonly<Record<string, unknown>> | null {
+function evidenceDocument(level: LevelJudgement, judgement: IsolationJudgement): Readonly<Record<string, unknown>> | null {
   const { because } = level
   switch (because.kind) {
     case 'decided':

@@ -2,13 +2,13 @@
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { equal } from '../../core/value.ts'
-import { nothingJudged } from '../../properties/decision.ts'
+import { nothingChecked } from '../../properties/decision.ts'
 import type { History, HistoryJudgement, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
 import { verifyAndSurvey, verifyOptionNames } from '../../properties/verify.ts'
 import { showJudgement } from '../drawing/show-history.ts'
 import type { Recorder } from '../recording/recorder.ts'
-import { savedText } from '../recording/save-history.ts'
+import { saveAndDescribe } from '../recording/save-history.ts'
 
 export type ConsistencyLevel = NonNullable<VerifyOptions['level']>
 
@@ -21,7 +21,7 @@ const { level: _, ...verifying } = verifyOptionNames
 export const consistencyOptionNames: OptionNames<ConsistencyOptions> = { ...verifying, save: true }
 
 /** The result of checking a recorded history, from which a matcher builds its outcome and message. */
-export interface JudgedRecording {
+export interface RecordingVerdict {
   readonly verdict: HistoryJudgement['verdict']
   /** Formats the verdict with its evidence. */
   readonly text: () => string
@@ -37,19 +37,19 @@ export interface JudgedRecording {
  * @throws TypeError if `recorded` is neither
  * @throws HistoryError as `verify` does
  */
-export function consistency<S extends Value>(
+export function checkRecordedConsistency<S extends Value>(
   recorded: unknown,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): JudgedRecording & { readonly isEmpty: boolean; readonly hasRead: boolean } {
+): RecordingVerdict & { readonly isEmpty: boolean; readonly hasRead: boolean } {
   requireOptions('matcher', options, consistencyOptionNames)
   const history = historyOf(recorded)
   const { save, ...verifying } = options
   const { judgement, survey } = verifyAndSurvey(history, spec as unknown as Spec, { ...verifying, level })
   return {
     verdict: judgement.verdict,
-    isEmpty: judgement.decision === nothingJudged,
+    isEmpty: judgement.decision === nothingChecked,
     hasRead: survey.hasRead,
     vacuity: survey.failedReads ?? describeFailedUpdates(history, spec as unknown as Spec, options),
     warnings: [...judgement.warnings, ...describePendingCalls(recorded)],
@@ -61,7 +61,7 @@ export function consistency<S extends Value>(
         hint: 'raise limits.seconds or limits.megabytes, or judge a shorter history',
       })
     },
-    save: () => savedText(history, save),
+    save: () => saveAndDescribe(history, save),
   }
 }
 

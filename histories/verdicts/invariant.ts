@@ -5,8 +5,8 @@ import { suggest } from '../../core/names.ts'
 import type { History, Value } from '../../properties/index.ts'
 import { type WorkloadName, type WorkloadOptions, workloadOptionNames, workloads } from '../../properties/isolation/workloads/index.ts'
 import { showWorkload } from '../drawing/show-workload.ts'
-import { savedText } from '../recording/save-history.ts'
-import { describePendingCalls, historyOf, type JudgedRecording } from './consistency.ts'
+import { saveAndDescribe } from '../recording/save-history.ts'
+import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
 
 export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] & {
   /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
@@ -18,15 +18,15 @@ export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] 
  * @throws TypeError if `recorded` is neither, or the workload is unknown
  * @throws HistoryError if the history does not belong to this workload
  */
-export function invariantOf<Name extends WorkloadName>(recorded: unknown, model: Name, options: InvariantOptions<Name>): JudgedRecording {
+export function checkRecordedInvariant<Name extends WorkloadName>(recorded: unknown, model: Name, options: InvariantOptions<Name>): RecordingVerdict {
   const history = historyOf(recorded) as History<Value>
   if (!Object.hasOwn(workloads, model)) throw new TypeError(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
-  const { save, ...judging } = options
+  const { save, ...checkOptions } = options
   requireOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true })
   const started = clock.now()
-  const judged = workloads[model](history, judging as WorkloadOptions[Name])
+  const result = workloads[model](history, checkOptions as WorkloadOptions[Name])
   // Without a read, the invariant holds only vacuously.
-  const decision = judged.isUnread && judged.verdict === 'holds' ? { ...judged, verdict: 'unknown' as const } : judged
+  const decision = result.isUnread && result.verdict === 'holds' ? { ...result, verdict: 'unknown' as const } : result
   const seconds = (clock.now() - started) / 1000
   const reads = history.filter(({ f }) => f === 'read' || f === 'poll')
   return {
@@ -34,6 +34,6 @@ export function invariantOf<Name extends WorkloadName>(recorded: unknown, model:
     text: () => showWorkload({ model, history, decision, seconds }, { colours: false }),
     warnings: describePendingCalls(recorded),
     vacuity: reads.length > 0 && reads.every(({ type }) => type !== 'ok') ? 'no read succeeded: all failed or never completed' : null,
-    save: () => savedText(history, save),
+    save: () => saveAndDescribe(history, save),
   }
 }

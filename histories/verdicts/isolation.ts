@@ -5,8 +5,8 @@ import { isolationOptionNames, judgeIsolation } from '../../properties/isolation
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
 import { showIsolation } from '../drawing/show-isolation.ts'
-import { savedText } from '../recording/save-history.ts'
-import { describePendingCalls, historyOf, type JudgedRecording } from './consistency.ts'
+import { saveAndDescribe } from '../recording/save-history.ts'
+import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
 
 export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'> {
   /** The initial value of registers, in addition to null. */
@@ -23,7 +23,7 @@ const optionNames: OptionNames<IsolationMatcherOptions> = { ...judging, initial:
  * @throws TypeError if `recorded` is neither
  * @throws HistoryError if its operations are not transactions
  */
-export function isolation(recorded: unknown, level: IsolationLevel, options: IsolationMatcherOptions = {}): JudgedRecording {
+export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel, options: IsolationMatcherOptions = {}): RecordingVerdict {
   requireOptions('matcher', options, optionNames)
   const history = historyOf(recorded)
   const { save, initial, ...judging } = options
@@ -36,7 +36,7 @@ export function isolation(recorded: unknown, level: IsolationLevel, options: Iso
       showIsolation(judgement, { model: 'transactions', colours: false, hint: 'raise limits.seconds, or judge a shorter history' }),
     warnings: describePendingCalls(recorded),
     vacuity: describeFailedReads(transactions),
-    save: () => savedText(history, save),
+    save: () => saveAndDescribe(history, save),
   }
 }
 

@@ -1,6 +1,6 @@
 /** Converts a file verdict to JSON. Published field names must not change. */
 import type { Decision, HistoryJudgement, Operation, OracleVerdict } from '../../properties/index.ts'
-import { mendedField } from '../reading/repairs.ts'
+import { repairsField } from '../reading/repairs.ts'
 import type { FileVerdict } from './verify-file.ts'
 
 /** Combines verdicts into the worst one. `inapplicable` is ignored, unless all are, which gives `unknown`. */
@@ -39,7 +39,7 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
     events,
     annotations,
     setAside,
-    ...mendedField(mended),
+    ...repairsField(mended),
     warnings: found.warnings,
   }
   const [only] = judgements
@@ -55,7 +55,7 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
       algorithm,
       seconds,
       ...(key === undefined ? {} : { key }),
-      evidence: evidence(only.decision),
+      evidence: evidenceDocument(only.decision),
       ...about,
     }
   }
@@ -72,7 +72,7 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
       verdict,
       algorithm,
       seconds,
-      evidence: evidence(decision),
+      evidence: evidenceDocument(decision),
     })),
     ...about,
   }
@@ -83,7 +83,7 @@ export function jsonText(document: unknown): string {
   return `${JSON.stringify(document, (_, value: unknown) => (typeof value === 'bigint' ? { '#bigint': value.toString() } : value), 2)}\n`
 }
 
-function evidence(decision: Decision): Readonly<Record<string, unknown>> {
+function evidenceDocument(decision: Decision): Readonly<Record<string, unknown>> {
   switch (decision.verdict) {
     case 'holds': {
       const { witness, note } = decision
@@ -93,9 +93,9 @@ function evidence(decision: Decision): Readonly<Record<string, unknown>> {
       const { sentence, failing, prefix, core, isMinimal, since, longest, states } = decision
       return {
         sentence,
-        failing: failing && record(failing),
+        failing: failing && operationDocument(failing),
         ...(prefix === undefined ? {} : { prefix }),
-        core: core.map(record),
+        core: core.map(operationDocument),
         ...(isMinimal === undefined ? {} : { minimal: isMinimal }),
         ...(since === undefined ? {} : { since }),
         ...(longest === undefined ? {} : { longest: longest.map(({ id }) => id) }),
@@ -109,7 +109,7 @@ function evidence(decision: Decision): Readonly<Record<string, unknown>> {
   }
 }
 
-function record({ id, process, key, f, input, output, completion, call, return: end, callTime, returnTime }: Operation): object {
+function operationDocument({ id, process, key, f, input, output, completion, call, return: end, callTime, returnTime }: Operation): object {
   return {
     id,
     process,

@@ -8,7 +8,7 @@ import { type FileVerdict, type VerifyFileOptions, verifyFile } from './verify-f
 const folder = mkdtempSync(join(tmpdir(), 'verify-file-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function verified(text: string, options: VerifyFileOptions = {}): FileVerdict {
+function verifyText(text: string, options: VerifyFileOptions = {}): FileVerdict {
   const path = join(folder, 'history.txt')
   writeFileSync(path, text)
   return verifyFile(path, { file: 'history.txt', ...options })
@@ -21,7 +21,7 @@ const keyed = edn('0 :invoke :write [:x 1]', '0 :ok :write [:x 1]', '1 :invoke :
 
 describe('verifyFile', () => {
   it('infers the specification from the operations', () => {
-    expect(verified(fresh)).toMatchObject({
+    expect(verifyText(fresh)).toMatchObject({
       file: 'history.txt',
       format: 'jepsen-edn',
       model: 'register',
@@ -29,12 +29,12 @@ describe('verifyFile', () => {
       annotations: 0,
       judgements: [{ verdict: 'holds', level: 'linearizable', operations: 2 }],
     })
-    expect(verified(stale)).toMatchObject({ judgements: [{ verdict: 'violated', decision: { failing: { f: 'read', output: 0 } } }] })
-    expect(verified(edn('0 :invoke :cas [0 1]', '0 :ok :cas [0 1]'), { initial: 0 })).toMatchObject({
+    expect(verifyText(stale)).toMatchObject({ judgements: [{ verdict: 'violated', decision: { failing: { f: 'read', output: 0 } } }] })
+    expect(verifyText(edn('0 :invoke :cas [0 1]', '0 :ok :cas [0 1]'), { initial: 0 })).toMatchObject({
       model: 'cas-register',
       judgements: [{ verdict: 'holds' }],
     })
-    expect(verified('# queue\nenq 1 0 5\ndeq 1 6 7\n')).toMatchObject({ model: 'queue', judgements: [{ verdict: 'holds' }] })
+    expect(verifyText('# queue\nenq 1 0 5\ndeq 1 6 7\n')).toMatchObject({ model: 'queue', judgements: [{ verdict: 'holds' }] })
   })
 
   it('rejects a Porcupine history in which only requests or only results have an extra field', () => {
@@ -46,28 +46,28 @@ describe('verifyFile', () => {
         .map((operation) => JSON.stringify(operation))
         .join('\n')
     const versioned = { value: 'a', version: 3 }
-    expect(verified(operations(versioned, versioned))).toMatchObject({ judgements: [{ verdict: 'holds' }] })
-    expect(verified(operations(versioned, { ...versioned, version: 2 }))).toMatchObject({ judgements: [{ verdict: 'violated' }] })
-    expect(verified(operations(versioned, { value: '' }))).toMatchObject({ judgements: [{ verdict: 'violated' }] })
-    expect(() => verified(operations(versioned, { value: 'a' }))).toThrow(
+    expect(verifyText(operations(versioned, versioned))).toMatchObject({ judgements: [{ verdict: 'holds' }] })
+    expect(verifyText(operations(versioned, { ...versioned, version: 2 }))).toMatchObject({ judgements: [{ verdict: 'violated' }] })
+    expect(verifyText(operations(versioned, { value: '' }))).toMatchObject({ judgements: [{ verdict: 'violated' }] })
+    expect(() => verifyText(operations(versioned, { value: 'a' }))).toThrow(
       'history.txt:2: get returned a, but {value: a, version: 3} was written: only what is written has the field version; remove it',
     )
-    expect(() => verified(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('only what is read has the field term; remove it')
+    expect(() => verifyText(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('only what is read has the field term; remove it')
   })
 
   it('chooses etcd only if an operation is unique to it', () => {
     const put = ['0 :invoke :put {:key "a", :value 1}', '0 :ok :put {:revision 2}']
     const txn = '{:compare [["a" :version := 1]], :success [[:range "a"]]}'
     const read = [`0 :invoke :txn ${txn}`, '0 :ok :txn {:succeeded true, :responses [{:kvs [{:value 1}]}]}']
-    expect(verified(edn(...put, ...read, '0 :invoke :range "a"', '0 :ok :range {:revision 2, :count 1}'))).toMatchObject({
+    expect(verifyText(edn(...put, ...read, '0 :invoke :range "a"', '0 :ok :range {:revision 2, :count 1}'))).toMatchObject({
       model: 'etcd',
       judgements: [{ verdict: 'holds', operations: 3 }],
     })
-    expect(verified(edn(...put))).toMatchObject({ model: 'key-value' })
+    expect(verifyText(edn(...put))).toMatchObject({ model: 'key-value' })
   })
 
   it('checks every requested level against the requested specification', () => {
-    const { model, judgements } = verified(stale, { spec: casRegister as never, levels: ['sequential', 'linearizable'] })
+    const { model, judgements } = verifyText(stale, { spec: casRegister as never, levels: ['sequential', 'linearizable'] })
     expect(model).toBe('cas-register')
     expect(judgements.map(({ level, verdict }) => [level, verdict])).toEqual([
       // The read may be ordered first, if the initial value was 0.
@@ -78,7 +78,7 @@ describe('verifyFile', () => {
 
   it.each([false, true])("uses the format's defaults unless options override them; streamed: %s", (stream) => {
     const nil = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil', '1 :ok :read nil')
-    const verdict = (text: string, options: VerifyFileOptions): string => `${verified(text, { stream, ...options }).judgements[0]?.verdict}`
+    const verdict = (text: string, options: VerifyFileOptions): string => `${verifyText(text, { stream, ...options }).judgements[0]?.verdict}`
     expect(verdict(nil, {})).toBe('holds')
     expect(verdict(nil, { reading: { nil: 'value' } })).toBe('violated')
     expect(verdict(stale, {})).toBe('violated')
@@ -91,7 +91,7 @@ describe('verifyFile', () => {
   })
 
   it.each([false, true])('splits a history by key, and names the failing key; streamed: %s', (stream) => {
-    const { independent, judgements, operations } = verified(keyed, { stream, independent: true, initial: null })
+    const { independent, judgements, operations } = verifyText(keyed, { stream, independent: true, initial: null })
     expect(independent).toBe(true)
     expect(judgements).toMatchObject([{ verdict: 'violated', key: ':y', objects: 2 }])
     expect(operations?.length ?? null).toBe(stream ? null : 2)
@@ -99,8 +99,8 @@ describe('verifyFile', () => {
 
   it('gives the same result when streaming', () => {
     for (const text of [fresh, stale]) {
-      const [held] = verified(text).judgements
-      const [streamed] = verified(text, { stream: true }).judgements
+      const [held] = verifyText(text).judgements
+      const [streamed] = verifyText(text, { stream: true }).judgements
       expect(streamed).toMatchObject({
         verdict: held?.verdict,
         operations: held?.operations,
@@ -112,7 +112,7 @@ describe('verifyFile', () => {
 
   it('reports progress', () => {
     const shares: number[] = []
-    verified(fresh, { onProgress: (share) => shares.push(share) })
+    verifyText(fresh, { onProgress: (share) => shares.push(share) })
     expect(shares.at(-1)).toBe(1)
   })
 
@@ -125,7 +125,7 @@ describe('verifyFile', () => {
       ...many(':ok :dequeue', (i) => `${i === 23 ? 0 : i % 6}`),
     )
     for (const stream of [false, true])
-      expect(verified(hard, { stream, limits: { seconds: 0.1 } }).judgements).toMatchObject([
+      expect(verifyText(hard, { stream, limits: { seconds: 0.1 } }).judgements).toMatchObject([
         { verdict: 'unknown', decision: { limit: 'time' } },
       ])
   })
@@ -144,7 +144,7 @@ describe('verifyFile', () => {
     ['history.txt', edn('0 :invoke :read nil', '0 :invoke :read nil'), {}],
     ['history.txt', 'neither this nor that', {}],
   ])('throws an error that names the file: %s', (message, text, options) => {
-    expect(() => verified(text, options)).toThrow(HistoryError)
-    expect(() => verified(text, options)).toThrow(message)
+    expect(() => verifyText(text, options)).toThrow(HistoryError)
+    expect(() => verifyText(text, options)).toThrow(message)
   })
 })

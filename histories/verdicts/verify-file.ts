@@ -5,9 +5,9 @@
 
 import { clock } from '../../core/clock.ts'
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
-import { type OptionNames, optionsIn, requireOptions } from '../../core/history-options.ts'
+import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
 import { keyOf } from '../../core/value.ts'
-import { nothingJudged, withAmbiguity } from '../../properties/decision.ts'
+import { nothingChecked, withAmbiguity } from '../../properties/decision.ts'
 import { HistorySurvey, type StartingPoint } from '../../properties/history-survey.ts'
 import type {
   Decision,
@@ -23,7 +23,7 @@ import type {
 import { LinearizabilityStream } from '../../properties/linearizability/stream.ts'
 import { isWithoutEffect, operationsOf } from '../../properties/operation.ts'
 import { specs } from '../../properties/specs/index.ts'
-import { fromUnknownStart } from '../../properties/unknown-start.ts'
+import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
 import { judge, judgeOptionNames, withTimeLeft } from '../../properties/verify.ts'
 import { type FormatName, formats } from '../formats/formats.ts'
 import type { Ties } from '../formats/polylin.ts'
@@ -42,13 +42,13 @@ import {
   sizeOfFile,
 } from '../reading/history-files.ts'
 import { isTransaction } from '../reading/history-kind.ts'
-import { Peeked } from '../reading/peeked.ts'
-import { placed } from '../reading/placed.ts'
+import { PeekableEvents } from '../reading/peeked.ts'
+import { withErrorLocation } from '../reading/placed.ts'
 import { type OpenHistory, readOptionNames } from '../reading/read.ts'
-import type { Mended } from '../reading/repairs.ts'
+import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
-import { watched } from '../reading/watched.ts'
-import { inapplicable, judgeByTimes, withoutTimes } from '../reading/without-times.ts'
+import { tap } from '../reading/watched.ts'
+import { inapplicableVerdict, checkWithTimes, verdictIfTimesMissing } from '../reading/without-times.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {
@@ -104,7 +104,7 @@ export interface FileVerdict {
   /** The lines that hold no event. For a streamed file, only those before the check ended. */
   readonly setAside?: SetAside | null
   /** The repairs that were needed to read the history. */
-  readonly mended?: Mended
+  readonly mended?: HistoryRepairs
   /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
   readonly warnings: readonly string[]
   readonly judgements: readonly HistoryJudgement[]
@@ -115,7 +115,7 @@ export interface FileVerdict {
 const allReadsUnknownWarning =
   'No read was checked, because every read returned nil, which is read as an unknown result. If nil means that there was no value, add --nil value.'
 
-const streamedFrom = 64 * 2 ** 20
+const streamingThresholdBytes = 64 * 2 ** 20
 
 /**
  * Reads a history file and checks it, by default for linearizability.
@@ -129,9 +129,9 @@ const streamedFrom = 64 * 2 ** 20
 export function verifyFile(path: string, options: VerifyFileOptions = {}): FileVerdict {
   requireOptions('verifyFile', options, optionNames)
   const { levels = ['linearizable'], merge = [] } = options
-  const whole = merge.length > 0 ? 'files are merged as a whole' : whyHeld(levels, options.reading)
-  if (options.stream && whole !== null) throw new HistoryError('option', `${whole}; remove --stream`)
-  const streams = options.stream ?? (whole === null && sizeOfFile(path) >= streamedFrom)
+  const obstacle = merge.length > 0 ? 'files are merged as a whole' : whyNotStreamable(levels, options.reading)
+  if (options.stream && obstacle !== null) throw new HistoryError('option', `${obstacle}; remove --stream`)
+  const streams = options.stream ?? (obstacle === null && sizeOfFile(path) >= streamingThresholdBytes)
   const { spec, initial = options.reading?.initial } = options
   const hasCustomSpec = spec !== undefined && specs.get(spec.name)?.operations !== spec.operations
   const notes = new ReadNotes({ initial, hasCustomSpec })
@@ -163,7 +163,7 @@ function checkAlternative(path: string, options: VerifyFileOptions, streams: boo
 }
 
 /** The inputs of one pass over a file. */
-interface Check {
+interface FileCheck {
   readonly open: HistoryFiles
   /** The events of `open`; each is added to `survey` as it is read. */
   readonly events: Iterable<HistoryEvent<Value>>
@@ -173,7 +173,7 @@ interface Check {
   readonly options: JudgeOptions
 }
 
-interface Checked extends Pick<FileVerdict, 'judgements' | 'operations' | 'unwrittenReads' | 'warnings'> {
+interface FileCheckResult extends Pick<FileVerdict, 'judgements' | 'operations' | 'unwrittenReads' | 'warnings'> {
   readonly initial: Value | undefined
 }
 
@@ -182,14 +182,14 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const open = openHistoryFiles(path, options, streams, notes)
   const { file } = open
   let events = 0
-  const peeked = new Peeked(open.events, () => events++)
+  const peeked = new PeekableEvents(open.events, () => events++)
   if (!formats[open.format].timed)
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
-  const spec = options.spec ?? specOf(open, peeked, file)
-  const reading = readingOf(open.reading, options, spec)
+  const spec = options.spec ?? inferSpec(open, peeked, file)
+  const reading = resolveReading(open.reading, options, spec)
   const survey = new HistorySurvey(spec)
   const counts = { failures: 0, failedOperations: 0, nulls: 0, reads: 0, unknownReads: 0 }
-  const read = watched(peeked, (event) => {
+  const read = tap(peeked, (event) => {
     const { type, f, value, observed } = event
     survey.add(event)
     if (type === 'fail' || value === false) counts.failures++
@@ -200,11 +200,11 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
     if (reading.nil === 'unknown' && type === 'ok' && observed !== true) counts.unknownReads++
   })
   const isInitialExplicit = notes.context.initial !== undefined
-  const check: Check = { open, events: read, survey, reading, isInitialExplicit, options: optionsIn(options, withoutLevel) }
-  const reopen = (): HistoryFiles => openHistoryFiles(path, { ...optionsIn(options, readOptionNames), file }, true, notes)
-  const checked = placed(
+  const check: FileCheck = { open, events: read, survey, reading, isInitialExplicit, options: pickOptions(options, withoutLevel) }
+  const reopen = (): HistoryFiles => openHistoryFiles(path, { ...pickOptions(options, readOptionNames), file }, true, notes)
+  const checked = withErrorLocation(
     file,
-    () => (streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamedFrom) : checkHeld(check, levels)),
+    () => (streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamingThresholdBytes) : checkInMemory(check, levels)),
     (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(reopen(), event)),
   )
   if (checked === null) return checkFile(path, options, false, notes)
@@ -255,7 +255,7 @@ function lineOf(open: OpenHistory, event: number): number | undefined {
 }
 
 /** Merges the reading options into the format's defaults. Per-operation `fail` settings are merged by operation. */
-function readingOf(format: Reading, { reading = {}, initial = reading.initial }: VerifyFileOptions, spec: Spec): Reading {
+function resolveReading(format: Reading, { reading = {}, initial = reading.initial }: VerifyFileOptions, spec: Spec): Reading {
   const { fail } = reading
   if (typeof fail === 'object') {
     const known = Object.keys(spec.operations)
@@ -274,7 +274,7 @@ function readingOf(format: Reading, { reading = {}, initial = reading.initial }:
 }
 
 /** Returns the reason why these options rule out streaming, or null if they allow it. */
-function whyHeld(levels: readonly LevelName[], { neverWritten }: Reading = {}): string | null {
+function whyNotStreamable(levels: readonly LevelName[], { neverWritten }: Reading = {}): string | null {
   const other = levels.find((level) => level !== 'linearizable')
   if (other !== undefined) return `only linearizability can be checked while streaming, and ${other} needs the whole history`
   return neverWritten === 'ignored' ? 'only the whole history shows which values are never written' : null
@@ -284,7 +284,7 @@ function withInitial<T extends object>(options: T, { initial }: StartingPoint): 
   return initial === undefined ? options : { ...options, initial }
 }
 
-function checkHeld(check: Check, levels: readonly LevelName[]): Checked {
+function checkInMemory(check: FileCheck, levels: readonly LevelName[]): FileCheckResult {
   const { open, survey } = check
   const history = [...check.events]
   const start = survey.resolveMissingKey(check.reading.initial, check.isInitialExplicit)
@@ -294,10 +294,10 @@ function checkHeld(check: Check, levels: readonly LevelName[]): Checked {
   const operations = operationsOf(history, spec, reading)
   survey.updateResults.requireNoFailure()
   const reviews = levels.map((level) => {
-    const first = judgeByTimes(open, history, operations, spec, { ...options, level })
-    const judgement = isStartKnown(spec, options) ? first : fromUnknownStart(first, operations, spec, options, history)
+    const first = checkWithTimes(open, history, operations, spec, { ...options, level })
+    const judgement = isStartKnown(spec, options) ? first : reconsiderInitialValue(first, operations, spec, options, history)
     return survey.updateResults.review(judgement, spec, initial ?? spec.initial, (other) =>
-      judgeByTimes(open, history, operations, other, withTimeLeft({ ...options, level, evidence: 'any' }, judgement.seconds)),
+      checkWithTimes(open, history, operations, other, withTimeLeft({ ...options, level, evidence: 'any' }, judgement.seconds)),
     )
   })
   const judgements = reviews.map(({ judgement }) => judgement)
@@ -313,19 +313,19 @@ function checkHeld(check: Check, levels: readonly LevelName[]): Checked {
  * @param reopen starts another pass over the file
  * @param canHold whether the file is small enough to be read into memory
  */
-function checkStreamed(check: Check, reopen: () => HistoryFiles, canHold: boolean): Checked | null {
+function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: boolean): FileCheckResult | null {
   const { open, survey, isInitialExplicit } = check
   const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit)
   let start = resolveStart()
   let length = 0
   const pass = (events: Iterable<HistoryEvent<Value>>, spec: Spec = start.spec): HistoryJudgement =>
-    streamed(events, spec, withInitial(check.reading, start), check.options)
+    runStream(events, spec, withInitial(check.reading, start), check.options)
   const countedPass = (events: Iterable<HistoryEvent<Value>>): HistoryJudgement => {
     length = 0
-    return pass(watched(events, () => length++))
+    return pass(tap(events, () => length++))
   }
-  let judgement = withoutTimes(open, [], start.spec, check.options) ?? countedPass(check.events)
-  open.requireFor(start.spec, check.reading, judgement.verdict === 'holds' || judgement.decision === nothingJudged)
+  let judgement = verdictIfTimesMissing(open, [], start.spec, check.options) ?? countedPass(check.events)
+  open.requireFor(start.spec, check.reading, judgement.verdict === 'holds' || judgement.decision === nothingChecked)
   survey.updateResults.requireNoFailure()
   if (judgement.verdict === 'holds' && resolveStart().spec !== start.spec) {
     start = resolveStart()
@@ -341,7 +341,7 @@ function checkStreamed(check: Check, reopen: () => HistoryFiles, canHold: boolea
   if (hasOpenTies) {
     // Renaming processes would change the meaning of a specification that looks at them.
     const relaxed = spec.perProcess ? null : pass(separateOverlaps(relaxTies(reopen().events, open.ties.ordersClients)))
-    if (relaxed?.verdict !== 'violated') judgement = inapplicable([], spec, check.options, `${openTiesReason}, or add --no-stream`)
+    if (relaxed?.verdict !== 'violated') judgement = inapplicableVerdict([], spec, check.options, `${openTiesReason}, or add --no-stream`)
   }
   const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
   const explained = withEvidence(judgement, () => reopen().events, length, spec, reading, options)
@@ -368,7 +368,7 @@ function isStartKnown(spec: Spec, { initial }: JudgeOptions): boolean {
   return initial !== undefined || specs.get(spec.name) !== spec
 }
 
-function streamed(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Reading, { limits = {} }: JudgeOptions): HistoryJudgement {
+function runStream(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Reading, { limits = {} }: JudgeOptions): HistoryJudgement {
   const started = clock.now()
   const stream = new LinearizabilityStream(spec, { reading, limits })
   for (const event of events) {
@@ -390,7 +390,7 @@ function streamed(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Re
 }
 
 /** The most events that are read into memory to explain a streamed violation. */
-const heldMax = 500_000
+const maxEvidenceEvents = 500_000
 
 /**
  * Adds evidence to a streamed violation by reading the first `events` events again and checking them in memory. The verdict becomes unknown
@@ -398,24 +398,24 @@ const heldMax = 500_000
  */
 function withEvidence(
   judgement: HistoryJudgement,
-  again: () => Iterable<HistoryEvent<Value>>,
+  reread: () => Iterable<HistoryEvent<Value>>,
   events: number,
   spec: Spec,
   reading: Reading,
   options: JudgeOptions,
 ): HistoryJudgement {
   const { decision, key } = judgement
-  if (decision.verdict !== 'violated' || events > heldMax) return judgement
-  const beginning: HistoryEvent<Value>[] = []
-  for (const event of again()) {
-    beginning.push(event)
-    if (beginning.length === events) break
+  if (decision.verdict !== 'violated' || events > maxEvidenceEvents) return judgement
+  const prefix: HistoryEvent<Value>[] = []
+  for (const event of reread()) {
+    prefix.push(event)
+    if (prefix.length === events) break
   }
   const about = key === undefined ? null : keyOf(key)
-  const operations = operationsOf(beginning, spec, reading)
+  const operations = operationsOf(prefix, spec, reading)
   const concerned = about === null ? operations : operations.filter((operation) => keyOf(operation.key ?? null) === about)
   const whole = judge(concerned, spec, { ...options, level: 'linearizable' })
-  const found = isStartKnown(spec, options) ? whole : fromUnknownStart(whole, concerned, spec, options, beginning)
+  const found = isStartKnown(spec, options) ? whole : reconsiderInitialValue(whole, concerned, spec, options, prefix)
   if (found.decision.verdict === 'unknown' && found.decision.limit === 'initial')
     return { ...judgement, verdict: 'unknown', decision: found.decision }
   if (found.verdict !== 'violated') return judgement
@@ -423,13 +423,13 @@ function withEvidence(
 }
 
 /** Preferred if several specifications have all operations of a history. */
-const preferred = ['register', 'cas-register']
+const preferredSpecs = ['register', 'cas-register']
 /** Shares operation names with simpler specifications, so it is chosen only if no other matches. */
-const lastChoice = 'etcd'
+const lastResortSpec = 'etcd'
 
-function specOf(open: OpenHistory, events: Peeked, file: string): Spec {
-  const said = open.model === null ? undefined : specs.get(open.model)
-  if (said) return said
+function inferSpec(open: OpenHistory, events: PeekableEvents, file: string): Spec {
+  const named = open.model === null ? undefined : specs.get(open.model)
+  if (named) return named
   const names = [...new Set(events.peek().map(({ f }) => f))]
   if (!names.includes('txn') && events.peek().some(({ value }) => isTransaction(value)))
     throw new HistoryError(
@@ -439,8 +439,8 @@ function specOf(open: OpenHistory, events: Peeked, file: string): Spec {
   if (names.includes('send'))
     throw new HistoryError('option', `${file}: its operations are those of logs of messages, which have an invariant; add --model kafka`)
   const having = [...specs.values()].filter((spec) => names.every((f) => Object.hasOwn(spec.operations, f)))
-  const fitting = having.length > 1 ? having.filter(({ name }) => name !== lastChoice) : having
-  const chosen = fitting.find(({ name }) => preferred.includes(name)) ?? (fitting.length === 1 ? fitting[0] : undefined)
+  const fitting = having.length > 1 ? having.filter(({ name }) => name !== lastResortSpec) : having
+  const chosen = fitting.find(({ name }) => preferredSpecs.includes(name)) ?? (fitting.length === 1 ? fitting[0] : undefined)
   if (chosen && names.length > 0) return chosen
   const choice = fitting.length > 1 ? fitting : [...specs.values()]
   const why = names.length === 0 ? 'it has no events' : `its operations are ${names.slice(0, 8).join(', ')}`

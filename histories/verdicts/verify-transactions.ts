@@ -1,6 +1,6 @@
 /** Checks the isolation levels of a file of transactions. */
 import { HistoryError } from '../../core/history-error.ts'
-import { optionsIn, requireOptions } from '../../core/history-options.ts'
+import { pickOptions, requireOptions } from '../../core/history-options.ts'
 import type { IsolationJudgement, IsolationOptions, LevelJudgement, Value } from '../../properties/index.ts'
 import { isolationOptionNames, judgeIsolation } from '../../properties/isolation/judge-isolation.ts'
 import type { FormatName } from '../formats/formats.ts'
@@ -8,7 +8,7 @@ import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { historyName, type ReadFileOptions } from '../reading/history-files.ts'
 import { type ReadTransactions, readTransactionsWith, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
-import type { Mended } from '../reading/repairs.ts'
+import type { HistoryRepairs } from '../reading/repairs.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
@@ -28,7 +28,7 @@ export interface TransactionsVerdict {
   /** The lines that hold no event. */
   readonly setAside?: SetAside | null
   /** The repairs that were needed to read the history. */
-  readonly mended?: Mended
+  readonly mended?: HistoryRepairs
   /** The interpretation that was used. */
   readonly reading: {
     readonly neverWritten: 'violation' | 'ignored'
@@ -55,7 +55,7 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
   const { neverWritten = 'violation', versions } = options
   const notes = new ReadNotes()
   const readWith = (given: ReadNotes): ReadTransactions =>
-    readTransactionsWith(path, optionsIn(options, transactionOptionNames), given).read
+    readTransactionsWith(path, pickOptions(options, transactionOptionNames), given).read
   const { format, model, table, events, annotations, setAside, mended, warnings } = readWith(notes)
   if (versions !== undefined && model === 'list-append')
     throw new HistoryError(
@@ -64,10 +64,10 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     )
   if (options.initial !== undefined && model === 'list-append')
     throw new HistoryError('option', `--initial: only for rw-register; the lists of list-append start empty; remove it`)
-  const judging = optionsIn(options, isolationOptionNames)
-  const judgement = judgeIsolation(table, judging)
+  const checkOptions = pickOptions(options, isolationOptionNames)
+  const judgement = judgeIsolation(table, checkOptions)
   const verdictsOf = ({ levels }: IsolationJudgement): LevelJudgement['verdict'][] => levels.map(({ verdict }) => verdict)
-  const review = reviewAmbiguities(notes, verdictsOf(judgement), (other) => verdictsOf(judgeIsolation(readWith(other).table, judging)))
+  const review = reviewAmbiguities(notes, verdictsOf(judgement), (other) => verdictsOf(judgeIsolation(readWith(other).table, checkOptions)))
   return {
     kind: 'transactions',
     file,

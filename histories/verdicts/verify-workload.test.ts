@@ -6,12 +6,12 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { anyDocument, levelVerdicts } from './any-verdict.ts'
 import { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } from './verify-workload.ts'
-import { workloadOf } from './workload-of.ts'
+import { inferWorkload } from './workload-of.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'verify-workload-file-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-function verified(text: string | Uint8Array, options: VerifyWorkloadOptions = {}): WorkloadVerdict {
+function verifyText(text: string | Uint8Array, options: VerifyWorkloadOptions = {}): WorkloadVerdict {
   const path = join(folder, 'history.txt')
   writeFileSync(path, text)
   return verifyWorkloadFile(path, { file: 'history.txt', ...options })
@@ -21,7 +21,7 @@ const set = '[0 :invoke :add 1]\n[0 :ok :add 1]\n[:nemesis :info :kill nil]\n[1 
 
 describe('verifyWorkloadFile', () => {
   it('returns the verdict with its model and evidence', () => {
-    const found = verified(set)
+    const found = verifyText(set)
     expect(found).toMatchObject({ kind: 'workload', file: 'history.txt', format: 'jepsen-edn', model: 'set', annotations: 1, options: {} })
     expect(levelVerdicts(found)).toEqual(['violated'])
     expect(anyDocument(found)).toMatchObject({
@@ -51,14 +51,14 @@ describe('verifyWorkloadFile', () => {
   it('reads gzipped JSON, and reports progress', () => {
     const shares: number[] = []
     const lines = ['invoke', 'ok'].map((type) => `{"process": 0, "type": "${type}", "f": "increment", "value": null}\n`).join('')
-    const found = verified(gzipSync(lines), { onProgress: (share) => shares.push(share) })
+    const found = verifyText(gzipSync(lines), { onProgress: (share) => shares.push(share) })
     expect([found.format, found.model, found.decision.verdict]).toEqual(['jepsen-json', 'counter', 'holds'])
     expect(shares.at(-1)).toBe(1)
   })
 
   it('rejects a truncated or empty file with a location', () => {
-    expect(() => verified(set.slice(0, -3))).toThrow(/^history\.txt:5:/)
-    expect(() => verified('')).toThrow(/^history\.txt:1:1: the file is empty/)
+    expect(() => verifyText(set.slice(0, -3))).toThrow(/^history\.txt:5:/)
+    expect(() => verifyText('')).toThrow(/^history\.txt:1:1: the file is empty/)
   })
 })
 
@@ -81,6 +81,6 @@ describe('the inferred workload', () => {
     [null, 'reads of a list alone', events(['invoke', 'read', null], ['ok', 'read', [1]])],
     [null, 'nothing', []],
   ])('is %s for %s', (name, _, history) => {
-    expect(workloadOf(history)).toBe(name)
+    expect(inferWorkload(history)).toBe(name)
   })
 })

@@ -10,11 +10,11 @@ import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { describeUnusedReadOptions, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
-import { placed } from '../reading/placed.ts'
-import type { Mended } from '../reading/repairs.ts'
+import { withErrorLocation } from '../reading/placed.ts'
+import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
-import { workloadOf } from './workload-of.ts'
+import { inferWorkload } from './workload-of.ts'
 
 export interface VerifyWorkloadOptions extends ReadFileOptions {
   /** Overrides the workload, which is otherwise inferred from the operations. */
@@ -36,7 +36,7 @@ export interface WorkloadVerdict {
   /** The lines that hold no event. */
   readonly setAside?: SetAside | null
   /** The repairs that were needed to read the history. */
-  readonly mended?: Mended
+  readonly mended?: HistoryRepairs
   /** The clients' events. */
   readonly history: readonly HistoryEvent<Value>[]
   /** The options that were given. */
@@ -74,14 +74,14 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
   const history = [...open.events]
   open.requireReads()
-  const model = options.model ?? workloadOf(history)
+  const model = options.model ?? inferWorkload(history)
   if (model === null)
-    throw new HistoryError('option', `${file}: ${untold(history)}; choose one with --model: ${Object.keys(workloads).join(', ')}`)
+    throw new HistoryError('option', `${file}: ${describeUnknownWorkload(history)}; choose one with --model: ${Object.keys(workloads).join(', ')}`)
   const started = clock.now()
-  const found = placed(file, () => judged(model, history, options))
+  const found = withErrorLocation(file, () => checkInvariant(model, history, options))
   const settled =
     found.verdict === 'violated' && open.ties.hasOpenTies
-      ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) => judged(model, [...separateOverlaps(events)], options))
+      ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) => checkInvariant(model, [...separateOverlaps(events)], options))
       : 'confirmed'
   const undecided: WorkloadDecision = { ...found, verdict: 'unknown', findings: [], counts: new Map(), note: openTiesReason }
   const decision = settled === 'confirmed' ? found : settled === 'open' ? undecided : settled
@@ -102,12 +102,12 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
   }
 }
 
-function untold(history: readonly HistoryEvent<Value>[]): string {
+function describeUnknownWorkload(history: readonly HistoryEvent<Value>[]): string {
   const names = [...new Set(history.map(({ f }) => f))].slice(0, 8)
   return `cannot tell which workload this is (${names.length === 0 ? 'it has no events' : `its operations are ${names.join(', ')}`})`
 }
 
-function judged(
+function checkInvariant(
   model: WorkloadName,
   history: readonly HistoryEvent<Value>[],
   { initial, negativeBalances }: VerifyWorkloadOptions,
@@ -118,10 +118,10 @@ function judged(
     case 'bank':
       return workloads.bank(history, {
         ...(negativeBalances === undefined ? {} : { negativeBalances }),
-        ...(initial === undefined ? {} : isRecord(initial) || isList(initial) ? { initial } : { total: integer(initial, model) }),
+        ...(initial === undefined ? {} : isRecord(initial) || isList(initial) ? { initial } : { total: requireInteger(initial, model) }),
       })
     case 'counter':
-      return workloads.counter(history, initial === undefined ? {} : { initial: integer(initial, model) })
+      return workloads.counter(history, initial === undefined ? {} : { initial: requireInteger(initial, model) })
     case 'set':
       if (initial !== undefined && !isList(initial))
         throw new HistoryError('option', `--initial ${showValue(initial)}: a set starts from the list of its elements, such as [1, 2]`)
@@ -133,7 +133,7 @@ function judged(
   }
 }
 
-function integer(value: Value, model: 'bank' | 'counter'): number | bigint {
+function requireInteger(value: Value, model: 'bank' | 'counter'): number | bigint {
   if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) return value
   const expected = model === 'bank' ? 'balances such as {"0": 50, "1": 50}, or their total, an integer' : 'an integer'
   throw new HistoryError('option', `--initial ${showValue(value)}: a ${model} starts from ${expected}`)

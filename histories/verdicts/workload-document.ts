@@ -1,6 +1,6 @@
 /** Converts a workload verdict to JSON. Published field names must not change. */
 import { eventsAt } from '../reading/events-at.ts'
-import { mendedField } from '../reading/repairs.ts'
+import { repairsField } from '../reading/repairs.ts'
 import type { WorkloadVerdict } from './verify-workload.ts'
 
 /** Returns the JSON document of a workload verdict. Its evidence has a summary, the counts, and each finding with its events. */
@@ -32,7 +32,7 @@ export function workloadDocument(found: WorkloadVerdict): Readonly<Record<string
     events: history.length,
     annotations,
     setAside,
-    ...mendedField(mended),
+    ...repairsField(mended),
     warnings: found.warnings,
   }
 }

@@ -4,7 +4,7 @@ import type { HistoryEvent, Value, WorkloadName } from '../../properties/index.t
 import { isTransaction } from '../reading/history-kind.ts'
 
 /** Returns null if the events do not identify a workload. */
-export function workloadOf(events: readonly HistoryEvent<Value>[]): WorkloadName | null {
+export function inferWorkload(events: readonly HistoryEvent<Value>[]): WorkloadName | null {
   const names = new Set(events.map(({ f }) => f))
   if (names.has('transfer')) return 'bank'
   if (names.has('send')) return 'kafka'

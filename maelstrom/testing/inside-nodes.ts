@@ -1,7 +1,7 @@
 /** Runs the example nodes inside the test process, which is far faster than spawning a process for each. */
 import { readFileSync } from 'node:fs'
 import { seeded } from '../../core/random.ts'
-import type { Rest, SimulatedNode } from '../node-process.ts'
+import type { IdleStatus, SimulatedNode } from '../node-process.ts'
 import { example } from './node-programs.ts'
 
 type Handler = (body: Readonly<Record<string, unknown>>, src: string) => unknown
@@ -20,7 +20,7 @@ function sourceOf(names: readonly string[]): string {
 }
 
 /** The finalizer of MurmurHash3, which decorrelates consecutive seeds. */
-function mixed(number: number): number {
+function mixBits(number: number): number {
   const half = Math.imul(number ^ (number >>> 16), 0x85ebca6b)
   const more = Math.imul(half ^ (half >>> 13), 0xc2b2ae35)
   return more ^ (more >>> 16)
@@ -30,7 +30,7 @@ function mixed(number: number): number {
  * Returns a factory of in-process nodes with virtual timers and seeded random numbers.
  * @param names the example files, with dependencies first
  */
-export function insideNodes(names: readonly string[]): (id: string, seed: number) => SimulatedNode {
+export function inProcessNodes(names: readonly string[]): (id: string, seed: number) => SimulatedNode {
   const program = new Function('Node', 'setTimeout', 'clearTimeout', 'setInterval', 'Math', sourceOf(names))
   return (id, seed) => {
     const handlers = new Map<string, Handler>()
@@ -42,7 +42,7 @@ export function insideNodes(names: readonly string[]): (id: string, seed: number
       return last
     }
     const next = (): readonly [number, Timer] | undefined => [...timers].sort((a, b) => a[1].at - b[1].at || a[0] - b[0])[0]
-    const rest = async (): Promise<Rest> => {
+    const rest = async (): Promise<IdleStatus> => {
       await new Promise((resolve) => setImmediate(resolve))
       const due = next()
       return { next: due === undefined ? null : due[1].at - now }
@@ -61,7 +61,7 @@ export function insideNodes(names: readonly string[]): (id: string, seed: number
     let node: Node | undefined
     let [drawn, random] = [-1, seeded(0)]
     const chance = (): number => {
-      if (drawn !== now) random = seeded(mixed(mixed(seed) ^ now))
+      if (drawn !== now) random = seeded(mixBits(mixBits(seed) ^ now))
       drawn = now
       return random(2 ** 30) / 2 ** 30
     }

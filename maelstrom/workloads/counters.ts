@@ -4,22 +4,22 @@ import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import { judgeCounter, showValue } from '../../properties/index.ts'
 import { integerOf } from '../../properties/isolation/workloads/integer.ts'
 import {
-  acknowledged,
+  requireAcknowledgement,
   BadAnswer,
   type ClientRequest,
-  completed,
-  field,
-  judgedBy,
-  type Observed,
-  unanswered,
+  completedRequests,
+  requireField,
+  resultFromProblems,
+  type ObservedRun,
+  unansweredResult,
   type Workload,
   type WorkloadResult,
 } from './workload.ts'
 
-export const growOnlyCounter: Workload = counter('g-counter', 'a counter that only grows', (random) => random(5))
-export const plusMinusCounter: Workload = counter('pn-counter', 'a counter that can also decrease', (random) => random(10) - 5)
+export const growOnlyCounter: Workload = counterWorkload('g-counter', 'a counter that only grows', (random) => random(5))
+export const plusMinusCounter: Workload = counterWorkload('pn-counter', 'a counter that can also decrease', (random) => random(10) - 5)
 
-function counter(name: string, about: string, delta: (random: Random) => number): Workload {
+function counterWorkload(name: string, about: string, delta: (random: Random) => number): Workload {
   return {
     name,
     about: `${about}, with the same final value on every node`,
@@ -30,21 +30,21 @@ function counter(name: string, about: string, delta: (random: Random) => number)
       ),
     request: ({ f, value }) => (f === 'add' ? { type: 'add', delta: value } : { type: 'read' }),
     answer: ({ f }, reply) => {
-      if (f === 'add') return acknowledged(reply, 'add_ok')
-      const value = field(reply, 'value', 'read_ok')
+      if (f === 'add') return requireAcknowledgement(reply, 'add_ok')
+      const value = requireField(reply, 'value', 'read_ok')
       if (integerOf(value) !== null) return value
       throw new BadAnswer(`expected a whole number, found ${showValue(value)}`)
     },
     final: [{ f: 'read', value: null }],
-    judge: judgeSums,
+    judge: checkFinalSums,
   }
 }
 
 /** Checks only the final reads, because earlier ones may be arbitrarily stale. */
-function judgeSums({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
+function checkFinalSums({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult {
   const finals = history.filter(({ f, index }) => f === 'add' || index >= finalFrom)
   const decision = judgeCounter(finals)
-  const checked = completed(history, 'add').length
+  const checked = completedRequests(history, 'add').length
   if (decision.verdict === 'violated')
     return {
       verdict: 'violated',
@@ -56,5 +56,5 @@ function judgeSums({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
   const nodes = [...new Set(nodeOf.values())]
   const answered = new Set(finals.flatMap(({ f, type, process }) => (f === 'read' && type === 'ok' ? [nodeOf.get(String(process))] : [])))
   const silent = nodes.find((node) => !answered.has(node))
-  return silent === undefined ? judgedBy(property, [], decision.note, checked) : unanswered(property, silent, checked)
+  return silent === undefined ? resultFromProblems(property, [], decision.note, checked) : unansweredResult(property, silent, checked)
 }

@@ -1,17 +1,17 @@
 import { equal, showValue } from '../../properties/index.ts'
-import { completed, field, judgedBy, type Workload } from './workload.ts'
+import { completedRequests, requireField, resultFromProblems, type Workload } from './workload.ts'
 
 export const echo: Workload = {
   name: 'echo',
   about: 'a node returns the message that it was sent',
   operations: (random, count) => Array.from({ length: count }, (_, i) => ({ f: 'echo', value: `please echo ${i} ${random(1000)}` })),
   request: ({ value }) => ({ type: 'echo', echo: value }),
-  answer: (_, reply) => field(reply, 'echo', 'echo_ok'),
+  answer: (_, reply) => requireField(reply, 'echo', 'echo_ok'),
   final: [],
   judge: ({ history }) => {
-    const calls = completed(history, 'echo')
+    const calls = completedRequests(history, 'echo')
     const wrong = calls.filter(({ argument, result }) => !equal(argument, result))
-    return judgedBy(
+    return resultFromProblems(
       'every answer equals the message sent',
       wrong.map(({ process, argument, result }) => `${process} sent ${showValue(argument)} and received ${showValue(result)}`),
       `${calls.length} answers equal the messages sent`,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
-import { kafkaProblems } from './kafka-log.ts'
+import { findKafkaProblems } from './kafka-log.ts'
 
 type Call = readonly [process: string, event: { readonly f: string; readonly key?: string; readonly value: Value }, result: Value]
 
@@ -27,7 +27,7 @@ const two = [send('a', 1, 0), send('a', 2, 1)]
 describe('the kafka log checker', () => {
   it('allows gaps between offsets, and polls that lag behind', () => {
     expect(
-      kafkaProblems(
+      findKafkaProblems(
         history(
           ...[send('a', 1, 0), send('b', 2, 5), poll('a', 0, [0, 1]), poll('a', 1), send('b', 3, 6)],
           ...[poll('a', 1, [5, 2], [6, 3]), list('b', 6), poll('c', 0, [0, 1])],
@@ -75,6 +75,6 @@ describe('the kafka log checker', () => {
       'b reads 1 as the committed offset of k, but no client has polled that far',
     ],
   ])('reports %s', (_, calls, sentence) => {
-    expect(kafkaProblems(history(...calls))[0]).toBe(sentence)
+    expect(findKafkaProblems(history(...calls))[0]).toBe(sentence)
   })
 })

@@ -4,7 +4,7 @@
  */
 import { type HistoryEvent, isList, isRecord, judgeKafka, type Value } from '../../properties/index.ts'
 import { type Integer, integerOf } from '../../properties/isolation/workloads/integer.ts'
-import { completed } from './workload.ts'
+import { completedRequests } from './workload.ts'
 
 interface Poll {
   readonly process: string | number
@@ -16,19 +16,19 @@ interface Poll {
 }
 
 /** Returns one sentence for each problem in the history. */
-export function kafkaProblems(history: readonly HistoryEvent<Value>[]): readonly string[] {
+export function findKafkaProblems(history: readonly HistoryEvent<Value>[]): readonly string[] {
   const polls = pollsOf(history)
-  const known = new Map<string, Set<Integer>>()
-  const know = (key: string, offset: Integer): unknown => known.set(key, (known.get(key) ?? new Set()).add(offset))
-  for (const { result } of completed(history, 'send')) {
+  const knownOffsets = new Map<string, Set<Integer>>()
+  const addOffset = (key: string, offset: Integer): unknown => knownOffsets.set(key, (knownOffsets.get(key) ?? new Set()).add(offset))
+  for (const { result } of completedRequests(history, 'send')) {
     const { key, offset } = result as unknown as SentRecord
-    know(key, offset)
+    addOffset(key, offset)
   }
-  for (const { key, offsets } of polls) for (const offset of offsets) know(key, offset)
+  for (const { key, offsets } of polls) for (const offset of offsets) addOffset(key, offset)
   return [
     ...judgeKafka(history.flatMap(asTransaction)).findings.map(({ sentence }) => sentence),
-    ...polls.flatMap((poll) => wrongStart(poll, known.get(poll.key) ?? new Set())),
-    ...inventedCommits(history, polls),
+    ...polls.flatMap((poll) => checkPollStart(poll, knownOffsets.get(poll.key) ?? new Set())),
+    ...findInventedCommits(history, polls),
   ]
 }
 
@@ -38,7 +38,7 @@ interface SentRecord {
   readonly offset: Integer
 }
 
-interface Polled {
+interface PollResult {
   readonly from: Readonly<Record<string, Integer>>
   readonly messages: Readonly<Record<string, Value>>
 }
@@ -52,25 +52,25 @@ function asTransaction(event: HistoryEvent<Value>): readonly HistoryEvent<Value>
     return [{ ...rest, type, f, value: [['send', key, message]] }]
   }
   if (f !== 'poll' && f !== 'poll-all') return []
-  return [{ ...rest, type, f: 'poll', value: [isDone ? ['poll', (value as unknown as Polled).messages] : ['poll']] }]
+  return [{ ...rest, type, f: 'poll', value: [isDone ? ['poll', (value as unknown as PollResult).messages] : ['poll']] }]
 }
 
-function wrongStart({ process, key, from, offsets, at }: Poll, known: ReadonlySet<Integer>): readonly string[] {
+function checkPollStart({ process, key, from, offsets, at }: Poll, knownOffsets: ReadonlySet<Integer>): readonly string[] {
   const [first] = offsets
   if (first === undefined) return []
   const begins = `the poll of ${key} by ${process} (event ${at}) begins at offset ${first}`
   if (first < from) return [`${begins}, before ${from}, the requested offset`]
-  const skipped = [...known].filter((offset) => offset >= from && offset < first).sort((a, b) => (a < b ? -1 : 1))
+  const skipped = [...knownOffsets].filter((offset) => offset >= from && offset < first).sort((a, b) => (a < b ? -1 : 1))
   return skipped.length === 0 ? [] : [`${begins}, but from ${from}, the requested offset, the next message is at ${skipped[0]}`]
 }
 
-function inventedCommits(history: readonly HistoryEvent<Value>[], polls: readonly Poll[]): readonly string[] {
-  return completed(history, 'list').flatMap(({ process, result, ended }) =>
+function findInventedCommits(history: readonly HistoryEvent<Value>[], polls: readonly Poll[]): readonly string[] {
+  return completedRequests(history, 'list').flatMap(({ process, result, ended }) =>
     Object.entries(isRecord(result) ? result : {}).flatMap(([key, committed]) => {
       // Clients commit only offsets that they have polled. An offset of 0 may also mean that nothing was committed.
       const polled = polls.flatMap((poll) => (poll.key === key && poll.at < ended ? poll.offsets : []))
-      const told = integerOf(committed) ?? 0
-      return told > 0 && polled.every((offset) => offset < told)
+      const committedOffset = integerOf(committed) ?? 0
+      return committedOffset > 0 && polled.every((offset) => offset < committedOffset)
         ? [`${process} reads ${committed} as the committed offset of ${key}, but no client has polled that far`]
         : []
     }),
@@ -78,8 +78,8 @@ function inventedCommits(history: readonly HistoryEvent<Value>[], polls: readonl
 }
 
 function pollsOf(history: readonly HistoryEvent<Value>[]): readonly Poll[] {
-  return [...completed(history, 'poll'), ...completed(history, 'poll-all')].flatMap(({ process, result, ended }) => {
-    const { from, messages } = result as unknown as Polled
+  return [...completedRequests(history, 'poll'), ...completedRequests(history, 'poll-all')].flatMap(({ process, result, ended }) => {
+    const { from, messages } = result as unknown as PollResult
     return Object.entries(messages).map(([key, pairs]) => ({
       process,
       key,

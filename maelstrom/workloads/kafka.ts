@@ -2,8 +2,8 @@
 import type { Random } from '../../core/random.ts'
 import { isList, isRecord, showValue, type Value } from '../../properties/index.ts'
 import { integerOf, minus, plus } from '../../properties/isolation/workloads/integer.ts'
-import { kafkaProblems } from './kafka-log.ts'
-import { acknowledged, BadAnswer, type ClientRequest, type ClientSession, completed, field, judgedBy, type Workload } from './workload.ts'
+import { findKafkaProblems } from './kafka-log.ts'
+import { requireAcknowledgement, BadAnswer, type ClientRequest, type ClientSession, completedRequests, requireField, resultFromProblems, type Workload } from './workload.ts'
 
 const keys = ['k1', 'k2']
 
@@ -16,11 +16,11 @@ export const kafka: Workload = {
       case 'send':
         return { type: 'send', key, msg: value }
       case 'poll':
-        return { type: 'poll', offsets: Object.fromEntries(keys.map((one) => [one, session.get(one) ?? 0])) }
+        return { type: 'poll', offsets: Object.fromEntries(keys.map((item) => [item, session.get(item) ?? 0])) }
       case 'poll-all':
-        return { type: 'poll', offsets: Object.fromEntries(keys.map((one) => [one, 0])) }
+        return { type: 'poll', offsets: Object.fromEntries(keys.map((item) => [item, 0])) }
       case 'commit':
-        return { type: 'commit_offsets', offsets: processed(session) }
+        return { type: 'commit_offsets', offsets: lastPolledOffsets(session) }
       default:
         return { type: 'list_committed_offsets', keys }
     }
@@ -29,25 +29,25 @@ export const kafka: Workload = {
   answer: ({ f, key = null, value }, reply, session) => {
     switch (f) {
       case 'send':
-        return { key, msg: value, offset: offset(field(reply, 'offset', 'send_ok')) }
+        return { key, msg: value, offset: requireOffset(requireField(reply, 'offset', 'send_ok')) }
       case 'poll':
-        return polled(field(reply, 'msgs', 'poll_ok') ?? {}, session)
+        return parsePoll(requireField(reply, 'msgs', 'poll_ok') ?? {}, session)
       case 'poll-all':
-        return polled(field(reply, 'msgs', 'poll_ok') ?? {}, new Map())
+        return parsePoll(requireField(reply, 'msgs', 'poll_ok') ?? {}, new Map())
       case 'commit':
-        acknowledged(reply, 'commit_offsets_ok')
-        return processed(session)
+        requireAcknowledgement(reply, 'commit_offsets_ok')
+        return lastPolledOffsets(session)
       default:
-        return offsets(field(reply, 'offsets', 'list_committed_offsets_ok') ?? {})
+        return requireOffsets(requireField(reply, 'offsets', 'list_committed_offsets_ok') ?? {})
     }
   },
   final: [{ f: 'poll-all', value: null }],
   judge: ({ history }) => {
-    const sends = completed(history, 'send').length
-    const polls = [...completed(history, 'poll'), ...completed(history, 'poll-all')]
-    return judgedBy(
+    const sends = completedRequests(history, 'send').length
+    const polls = [...completedRequests(history, 'poll'), ...completedRequests(history, 'poll-all')]
+    return resultFromProblems(
       'no message is lost, duplicated, moved or out of order',
-      kafkaProblems(history),
+      findKafkaProblems(history),
       `${sends} messages were sent; ${polls.length} polls are in order and skip none of them`,
       polls.filter(({ result }) => hasMessages(result)).length,
     )
@@ -63,14 +63,14 @@ function operations(random: Random, count: number): readonly ClientRequest[] {
 }
 
 /** Returns the last offset that the client has polled for each key. */
-function processed(session: ClientSession): Value {
+function lastPolledOffsets(session: ClientSession): Value {
   return Object.fromEntries([...session].map(([key, next]) => [key, minus(next, 1)]))
 }
 
 /** Validates a poll reply and advances the client's offsets past it. Returns the messages with the offsets that were requested. */
-function polled(messages: Value, session: ClientSession): Value {
+function parsePoll(messages: Value, session: ClientSession): Value {
   if (!isRecord(messages)) throw new BadAnswer(`expected lists of [offset message] by key, found ${showValue(messages)}`)
-  const from = Object.fromEntries(keys.map((one) => [one, session.get(one) ?? 0]))
+  const from = Object.fromEntries(keys.map((item) => [item, session.get(item) ?? 0]))
   for (const [key, pairs] of Object.entries(messages)) {
     if (pairs === null) continue
     if (!isList(pairs)) throw new BadAnswer(`expected pairs [offset message], found ${showValue(pairs)} for ${key}`)
@@ -88,12 +88,12 @@ function hasMessages(result: Value): boolean {
   return isRecord(messages) && Object.values(messages).some((pairs) => isList(pairs) && pairs.length > 0)
 }
 
-function offsets(value: Value): Value {
-  if (isRecord(value) && Object.values(value).every((one) => integerOf(one) !== null)) return value
+function requireOffsets(value: Value): Value {
+  if (isRecord(value) && Object.values(value).every((item) => integerOf(item) !== null)) return value
   throw new BadAnswer(`expected an offset for each key, found ${showValue(value)}`)
 }
 
-function offset(value: Value): Value {
+function requireOffset(value: Value): Value {
   if (integerOf(value) !== null) return value
   throw new BadAnswer(`expected an offset, found ${showValue(value)}`)
 }

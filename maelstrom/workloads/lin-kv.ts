@@ -2,12 +2,12 @@
 import type { Random } from '../../core/random.ts'
 import { showJudgement } from '../../histories/drawing/show-history.ts'
 import { casRegister, isList, operationsOf, type Spec, type Value, verify } from '../../properties/index.ts'
-import { acknowledged, type ClientRequest, completed, field, type Observed, type Workload, type WorkloadResult } from './workload.ts'
+import { requireAcknowledgement, type ClientRequest, completedRequests, requireField, type ObservedRun, type Workload, type WorkloadResult } from './workload.ts'
 
 export const linKv: Workload = {
   name: 'lin-kv',
   about: 'a linearizable map: read, write and cas of a key',
-  operations,
+  operations: generateOperations,
   request: ({ f, key = null, value }) => {
     if (f === 'read') return { type: 'read', key }
     if (f === 'write') return { type: 'write', key, value }
@@ -15,18 +15,18 @@ export const linKv: Workload = {
     return { type: 'cas', key, from, to }
   },
   answer: ({ f, value }, reply) => {
-    if (f === 'read') return field(reply, 'value', 'read_ok')
-    acknowledged(reply, `${f}_ok`)
+    if (f === 'read') return requireField(reply, 'value', 'read_ok')
+    requireAcknowledgement(reply, `${f}_ok`)
     return value
   },
   // Error 20 (key does not exist) is a successful read of the initial value.
   resultOfError: ({ f }, code) => (f === 'read' && code === 20 ? { value: null } : null),
   final: [],
-  judge,
+  judge: checkLinKv,
 }
 
 /** Generates operations on two keys. Written values are unique, so each read identifies its write. */
-function operations(random: Random, count: number): readonly ClientRequest[] {
+function generateOperations(random: Random, count: number): readonly ClientRequest[] {
   const written = new Map<number, number[]>()
   let last = 0
   return Array.from({ length: count }, (): ClientRequest => {
@@ -40,10 +40,10 @@ function operations(random: Random, count: number): readonly ClientRequest[] {
   })
 }
 
-function judge({ history }: Observed): WorkloadResult {
+function checkLinKv({ history }: ObservedRun): WorkloadResult {
   const judgement = verify(history, casRegister)
-  const writes = completed(history, 'write').length
-  const swaps = completed(history, 'cas').length
+  const writes = completedRequests(history, 'write').length
+  const swaps = completedRequests(history, 'cas').length
   const { decision, verdict, key } = judgement
   const reason =
     decision.verdict === 'violated'
@@ -53,7 +53,7 @@ function judge({ history }: Observed): WorkloadResult {
         : `${judgement.operations} operations on ${judgement.objects} keys are linearizable`
   return {
     verdict: verdict === 'inapplicable' ? 'unknown' : verdict,
-    checked: writes + swaps === 0 ? 0 : completed(history, 'read').length + swaps,
+    checked: writes + swaps === 0 ? 0 : completedRequests(history, 'read').length + swaps,
     reason: key === undefined || decision.verdict !== 'violated' ? reason : `key ${JSON.stringify(key)}: ${reason}`,
     show: (options) => showJudgement(judgement, { ...options, operations: operationsOf(history, casRegister as unknown as Spec) }),
   }

@@ -6,14 +6,14 @@ import type { Random } from '../../core/random.ts'
 import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import { type HistoryEvent, isList, judgeSet, showValue, type Value, type WorkloadDecision } from '../../properties/index.ts'
 import {
-  acknowledged,
+  requireAcknowledgement,
   BadAnswer,
   type ClientRequest,
-  completed,
-  field,
-  judgedBy,
-  type Observed,
-  unanswered,
+  completedRequests,
+  requireField,
+  resultFromProblems,
+  type ObservedRun,
+  unansweredResult,
   type Workload,
   type WorkloadResult,
 } from './workload.ts'
@@ -23,13 +23,13 @@ export const broadcast: Workload = {
   about: 'every value sent to one node finally reaches all nodes',
   operations: addsAndReads,
   request: ({ f, value }) => (f === 'add' ? { type: 'broadcast', message: value } : { type: 'read' }),
-  answer: ({ f }, reply) => (f === 'add' ? acknowledged(reply, 'broadcast_ok') : elements(field(reply, 'messages', 'read_ok'))),
+  answer: ({ f }, reply) => (f === 'add' ? requireAcknowledgement(reply, 'broadcast_ok') : requireElements(requireField(reply, 'messages', 'read_ok'))),
   setup: (_, nodes) => ({
     type: 'topology',
     topology: Object.fromEntries(nodes.map((node) => [node, nodes.filter((one) => one !== node)])),
   }),
   final: [{ f: 'read', value: null }],
-  judge: judgeSets,
+  judge: checkSets,
 }
 
 export const growOnlySet: Workload = {
@@ -37,16 +37,16 @@ export const growOnlySet: Workload = {
   about: 'a set that only grows, with the same final elements on every node',
   operations: addsAndReads,
   request: ({ f, value }) => (f === 'add' ? { type: 'add', element: value } : { type: 'read' }),
-  answer: ({ f }, reply) => (f === 'add' ? acknowledged(reply, 'add_ok') : elements(field(reply, 'value', 'read_ok'))),
+  answer: ({ f }, reply) => (f === 'add' ? requireAcknowledgement(reply, 'add_ok') : requireElements(requireField(reply, 'value', 'read_ok'))),
   final: [{ f: 'read', value: null }],
-  judge: judgeSets,
+  judge: checkSets,
 }
 
 function addsAndReads(random: Random, count: number): readonly ClientRequest[] {
   return Array.from({ length: count }, (_, i) => (i === 0 || random(3) > 0 ? { f: 'add', value: i } : { f: 'read', value: null }))
 }
 
-function elements(value: Value): Value {
+function requireElements(value: Value): Value {
   // Some languages serialize an empty list as null.
   if (value === null) return []
   if (isList(value)) return value
@@ -54,22 +54,22 @@ function elements(value: Value): Value {
 }
 
 /** Checks each node's final read for lost elements, and then the whole history for elements that were never added. */
-function judgeSets({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
+function checkSets({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult {
   const nodes = [...new Set(nodeOf.values())]
   const ofNode = (node: string): readonly HistoryEvent<Value>[] =>
     history.filter(({ f, process, index }) => f === 'add' || (index >= finalFrom && nodeOf.get(String(process)) === node))
   const parts = [...nodes.map((node) => ({ where: node, events: ofNode(node) })), { where: 'all nodes', events: history }]
   const decided = parts.map(({ where, events }) => ({ where, events, decision: judgeSet(events) }))
-  const adds = completed(history, 'add').length
+  const adds = completedRequests(history, 'add').length
   const worst = decided.find(({ decision }) => decision.verdict === 'violated')
-  if (worst !== undefined) return shown(worst.where, worst.decision, worst.events, adds)
+  if (worst !== undefined) return violationResult(worst.where, worst.decision, worst.events, adds)
   const property = "every node's final read contains every acknowledged element"
   const silent = decided.find(({ events }) => !events.some(({ f, type }) => f === 'read' && type === 'ok'))
-  if (silent !== undefined) return unanswered(property, silent.where, adds)
-  return judgedBy(property, [], `${nodes.length} nodes have all ${adds} acknowledged elements`, adds)
+  if (silent !== undefined) return unansweredResult(property, silent.where, adds)
+  return resultFromProblems(property, [], `${nodes.length} nodes have all ${adds} acknowledged elements`, adds)
 }
 
-function shown(where: string, decision: WorkloadDecision, history: readonly HistoryEvent<Value>[], checked: number): WorkloadResult {
+function violationResult(where: string, decision: WorkloadDecision, history: readonly HistoryEvent<Value>[], checked: number): WorkloadResult {
   const [first] = decision.findings
   return {
     verdict: 'violated',

@@ -6,9 +6,9 @@ import { integerOf } from '../../properties/isolation/workloads/integer.ts'
 import {
   BadAnswer,
   type ClientRequest,
-  completed,
-  field,
-  type Observed,
+  completedRequests,
+  requireField,
+  type ObservedRun,
   type Workload,
   type WorkloadJudgeOptions,
   type WorkloadResult,
@@ -19,24 +19,24 @@ const defaultLevel = 'strict-serializable'
 
 type Write = 'append' | 'w'
 
-export const txnListAppend: Workload = transactions('txn-list-append', 'transactions that read and append to lists', 'append')
-export const txnRwRegister: Workload = transactions('txn-rw-register', 'transactions that read and write registers', 'w')
+export const txnListAppend: Workload = transactionWorkload('txn-list-append', 'transactions that read and append to lists', 'append')
+export const txnRwRegister: Workload = transactionWorkload('txn-rw-register', 'transactions that read and write registers', 'w')
 
-function transactions(name: string, about: string, write: Write): Workload {
+function transactionWorkload(name: string, about: string, write: Write): Workload {
   return {
     name,
     about,
     defaultLevel,
-    operations: (random, count) => operations(write, random, count),
+    operations: (random, count) => generateTransactions(write, random, count),
     request: ({ value }) => ({ type: 'txn', txn: value }),
-    answer: ({ value }, reply) => sameTransaction(write, value, field(reply, 'txn', 'txn_ok')),
+    answer: ({ value }, reply) => requireSameTransaction(write, value, requireField(reply, 'txn', 'txn_ok')),
     final: [],
-    judge: (observed, options) => judge(write, observed, options),
+    judge: (observed, options) => checkTransactions(write, observed, options),
   }
 }
 
 /** Generates transactions over three active keys, which shift every 20 transactions to keep lists short. Values are unique per key. */
-function operations(write: Write, random: Random, count: number): readonly ClientRequest[] {
+function generateTransactions(write: Write, random: Random, count: number): readonly ClientRequest[] {
   const written = new Map<number, number>()
   return Array.from({ length: count }, (_, i) => {
     const first = Math.floor(i / 20) * 2
@@ -52,28 +52,28 @@ function operations(write: Write, random: Random, count: number): readonly Clien
 }
 
 /** Checks that the reply is the requested transaction with its reads filled in, and returns it. */
-function sameTransaction(write: Write, asked: Value, answered: Value): Value {
-  const wanted = isList(asked) ? asked : []
+function requireSameTransaction(write: Write, requested: Value, answered: Value): Value {
+  const wanted = isList(requested) ? requested : []
   const found = isList(answered) ? answered : []
   const isSame = wanted.length === found.length && wanted.every((step, i) => isFilledIn(write, step, found[i] ?? null))
   if (isSame) return answered
-  throw new BadAnswer(`the answer to transaction ${showValue(asked)} contains another one, ${showValue(answered)}`)
+  throw new BadAnswer(`the answer to transaction ${showValue(requested)} contains another one, ${showValue(answered)}`)
 }
 
-function isFilledIn(write: Write, asked: Value, answered: Value): boolean {
-  if (!isList(asked) || !isList(answered) || answered.length !== 3) return false
+function isFilledIn(write: Write, requested: Value, answered: Value): boolean {
+  if (!isList(requested) || !isList(answered) || answered.length !== 3) return false
   const [f, , value = null] = answered
-  if (!equal(answered.slice(0, 2), asked.slice(0, 2))) return false
-  if (f !== 'r') return equal(value, asked[2])
+  if (!equal(answered.slice(0, 2), requested.slice(0, 2))) return false
+  if (f !== 'r') return equal(value, requested[2])
   return value === null || (write === 'append' ? isList(value) : integerOf(value) !== null)
 }
 
-function judge(write: Write, { history }: Observed, { level = defaultLevel }: WorkloadJudgeOptions): WorkloadResult {
+function checkTransactions(write: Write, { history }: ObservedRun, { level = defaultLevel }: WorkloadJudgeOptions): WorkloadResult {
   const name = isolationLevelOf(level) ?? defaultLevel
   const judgement = judgeIsolation(tableOf(transactionsOf(history)), { levels: [name] })
   const [judged] = judgement.levels
   const verdict = judged?.verdict === 'holds' || judged?.verdict === 'violated' ? judged.verdict : 'unknown'
-  const steps = completed(history, 'txn').flatMap(({ result }) => result as readonly (readonly Value[])[])
+  const steps = completedRequests(history, 'txn').flatMap(({ result }) => result as readonly (readonly Value[])[])
   return {
     verdict,
     checked: steps.some(([f]) => f === write) ? steps.filter(([f]) => f === 'r').length : 0,

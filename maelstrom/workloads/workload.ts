@@ -1,6 +1,6 @@
 /** The interface of a workload: the requests that clients send, how replies are parsed, and how the history is checked. */
 import type { Random } from '../../core/random.ts'
-import { printed, span, visible, wrap } from '../../core/text/text.ts'
+import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { HistoryEvent, OracleVerdict, Value } from '../../properties/index.ts'
 import type { Integer } from '../../properties/isolation/workloads/integer.ts'
 import { type Body, bodyText } from '../message.ts'
@@ -32,7 +32,7 @@ export interface Workload {
   setup?(node: string, nodes: readonly string[]): Body
   /** The operations to run on every node after recovery. */
   readonly final: readonly ClientRequest[]
-  judge(observed: Observed, options: WorkloadJudgeOptions): WorkloadResult
+  judge(observed: ObservedRun, options: WorkloadJudgeOptions): WorkloadResult
   /** The default isolation level. Only transactional workloads have one. */
   readonly defaultLevel?: string
 }
@@ -40,7 +40,7 @@ export interface Workload {
 export type ClientSession = Map<string, Integer>
 
 /** The part of a run that a workload checks. */
-export interface Observed {
+export interface ObservedRun {
   readonly history: readonly HistoryEvent<Value>[]
   /** The node that each process sends its requests to. */
   readonly nodeOf: ReadonlyMap<string, string>
@@ -76,7 +76,7 @@ export class BadAnswer extends Error {
  * Returns a field of a reply.
  * @throws BadAnswer if the reply has a different type or lacks the field
  */
-export function field(reply: Body, name: string, type: string): Value {
+export function requireField(reply: Body, name: string, type: string): Value {
   if (reply.type !== type) throw new BadAnswer(`expected ${type}, found ${bodyText(reply)}`)
   const value = reply[name]
   if (value === undefined) throw new BadAnswer(`${type} has no ${name}: ${bodyText(reply)}`)
@@ -84,19 +84,19 @@ export function field(reply: Body, name: string, type: string): Value {
 }
 
 export function errorCode(reply: Body): Integer {
-  const code = field(reply, 'code', 'error')
+  const code = requireField(reply, 'code', 'error')
   if (typeof code === 'number' || typeof code === 'bigint') return code
   throw new BadAnswer(`expected the code of an error, a number, found ${bodyText(reply)}`)
 }
 
 /** Checks the type of a reply that carries no result. */
-export function acknowledged(reply: Body, type: string): null {
+export function requireAcknowledgement(reply: Body, type: string): null {
   if (reply.type !== type) throw new BadAnswer(`expected ${type}, found ${bodyText(reply)}`)
   return null
 }
 
 /** Builds a result from a list of problems. The property holds if the list is empty. */
-export function judgedBy(property: string, problems: readonly string[], note: string, checked: number): WorkloadResult {
+export function resultFromProblems(property: string, problems: readonly string[], note: string, checked: number): WorkloadResult {
   const isViolated = problems.length > 0
   return {
     verdict: isViolated ? 'violated' : 'holds',
@@ -104,25 +104,25 @@ export function judgedBy(property: string, problems: readonly string[], note: st
     checked,
     show: ({ width, colours }) => {
       const head = span(`${isViolated ? '✗ violated' : '✓ holds'}: ${property}`, isViolated ? 'red' : 'green')
-      const shown = problems.slice(0, shownMax)
+      const shown = problems.slice(0, maxProblemsShown)
       const more = problems.length - shown.length
       const texts = [...(isViolated ? shown : [note]), ...(more > 0 ? [`and ${more} more`] : [])]
       const lines = texts.flatMap((text) => wrap([span(`  ${visible(text)}`)], { width, indent: 4 }))
-      return printed([...wrap([head], { width }), ...lines], colours)
+      return renderLines([...wrap([head], { width }), ...lines], colours)
     },
   }
 }
 
-const shownMax = 5
+const maxProblemsShown = 5
 
 /** Builds the `unknown` result for a node that did not answer its final read. */
-export function unanswered(property: string, node: string, checked: number): WorkloadResult {
+export function unansweredResult(property: string, node: string, checked: number): WorkloadResult {
   const reason = `${node} did not answer the final read, although the network is not partitioned`
-  return { ...judgedBy(property, [reason], reason, checked), verdict: 'unknown' }
+  return { ...resultFromProblems(property, [reason], reason, checked), verdict: 'unknown' }
 }
 
 /** Returns the successful operations named `f`, with their arguments and results. */
-export function completed(history: readonly HistoryEvent<Value>[], f: string): readonly CompletedRequest[] {
+export function completedRequests(history: readonly HistoryEvent<Value>[], f: string): readonly CompletedRequest[] {
   const open = new Map<string | number, HistoryEvent<Value>>()
   const found: CompletedRequest[] = []
   for (const event of history) {

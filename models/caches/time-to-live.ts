@@ -5,7 +5,7 @@
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 import { rowsOf } from '../parts/tables.ts'
 
-interface Cached {
+interface TtlEntry {
   /** `null` is a negative entry: the name does not exist. */
   readonly value: number | null
   readonly left: number
@@ -44,7 +44,7 @@ export const timeToLive: Model = defineModel({
   state: (c) => ({
     origin: cell<number | null>(null),
     /** Index 0 is nearest to the client. */
-    cache: cells<Cached | null>(c.tiers, null),
+    cache: cells<TtlEntry | null>(c.tiers, null),
     /** Ticks since the origin last changed. */
     since: cell(0),
     isPurged: cells(c.tiers, false as boolean),

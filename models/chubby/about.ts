@@ -18,9 +18,9 @@ export const omits: Readonly<Record<string, string>> = {
     'They are equivalent to slow messages: a client checks its clock before each action, and everything that it sends may arrive late',
 }
 
-type Ticks = Readonly<Record<'default' | 'min' | 'max', number>> & { readonly about: string }
+type TickConstant = Readonly<Record<'default' | 'min' | 'max', number>> & { readonly about: string }
 
-export const terms: Readonly<Record<'lease' | 'grace' | 'driftEvery' | 'boundEvery', Ticks>> = {
+export const sessionConstants: Readonly<Record<'lease' | 'grace' | 'driftEvery' | 'boundEvery', TickConstant>> = {
   lease: { default: 2, min: 2, max: 12, about: 'ticks for which the master extends the lease of a session' },
   grace: { default: 0, min: 0, max: 12, about: 'ticks for which a client whose lease has run out waits for the master' },
   driftEvery: {

@@ -73,7 +73,7 @@ export const chubbyCache: Model = defineModel({
     clients: { default: 1, min: 1, max: 3, about: 'clients that read' },
     reads: { default: 2, min: 1, max: 4, about: 'how often each of them does' },
     writes: { default: 1, min: 1, max: 3, about: 'how often the writer writes' },
-    ...about.terms,
+    ...about.sessionConstants,
     events: { default: false, about: 'whether clients are notified of modifications' },
     failovers: { default: 0, min: 0, max: 3, about: 'how often a master fails' },
     prompt: { default: false, about: 'whether messages take no time' },
@@ -83,7 +83,7 @@ export const chubbyCache: Model = defineModel({
   instances: cacheInstances,
   tables: cacheTables,
   state: (c) => {
-    sessions.requireTerms(c)
+    sessions.validateSessionConstants(c)
     const client = { cached: null, reads: c.reads, isWaiting: false, mayKeep: false, told: 0, floor: 0, isMisled: false }
     return {
       /** Ticks until each clock may run ahead again: the clients' clocks, then the master's. */
@@ -122,15 +122,15 @@ export const chubbyCache: Model = defineModel({
       isEpochIgnored: bug('epoch-not-checked'),
     })
 
-    const isToldToDrop = ({ session }: View, i: Id): boolean => {
-      const one = session[i]
-      return one !== null && one.seen < one.events
+    const hasPendingInvalidation = ({ session }: View, i: Id): boolean => {
+      const current = session[i]
+      return current !== null && current.seen < current.events
     }
 
     /** Section 2.7: a write proceeds once no client can have the old content cached. */
-    const mayWrite = (s: View): boolean => clients.every((i) => !s.mayCache[i] || (bug('invalidation-not-awaited') && isToldToDrop(s, i)))
+    const mayWrite = (s: View): boolean => clients.every((i) => !s.mayCache[i] || (bug('invalidation-not-awaited') && hasPendingInvalidation(s, i)))
 
-    const isTaken = (s: View, message: Message): boolean => {
+    const isDeliverable = (s: View, message: Message): boolean => {
       if (!s.master.isUp) return false
       if (message.kind === 'write') return isReady(s) && mayWrite(s)
       return message.kind !== 'read' || message.epoch !== s.master.epoch || isReady(s)
@@ -138,17 +138,17 @@ export const chubbyCache: Model = defineModel({
 
     const mustInvalidate = (s: View): boolean =>
       isReady(s) &&
-      clients.some((i) => s.mayCache[i] && !isToldToDrop(s, i)) &&
+      clients.some((i) => s.mayCache[i] && !hasPendingInvalidation(s, i)) &&
       s.net.pending(master).some(({ message }) => message.kind === 'write')
 
     const clocks: ModelClocks<View, Draft> = {
       clocks: c.clients + 1,
       driftEvery: c.driftEvery,
-      mayPass: (s) => !c.prompt || (isQuiet(s, (message) => isTaken(s, message)) && !mustInvalidate(s)),
+      mayPass: (s) => !c.prompt || (isQuiet(s, (message) => isDeliverable(s, message)) && !mustInvalidate(s)),
       isUsed: (s, i) => (i === master ? s.master.isUp && s.session.some((each) => each !== null) : !isOver(s.client[i])),
       advance: (s, i) => {
-        if (i === master) rules.passAtMaster(s)
-        else rules.passAtClient(s, i)
+        if (i === master) rules.tickMaster(s)
+        else rules.tickClient(s, i)
       },
     }
 
@@ -156,7 +156,7 @@ export const chubbyCache: Model = defineModel({
       for (const i of c.events ? clients : []) if (!isOver(s.client[i])) s.net.send(master, i, { kind: 'modified', value })
     }
 
-    const answer = (s: Draft, i: Id, value: Content): void => {
+    const completeRead = (s: Draft, i: Id, value: Content): void => {
       const client = s.client[i]
       if ((value ?? 0) < client.floor) client.isMisled = true
       client.isWaiting = false
@@ -176,7 +176,7 @@ export const chubbyCache: Model = defineModel({
           const client = s.client[i]
           s.ops.invoke(i, 'read')
           client.floor = client.told
-          if (client.cached !== null) answer(s, i, client.cached.value)
+          if (client.cached !== null) completeRead(s, i, client.cached.value)
           else {
             client.isWaiting = true
             client.mayKeep = true
@@ -201,21 +201,21 @@ export const chubbyCache: Model = defineModel({
         fair: 'weak',
         when: mustInvalidate,
         then: (s) => {
-          for (const i of clients) if (s.mayCache[i] && !isToldToDrop(s, i)) rules.addEvent(s, i)
+          for (const i of clients) if (s.mayCache[i] && !hasPendingInvalidation(s, i)) rules.addEvent(s, i)
           if (bug('event-before-write')) announce(s, s.writer.writes)
         },
       }),
       /** Enabled iff a message is in flight and its recipient can process it now. */
       receive: on.receive('net', {
         fair: 'weak',
-        when: (s, to, message) => to !== master || isTaken(s, message),
+        when: (s, to, message) => to !== master || isDeliverable(s, message),
         then: (s, to, message, from) => {
           match(message)
             .with({ kind: 'keepAlive' }, (call) => {
-              const wasToldToDrop = isToldToDrop(s, from)
+              const hadPendingInvalidation = hasPendingInvalidation(s, from)
               rules.take(s, to, call, from)
               // This KeepAlive acknowledges the invalidation.
-              if (wasToldToDrop && !isToldToDrop(s, from)) s.mayCache[from] = false
+              if (hadPendingInvalidation && !hasPendingInvalidation(s, from)) s.mayCache[from] = false
             })
             .with({ kind: P.union('extended', 'rejected', 'ended') }, (reply) => rules.take(s, to, reply, from))
             .with({ kind: 'read' }, ({ epoch }) => {
@@ -223,7 +223,7 @@ export const chubbyCache: Model = defineModel({
               if (epoch !== s.master.epoch) s.net.send(master, from, { kind: 'refused', epoch: s.master.epoch })
               else {
                 // The file is uncachable while any invalidation is unacknowledged, so one round of invalidations suffices.
-                const isCachable = clients.every((i) => !isToldToDrop(s, i))
+                const isCachable = clients.every((i) => !hasPendingInvalidation(s, i))
                 if (isCachable) s.mayCache[from] = true
                 s.net.send(master, from, { kind: 'content', value: s.file, isCachable })
               }
@@ -231,7 +231,7 @@ export const chubbyCache: Model = defineModel({
             .with({ kind: 'content' }, ({ value, isCachable }) => {
               const client = s.client[to]
               if (isOver(client)) return
-              answer(s, to, value)
+              completeRead(s, to, value)
               if (isCachable && (client.mayKeep || bug('late-fill')) && isSafe(client, c)) client.cached = { value }
               client.mayKeep = false
             })

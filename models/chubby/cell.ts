@@ -20,7 +20,7 @@ import { type Client, type Content, idle, next, type RegisterOperation, requests
 import { type ModelClocks, runAhead, safeLeaseTicks, tick } from '../parts/clocks.ts'
 import { type CrashableNode, crash, restart } from '../parts/failures.ts'
 import { others } from '../parts/links.ts'
-import { terms } from './about.ts'
+import { sessionConstants } from './about.ts'
 import { cellBugs } from './bugs.ts'
 import { cellInstances } from './instances.ts'
 import { cellTables } from './tables.ts'
@@ -69,7 +69,7 @@ export const chubbyCell: Model = defineModel({
     replicas: { default: 3, min: 1, max: 5 },
     candidates: { default: 2, min: 1, max: 5, about: 'how many of them may become the master' },
     lease: { default: 2, min: 1, max: 12, about: 'ticks for which a replica promises' },
-    driftEvery: terms.driftEvery,
+    driftEvery: sessionConstants.driftEvery,
     boundEvery: { default: 0, min: 0, max: 12, about: 'the drift that a master allows for, in the same unit' },
     crashes: { default: 0, min: 0, max: 2, about: 'how often replicas crash' },
     prompt: { default: false, about: 'whether messages take no time' },
@@ -95,7 +95,7 @@ export const chubbyCell: Model = defineModel({
     return {
       /** Ticks until each clock may run ahead again. */
       steady: cells(c.replicas, 0),
-      server: cells<Replica>(c.replicas, { isUp: true, restarts: 0, content: null, ...nothing(c.replicas) }),
+      server: cells<Replica>(c.replicas, { isUp: true, restarts: 0, content: null, ...initialElectionState(c.replicas) }),
       net: network<Message>({ nodes: c.replicas }),
       crashes: cell(c.crashes),
       /** The database content that the replicas have agreed on. */
@@ -114,14 +114,14 @@ export const chubbyCell: Model = defineModel({
     type View = Parameters<NonNullable<Receive['when']>>[0]
 
     /** Local ticks for which a replica may rely on a promise, measured from its request. */
-    const relied = safeLeaseTicks(c.lease, c.boundEvery)
+    const safeLease = safeLeaseTicks(c.lease, c.boundEvery)
 
     /** A vote request stays in the network until the recipient's promise to another candidate has expired. */
-    const isTaken = (s: View, to: Id, message: Message, from: Id): boolean =>
-      s.server[to].isUp && (message.kind === 'promise' || isFree(s.server[to], from))
+    const isDeliverable = (s: View, to: Id, message: Message, from: Id): boolean =>
+      s.server[to].isUp && (message.kind === 'promise' || canVoteFor(s.server[to], from))
 
     const isQuiet = (s: View): boolean =>
-      ids(c.replicas).every((i) => !s.net.pending(i).some(({ message, from }) => isTaken(s, i, message, from as Id)))
+      ids(c.replicas).every((i) => !s.net.pending(i).some(({ message, from }) => isDeliverable(s, i, message, from as Id)))
 
     const clocks: ModelClocks<View, Draft> = {
       clocks: c.replicas,
@@ -140,7 +140,7 @@ export const chubbyCell: Model = defineModel({
     }
 
     /** Applies `step` to replica `i`. If the step makes it the master, it catches up with the database. */
-    const act = (s: Draft, i: Id, step: (replica: Replica) => void): void => {
+    const stepReplica = (s: Draft, i: Id, step: (replica: Replica) => void): void => {
       const replica = s.server[i]
       const wasMaster = isMaster(replica)
       step(replica)
@@ -165,10 +165,10 @@ export const chubbyCell: Model = defineModel({
         fair: 'weak',
         when: (s, i) =>
           s.server[i].isUp &&
-          isFree(s.server[i], i) &&
+          canVoteFor(s.server[i], i) &&
           (s.server[i].promised[i] !== c.lease || s.server[i].asked.some((age, j) => j !== i && age === null)),
         then: (s, i) =>
-          act(s, i, (replica) => {
+          stepReplica(s, i, (replica) => {
             replica.promise = { to: i, left: c.lease }
             replica.promised[i] = c.lease
             for (const j of others(i, c.replicas)) {
@@ -181,9 +181,9 @@ export const chubbyCell: Model = defineModel({
       /** Enabled iff a message is in flight to a live replica and does not request a vote that is promised to another candidate. */
       receive: on.receive('net', {
         fair: 'weak',
-        when: isTaken,
+        when: isDeliverable,
         then: (s, i, message, from) =>
-          act(s, i, (replica) => {
+          stepReplica(s, i, (replica) => {
             match(message)
               .with({ kind: 'ask' }, ({ restarts }) => {
                 replica.promise = { to: from, left: c.lease }
@@ -193,7 +193,7 @@ export const chubbyCell: Model = defineModel({
               .with({ kind: 'promise' }, ({ restarts }) => {
                 const age = replica.asked[from] ?? null
                 if (age === null || restarts !== replica.restarts) return
-                const left = relied - (bug('lease-from-receipt') ? 0 : age)
+                const left = safeLease - (bug('lease-from-receipt') ? 0 : age)
                 replica.promised[from] = Math.max(replica.promised[from] ?? 0, left)
                 replica.asked[from] = null
               })
@@ -225,7 +225,7 @@ export const chubbyCell: Model = defineModel({
         }),
       }),
       /** Enabled iff the replica is up and the crash budget is not used up. The replica loses its election state. */
-      crash: on.action(crash({ server: c.replicas }, (replica: Replica) => Object.assign(replica, nothing(c.replicas)))),
+      crash: on.action(crash({ server: c.replicas }, (replica: Replica) => Object.assign(replica, initialElectionState(c.replicas)))),
       /** Enabled iff the replica is down. It abstains until any promise made before the crash has expired. */
       restart: on.action(
         restart({ server: c.replicas }, (replica: Replica) => {
@@ -280,12 +280,12 @@ export const chubbyCell: Model = defineModel({
   }),
 })
 
-function nothing(replicas: number): Pick<Replica, 'promise' | 'promised' | 'asked' | 'leads'> {
+function initialElectionState(replicas: number): Pick<Replica, 'promise' | 'promised' | 'asked' | 'leads'> {
   return { leads: false, promise: null, promised: Array(replicas).fill(0), asked: Array(replicas).fill(null) }
 }
 
 /** Returns whether the replica may promise its vote to `candidate`. */
-function isFree({ promise }: Replica, candidate: Id): boolean {
+function canVoteFor({ promise }: Replica, candidate: Id): boolean {
   return promise === null || promise.to === candidate
 }
 

@@ -10,7 +10,7 @@ const keepAlive = { kind: 'keepAlive', epoch: 1, seen: 1 }
 
 describe('a session', () => {
   it('is extended by a KeepAlive that the master blocks until the lease is about to expire', () => {
-    const run = story(chubby, { clients: 1, lease: 3, grace: 1 })
+    const run = scenario(chubby, { clients: 1, lease: 3, grace: 1 })
     expect(run.slot('client[0]')).toMatchObject({ left: 3 + 1 })
     run.act('tick')
     expect(run.inFlight(0)).toEqual([])
@@ -23,14 +23,14 @@ describe('a session', () => {
   })
 
   it("deducts a reply's transit time from the lease, but not the time that the master blocked the call", () => {
-    const run = story(chubby, { clients: 1, lease: 3, grace: 1 })
+    const run = scenario(chubby, { clients: 1, lease: 3, grace: 1 })
     run.act('tick', 'tick', 'tick')
     run.deliver(0)
     expect(run.slot('client[0]')).toMatchObject({ left: 2 + 1 })
   })
 
   it("ends at the master only after the client's lease has expired, and cannot be revived", () => {
-    const run = story(chubby, { clients: 1, lease: 2, grace: 4 })
+    const run = scenario(chubby, { clients: 1, lease: 2, grace: 4 })
     run.act('tick', 'tick')
     expect(run.can(['endSession', 0])).toBe(false)
     run.act('tick')
@@ -46,7 +46,7 @@ describe('a session', () => {
 
 describe('a fail-over, as in Figure 2', () => {
   it('preserves a session in jeopardy and its lock', () => {
-    const run = story(chubby, { clients: 1, lease: 2, grace: 2, failovers: 1 })
+    const run = scenario(chubby, { clients: 1, lease: 2, grace: 2, failovers: 1 })
     run.act(['ask', 0])
     run.deliver(master)
     run.deliver(0)
@@ -70,7 +70,7 @@ describe('a fail-over, as in Figure 2', () => {
   })
 
   it('blocks lock requests until every session has acknowledged it', () => {
-    const run = story(chubby, { clients: 1, lease: 4, failovers: 1 })
+    const run = scenario(chubby, { clients: 1, lease: 4, failovers: 1 })
     run.act('fail', 'elect', ['ask', 0])
     run.deliver(master, 'keepAlive')
     run.deliver(0)
@@ -87,7 +87,7 @@ describe('a fail-over, as in Figure 2', () => {
 
 describe('the lock', () => {
   it('is free at once after a release', () => {
-    const run = story(chubby, { lease: 4, lockDelay: 3 })
+    const run = scenario(chubby, { lease: 4, lockDelay: 3 })
     run.act(['ask', 0], ['ask', 1])
     run.deliver(2, 'acquire', 0)
     run.deliver(0)
@@ -98,7 +98,7 @@ describe('the lock', () => {
   })
 
   it("is free only after the lock-delay when its holder's session has ended", () => {
-    const run = story(chubby, { lease: 2, grace: 2, lockDelay: 2 })
+    const run = scenario(chubby, { lease: 2, grace: 2, lockDelay: 2 })
     run.act(['ask', 0])
     run.deliver(2)
     run.act('tick')
@@ -123,7 +123,7 @@ describe('the lock', () => {
 
 describe('the cache', () => {
   it('makes a write wait for the client that has the file cached', () => {
-    const run = story(chubbyCache, {})
+    const run = scenario(chubbyCache, {})
     run.act(['read', 0])
     run.deliver(master)
     run.deliver(0)
@@ -139,7 +139,7 @@ describe('the cache', () => {
   })
 
   it('is flushed when the lease expires, and usable again after the next KeepAlive', () => {
-    const run = story(chubbyCache, { grace: 2 })
+    const run = scenario(chubbyCache, { grace: 2 })
     run.act(['read', 0])
     run.deliver(master)
     run.deliver(0)
@@ -153,7 +153,7 @@ describe('the cache', () => {
 
 describe('the cell', () => {
   it('grants votes to a new candidate only once the promises to the old master have expired', () => {
-    const run = story(chubbyCell, { lease: 2 })
+    const run = scenario(chubbyCell, { lease: 2 })
     run.act(['campaign', 0])
     run.deliver(2)
     run.deliver(0)
@@ -180,7 +180,7 @@ describe('the reference explorer', () => {
 type Act = string | readonly [action: string, ...args: Json[]]
 
 /** Returns a driver that runs a model step by step. */
-function story(model: Model, constants: Record<string, number | boolean>) {
+function scenario(model: Model, constants: Record<string, number | boolean>) {
   const run = simulation(program(model, { constants }))
   let now = run.initialStates()[0] as State
   const take = (act: Act) => {

@@ -20,10 +20,10 @@ import { isInJeopardy, isOver, isQuiet, isReady, isSafe, type SessionMessage, se
 import { tables } from './tables.ts'
 
 /** A client's progress. In `holding` and `acted` it believes that it holds the lock, and may rely on that while its lease is valid. */
-type Place = 'idle' | 'asking' | 'holding' | 'acted' | 'done'
+type LockClientPhase = 'idle' | 'asking' | 'holding' | 'acted' | 'done'
 
 interface Client extends sessions.ClientView {
-  place: Place
+  place: LockClientPhase
   /** The client's sequencer: the generation number of the lock that it holds. */
   generation: number
 }
@@ -44,8 +44,8 @@ interface Request {
   left: number
 }
 
-type Ask = { kind: 'acquire' | 'release'; epoch: number }
-type Message = SessionMessage | Ask | { kind: 'acquired'; generation: number } | { kind: 'refused'; ask: Ask }
+type LockRequest = { kind: 'acquire' | 'release'; epoch: number }
+type Message = SessionMessage | LockRequest | { kind: 'acquired'; generation: number } | { kind: 'refused'; ask: LockRequest }
 
 export const chubby: Model = defineModel({
   name: 'chubby',
@@ -67,7 +67,7 @@ export const chubby: Model = defineModel({
   },
   constants: {
     clients: { default: 2, min: 1, max: 3, about: 'clients, each of which acquires the lock once' },
-    ...about.terms,
+    ...about.sessionConstants,
     lockDelay: { default: 0, min: 0, max: 12, about: 'ticks for which a lock that was lost with its session stays free' },
     resource: { default: 'checks', oneOf: ['checks', 'trusts'], about: 'whether the resource checks sequencers' },
     latency: { default: 0, min: 0, max: 12, about: 'ticks within which a request gets to the resource; 0 for any number' },
@@ -81,7 +81,7 @@ export const chubby: Model = defineModel({
   tables,
   instances,
   state: (c) => {
-    sessions.requireTerms(c)
+    sessions.validateSessionConstants(c)
     return {
       /** Ticks until each clock may run ahead again: the clients' clocks, then the master's, which the resource shares. */
       steady: cells(c.clients + 1, 0),
@@ -108,9 +108,9 @@ export const chubby: Model = defineModel({
   roles: (c) => ({ client: c.clients, master: null, resource: null }),
   /** Requests to the resource bypass `net`, so their sending and arrival are reported here. */
   calls: (before, after, { action, args: [client] }) => {
-    const way = { from: ['client', client as Id], to: ['resource', 0] } as const
-    if (action === 'act') return [{ ...way, is: 'sent', message: { generation: after.request[client as Id]?.generation ?? 0 } }]
-    return action === 'arrive' ? [{ ...way, is: 'arrived', message: { generation: before.request[client as Id]?.generation ?? 0 } }] : []
+    const route = { from: ['client', client as Id], to: ['resource', 0] } as const
+    if (action === 'act') return [{ ...route, is: 'sent', message: { generation: after.request[client as Id]?.generation ?? 0 } }]
+    return action === 'arrive' ? [{ ...route, is: 'arrived', message: { generation: before.request[client as Id]?.generation ?? 0 } }] : []
   },
   actions: (on, c, bug) => {
     const master = id(c.clients)
@@ -127,7 +127,7 @@ export const chubby: Model = defineModel({
     })
 
     /** Returns whether the master can process the message now. An acquire request blocks until the lock is free. */
-    const isTaken = (s: View, message: Message): boolean => {
+    const isDeliverable = (s: View, message: Message): boolean => {
       if (!s.master.isUp) return false
       if (message.kind === 'keepAlive' || ((message.kind === 'acquire' || message.kind === 'release') && message.epoch !== s.master.epoch))
         return true
@@ -140,7 +140,7 @@ export const chubby: Model = defineModel({
       mayPass: (s) => {
         const isLate = c.latency > 0 && s.request.some((request) => request?.left === 0)
         const isOutageOver = c.outage > 0 && s.master.outage === c.outage
-        return !isLate && !isOutageOver && (!c.prompt || isQuiet(s, (message) => isTaken(s, message)))
+        return !isLate && !isOutageOver && (!c.prompt || isQuiet(s, (message) => isDeliverable(s, message)))
       },
       isUsed: (s, i) => {
         if (i !== master) return !isOver(s.client[i])
@@ -150,9 +150,9 @@ export const chubby: Model = defineModel({
         )
       },
       advance: (s, i) => {
-        if (i !== master) rules.passAtClient(s, i)
+        if (i !== master) rules.tickClient(s, i)
         else {
-          rules.passAtMaster(s)
+          rules.tickMaster(s)
           if (!s.master.isUp && c.outage > 0) s.master.outage += 1
           if (s.master.isUp) s.lock.delay = Math.max(0, s.lock.delay - 1)
           for (const j of c.latency > 0 ? clients : []) {
@@ -204,7 +204,7 @@ export const chubby: Model = defineModel({
       /** Enabled iff the client holds the lock under a valid lease and has no request in flight. */
       release: on.action({
         each: clients,
-        when: (s, i) => holds(s.client[i]) && isSafe(s.client[i], c) && s.request[i] === null,
+        when: (s, i) => holdsLock(s.client[i]) && isSafe(s.client[i], c) && s.request[i] === null,
         then: (s, i) => {
           s.client[i].place = 'done'
           s.client[i].generation = 0
@@ -214,10 +214,10 @@ export const chubby: Model = defineModel({
       /** Enabled iff a message is in flight and its recipient can process it now. */
       receive: on.receive('net', {
         fair: 'weak',
-        when: (s, to, message) => to !== master || isTaken(s, message),
+        when: (s, to, message) => to !== master || isDeliverable(s, message),
         then: (s, to, message, from) => {
           match(message)
-            .with({ kind: P.union('keepAlive', 'extended', 'rejected', 'ended') }, (one) => rules.take(s, to, one, from))
+            .with({ kind: P.union('keepAlive', 'extended', 'rejected', 'ended') }, (sessionMessage) => rules.take(s, to, sessionMessage, from))
             .with({ kind: 'acquire' }, { kind: 'release' }, (ask) => {
               if (s.session[from] === null) return
               if (ask.epoch !== s.master.epoch) {
@@ -265,7 +265,7 @@ export const chubby: Model = defineModel({
       (before, after) => before <= after || `it has served holder ${before} of the lock, and now serves holder ${after}`,
     ),
     exclusive: on.always('at most one client holds the lock with an unexpired lease', (s) => {
-      const both = pairs(c.clients).find((two) => two.every((i) => holds(s.client[i]) && isSafe(s.client[i], c)))
+      const both = pairs(c.clients).find((two) => two.every((i) => holdsLock(s.client[i]) && isSafe(s.client[i], c)))
       return both === undefined || `clients ${both.join(' and ')} both do`
     }),
     // With several clients, `exclusive` covers the purpose of this property.
@@ -289,29 +289,29 @@ export const chubby: Model = defineModel({
       c.grace > 0 && {
         ...((c.outage !== 1 || !c.prompt) && {
           jeopardy: on.sometimes('the lease of a client that holds the lock has expired while there is no master', (s) =>
-            s.client.some((client) => holds(client) && isInJeopardy(client, c) && !s.master.isUp),
+            s.client.some((client) => holdsLock(client) && isInJeopardy(client, c) && !s.master.isUp),
           ),
         }),
         heldUnderNext: on.sometimes('a client holds the lock with a lease from the master after the first', (s) =>
-          s.client.some((client) => holds(client) && isSafe(client, c) && client.epoch > 1 && client.seen > 0),
+          s.client.some((client) => holdsLock(client) && isSafe(client, c) && client.epoch > 1 && client.seen > 0),
         ),
       }),
     ...(c.prompt &&
       c.deaths > 0 && {
         handOver: on.leadsTo(
           'a client that waits for the lock eventually gets it after the holder has died',
-          (s) => isHeldByTheDead(s.lock, s.client) && s.client.some((client) => client.place === 'asking' && !isOver(client)),
-          (s) => s.client.some((client) => holds(client) && !isOver(client)),
+          (s) => isHeldByDeadClient(s.lock, s.client) && s.client.some((client) => client.place === 'asking' && !isOver(client)),
+          (s) => s.client.some((client) => holdsLock(client) && !isOver(client)),
         ),
       }),
   }),
 })
 
 /** Returns whether the client believes that it holds the lock. */
-function holds({ place }: Client): boolean {
+function holdsLock({ place }: Client): boolean {
   return place === 'holding' || place === 'acted'
 }
 
-function isHeldByTheDead({ holder }: Lock, client: FamilyView<Client>): boolean {
+function isHeldByDeadClient({ holder }: Lock, client: FamilyView<Client>): boolean {
   return holder !== null && isOver(client[holder])
 }

@@ -12,7 +12,7 @@ import { match } from 'ts-pattern'
 import { type FamilyView, type Id, id, ids, type NetworkView, UserError } from '../../checker/index.ts'
 import { safeLeaseTicks } from '../parts/clocks.ts'
 
-export interface Terms {
+export interface SessionConstants {
   readonly clients: number
   /** Maximum number of clients that die. */
   readonly deaths: number
@@ -84,7 +84,7 @@ interface Slots<C extends ClientView> {
 }
 
 interface Options<C> {
-  readonly terms: Terms
+  readonly terms: SessionConstants
   /** Empties the client's cache. */
   readonly flush: (client: C) => void
   readonly isLeaseFromReceipt: boolean
@@ -92,12 +92,12 @@ interface Options<C> {
 }
 
 /** Returns whether the client's lease is valid, so that it may rely on its locks and its cache. */
-export function isSafe(client: ClientView, { grace }: Terms): boolean {
+export function isSafe(client: ClientView, { grace }: SessionConstants): boolean {
   return client.left > grace
 }
 
 /** Returns whether the lease has expired but the grace period has not. */
-export function isInJeopardy(client: ClientView, { grace }: Terms): boolean {
+export function isInJeopardy(client: ClientView, { grace }: SessionConstants): boolean {
   return client.left > 0 && client.left <= grace
 }
 
@@ -107,8 +107,8 @@ export function isOver(client: ClientView): boolean {
 }
 
 /** Throws if the lease is too short to be renewed in time under the drift bound. */
-export function requireTerms(terms: Terms): void {
-  if (callBack(terms) < 1)
+export function validateSessionConstants(terms: SessionConstants): void {
+  if (keepAliveReplyDelay(terms) < 1)
     throw new UserError('bad-constant', 'a lease must be at least two ticks longer than the drift that clients allow for')
 }
 
@@ -116,16 +116,16 @@ export function requireTerms(terms: Terms): void {
  * Returns how many of its own ticks after the last extension the master replies to a KeepAlive. The reply can then arrive before the lease
  * expires at the client, even if the client's clock is faster.
  */
-function callBack({ lease, boundEvery }: Terms): number {
+function keepAliveReplyDelay({ lease, boundEvery }: SessionConstants): number {
   return safeLeaseTicks(safeLeaseTicks(lease, boundEvery), boundEvery) - 1
 }
 
 /** Returns the client state of a newly opened session, whose KeepAlive is already blocked at the master. */
-export function newClient({ lease, grace, boundEvery }: Terms): ClientView {
+export function newClient({ lease, grace, boundEvery }: SessionConstants): ClientView {
   return { epoch: 1, seen: 1, left: safeLeaseTicks(lease, boundEvery) + grace, age: 0 }
 }
 
-export function newSession({ lease }: Terms): LeaseSession {
+export function newSession({ lease }: SessionConstants): LeaseSession {
   return { left: lease, held: 0, events: 1, seen: 1 }
 }
 
@@ -140,11 +140,11 @@ export function isReady({ master, session }: View): boolean {
 }
 
 /** Returns whether no live node has a message to process or an expired session to end. */
-export function isQuiet<M>(s: View & { readonly net: NetworkView<M> }, isTaken: (message: M) => boolean): boolean {
+export function isQuiet<M>(s: View & { readonly net: NetworkView<M> }, isDeliverable: (message: M) => boolean): boolean {
   const master = id(s.client.length)
   return (
     ids(master).every((i) => isOver(s.client[i]) || s.net.pending(i).length === 0) &&
-    !s.net.pending(master).some(({ message }) => isTaken(message)) &&
+    !s.net.pending(master).some(({ message }) => isDeliverable(message)) &&
     !(s.master.isUp && s.session.some((session) => session?.left === 0))
   )
 }
@@ -161,9 +161,9 @@ interface SessionAction<S> {
 /** The session protocol of the clients and the master. */
 export interface SessionRules<S> {
   /** Advances a client's clock by one tick. */
-  readonly passAtClient: (s: S, i: Id) => void
+  readonly tickClient: (s: S, i: Id) => void
   /** Advances the master's clock by one tick. Session timers stop while there is no master. */
-  readonly passAtMaster: (s: S) => void
+  readonly tickMaster: (s: S) => void
   /** Queues an event for client `i`, delivered with the next KeepAlive reply. */
   readonly addEvent: (s: S, i: Id) => void
   /** Handles a session message at a client or at the master. */
@@ -186,17 +186,17 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
   const sessionAt = (s: S, i: number): LeaseSession | null => s.session[i] ?? null
   const all = ids(clients)
 
-  const tell = (s: S, i: Id, message: SessionMessage): void => {
+  const sendToClient = (s: S, i: Id, message: SessionMessage): void => {
     if (!isOver(clientAt(s, i))) s.net.send(master, i, message)
   }
 
-  const call = (s: S, i: Id): void => {
+  const sendKeepAlive = (s: S, i: Id): void => {
     const client = clientAt(s, i)
     client.age = 0
     s.net.send(i, master, { kind: 'keepAlive', epoch: client.epoch, seen: client.seen })
   }
 
-  const giveUp = (s: S, i: Id): void => {
+  const abandonSession = (s: S, i: Id): void => {
     const client = clientAt(s, i)
     client.left = 0
     client.age = 0
@@ -204,50 +204,50 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
   }
 
   /** Replies to a blocked KeepAlive if the lease is about to expire or an event is pending. */
-  const returnIfDue = (s: S, i: Id): void => {
+  const replyIfDue = (s: S, i: Id): void => {
     const session = sessionAt(s, i)
     if (session === null || session.held === null) return
-    if (lease - session.left < callBack(terms) && session.seen === session.events) return
-    tell(s, i, { kind: 'extended', held: session.held, events: session.events })
+    if (lease - session.left < keepAliveReplyDelay(terms) && session.seen === session.events) return
+    sendToClient(s, i, { kind: 'extended', held: session.held, events: session.events })
     session.left = lease
     session.held = null
   }
 
   return {
-    passAtClient: (s, i) => {
+    tickClient: (s, i) => {
       const client = clientAt(s, i)
       if (isOver(client)) return
       client.left -= 1
       // The age saturates, because an older reply cannot extend the lease.
       client.age = Math.min(client.age + 1, 2 * lease)
-      if (client.left === 0) giveUp(s, i)
+      if (client.left === 0) abandonSession(s, i)
       else if (!isSafe(client, terms)) flush(client)
     },
-    passAtMaster: (s) => {
+    tickMaster: (s) => {
       for (const i of s.master.isUp ? all : []) {
         const session = sessionAt(s, i)
         if (session === null) continue
         session.left = Math.max(0, session.left - 1)
         if (session.held !== null) session.held += 1
-        returnIfDue(s, i)
+        replyIfDue(s, i)
       }
     },
     addEvent: (s, i) => {
       const session = sessionAt(s, i)
       if (session === null) return
       session.events += 1
-      returnIfDue(s, i)
+      replyIfDue(s, i)
     },
     take: (s, to, message, from) =>
       match(message)
         .with({ kind: 'keepAlive' }, ({ epoch, seen }) => {
           const session = sessionAt(s, from)
-          if (session === null) tell(s, from, { kind: 'ended' })
-          else if (epoch !== s.master.epoch && !isEpochIgnored) tell(s, from, { kind: 'rejected', epoch: s.master.epoch })
+          if (session === null) sendToClient(s, from, { kind: 'ended' })
+          else if (epoch !== s.master.epoch && !isEpochIgnored) sendToClient(s, from, { kind: 'rejected', epoch: s.master.epoch })
           else {
             session.seen = Math.max(session.seen, Math.min(seen, session.events))
             session.held = 0
-            returnIfDue(s, from)
+            replyIfDue(s, from)
           }
         })
         .with({ kind: 'extended' }, ({ held, events }) => {
@@ -260,16 +260,16 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
             client.seen = events
             flush(client)
           }
-          call(s, to)
+          sendKeepAlive(s, to)
         })
         .with({ kind: 'rejected' }, ({ epoch }) => {
           const client = clientAt(s, to)
           if (isOver(client)) return
           client.epoch = epoch
           client.seen = 0
-          call(s, to)
+          sendKeepAlive(s, to)
         })
-        .with({ kind: 'ended' }, () => giveUp(s, to))
+        .with({ kind: 'ended' }, () => abandonSession(s, to))
         .exhaustive(),
     endSession: (lose) => ({
       each: all,
@@ -292,7 +292,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
           if (session === null) continue
           const wasHeld = session.held !== null
           s.session[i] = { left: lease, held: null, events: 1, seen: 0 }
-          if (wasHeld && !isOver(clientAt(s, i))) call(s, i)
+          if (wasHeld && !isOver(clientAt(s, i))) sendKeepAlive(s, i)
         }
         forget?.(s)
       },
@@ -315,7 +315,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
       when: (s, i) => s.deaths > 0 && !isOver(s.client[i]),
       then: (s, i) => {
         s.deaths -= 1
-        giveUp(s, i)
+        abandonSession(s, i)
       },
     },
   }

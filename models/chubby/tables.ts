@@ -4,7 +4,7 @@ import type { Table } from '../../checker/index.ts'
 const order = { holds: 'in order', violated: 'not in order' }
 const survival = { holds: 'survive', violated: 'may end' }
 const conservative = { holds: 'never', violated: 'may' }
-const alone = { clients: 1, lease: 7, grace: 1 }
+const singleClient = { clients: 1, lease: 7, grace: 1 }
 const failover = { lease: 3, failovers: 1, prompt: true }
 
 export const tables: Readonly<Record<string, Table>> = {
@@ -59,9 +59,9 @@ export const tables: Readonly<Record<string, Table>> = {
     source: 'the paper, section 2.8; Gray & Cheriton, SOSP 1989, section 5',
     isSlow: true,
     rows: {
-      'no drift': { constants: alone },
-      'a tick in 3': { constants: { ...alone, driftEvery: 3 } },
-      'a tick in 2': { constants: { ...alone, driftEvery: 2 } },
+      'no drift': { constants: singleClient },
+      'a tick in 3': { constants: { ...singleClient, driftEvery: 3 } },
+      'a tick in 2': { constants: { ...singleClient, driftEvery: 2 } },
     },
     columns: {
       'none reckoned with': { property: 'conservative', words: conservative },
@@ -76,8 +76,8 @@ export const tables: Readonly<Record<string, Table>> = {
   },
 }
 
-const shown = { failovers: 1, grace: 1, events: true, prompt: false }
-const kept = { holds: 'kept', violated: 'broken' }
+const cacheConstants = { failovers: 1, grace: 1, events: true, prompt: false }
+const guaranteeWords = { holds: 'kept', violated: 'broken' }
 
 export const cacheTables: Readonly<Record<string, Table>> = {
   promises: {
@@ -85,16 +85,16 @@ export const cacheTables: Readonly<Record<string, Table>> = {
     source: 'the paper, sections 2.5, 2.7 to 2.9',
     isSlow: true,
     rows: {
-      'as published': { constants: shown },
-      'invalidation not awaited': { constants: shown, bugs: ['invalidation-not-awaited'] },
-      'epoch not checked': { constants: shown, bugs: ['epoch-not-checked'] },
-      'lease from receipt': { constants: shown, bugs: ['lease-from-receipt'] },
-      'late fill': { constants: shown, bugs: ['late-fill'] },
-      'event before the write': { constants: shown, bugs: ['event-before-write'] },
+      'as published': { constants: cacheConstants },
+      'invalidation not awaited': { constants: cacheConstants, bugs: ['invalidation-not-awaited'] },
+      'epoch not checked': { constants: cacheConstants, bugs: ['epoch-not-checked'] },
+      'lease from receipt': { constants: cacheConstants, bugs: ['lease-from-receipt'] },
+      'late fill': { constants: cacheConstants, bugs: ['late-fill'] },
+      'event before the write': { constants: cacheConstants, bugs: ['event-before-write'] },
     },
     columns: {
-      'reads see the last completed write': { property: 'linearizable', words: kept },
-      'reads see what events told': { property: 'eventsAfter', words: kept },
+      'reads see the last completed write': { property: 'linearizable', words: guaranteeWords },
+      'reads see what events told': { property: 'eventsAfter', words: guaranteeWords },
     },
     expect: {
       'as published': ['kept', 'kept'],
@@ -109,7 +109,7 @@ export const cacheTables: Readonly<Record<string, Table>> = {
 
 const election = { lease: 3, prompt: true }
 const masters = { holds: 'one', violated: 'two' }
-const asked = { lease: 1, prompt: true, operations: 4 }
+const readConstants = { lease: 1, prompt: true, operations: 4 }
 const session = [{ constants: { judged: 'sessions' } }]
 
 export const cellTables: Readonly<Record<string, Table>> = {
@@ -137,16 +137,16 @@ export const cellTables: Readonly<Record<string, Table>> = {
     source: 'the paper, section 2.1; Gray & Cheriton, SOSP 1989; Terry et al., PDIS 1994, for the session guarantees',
     isSlow: true,
     rows: {
-      'it looks at its lease': { constants: asked },
-      'it does not': { constants: asked, bugs: ['lease-not-checked'] },
-      'it does, but clocks drift more than it reckons with': { constants: { ...asked, driftEvery: 1 } },
+      'it looks at its lease': { constants: readConstants },
+      'it does not': { constants: readConstants, bugs: ['lease-not-checked'] },
+      'it does, but clocks drift more than it reckons with': { constants: { ...readConstants, driftEvery: 1 } },
     },
     columns: {
-      linearizable: { property: 'linearizable', variants: [{ constants: { operations: 2 } }], words: kept },
-      'read your writes': { property: 'readYourWrites', variants: session, words: kept },
-      'monotonic reads': { property: 'monotonicReads', variants: session, words: kept },
-      'monotonic writes': { property: 'monotonicWrites', variants: session, words: kept },
-      'writes follow reads': { property: 'writesFollowReads', variants: session, words: kept },
+      linearizable: { property: 'linearizable', variants: [{ constants: { operations: 2 } }], words: guaranteeWords },
+      'read your writes': { property: 'readYourWrites', variants: session, words: guaranteeWords },
+      'monotonic reads': { property: 'monotonicReads', variants: session, words: guaranteeWords },
+      'monotonic writes': { property: 'monotonicWrites', variants: session, words: guaranteeWords },
+      'writes follow reads': { property: 'writesFollowReads', variants: session, words: guaranteeWords },
     },
     expect: {
       'it looks at its lease': ['kept', 'kept', 'kept', 'kept', 'kept'],

@@ -4,7 +4,7 @@
 import { cell, cells, defineModel, type Id, ids, type Model, perId } from '../../checker/index.ts'
 import { alongLink, links } from '../parts/links.ts'
 
-interface Opinion {
+interface MemberStatus {
   readonly state: 'alive' | 'suspect' | 'dead'
   readonly incarnation: number
 }
@@ -49,7 +49,7 @@ export const gossip: Model = defineModel({
     crashes: cell(c.crashes),
     misses: cell(c.misses),
     /** `view[i][j]` is member i's record of member j. */
-    view: cells<Opinion[]>(
+    view: cells<MemberStatus[]>(
       c.members,
       ids(c.members).map(() => ({ state: 'alive', incarnation: 0 })),
     ),
@@ -61,7 +61,7 @@ export const gossip: Model = defineModel({
       when: (s, [i, j]) => s.isUp[i] && s.view[i][j]?.state === 'alive' && (!s.isUp[j] || s.misses > 0),
       then: (s, [i, j]) => {
         if (s.isUp[j]) s.misses -= 1
-        s.view[i][j] = { state: bug('no-suspicion') ? 'dead' : 'suspect', incarnation: (s.view[i][j] as Opinion).incarnation }
+        s.view[i][j] = { state: bug('no-suspicion') ? 'dead' : 'suspect', incarnation: (s.view[i][j] as MemberStatus).incarnation }
       },
     }),
     /** The suspicion timeout is assumed to exceed the dissemination time, so a live member is never confirmed dead. */
@@ -70,7 +70,7 @@ export const gossip: Model = defineModel({
       fair: 'weak',
       when: (s, [i, j]) => s.isUp[i] && s.view[i][j]?.state === 'suspect' && !s.isUp[j],
       then: (s, [i, j]) => {
-        s.view[i][j] = { state: 'dead', incarnation: (s.view[i][j] as Opinion).incarnation }
+        s.view[i][j] = { state: 'dead', incarnation: (s.view[i][j] as MemberStatus).incarnation }
       },
     }),
     tell: on.action({
@@ -78,13 +78,13 @@ export const gossip: Model = defineModel({
       fair: 'weak',
       over: (s, [i, j]) => {
         if (!s.isUp[i] || !s.isUp[j]) return []
-        return ids(c.members).filter((k) => isNews(s.view[i][k] as Opinion, s.view[j][k] as Opinion, bug('last-word-wins')))
+        return ids(c.members).filter((k) => overrides(s.view[i][k] as MemberStatus, s.view[j][k] as MemberStatus, bug('last-word-wins')))
       },
       then: (s, [i, j], k) => {
-        const news = s.view[i][k] as Opinion
-        const isRefuted = k === j && news.state === 'suspect'
+        const update = s.view[i][k] as MemberStatus
+        const isRefuted = k === j && update.state === 'suspect'
         const raised = bug('incarnation-not-raised') ? 0 : 1
-        s.view[j][k] = isRefuted ? { state: 'alive', incarnation: news.incarnation + raised } : news
+        s.view[j][k] = isRefuted ? { state: 'alive', incarnation: update.incarnation + raised } : update
       },
     }),
     crash: on.action({
@@ -118,8 +118,8 @@ export const gossip: Model = defineModel({
 })
 
 /** Returns whether a membership update overrides the current record. With `lastWins`, any different update does. */
-function isNews(news: Opinion, known: Opinion, isAnyNews: boolean): boolean {
-  if (isAnyNews) return news.state !== known.state || news.incarnation !== known.incarnation
-  if (known.state === 'dead' || news.state === 'dead') return known.state !== 'dead'
-  return news.incarnation > known.incarnation || (news.incarnation === known.incarnation && rank[news.state] > rank[known.state])
+function overrides(update: MemberStatus, current: MemberStatus, lastWins: boolean): boolean {
+  if (lastWins) return update.state !== current.state || update.incarnation !== current.incarnation
+  if (current.state === 'dead' || update.state === 'dead') return current.state !== 'dead'
+  return update.incarnation > current.incarnation || (update.incarnation === current.incarnation && rank[update.state] > rank[current.state])
 }

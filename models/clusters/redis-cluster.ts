@@ -110,8 +110,8 @@ export const redisCluster: Model = defineModel({
       then: (s, i) => {
         const { to, isAsking, done } = s.client[i]
         const key = i === 0 || done > 0 ? 0 : 1
-        const isOwn = s.owner === to && !(s.isMigrating && to === source && s.value[source][key] === null)
-        if (!isOwn && !(s.isImporting && to === target && (isAsking || bug('asking-not-needed')))) {
+        const isServedHere = s.owner === to && !(s.isMigrating && to === source && s.value[source][key] === null)
+        if (!isServedHere && !(s.isImporting && to === target && (isAsking || bug('asking-not-needed')))) {
           s.redirects[i] += 1
           // The owner answers ASK, which applies to this command only. Any other node answers MOVED.
           s.client[i] = s.owner === to ? { to: target, isAsking: true, done } : { to: s.owner, isAsking: false, done }
@@ -125,8 +125,8 @@ export const redisCluster: Model = defineModel({
           s.ops.invoke(i, 'read')
           s.ops.ok(i, s.value[to][key] ?? null)
         }
-        const isKept = isAsking && bug('asking-kept')
-        s.client[i] = { to: isAsking && !isKept ? source : to, isAsking: isKept, done: done + 1 }
+        const keepsAsking = isAsking && bug('asking-kept')
+        s.client[i] = { to: isAsking && !keepsAsking ? source : to, isAsking: keepsAsking, done: done + 1 }
         s.redirects[i] = 0
       },
     }),

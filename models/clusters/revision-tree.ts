@@ -22,7 +22,7 @@ interface Client {
   readonly isTaken: boolean
 }
 
-const first: Revision = { id: 1, parent: 0, depth: 1 }
+const rootRevision: Revision = { id: 1, parent: 0, depth: 1 }
 
 export const revisionTree: Model = defineModel({
   name: 'revision-tree',
@@ -50,12 +50,12 @@ export const revisionTree: Model = defineModel({
   },
   state: (c) => ({
     /** Each replica's revisions, sorted by ID, or in arrival order with the bug `newest-arrival-wins`. */
-    tree: cells<Tree>(c.replicas, [first]),
+    tree: cells<Tree>(c.replicas, [rootRevision]),
     client: cells<Client>(c.clients, { at: null, seen: 0, isDone: false, isTaken: false }),
     purges: cell(c.purges),
   }),
   actions: (on, c, bug) => {
-    const arrived = (tree: Tree): Tree => (bug('newest-arrival-wins') ? tree : [...tree].sort((a, b) => a.id - b.id))
+    const normalizeOrder = (tree: Tree): Tree => (bug('newest-arrival-wins') ? tree : [...tree].sort((a, b) => a.id - b.id))
     return {
       read: on.action({
         each: ids(c.clients),
@@ -63,7 +63,7 @@ export const revisionTree: Model = defineModel({
         over: () => ids(c.replicas),
         when: (s, i) => s.client[i].at === null && !s.client[i].isDone,
         then: (s, i, at) => {
-          s.client[i] = { at, seen: shown(s.tree[at], bug('newest-arrival-wins')), isDone: false, isTaken: false }
+          s.client[i] = { at, seen: winningRevision(s.tree[at], bug('newest-arrival-wins')), isDone: false, isTaken: false }
         },
       }),
       write: on.action({
@@ -74,9 +74,9 @@ export const revisionTree: Model = defineModel({
           const { at, seen } = s.client[i]
           const tree = s.tree[at as Id]
           const isCurrent = isLeaf(tree, seen)
-          const parent = tree.find(({ id }) => id === (isCurrent ? seen : shown(tree, false)))
+          const parent = tree.find(({ id }) => id === (isCurrent ? seen : winningRevision(tree, false)))
           const isTaken = isCurrent || bug('revision-not-checked')
-          if (isTaken && parent) s.tree[at as Id] = arrived([...tree, { id: i + 2, parent: parent.id, depth: parent.depth + 1 }])
+          if (isTaken && parent) s.tree[at as Id] = normalizeOrder([...tree, { id: i + 2, parent: parent.id, depth: parent.depth + 1 }])
           s.client[i] = { at: null, seen, isDone: true, isTaken }
         },
       }),
@@ -84,9 +84,9 @@ export const revisionTree: Model = defineModel({
         each: links(c.replicas),
         by: (_, [, to]) => ['replica', to],
         fair: 'weak',
-        when: (s, [from, to]) => missing(s.tree[from], s.tree[to]).length > 0,
+        when: (s, [from, to]) => missingRevisions(s.tree[from], s.tree[to]).length > 0,
         then: (s, [from, to]) => {
-          s.tree[to] = arrived([...s.tree[to], ...missing(s.tree[from], s.tree[to])])
+          s.tree[to] = normalizeOrder([...s.tree[to], ...missingRevisions(s.tree[from], s.tree[to])])
         },
       }),
       resolve: on.action({
@@ -95,7 +95,7 @@ export const revisionTree: Model = defineModel({
           s.purges = 0
           // Without the bug, the losers are merged into the winner, which has no effect in this model.
           if (!bug('losers-dropped')) return
-          const losers = leaves(s.tree[0]).filter(({ id }) => id !== shown(s.tree[0], false))
+          const losers = leaves(s.tree[0]).filter(({ id }) => id !== winningRevision(s.tree[0], false))
           for (const at of ids(c.replicas)) s.tree[at] = s.tree[at].filter((revision) => !losers.some(({ id }) => id === revision.id))
         },
       }),
@@ -109,13 +109,13 @@ export const revisionTree: Model = defineModel({
     agree: on.always('replicas with the same revisions show the same one', (s) =>
       pairs(c.replicas).every(([i, j]) => {
         const [a, b] = [s.tree[i], s.tree[j]]
-        const isSame = a.length === b.length && missing(a, b).length === 0
-        return !isSame || shown(a, bug('newest-arrival-wins')) === shown(b, bug('newest-arrival-wins'))
+        const isSame = a.length === b.length && missingRevisions(a, b).length === 0
+        return !isSame || winningRevision(a, bug('newest-arrival-wins')) === winningRevision(b, bug('newest-arrival-wins'))
       }),
     ),
     noLostUpdate: on.always('an update that was taken is a leaf, or what a later one is based on', (s) => {
-      const isKept = (id: number): boolean => s.client.some(({ seen }) => seen === id) || s.tree.some((tree) => isLeaf(tree, id))
-      const lost = s.client.findIndex(({ isTaken }, i) => isTaken && !isKept(i + 2))
+      const isPreserved = (id: number): boolean => s.client.some(({ seen }) => seen === id) || s.tree.some((tree) => isLeaf(tree, id))
+      const lost = s.client.findIndex(({ isTaken }, i) => isTaken && !isPreserved(i + 2))
       return lost < 0 || `the update by client ${lost} is lost`
     }),
   }),
@@ -137,12 +137,12 @@ function isLeaf(tree: Tree, id: number): boolean {
 }
 
 /** Returns the ID of the winning revision: the deepest leaf, with ties broken by the greatest ID. */
-export function shown(tree: Tree, isByArrival: boolean): number {
+export function winningRevision(tree: Tree, isByArrival: boolean): number {
   const deepest = (a: Revision, b: Revision): Revision => (b.depth > a.depth || (b.depth === a.depth && b.id > a.id) ? b : a)
   const winner = isByArrival ? leaves(tree).at(-1) : tree.reduce(deepest)
   return winner?.id ?? 0
 }
 
-function missing(from: Tree, to: Tree): Tree {
-  return from.filter(({ id }) => !to.some((known) => known.id === id))
+function missingRevisions(from: Tree, to: Tree): Tree {
+  return from.filter(({ id }) => !to.some((revision) => revision.id === id))
 }

@@ -124,7 +124,7 @@ export const leaders: Model = defineModel({
     return action === 'lead' || action === 'copy' ? [{ from: ['replica', sender], to: ['replica', receiver] }] : []
   },
   properties: (on) => ({
-    agreement: on.always('no slot gets two values', (s) => everyOf(s.chosen, (one) => one.length < 2 || `${one.join(' and ')} are chosen`)),
+    agreement: on.always('no slot gets two values', (s) => everyOf(s.chosen, (values) => values.length < 2 || `${values.join(' and ')} are chosen`)),
     allChosen: on.sometimes('every slot gets a value', (s) => s.chosen.every((values) => values.length > 0)),
   }),
   instances: instancesOf({ distinct: 4_498, generated: 13_885, depth: 12 }, bugs, {
@@ -137,16 +137,16 @@ export const leaders: Model = defineModel({
 })
 
 /** Multi-Paxos: takes the highest-term vote for each slot and proposes it again in the new term. */
-function latestVotes(own: Replica, other: Replica, bug: Bugs, term: number): ReplicaLog {
-  return ids(Math.max(own.log.length, other.log.length)).map((at) => {
-    const [latest] = [own, other].flatMap(({ log }) => log[at] ?? []).sort((a, b) => b.term - a.term)
-    return { term, value: own.log[at] === undefined && bug('holes-as-own-values') ? 10 * term : (latest?.value ?? 0) }
+function latestVotes(leader: Replica, other: Replica, bug: Bugs, term: number): ReplicaLog {
+  return ids(Math.max(leader.log.length, other.log.length)).map((at) => {
+    const [latest] = [leader, other].flatMap(({ log }) => log[at] ?? []).sort((a, b) => b.term - a.term)
+    return { term, value: leader.log[at] === undefined && bug('holes-as-own-values') ? 10 * term : (latest?.value ?? 0) }
   })
 }
 
 /** Viewstamped Replication and ZAB: returns the log of the replica that followed the later leader, or the longer log on a tie. */
-function latestLog(own: Replica, other: Replica, bug: Bugs): ReplicaLog {
+function latestLog(leader: Replica, other: Replica, bug: Bugs): ReplicaLog {
   const latest = ({ followed, log }: Replica): number => (bug('elected-by-last-entry') ? (log.at(-1)?.term ?? 0) : followed)
-  const terms = bug('longest-log') ? 0 : latest(other) - latest(own)
-  return (terms || other.log.length - own.log.length) > 0 ? other.log : own.log
+  const terms = bug('longest-log') ? 0 : latest(other) - latest(leader)
+  return (terms || other.log.length - leader.log.length) > 0 ? other.log : leader.log
 }

@@ -103,9 +103,9 @@ export const paxos: Model = defineModel({
   symmetry: (c) => ({ ids: ids(c.acceptors), in: { acceptor: perId(), sent: { from: 'id' } } }),
   roles: (c) => ({ proposer: c.ballots, acceptor: c.acceptors }),
   calls: (_, __, { action, args: [acceptor, taken] }) => {
-    const own: Party = ['acceptor', acceptor as number]
-    if (action === 'accept') return [{ from: ['proposer', (taken as unknown as Vote).ballot], to: own }]
-    return action === 'promise' ? [{ from: own, to: ['proposer', taken as number] }] : []
+    const acceptorParty: Party = ['acceptor', acceptor as number]
+    if (action === 'accept') return [{ from: ['proposer', (taken as unknown as Vote).ballot], to: acceptorParty }]
+    return action === 'promise' ? [{ from: acceptorParty, to: ['proposer', taken as number] }] : []
   },
   properties: (on, c, bug) => ({
     agreement: on.always('no two values are chosen', (s) => {

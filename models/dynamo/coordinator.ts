@@ -7,29 +7,29 @@ import { type Call, type FamilyView, type Id, ids, type Party, type StepTaken } 
 import { next, requests } from '../parts/clients.ts'
 import type { DynamoBugs } from './bugs.ts'
 import { type DynamoClient, type KeyOperation, programOf } from './clients.ts'
-import { combined, countOf, isNews, keep, type Put, read } from './node.ts'
-import { tellBegin, tellEnd, tellLost, tellMade } from './past.ts'
+import { reconcile, countOf, hasNewVersions, storePut, type Put, read } from './node.ts'
+import { recordInvocation, recordCompletion, recordIndeterminate, recordVersion } from './past.ts'
 import { type DynamoRequest, isAwaited, nothingCollected, withAnswer, withStored } from './request.ts'
-import { placesOf, type Reach, type ReplicaSlot, votesOf } from './ring.ts'
+import { replicaSlotsOf, type NodeReachability, type ReplicaSlot, votesOf } from './ring.ts'
 import type { DynamoDraft, DynamoSetting, DynamoState } from './state.ts'
 import { clockOf, type KeyVersion, type KeyVersions, seenIn, timeOf } from './versions.ts'
 
 /** A client operation and the node that is to coordinate it. */
-export interface Asking {
+export interface CoordinatedOperation {
   readonly operation: KeyOperation
   readonly coordinator: Id
 }
 
-export interface Coordinating {
+export interface DynamoCoordinator {
   /** Returns the client's next operation, paired with each eligible coordinator: a live node that considers itself a replica of the key. */
-  readonly askable: (s: DynamoState, i: Id) => readonly Asking[]
-  readonly ask: (s: DynamoDraft, i: Id, asking: Asking) => void
+  readonly askable: (s: DynamoState, i: Id) => readonly CoordinatedOperation[]
+  readonly ask: (s: DynamoDraft, i: Id, request: CoordinatedOperation) => void
   /** Returns the reachable replicas that have not yet answered client `i`'s coordinator. */
   readonly answering: (s: DynamoState, i: Id) => readonly Id[]
   readonly answer: (s: DynamoDraft, i: Id, from: Id) => void
   /** Returns the reachable replicas that have not yet been sent the versions to store. */
   readonly sendable: (s: DynamoState, i: Id) => readonly ReplicaSlot[]
-  readonly send: (s: DynamoDraft, i: Id, place: ReplicaSlot) => void
+  readonly send: (s: DynamoDraft, i: Id, replica: ReplicaSlot) => void
   /** Records that node `by` has stored a put from this coordinator. */
   readonly stored: (s: DynamoDraft, coordinator: Id, by: Id, put: Put) => void
   /** Abandons all requests of a failed coordinator. Their outcome is indeterminate. */
@@ -40,11 +40,11 @@ export interface Coordinating {
  * Creates the coordinator's transitions.
  * @param list the preference list
  */
-export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoBugs): Coordinating {
+export function createCoordinator(c: DynamoSetting, list: readonly Id[], bug: DynamoBugs): DynamoCoordinator {
   const clients = ids(c.writers + c.readers)
   const programs = clients.map((i) => programOf(i, c))
   const operationOf = (s: Pick<DynamoState, 'client'>, i: Id): KeyOperation => programs[i]?.[s.client[i].answers] as KeyOperation
-  const places = (s: Reach, coordinator: Id): readonly ReplicaSlot[] => placesOf(s, c, coordinator, list)
+  const replicasFor = (s: NodeReachability, coordinator: Id): readonly ReplicaSlot[] => replicaSlotsOf(s, c, coordinator, list)
   const votes = (nodes: readonly Id[]): number => votesOf(nodes, c, list)
 
   /** Creates a new version at the coordinator and starts replicating it. */
@@ -55,20 +55,20 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
     const dot = { name: node.name, count: countOf(node, key) + 1 }
     const clock = c.versions === 'lww' ? { time } : clockOf(seenIn(s.client[i].context), dot, bug)
     const version: KeyVersion = { write, isTombstone: isDelete, clock }
-    tellMade(s, request, c)
+    recordVersion(s, request, c)
     // Siblings are sent along, so a node that has a version has also seen every earlier version by the same coordinator.
-    store(s, i, combined(read(node, key), [version], bug), [])
+    store(s, i, reconcile(read(node, key), [version], bug), [])
   }
 
   /** Starts storing `versions` on W nodes. `holders` already have them. The coordinator stores them at once if it is a replica. */
   const store = (s: DynamoDraft, i: Id, versions: KeyVersions, holders: readonly Id[]): void => {
     const request = s.client[i].request as DynamoRequest
     const { coordinator } = request
-    const own = places(s, coordinator).find(({ node }) => node === coordinator)
-    if (own) keep(s.server[coordinator], { key: operationOf(s, i).key, versions, for: own.for }, bug)
-    const stored = own && !holders.includes(coordinator) ? [...holders, coordinator].sort() : holders
+    const localReplica = replicasFor(s, coordinator).find(({ node }) => node === coordinator)
+    if (localReplica) storePut(s.server[coordinator], { key: operationOf(s, i).key, versions, for: localReplica.for }, bug)
+    const stored = localReplica && !holders.includes(coordinator) ? [...holders, coordinator].sort() : holders
     request.phase = { is: 'storing', versions, stored, sent: stored }
-    for (const place of places(s, coordinator)) if (!stored.includes(place.node)) send(s, i, place)
+    for (const replica of replicasFor(s, coordinator)) if (!stored.includes(replica.node)) send(s, i, replica)
     endIfStored(s, i)
   }
 
@@ -90,11 +90,11 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
     const { answers, request } = s.client[i]
     const isContext = operation.f === 'read' && i < c.writers && c.context
     s.client[i] = { answers: answers + 1, isWaiting: false, context: isContext ? versions : [], request: null }
-    tellEnd(s, i, operation, request as DynamoRequest, versions, c)
+    recordCompletion(s, i, operation, request as DynamoRequest, versions, c)
   }
 
   /** Continues after R answers: a put takes the next timestamp, and a get either returns or writes its result back first. */
-  const collected = (s: DynamoDraft, i: Id, result: KeyVersions, holders: readonly Id[]): void => {
+  const onReadQuorum = (s: DynamoDraft, i: Id, result: KeyVersions, holders: readonly Id[]): void => {
     const { f, key } = operationOf(s, i)
     const { coordinator } = s.client[i].request as DynamoRequest
     if (f === 'write') makeVersion(s, i, timeOf(result) + 1)
@@ -107,22 +107,22 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
 
   /** Section 5, read repair: sends the returned versions to every reachable replica that is stale. */
   const repair = (s: DynamoDraft, coordinator: Id, key: number, versions: KeyVersions): void => {
-    for (const { node, for: owner } of places(s, coordinator)) {
-      if (!isNews(read(s.server[node], key), versions, bug)) continue
+    for (const { node, for: owner } of replicasFor(s, coordinator)) {
+      if (!hasNewVersions(read(s.server[node], key), versions, bug)) continue
       const put: Put = { key, versions, for: owner }
-      if (node === coordinator) keep(s.server[node], put, bug)
+      if (node === coordinator) storePut(s.server[node], put, bug)
       else s.net.send(coordinator, node, put)
     }
   }
 
   return {
     askable: (s, i) => {
-      const able = [...new Set(list)].filter((node) => s.server[node].isUp && places(s, node).some((place) => place.node === node))
-      const coordinators = c.coordinator === 'first' ? able.slice(0, 1) : able
+      const eligible = [...new Set(list)].filter((node) => s.server[node].isUp && replicasFor(s, node).some((replica) => replica.node === node))
+      const coordinators = c.coordinator === 'first' ? eligible.slice(0, 1) : eligible
       return next(s.client[i], programs[i] ?? []).flatMap((operation) => coordinators.map((coordinator) => ({ operation, coordinator })))
     },
     ask: (s, i, { operation, coordinator }) => {
-      const told = tellBegin(s, i, operation, c)
+      const told = recordInvocation(s, i, operation, c)
       s.client[i].isWaiting = true
       s.client[i].request = { coordinator, phase: nothingCollected, ...told }
       if (operation.f === 'read' || (c.versions === 'lww' && c.stamps === 'query')) return
@@ -133,20 +133,20 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
       const { request } = s.client[i]
       if (request?.phase.is !== 'collecting') return []
       const { answered } = request.phase
-      return places(s, request.coordinator).flatMap(({ node }) => (answered.includes(node) ? [] : [node]))
+      return replicasFor(s, request.coordinator).flatMap(({ node }) => (answered.includes(node) ? [] : [node]))
     },
     answer: (s, i, from) => {
       const request = s.client[i].request as DynamoRequest
       if (request.phase.is !== 'collecting') return
       const phase = withAnswer(request.phase, from, read(s.server[from], operationOf(s, i).key))
       request.phase = phase
-      if (votes(phase.answered) >= c.R) collected(s, i, phase.result, phase.holders)
+      if (votes(phase.answered) >= c.R) onReadQuorum(s, i, phase.result, phase.holders)
     },
     sendable: (s, i) => {
       const { request } = s.client[i]
       if (request?.phase.is !== 'storing') return []
       const { sent } = request.phase
-      return places(s, request.coordinator).filter(({ node }) => node !== request.coordinator && !sent.includes(node))
+      return replicasFor(s, request.coordinator).filter(({ node }) => node !== request.coordinator && !sent.includes(node))
     },
     send,
     stored: (s, coordinator, by, put) => {
@@ -162,7 +162,7 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
       for (const i of clients) {
         const { request, answers } = s.client[i]
         if (request?.coordinator !== coordinator) continue
-        tellLost(s, i, operationOf(s, i), c)
+        recordIndeterminate(s, i, operationOf(s, i), c)
         s.client[i] = { answers: answers + 1, isWaiting: false, context: [], request: null }
       }
     },
@@ -170,9 +170,9 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
 }
 
 /** Returns the exchanges that bypass the network in this step, for diagrams. A client whose coordinator fails gets no reply. */
-export function exchanges(before: FamilyView<DynamoClient>, after: FamilyView<DynamoClient>, { action, args }: StepTaken): Call[] {
+export function directCalls(before: FamilyView<DynamoClient>, after: FamilyView<DynamoClient>, { action, args }: StepTaken): Call[] {
   if (action === 'crash' || action === 'loseDisk') return []
-  const coordinatorOf = (i: number): Party => ['node', before[i]?.request?.coordinator ?? (args[1] as unknown as Asking).coordinator]
-  const told: Call[] = action === 'answer' ? [{ from: ['node', args[1] as number], to: coordinatorOf(args[0] as number) }] : []
-  return [...told.filter(({ from, to }) => from[1] !== to[1]), ...requests(before, after, coordinatorOf)]
+  const coordinatorOf = (i: number): Party => ['node', before[i]?.request?.coordinator ?? (args[1] as unknown as CoordinatedOperation).coordinator]
+  const replies: Call[] = action === 'answer' ? [{ from: ['node', args[1] as number], to: coordinatorOf(args[0] as number) }] : []
+  return [...replies.filter(({ from, to }) => from[1] !== to[1]), ...requests(before, after, coordinatorOf)]
 }

@@ -8,22 +8,22 @@ import { historyAlong } from '../testing/history-along.ts'
 import type { DynamoBugs } from './bugs.ts'
 import type { DynamoClient } from './clients.ts'
 import { dynamo } from './dynamo.ts'
-import { differing } from './merkle-tree.ts'
-import { countOf, forgetAll, keep, type Node, newNode, read } from './node.ts'
-import { missedOf } from './past.ts'
+import { differingLeaves } from './merkle-tree.ts'
+import { countOf, eraseDisk, storePut, type Node, newNode, read } from './node.ts'
+import { describeStaleRead } from './past.ts'
 import { nothingCollected, withAnswer } from './request.ts'
-import { placesOf, preferenceList, type Reach, type Ring, votesOf } from './ring.ts'
+import { replicaSlotsOf, preferenceList, type NodeReachability, type Ring, votesOf } from './ring.ts'
 import { clockOf, covers, type KeyVersion, type KeyVersions, merge, seenIn, timeOf, valueOf, writesOf } from './versions.ts'
 
-const sound: DynamoBugs = () => false
+const noBugs: DynamoBugs = () => false
 
 describe('dotted version vectors', () => {
   it.each([1, 2, 3])('track causality exactly with %i nodes', (nodes) => {
     fc.assert(
       fc.property(runs(nodes), (steps) => {
-        const { versions, past } = replayed(nodes, steps, sound)
-        for (const one of versions) {
-          for (const other of versions) expect(covers(one, other)).toBe(past.get(one.write)?.has(other.write))
+        const { versions, past } = replay(nodes, steps, noBugs)
+        for (const version of versions) {
+          for (const other of versions) expect(covers(version, other)).toBe(past.get(version.write)?.has(other.write))
         }
       }),
     )
@@ -32,8 +32,8 @@ describe('dotted version vectors', () => {
   it.each(['clock-without-dot', 'clock-truncated', 'name-kept-without-data'])('misrepresent causality with the bug %s', (planted) => {
     const isWrong = fc.check(
       fc.property(runs(2), (steps) => {
-        const { versions, past } = replayed(2, steps, (name) => name === planted)
-        return versions.every((one) => versions.every((other) => covers(one, other) === past.get(one.write)?.has(other.write)))
+        const { versions, past } = replay(2, steps, (name) => name === planted)
+        return versions.every((version) => versions.every((other) => covers(version, other) === past.get(version.write)?.has(other.write)))
       }),
       { numRuns: effort(3000), seed: 1 },
     )
@@ -49,7 +49,7 @@ describe('dotted version vectors', () => {
     const siblings = merge([d3], [d4])
     expect(writesOf(siblings)).toEqual([3, 4])
     expect(seenIn(siblings)).toEqual({ 0: 2, 1: 1, 2: 1 })
-    for (const node of [y, z]) keep(x, { key: 0, versions: read(node, 0), for: null }, sound)
+    for (const node of [y, z]) storePut(x, { key: 0, versions: read(node, 0), for: null }, noBugs)
     const d5 = put(x, 5, siblings)
     expect(seenIn([d5])).toEqual({ 0: 3, 1: 1, 2: 1 })
     expect(writesOf(merge(siblings, [d5]))).toEqual([5])
@@ -60,7 +60,7 @@ describe('merging', () => {
   it('is commutative, associative and idempotent', () => {
     fc.assert(
       fc.property(runs(3), (steps) => {
-        const [a = [], b = [], c = []] = replayed(3, steps, sound).nodes.map((node) => read(node, 0))
+        const [a = [], b = [], c = []] = replay(3, steps, noBugs).nodes.map((node) => read(node, 0))
         expect(merge(a, b)).toEqual(merge(b, a))
         expect(merge(merge(a, b), c)).toEqual(merge(a, merge(b, c)))
         expect(merge(merge(a, b), b)).toEqual(merge(a, b))
@@ -69,24 +69,24 @@ describe('merging', () => {
   })
 
   it('retains the greatest timestamp, and the greater write on a tie', () => {
-    const [old, one, other] = [stamped(1, 3), stamped(2, 1), stamped(2, 2)]
-    expect(merge([one], [old])).toEqual([one])
-    expect(merge([one], [other])).toEqual([other])
-    expect(merge([one], [other], 'mine', false)).toEqual([one])
-    expect(timeOf([one])).toBe(2)
-    expect(valueOf([one])).toBe(1)
-    expect(valueOf([{ ...one, isTombstone: true }])).toBe(null)
+    const [old, version, other] = [stamped(1, 3), stamped(2, 1), stamped(2, 2)]
+    expect(merge([version], [old])).toEqual([version])
+    expect(merge([version], [other])).toEqual([other])
+    expect(merge([version], [other], 'mine', false)).toEqual([version])
+    expect(timeOf([version])).toBe(2)
+    expect(valueOf([version])).toBe(1)
+    expect(valueOf([{ ...version, isTombstone: true }])).toBe(null)
   })
 })
 
 describe('a coordinator', () => {
   it('collects siblings and tracks the nodes that have all of them', () => {
     const [x, y] = [newNode(0, 1), newNode(1, 1)]
-    const [one, other] = [put(x, 1, []), put(y, 2, [])]
-    const first = withAnswer(nothingCollected, 2, [one])
-    const second = withAnswer(first, 0, [one, other])
+    const [version, other] = [put(x, 1, []), put(y, 2, [])]
+    const first = withAnswer(nothingCollected, 2, [version])
+    const second = withAnswer(first, 0, [version, other])
     expect(first).toMatchObject({ answered: [2], holders: [2] })
-    expect(second).toMatchObject({ answered: [0, 2], result: [one, other], holders: [0] })
+    expect(second).toMatchObject({ answered: [0, 2], result: [version, other], holders: [0] })
     expect(withAnswer(second, 1, [])).toMatchObject({ answered: [0, 1, 2], holders: [0] })
   })
 })
@@ -95,14 +95,14 @@ describe('a read', () => {
   const [first, second] = [stamped(1, 1), stamped(2, 2)]
 
   it('is stale unless it returns the last acknowledged write or a newer one', () => {
-    expect(missedOf({ newest: [], superseded: [] }, [])).toBe(null)
-    expect(missedOf({ newest: [first], superseded: [] }, [second])).toBe(null)
-    expect(missedOf({ newest: [first], superseded: [] }, [])).toMatch('missed write 1')
-    expect(missedOf({ newest: [second], superseded: [1] }, [first])).toMatch('missed write 2')
+    expect(describeStaleRead({ newest: [], superseded: [] }, [])).toBe(null)
+    expect(describeStaleRead({ newest: [first], superseded: [] }, [second])).toBe(null)
+    expect(describeStaleRead({ newest: [first], superseded: [] }, [])).toMatch('missed write 1')
+    expect(describeStaleRead({ newest: [second], superseded: [1] }, [first])).toMatch('missed write 2')
   })
 
   it('is stale if clock skew lets a superseded write win', () => {
-    expect(missedOf({ newest: [second], superseded: [2] }, [second])).toMatch('returned write 2, which an acknowledged one had replaced')
+    expect(describeStaleRead({ newest: [second], superseded: [2] }, [second])).toMatch('returned write 2, which an acknowledged one had replaced')
   })
 })
 
@@ -116,20 +116,20 @@ describe('a preference list', () => {
   })
 
   it('substitutes later nodes for unreachable replicas', () => {
-    expect(placesOf(up([0, 1, 2, 3]), ring, 1, list)).toEqual([place(0), place(1)])
-    expect(placesOf(up([1, 2, 3]), ring, 1, list)).toEqual([place(1), place(2, 0)])
-    expect(placesOf(up([2, 3]), ring, 3, list)).toEqual([place(2, 0), place(3, 1)])
-    expect(placesOf(up([3]), ring, 3, list)).toEqual([place(3, 0)])
+    expect(replicaSlotsOf(up([0, 1, 2, 3]), ring, 1, list)).toEqual([replicaSlot(0), replicaSlot(1)])
+    expect(replicaSlotsOf(up([1, 2, 3]), ring, 1, list)).toEqual([replicaSlot(1), replicaSlot(2, 0)])
+    expect(replicaSlotsOf(up([2, 3]), ring, 3, list)).toEqual([replicaSlot(2, 0), replicaSlot(3, 1)])
+    expect(replicaSlotsOf(up([3]), ring, 3, list)).toEqual([replicaSlot(3, 0)])
   })
 
   it('has no stand-ins with strict quorums', () => {
-    expect(placesOf(up([1, 2, 3]), { ...ring, quorum: 'strict' }, 1, list)).toEqual([place(1)])
+    expect(replicaSlotsOf(up([1, 2, 3]), { ...ring, quorum: 'strict' }, 1, list)).toEqual([replicaSlot(1)])
   })
 
   it('differs between coordinators when one of them suspects a live node', () => {
-    const suspecting = { ...up([0, 1, 2, 3]), suspects: [[], [0], [], []] } as unknown as Reach
-    expect(placesOf(suspecting, ring, 1, list)).toEqual([place(1), place(2, 0)])
-    expect(placesOf(suspecting, ring, 2, list)).toEqual([place(0), place(1)])
+    const suspecting = { ...up([0, 1, 2, 3]), suspects: [[], [0], [], []] } as unknown as NodeReachability
+    expect(replicaSlotsOf(suspecting, ring, 1, list)).toEqual([replicaSlot(1), replicaSlot(2, 0)])
+    expect(replicaSlotsOf(suspecting, ring, 2, list)).toEqual([replicaSlot(0), replicaSlot(1)])
   })
 })
 
@@ -140,7 +140,7 @@ describe('Merkle trees', () => {
       fc.property(contents, (pairs) => {
         const expected = pairs.flatMap(([mine, theirs], key) => (mine.join() === theirs.join() ? [] : [key]))
         expect(
-          differing(
+          differingLeaves(
             pairs.map(([mine]) => mine),
             pairs.map(([, theirs]) => theirs),
           ),
@@ -221,7 +221,7 @@ function runs(nodes: number): fc.Arbitrary<readonly Step[]> {
 }
 
 /** Runs the steps, and returns the nodes, all versions created and each write's causal past as an explicit set. */
-function replayed(count: number, steps: readonly Step[], bug: DynamoBugs) {
+function replay(count: number, steps: readonly Step[], bug: DynamoBugs) {
   const nodes = Array.from({ length: count }, (_, i) => newNode(i as Id, 1))
   const versions: KeyVersion[] = []
   const past = new Map<number, ReadonlySet<number>>()
@@ -229,8 +229,8 @@ function replayed(count: number, steps: readonly Step[], bug: DynamoBugs) {
   for (const step of steps) {
     const node = nodes[step.node] as Node
     if (step.is === 'get') gets.push(read(node, 0))
-    else if (step.is === 'lose') forgetAll(node, { nodes: count, versions: 'vector' }, bug)
-    else if (step.is === 'send') keep(nodes[step.to] as Node, { key: 0, versions: read(node, 0), for: null }, bug)
+    else if (step.is === 'lose') eraseDisk(node, { nodes: count, versions: 'vector' }, bug)
+    else if (step.is === 'send') storePut(nodes[step.to] as Node, { key: 0, versions: read(node, 0), for: null }, bug)
     else {
       const context = gets[step.from % gets.length] ?? []
       const made = put(node, versions.length + 1, context, bug)
@@ -242,10 +242,10 @@ function replayed(count: number, steps: readonly Step[], bug: DynamoBugs) {
 }
 
 /** Creates and stores a version at a node, as a coordinator does. */
-function put(node: Node, write: number, context: KeyVersions, bug: DynamoBugs = sound): KeyVersion {
+function put(node: Node, write: number, context: KeyVersions, bug: DynamoBugs = noBugs): KeyVersion {
   const dot = { name: node.name, count: countOf(node, 0) + 1 }
   const version = { write, isTombstone: false, clock: clockOf(seenIn(context), dot, bug) }
-  keep(node, { key: 0, versions: [version], for: null }, bug)
+  storePut(node, { key: 0, versions: [version], for: null }, bug)
   return version
 }
 
@@ -253,12 +253,12 @@ function stamped(time: number, write: number): KeyVersion {
   return { write, isTombstone: false, clock: { time } }
 }
 
-function up(nodes: readonly number[]): Reach {
+function up(nodes: readonly number[]): NodeReachability {
   const server = [0, 1, 2, 3].map((i) => ({ ...newNode(i as Id, 1), isUp: nodes.includes(i) }))
-  return { server, net: { connected: () => true }, suspects: [[], [], [], []] } as unknown as Reach
+  return { server, net: { connected: () => true }, suspects: [[], [], [], []] } as unknown as NodeReachability
 }
 
-function place(node: number, owner: number | null = null) {
+function replicaSlot(node: number, owner: number | null = null) {
   return { node, for: owner }
 }
 

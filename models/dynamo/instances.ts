@@ -5,7 +5,7 @@ import { bugs } from './bugs.ts'
 const two = { nodes: 2, N: 2, R: 1, W: 2 }
 const siblings = { versions: 'vector', writers: 2, readers: 0 }
 /** A client deletes the value that it read, and nodes garbage-collect the tombstone. */
-const collected = { ...two, versions: 'vector', writes: 2, context: true, deletes: true, collection: true, judge: 'durability' }
+const tombstoneCollection = { ...two, versions: 'vector', writes: 2, context: true, deletes: true, collection: true, judge: 'durability' }
 /** Two replicas and a third node that can stand in for either. */
 const sloppy = { nodes: 3, N: 2, R: 1, W: 1, quorum: 'sloppy' }
 
@@ -85,9 +85,9 @@ const durability: readonly Instance[] = [
     isSlow: true,
   },
   // Nodes drop their tombstones one by one, and a concurrent read resurrects nothing.
-  { constants: { ...collected, W: 1, readers: 0, antiEntropy: true }, expect: 'holds', distinct: 125, generated: 269, depth: 13 },
+  { constants: { ...tombstoneCollection, W: 1, readers: 0, antiEntropy: true }, expect: 'holds', distinct: 125, generated: 269, depth: 13 },
   {
-    constants: { ...collected, R: 2, antiEntropy: true, readRepair: 'async' },
+    constants: { ...tombstoneCollection, R: 2, antiEntropy: true, readRepair: 'async' },
     expect: 'holds',
     distinct: 778,
     generated: 1_777,
@@ -148,7 +148,7 @@ const progress: readonly Instance[] = [
   { constants: { W: 3, crashes: 1, judge: 'availability' }, expect: 'availability', depth: 3 },
 ]
 
-const broken: readonly Instance[] = [
+const withBugs: readonly Instance[] = [
   { bugs: ['clock-without-dot'], expect: 'durability', depth: 3 },
   { bugs: ['clock-truncated'], expect: 'noResurrection', depth: 9 },
   { bugs: ['name-kept-without-data'], expect: 'durability', depth: 12 },
@@ -163,21 +163,21 @@ const broken: readonly Instance[] = [
 ]
 
 /** The constants of each bug with the bug switched off. */
-const mended: readonly Instance[] = [
-  { constants: at('clock-without-dot'), expect: 'holds', distinct: 5, generated: 5, depth: 3 },
-  { constants: at('clock-truncated'), expect: 'holds', distinct: 58, generated: 93, depth: 9 },
-  { constants: at('name-kept-without-data'), expect: 'holds', distinct: 690, generated: 1_053, depth: 14 },
-  { constants: at('ties-unbroken'), expect: 'holds', distinct: 101, generated: 161, depth: 5 },
-  { constants: at('last-message-wins'), expect: 'holds', distinct: 13, generated: 23, depth: 5 },
-  { constants: at('no-tombstones'), expect: 'holds', distinct: 11, generated: 17, depth: 5 },
-  { constants: at('tombstones-collected-early'), expect: 'holds', distinct: 26, generated: 59, depth: 7 },
-  { constants: at('hint-deleted-when-sent'), expect: 'holds', distinct: 10, generated: 15, depth: 4 },
-  { constants: at('buffered-writes'), expect: 'holds', distinct: 6, generated: 7, depth: 4 },
-  { constants: at('virtual-nodes-counted-twice'), expect: 'holds', distinct: 12, generated: 19, depth: 4 },
+const withoutBugs: readonly Instance[] = [
+  { constants: constantsOfBug('clock-without-dot'), expect: 'holds', distinct: 5, generated: 5, depth: 3 },
+  { constants: constantsOfBug('clock-truncated'), expect: 'holds', distinct: 58, generated: 93, depth: 9 },
+  { constants: constantsOfBug('name-kept-without-data'), expect: 'holds', distinct: 690, generated: 1_053, depth: 14 },
+  { constants: constantsOfBug('ties-unbroken'), expect: 'holds', distinct: 101, generated: 161, depth: 5 },
+  { constants: constantsOfBug('last-message-wins'), expect: 'holds', distinct: 13, generated: 23, depth: 5 },
+  { constants: constantsOfBug('no-tombstones'), expect: 'holds', distinct: 11, generated: 17, depth: 5 },
+  { constants: constantsOfBug('tombstones-collected-early'), expect: 'holds', distinct: 26, generated: 59, depth: 7 },
+  { constants: constantsOfBug('hint-deleted-when-sent'), expect: 'holds', distinct: 10, generated: 15, depth: 4 },
+  { constants: constantsOfBug('buffered-writes'), expect: 'holds', distinct: 6, generated: 7, depth: 4 },
+  { constants: constantsOfBug('virtual-nodes-counted-twice'), expect: 'holds', distinct: 12, generated: 19, depth: 4 },
 ]
 
-export const instances: readonly Instance[] = [...atomic, ...sessions, ...durability, ...progress, ...broken, ...mended]
+export const instances: readonly Instance[] = [...atomic, ...sessions, ...durability, ...progress, ...withBugs, ...withoutBugs]
 
-function at(bug: keyof typeof bugs): NonNullable<Instance['constants']> {
+function constantsOfBug(bug: keyof typeof bugs): NonNullable<Instance['constants']> {
   return bugs[bug].constants ?? {}
 }

@@ -9,7 +9,7 @@
 type Hash = string
 
 /** Returns the indices of the leaves that differ. */
-export function differing(mine: readonly unknown[], theirs: readonly unknown[]): number[] {
+export function differingLeaves(mine: readonly unknown[], theirs: readonly unknown[]): number[] {
   return descend(mine.map(leaf), theirs.map(leaf), 0)
 }
 

@@ -2,7 +2,7 @@
 import type { Id } from '../../checker/index.ts'
 import type { CrashableNode } from '../parts/failures.ts'
 import type { DynamoBugs } from './bugs.ts'
-import { differing } from './merkle-tree.ts'
+import { differingLeaves } from './merkle-tree.ts'
 import { areSame, type KeyVersions, merge, seenIn, writesOf } from './versions.ts'
 
 export interface Node extends CrashableNode {
@@ -40,19 +40,19 @@ export function read({ held, hints }: Node, key: number): KeyVersions {
 }
 
 /** Stores a put, as a regular replica or as a hint. */
-export function keep(node: Node, { key, versions, for: owner }: Put, bug: DynamoBugs): void {
+export function storePut(node: Node, { key, versions, for: owner }: Put, bug: DynamoBugs): void {
   if (owner === null) {
-    node.held[key] = kept(node.held[key] ?? [], versions, bug)
+    node.held[key] = versionsToStore(node.held[key] ?? [], versions, bug)
     return
   }
-  const isIt = (hint: Hint): boolean => hint.for === owner && hint.key === key
-  const before = node.hints.find(isIt)?.versions ?? []
-  const hint = { for: owner, key, versions: kept(before, versions, bug) }
-  node.hints = [...node.hints.filter((other) => !isIt(other)), hint].sort((a, b) => a.for - b.for || a.key - b.key)
+  const isSameHint = (hint: Hint): boolean => hint.for === owner && hint.key === key
+  const before = node.hints.find(isSameHint)?.versions ?? []
+  const hint = { for: owner, key, versions: versionsToStore(before, versions, bug) }
+  node.hints = [...node.hints.filter((other) => !isSameHint(other)), hint].sort((a, b) => a.for - b.for || a.key - b.key)
 }
 
 /** Merges incoming versions into stored ones, subject to the bugs that are switched on. */
-export function combined(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): KeyVersions {
+export function reconcile(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): KeyVersions {
   if (bug('last-message-wins')) return theirs
   const areTiesBroken = !bug('ties-unbroken')
   const siblings = bug('siblings-dropped') ? 'theirs' : areTiesBroken ? 'both' : 'mine'
@@ -60,8 +60,8 @@ export function combined(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs
 }
 
 /** Returns whether storing `theirs` would change `mine`. */
-export function isNews(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): boolean {
-  return !areSame(mine, kept(mine, theirs, bug))
+export function hasNewVersions(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): boolean {
+  return !areSame(mine, versionsToStore(mine, theirs, bug))
 }
 
 /** Returns the highest counter under the node's name in its versions of the key. */
@@ -70,7 +70,7 @@ export function countOf(node: Node, key: number): number {
 }
 
 /** Deletes a delivered hint. The hint may hold the node's highest counter, so the node takes a new name. */
-export function forgetHint(node: Node, hint: Hint, c: Naming, bug: DynamoBugs): void {
+export function dropHint(node: Node, hint: Hint, c: Naming, bug: DynamoBugs): void {
   node.hints = node.hints.filter((other) => other.for !== hint.for || other.key !== hint.key)
   rename(node, c, bug)
 }
@@ -82,22 +82,22 @@ export function isDeleted(node: Node, key: number): boolean {
 }
 
 /** Drops the node's versions of a key. The node takes a new name if its name occurs in their clocks. */
-export function forget(node: Node, key: number, c: Naming, bug: DynamoBugs): void {
+export function dropKey(node: Node, key: number, c: Naming, bug: DynamoBugs): void {
   const isMaker = node.name in seenIn(node.held[key] ?? [])
   node.held[key] = []
   if (isMaker) rename(node, c, bug)
 }
 
 /** Erases the node's disk. */
-export function forgetAll(node: Node, c: Naming, bug: DynamoBugs): void {
+export function eraseDisk(node: Node, c: Naming, bug: DynamoBugs): void {
   node.held = node.held.map(() => [])
   node.hints = []
   rename(node, c, bug)
 }
 
 /** Returns the keys in which the Merkle trees of two nodes differ. */
-export function differingKeys(one: Node, other: Node): number[] {
-  return differing(one.held.map(writesOf), other.held.map(writesOf))
+export function differingKeys(node: Node, other: Node): number[] {
+  return differingLeaves(node.held.map(writesOf), other.held.map(writesOf))
 }
 
 /** The constants needed to rename a node. Names are unused with last-writer-wins. */
@@ -110,7 +110,7 @@ function rename(node: Node, { nodes, versions }: Naming, bug: DynamoBugs): void 
   if (versions === 'vector' && !bug('name-kept-without-data')) node.name += nodes
 }
 
-function kept(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): KeyVersions {
-  const all = combined(mine, theirs, bug)
+function versionsToStore(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): KeyVersions {
+  const all = reconcile(mine, theirs, bug)
   return bug('no-tombstones') ? all.filter(({ isTombstone }) => !isTombstone) : all
 }

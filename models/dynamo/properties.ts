@@ -2,13 +2,13 @@
 import { type Id, ids } from '../../checker/index.ts'
 import type { DynamoBugs } from './bugs.ts'
 import type { DynamoClient } from './clients.ts'
-import { isNews, type Node, read } from './node.ts'
-import { isHealthy, placesOf } from './ring.ts'
+import { hasNewVersions, type Node, read } from './node.ts'
+import { isHealthy, replicaSlotsOf } from './ring.ts'
 import type { DynamoSetting, DynamoState } from './state.ts'
 import { includes, merge, valuesOf } from './versions.ts'
 
 /** Returns the visible values of each replica, plus, for each undelivered hint, the values that its recipient would have after handoff. */
-export function shownBy(s: DynamoState, owners: readonly Id[]): readonly (readonly number[][])[] {
+export function replicaValues(s: DynamoState, owners: readonly Id[]): readonly (readonly number[][])[] {
   const held = owners.map((i) => s.server[i].held)
   const hinted = s.server.flatMap(({ hints }) =>
     hints.map((hint) => s.server[hint.for].held.map((versions, key) => (key === hint.key ? merge(versions, hint.versions) : versions))),
@@ -17,7 +17,7 @@ export function shownBy(s: DynamoState, owners: readonly Id[]): readonly (readon
 }
 
 /** Returns whether a write is stored on some node or in flight to one. */
-export function isKept(s: DynamoState, write: number): boolean {
+export function isWriteStored(s: DynamoState, write: number): boolean {
   return s.server.some(
     (node, i) =>
       node.held.some((_, key) => includes(read(node, key), write)) ||
@@ -29,11 +29,11 @@ export function isKept(s: DynamoState, write: number): boolean {
  * Returns whether node `i` can safely drop its tombstones for `key`: every replica has them or has already dropped the key, and no message,
  * hint or open request could restore an older version.
  */
-export function isEverywhere(s: DynamoState, owners: readonly Id[], i: Id, key: number): boolean {
+export function canCollectTombstone(s: DynamoState, owners: readonly Id[], i: Id, key: number): boolean {
   if (s.net.size > 0 || s.client.some(({ isWaiting }) => isWaiting) || s.server.some(({ hints }) => hints.length > 0)) return false
-  const these = s.server[i].held[key] ?? []
+  const tombstones = s.server[i].held[key] ?? []
   const others = owners.map((other) => s.server[other].held[key] ?? [])
-  return others.every((versions) => versions.length === 0 || these.every(({ write }) => includes(versions, write)))
+  return others.every((versions) => versions.length === 0 || tombstones.every(({ write }) => includes(versions, write)))
 }
 
 /** Returns whether there are no open requests or messages, and hinted handoff and anti-entropy have nothing left to do. */
@@ -44,14 +44,14 @@ export function isQuiet(s: DynamoState, owners: readonly Id[], c: DynamoSetting,
 }
 
 export function hasNewsFor(from: Node, to: Node, bug: DynamoBugs): boolean {
-  return from.held.some((versions, key) => isNews(to.held[key] ?? [], versions, bug))
+  return from.held.some((versions, key) => hasNewVersions(to.held[key] ?? [], versions, bug))
 }
 
 /** Returns whether the client's request can reach its quorum with the nodes that are reachable now. */
-export function canBeHelped(s: DynamoState, { request }: DynamoClient, c: DynamoSetting, list: readonly Id[]): boolean {
+export function canReachQuorum(s: DynamoState, { request }: DynamoClient, c: DynamoSetting, list: readonly Id[]): boolean {
   if (request === null) return false
   const { phase, coordinator } = request
-  const reached = placesOf(s, c, coordinator, list).map(({ node }) => node)
+  const reached = replicaSlotsOf(s, c, coordinator, list).map(({ node }) => node)
   if (phase.is === 'collecting') return new Set([...phase.answered, ...reached]).size >= c.R
   const isComing = (i: Id): boolean =>
     phase.sent.includes(i) ? isHealthy(s, coordinator, i) && s.net.pending(i).some(({ from }) => from === coordinator) : reached.includes(i)

@@ -13,7 +13,7 @@ export interface Ring {
 }
 
 /** The parts of the state that determine actual and suspected reachability. */
-export interface Reach {
+export interface NodeReachability {
   readonly server: FamilyView<Node>
   readonly net: Pick<NetworkView<Put>, 'connected'>
   readonly suspects: FamilyView<readonly Id[]>
@@ -36,7 +36,7 @@ export function preferenceList(ring: Ring): readonly Id[] {
 }
 
 /** Returns whether `observer` considers `node` reachable. Failure detection is local to each node (section 4.8.3). */
-export function isHealthy(s: Reach, observer: Id, node: Id): boolean {
+export function isHealthy(s: NodeReachability, observer: Id, node: Id): boolean {
   if (observer === node) return true
   return s.server[node].isUp && s.net.connected(observer, node) && !s.suspects[observer].includes(node)
 }
@@ -46,15 +46,15 @@ export function isHealthy(s: Reach, observer: Id, node: Id): boolean {
  * uses the first N healthy nodes of the preference list, "which may not always be the first N nodes encountered while walking the ring".
  * Each extra node stands in for one missing replica.
  */
-export function placesOf(s: Reach, ring: Ring, coordinator: Id, list: readonly Id[]): readonly ReplicaSlot[] {
+export function replicaSlotsOf(s: NodeReachability, ring: Ring, coordinator: Id, list: readonly Id[]): readonly ReplicaSlot[] {
   const healthy = list.filter((node) => isHealthy(s, coordinator, node))
   const owners = list.slice(0, ring.N)
   const present = owners.filter((node) => healthy.includes(node))
   const missing = owners.filter((node) => !healthy.includes(node))
-  const own = [...new Set(present)].map((node) => ({ node, for: null }))
-  if (ring.quorum === 'strict') return own
+  const regular = [...new Set(present)].map((node) => ({ node, for: null }))
+  if (ring.quorum === 'strict') return regular
   const others = healthy.filter((node) => !owners.includes(node))
-  return [...own, ...missing.flatMap((owner, i) => others.slice(i, i + 1).map((node) => ({ node, for: owner })))]
+  return [...regular, ...missing.flatMap((owner, i) => others.slice(i, i + 1).map((node) => ({ node, for: owner })))]
 }
 
 /** Returns how many of the N replicas these nodes count as. A stand-in counts as one. */

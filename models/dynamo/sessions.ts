@@ -68,7 +68,7 @@ export const siblingSessions: SiblingsMonitor = {
   events: {
     write: (value, process, write, context) => {
       const { own, seen } = sessionOf(value, process)
-      const made: Write = { write, past: included(value, context), own, seen }
+      const made: Write = { write, past: includedWrites(value, context), own, seen }
       return { ...value, writes: [...value.writes, made].sort((a, b) => a.write - b.write) }
     },
     written: (value, process, write) => {
@@ -77,8 +77,8 @@ export const siblingSessions: SiblingsMonitor = {
     },
     read: (value, process, siblings) => {
       const { own, seen } = sessionOf(value, process)
-      const now = included(value, siblings)
-      const broken = { ...breaches(value, { process, own, seen }, now), ...value.broken }
+      const now = includedWrites(value, siblings)
+      const broken = { ...findViolations(value, { process, own, seen }, now), ...value.broken }
       return { ...withSession(value, { process, own, seen: union(seen, now) }), broken }
     },
     lost: (value, process) => ({ ...value, sessions: value.sessions.filter((session) => session.process !== process) }),
@@ -92,26 +92,26 @@ export const siblingSessions: SiblingsMonitor = {
 }
 
 /** Returns the guarantees violated by a read of this session that includes the writes `now`. */
-function breaches({ writes }: SiblingsValue, { own, seen }: Session, now: Writes): SiblingsValue['broken'] {
-  const misses = (some: Writes): number | undefined => some.find((write) => !now.includes(write))
-  const there = writes.filter(({ write }) => now.includes(write))
+function findViolations({ writes }: SiblingsValue, { own, seen }: Session, now: Writes): SiblingsValue['broken'] {
+  const misses = (required: Writes): number | undefined => required.find((write) => !now.includes(write))
+  const visible = writes.filter(({ write }) => now.includes(write))
   const [ownMissed, seenMissed] = [misses(own), misses(seen)]
-  const reordered = there.find((write) => misses(write.own) !== undefined)
-  const groundless = there.find((write) => misses(write.seen) !== undefined)
+  const reordered = visible.find((write) => misses(write.own) !== undefined)
+  const missingDependency = visible.find((write) => misses(write.seen) !== undefined)
   return {
     ...(ownMissed !== undefined && { readYourWrites: `a read misses write ${ownMissed} of its own session` }),
     ...(seenMissed !== undefined && { monotonicReads: `a read misses write ${seenMissed}, which its session had read before` }),
     ...(reordered && {
       monotonicWrites: `a read includes write ${reordered.write} and misses ${misses(reordered.own)}, which the same session had written before`,
     }),
-    ...(groundless && {
-      writesFollowReads: `a read includes write ${groundless.write} and misses ${misses(groundless.seen)}, which the session that wrote it had read before`,
+    ...(missingDependency && {
+      writesFollowReads: `a read includes write ${missingDependency.write} and misses ${misses(missingDependency.seen)}, which the session that wrote it had read before`,
     }),
   }
 }
 
 /** Returns all writes that the siblings descend from. */
-function included({ writes }: SiblingsValue, siblings: Writes): Writes {
+function includedWrites({ writes }: SiblingsValue, siblings: Writes): Writes {
   return union(
     siblings,
     writes.flatMap(({ write, past }) => (siblings.includes(write) ? past : [])),
@@ -127,6 +127,6 @@ function withSession(value: SiblingsValue, session: Session): SiblingsValue {
   return { ...value, sessions: [...others, session].sort((a, b) => a.process - b.process) }
 }
 
-function union(some: Writes, others: Writes): Writes {
-  return [...new Set([...some, ...others])].sort((a, b) => a - b)
+function union(required: Writes, others: Writes): Writes {
+  return [...new Set([...required, ...others])].sort((a, b) => a - b)
 }

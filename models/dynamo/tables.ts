@@ -7,7 +7,7 @@
  */
 import type { Column, Table, Variant } from '../../checker/index.ts'
 
-const promise = { holds: 'kept', violated: 'broken' }
+const guaranteeWords = { holds: 'kept', violated: 'broken' }
 
 const quorums: Readonly<Record<string, Variant>> = {
   'R + W <= N': { constants: { R: 1, W: 2 } },
@@ -22,17 +22,17 @@ const quorums: Readonly<Record<string, Variant>> = {
   'the same, repair before reads return': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1, readRepair: 'sync' } },
 }
 
-const noStaleRead: Column = { property: 'freshReads', variants: [{ constants: { judge: 'freshness' } }], words: promise }
+const noStaleRead: Column = { property: 'freshReads', variants: [{ constants: { judge: 'freshness' } }], words: guaranteeWords }
 
-const readPromises: Readonly<Record<string, Column>> = {
+const readGuarantees: Readonly<Record<string, Column>> = {
   'no stale read': noStaleRead,
   'reads own writes': {
     property: 'readYourWrites',
     variants: [{ constants: { judge: 'sessions', writers: 1, writes: 3, context: true, readers: 0 } }],
-    words: promise,
+    words: guaranteeWords,
   },
-  'monotonic reads': { property: 'monotonicReads', variants: [{ constants: { judge: 'sessions', reads: 2 } }], words: promise },
-  linearizable: { property: 'linearizable', variants: [{ constants: { judge: 'linearizability', reads: 2 } }], words: promise },
+  'monotonic reads': { property: 'monotonicReads', variants: [{ constants: { judge: 'sessions', reads: 2 } }], words: guaranteeWords },
+  linearizable: { property: 'linearizable', variants: [{ constants: { judge: 'linearizability', reads: 2 } }], words: guaranteeWords },
 }
 
 const oneWriter: Table = {
@@ -40,7 +40,7 @@ const oneWriter: Table = {
   about: 'One client writes, and others read: which guarantees hold, by the number of replicas that must answer (N = 3)',
   source: 'the paper, sections 4.5 and 4.6; Attiya, Bar-Noy & Dolev 1995',
   rows: quorums,
-  columns: readPromises,
+  columns: readGuarantees,
   expect: {
     'R + W <= N': ['broken', 'broken', 'broken', 'broken'],
     'R + W > N': ['kept', 'kept', 'broken', 'broken'],
@@ -70,7 +70,7 @@ const twoWriters: Table = {
     'clocks that are apart, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none', skew: 2 } },
   },
   columns: {
-    ...readPromises,
+    ...readGuarantees,
     // Without repair, a writer can read an unacknowledged version, and then get a timestamp that is not later than that version's.
     'no stale read': { ...noStaleRead, scope: 'with writers that do not read first' },
   },
@@ -85,8 +85,8 @@ const twoWriters: Table = {
 }
 
 /** Sets explicitly every constant that a bug's own constants would otherwise supply. */
-const alone = { writers: 1, writes: 1, context: false, deletes: false, antiEntropy: false, readers: 0 }
-const pair = { ...alone, nodes: 2, N: 2, R: 1, W: 2, judge: 'durability' }
+const singleWrite = { writers: 1, writes: 1, context: false, deletes: false, antiEntropy: false, readers: 0 }
+const pair = { ...singleWrite, nodes: 2, N: 2, R: 1, W: 2, judge: 'durability' }
 
 const versions: Table = {
   about: 'Whether acknowledged writes survive, by how versions are compared (N = 2)',
@@ -105,25 +105,25 @@ const versions: Table = {
       property: 'durability',
       scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, context: true } }],
-      words: promise,
+      words: guaranteeWords,
     },
     'concurrent writes are kept': {
       property: 'durability',
       scope: 'without deletions',
       variants: [{ constants: { writers: 2 } }],
-      words: promise,
+      words: guaranteeWords,
     },
     'what is read, changed and written back is kept': {
       property: 'durability',
       scope: 'without deletions',
       variants: [{ constants: { writers: 2, context: true } }],
-      words: promise,
+      words: guaranteeWords,
     },
     'what is deleted stays so': {
       property: 'noResurrection',
       scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, deletes: true, context: true, antiEntropy: true } }],
-      words: promise,
+      words: guaranteeWords,
     },
   },
   expect: {
@@ -194,7 +194,7 @@ const repairs: Table = {
 }
 
 const loss = { readers: 0, losses: 1, drops: 2, judge: 'durability' }
-const one = { readers: 1, judge: 'availability' }
+const availabilityBase = { readers: 1, judge: 'availability' }
 
 const faults: Table = {
   about: 'Whether clients get answers during a fault, and whether their writes survive the loss of a disk (N = 3, R = 1)',
@@ -209,17 +209,17 @@ const faults: Table = {
   columns: {
     'answers during a crash': {
       property: 'availability',
-      variants: [{ constants: { ...one, crashes: 1 } }],
+      variants: [{ constants: { ...availabilityBase, crashes: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
     'answers during two': {
       property: 'availability',
-      variants: [{ constants: { ...one, crashes: 2 } }],
+      variants: [{ constants: { ...availabilityBase, crashes: 2 } }],
       words: { holds: 'yes', violated: 'no' },
     },
     'answers during a partition': {
       property: 'availability',
-      variants: [{ constants: { ...one, partitions: 1 } }],
+      variants: [{ constants: { ...availabilityBase, partitions: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
     'writes outlive a disk': {
@@ -239,33 +239,33 @@ const faults: Table = {
 }
 
 /** The base configuration, with two replicas. */
-const shown = { nodes: 2, N: 2, R: 1, W: 2, versions: 'vector', judge: 'sessions', writers: 1, writes: 2, context: true, readers: 0 }
+const sessionBase = { nodes: 2, N: 2, R: 1, W: 2, versions: 'vector', judge: 'sessions', writers: 1, writes: 2, context: true, readers: 0 }
 
 const siblingSessions: Table = {
   isSlow: true,
   about: 'Session guarantees of reads that return siblings: whether the siblings include the required writes or successors of them (N = 2)',
   source: 'Terry et al., Session guarantees for weakly consistent replicated data, PDIS 1994; the paper, section 4.4',
   rows: {
-    'R + W <= N': { constants: { ...shown, W: 1 } },
-    'R = 1, W = N': { constants: shown },
-    'R = N, W = 1': { constants: { ...shown, R: 2, W: 1 } },
-    'R = 1, W = N, repair before reads return': { constants: { ...shown, readRepair: 'sync' } },
-    'R = 1, W = N of a sloppy quorum': { constants: { ...shown, nodes: 3, quorum: 'sloppy', crashes: 1 } },
+    'R + W <= N': { constants: { ...sessionBase, W: 1 } },
+    'R = 1, W = N': { constants: sessionBase },
+    'R = N, W = 1': { constants: { ...sessionBase, R: 2, W: 1 } },
+    'R = 1, W = N, repair before reads return': { constants: { ...sessionBase, readRepair: 'sync' } },
+    'R = 1, W = N of a sloppy quorum': { constants: { ...sessionBase, nodes: 3, quorum: 'sloppy', crashes: 1 } },
   },
   columns: {
-    'read your writes': { property: 'readYourWrites', words: promise },
+    'read your writes': { property: 'readYourWrites', words: guaranteeWords },
     'monotonic reads': {
       property: 'monotonicReads',
       variants: [{ constants: { writes: 1, context: false, readers: 1, reads: 2 } }],
-      words: promise,
+      words: guaranteeWords,
     },
     'monotonic writes, without contexts': {
       property: 'monotonicWrites',
       variants: [{ constants: { context: false, readers: 1 } }],
-      words: promise,
+      words: guaranteeWords,
     },
-    'monotonic writes, with contexts': { property: 'monotonicWrites', variants: [{ constants: { readers: 1 } }], words: promise },
-    'writes follow reads': { property: 'writesFollowReads', variants: [{ constants: { writers: 2 } }], words: promise },
+    'monotonic writes, with contexts': { property: 'monotonicWrites', variants: [{ constants: { readers: 1 } }], words: guaranteeWords },
+    'writes follow reads': { property: 'writesFollowReads', variants: [{ constants: { writers: 2 } }], words: guaranteeWords },
   },
   // The null cells have too many states: two clients that each read and write twice.
   expect: {

@@ -39,31 +39,31 @@ export type VersionVector = Readonly<Record<string, number>>
 export type KeyVersions = readonly KeyVersion[]
 
 /** Which of two concurrent versions to retain: both, the stored one or the incoming one. */
-export type Siblings = 'both' | 'mine' | 'theirs'
+export type SiblingPolicy = 'both' | 'mine' | 'theirs'
 
 /** Returns whether `version` makes `other` obsolete. */
-export function covers(one: KeyVersion, other: KeyVersion, areTiesBroken = true): boolean {
-  const [a, b] = [one.clock, other.clock]
-  if ('time' in a && 'time' in b) return a.time > b.time || (areTiesBroken && a.time === b.time && one.write > other.write)
-  return 'seen' in a && 'dot' in b && one.write !== other.write && hasSeen(a.seen, b.dot)
+export function covers(version: KeyVersion, other: KeyVersion, areTiesBroken = true): boolean {
+  const [a, b] = [version.clock, other.clock]
+  if ('time' in a && 'time' in b) return a.time > b.time || (areTiesBroken && a.time === b.time && version.write > other.write)
+  return 'seen' in a && 'dot' in b && version.write !== other.write && hasSeen(a.seen, b.dot)
 }
 
 /** Returns the versions of both lists that no other version covers. */
-export function merge(mine: KeyVersions, theirs: KeyVersions, siblings: Siblings = 'both', areTiesBroken = true): KeyVersions {
+export function merge(mine: KeyVersions, theirs: KeyVersions, siblings: SiblingPolicy = 'both', areTiesBroken = true): KeyVersions {
   const isCovered = (version: KeyVersion, by: KeyVersions): boolean => by.some((other) => covers(other, version, areTiesBroken))
-  const news = theirs.filter((version) => !includes(mine, version.write) && !isCovered(version, mine))
-  const left = mine.filter((version) => !isCovered(version, news))
+  const added = theirs.filter((version) => !includes(mine, version.write) && !isCovered(version, mine))
+  const left = mine.filter((version) => !isCovered(version, added))
   if (siblings === 'mine' && left.length > 0) return left
-  if (siblings === 'theirs' && news.length > 0) return news
-  return [...left, ...news].sort((a, b) => a.write - b.write)
+  if (siblings === 'theirs' && added.length > 0) return added
+  return [...left, ...added].sort((a, b) => a.write - b.write)
 }
 
 export function includes(versions: KeyVersions, write: number): boolean {
   return versions.some((version) => version.write === write)
 }
 
-export function areSame(some: KeyVersions, others: KeyVersions): boolean {
-  return some.length === others.length && some.every(({ write }, i) => write === others[i]?.write)
+export function areSame(versions: KeyVersions, others: KeyVersions): boolean {
+  return versions.length === others.length && versions.every(({ write }, i) => write === others[i]?.write)
 }
 
 /** Returns the write numbers, which identify a set of versions. */
@@ -87,8 +87,8 @@ export function seenIn(versions: KeyVersions): VersionVector {
 
 /** Returns the clock of a new version with context `seen`. */
 export function clockOf(seen: VersionVector, { name, count }: Dot, bug: DynamoBugs): DottedClock {
-  const kept = bug('clock-truncated') ? Object.fromEntries(Object.entries(seen).filter(([other]) => other === `${name}`)) : seen
-  return { dot: { name, count }, seen: bug('clock-without-dot') ? { ...kept, [name]: count } : kept }
+  const context = bug('clock-truncated') ? Object.fromEntries(Object.entries(seen).filter(([other]) => other === `${name}`)) : seen
+  return { dot: { name, count }, seen: bug('clock-without-dot') ? { ...context, [name]: count } : context }
 }
 
 /** Returns the greatest timestamp, or 0 if there is none. */

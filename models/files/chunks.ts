@@ -134,7 +134,7 @@ export const chunks: Model = defineModel({
     ),
     ...(bug('exactly-once-assumed') && {
       once: on.always('each record is there once', (s) =>
-        everyOf(s.replica, ({ records }) => noneTwice(records.flatMap((one) => one ?? []))),
+        everyOf(s.replica, ({ records }) => noneTwice(records.flatMap((record) => record ?? []))),
       ),
     }),
     allAcknowledged: on.sometimes('every record is acknowledged', (s) => s.acknowledged.length === c.records),

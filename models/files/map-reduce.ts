@@ -1,7 +1,7 @@
 /** Output commit in MapReduce. A task is re-executed when a worker is slow or has failed, and the master lets one attempt commit. */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 
-type At = 'idle' | 'written' | 'committing' | 'done' | 'gone'
+type AttemptPhase = 'idle' | 'written' | 'committing' | 'done' | 'gone'
 
 export const mapReduce: Model = defineModel({
   name: 'map-reduce',
@@ -38,7 +38,7 @@ export const mapReduce: Model = defineModel({
     },
   },
   state: (c) => ({
-    attempt: cells<At>(c.attempts, 'idle'),
+    attempt: cells<AttemptPhase>(c.attempts, 'idle'),
     /** Number of files that each attempt has renamed. */
     renamed: cells(c.attempts, 0),
     /** The attempt that produced each output file. */

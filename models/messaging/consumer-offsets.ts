@@ -53,7 +53,7 @@ export const consumerOffsets: Model = defineModel({
     isSuspected: cell(false as boolean),
   }),
   actions: (on, c, bug) => {
-    const goOn = (s: { next: number; isHalf: boolean }): void => {
+    const advance = (s: { next: number; isHalf: boolean }): void => {
       s.isHalf = c.commits !== 'together' && !s.isHalf
       if (!s.isHalf) s.next += 1
     }
@@ -81,7 +81,7 @@ export const consumerOffsets: Model = defineModel({
         then: (s) => {
           s.effects.push(s.log[s.next] as number)
           if (c.commits === 'together') s.offset = s.next + 1
-          goOn(s)
+          advance(s)
         },
       }),
       commit: on.action({
@@ -90,7 +90,7 @@ export const consumerOffsets: Model = defineModel({
         when: (s) => c.commits !== 'together' && s.next < s.log.length && s.isHalf === (c.commits === 'after'),
         then: (s) => {
           s.offset = s.next + 1
-          goOn(s)
+          advance(s)
         },
       }),
       crash: on.action({

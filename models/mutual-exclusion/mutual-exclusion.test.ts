@@ -7,8 +7,8 @@ import { tokenRing } from './token-ring.ts'
 function lasso(model: Model, property: string, options: CheckOptions): string {
   const { violations } = check(model, { ...options, properties: [property] })
   const { steps, loop } = (violations[0] as Violation).trace
-  const said = steps.map(({ action, args }) => `${action}(${args.join()})`)
-  return [...said.slice(0, loop), `[${said.slice(loop).join(' ')}]`].join(' ')
+  const labels = steps.map(({ action, args }) => `${action}(${args.join()})`)
+  return [...labels.slice(0, loop), `[${labels.slice(loop).join(' ')}]`].join(' ')
 }
 
 describe('mutual exclusion', () => {

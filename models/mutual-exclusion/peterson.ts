@@ -10,7 +10,7 @@
  */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 
-type Place = 'outside' | 'flagged' | 'waiting' | 'inside' | 'withdrawn'
+type PetersonPhase = 'outside' | 'flagged' | 'waiting' | 'inside' | 'withdrawn'
 
 export const peterson: Model = defineModel({
   name: 'peterson',
@@ -48,7 +48,7 @@ export const peterson: Model = defineModel({
   },
   state: () => ({
     /** The program counter of each process. */
-    at: cells<Place>(2, 'outside'),
+    at: cells<PetersonPhase>(2, 'outside'),
     /** Q1 and Q2: whether each process wants to enter. */
     flag: cells(2, false as boolean),
     /** TURN: the process that waits if both want to enter. */
@@ -126,7 +126,7 @@ export const peterson: Model = defineModel({
     }),
   }),
   properties: (on) => ({
-    mutualExclusion: on.always('at most one process is inside', (s) => !s.at.every((place) => place === 'inside')),
+    mutualExclusion: on.always('at most one process is inside', (s) => !s.at.every((phase) => phase === 'inside')),
     process0GetsIn: on.leadsTo(
       'process 0 eventually enters after it has raised its flag',
       (s) => s.at[0] !== 'outside',
@@ -137,7 +137,7 @@ export const peterson: Model = defineModel({
       (s) => s.at[1] !== 'outside',
       (s) => s.at[1] === 'inside',
     ),
-    bothWait: on.sometimes('both processes wait', (s) => s.at.every((place) => place === 'waiting')),
+    bothWait: on.sometimes('both processes wait', (s) => s.at.every((phase) => phase === 'waiting')),
   }),
   instances: [
     { expect: 'holds', distinct: 20, generated: 35, depth: 7 },

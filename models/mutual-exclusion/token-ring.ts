@@ -78,7 +78,7 @@ export const tokenRing: Model = defineModel({
     }),
   }),
   properties: (on, c) => ({
-    mutualExclusion: on.always('at most one node is inside', (s) => s.node.count((place) => place === 'inside') <= 1),
+    mutualExclusion: on.always('at most one node is inside', (s) => s.node.count((phase) => phase === 'inside') <= 1),
     lastGetsIn: on.sometimes('the last node is inside', (s) => s.node[c.nodes - 1] === 'inside'),
     ...Object.fromEntries(
       ids(c.nodes).map((i) => [

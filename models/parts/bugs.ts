@@ -25,8 +25,8 @@ export function instancesOf<Name extends string>(
 ): readonly Instance[] {
   const ofBugs = Object.entries<Size & { readonly found: number }>(sizes).flatMap(([name, { found, ...size }]): Instance[] => {
     const { violates = '', constants = {} } = bugs[name as Name]
-    const shown = { bugs: [name], expect: violates, depth: found, ...(size.isSlow && { isSlow: true }) }
-    return size.distinct === undefined ? [shown] : [shown, { constants, expect: 'holds', ...size }]
+    const withBug = { bugs: [name], expect: violates, depth: found, ...(size.isSlow && { isSlow: true }) }
+    return size.distinct === undefined ? [withBug] : [withBug, { constants, expect: 'holds', ...size }]
   })
   return [{ expect: 'holds', ...defaults }, ...ofBugs]
 }

@@ -28,7 +28,7 @@ export function crash<N extends CrashableNode, Name extends string>(
   readonly when: (s: View<Name> & { readonly crashes: number }, i: Id) => boolean
   readonly then: (s: Draft<NoInfer<N>, Name> & { crashes: number }, i: Id) => void
 } {
-  const [name, count] = only(nodes)
+  const [name, count] = soleEntry(nodes)
   return {
     each: ids(count),
     when: (s, i) => s.crashes > 0 && (s as View<Name>)[name][i].isUp,
@@ -51,7 +51,7 @@ export function restart<N extends CrashableNode, Name extends string>(
   readonly when: (s: View<Name>, i: Id) => boolean
   readonly then: (s: Draft<NoInfer<N>, Name>, i: Id) => void
 } {
-  const [name, count] = only(nodes)
+  const [name, count] = soleEntry(nodes)
   return {
     each: ids(count),
     fair: 'weak',
@@ -64,6 +64,6 @@ export function restart<N extends CrashableNode, Name extends string>(
   }
 }
 
-function only<Name extends string>(nodes: Nodes<Name>): readonly [Name, number] {
+function soleEntry<Name extends string>(nodes: Nodes<Name>): readonly [Name, number] {
   return Object.entries(nodes)[0] as [Name, number]
 }

@@ -5,8 +5,8 @@ import type { Table, Variant } from '../../checker/index.ts'
 export type TableRow = readonly [constants: NonNullable<Variant['constants']>, ...words: (string | null)[]]
 
 /** Splits rows, keyed by heading, into a table's `rows` and `expect`. */
-export function rowsOf(given: Readonly<Record<string, TableRow>>): Pick<Table, 'rows' | 'expect'> {
-  const rows = Object.entries(given)
+export function rowsOf(rowsByHeading: Readonly<Record<string, TableRow>>): Pick<Table, 'rows' | 'expect'> {
+  const rows = Object.entries(rowsByHeading)
   return {
     rows: Object.fromEntries(rows.map(([heading, [constants]]) => [heading, { constants }])),
     expect: Object.fromEntries(rows.map(([heading, [, ...words]]) => [heading, words])),

@@ -4,7 +4,7 @@ import { links } from '../parts/links.ts'
 import type { RaftBugs } from './bugs.ts'
 import { startElection } from './elections.ts'
 import type { CoreMessage } from './messages.ts'
-import { appendEntries, isAwaiting, mayLag, takeRequest } from './replication.ts'
+import { appendEntries, isAwaiting, mayLag, appendAsLeader } from './replication.ts'
 import { type Cluster, restart, type Server } from './server.ts'
 
 interface View {
@@ -36,7 +36,7 @@ export function clientRequest(maxLog: number, cluster: Cluster, bug: RaftBugs): 
   return {
     each: ids(cluster.servers),
     when: (s, i) => s.server[i].role.is === 'leader' && s.server[i].log.length < maxLog,
-    then: (s, i) => takeRequest(s.server[i], i, cluster, bug),
+    then: (s, i) => appendAsLeader(s.server[i], i, cluster, bug),
   }
 }
 

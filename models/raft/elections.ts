@@ -10,20 +10,20 @@ export function requestVote({ currentTerm, log }: Server): RequestVote {
 }
 
 /** Candidates 1: on conversion to candidate, start an election. `broadcast` sends the request to all other servers. */
-export function startElection(server: Server, self: Id, cluster: Cluster, ask: (request: RequestVote) => void): void {
+export function startElection(server: Server, self: Id, cluster: Cluster, broadcast: (request: RequestVote) => void): void {
   becomeCandidate(server, self)
-  ask(requestVote(server))
+  broadcast(requestVote(server))
   leadIfElected(server, self, cluster)
 }
 
 /** RequestVote RPC, receiver. */
-export function answerRequestVote(server: Server, request: RequestVote, candidate: Id, bug: RaftBugs): RequestVoteResult {
+export function handleRequestVote(server: Server, request: RequestVote, candidate: Id, bug: RaftBugs): RequestVoteResult {
   const { currentTerm: term, votedFor, log } = server
   // 1. Reply false if term < currentTerm.
   if (request.term < term) return { kind: 'requestVoteResult', term, voteGranted: false }
   // 2. If votedFor is null or candidateId, and the candidate's log is at least as up-to-date as the receiver's log, grant the vote.
-  const isFree = votedFor === null || votedFor === candidate
-  const voteGranted = isFree && (isUpToDate(request.lastLogIndex, request.lastLogTerm, log) || bug('vote-without-log-check'))
+  const canVote = votedFor === null || votedFor === candidate
+  const voteGranted = canVote && (isUpToDate(request.lastLogIndex, request.lastLogTerm, log) || bug('vote-without-log-check'))
   if (voteGranted && bug('vote-decided-in-two-steps')) {
     const others = (server.deciding ?? []).filter((id) => id !== candidate)
     server.deciding = [...others, candidate].sort()
@@ -43,7 +43,7 @@ export function noteVote(server: Server, candidate: Id): RequestVoteResult {
 }
 
 /** Candidates 2: if votes are received from a majority of servers, become leader. */
-export function takeVote(
+export function handleRequestVoteResult(
   server: Server,
   self: Id,
   voter: Id,

@@ -7,7 +7,7 @@ import { type Leader, newServer, type Server } from './server.ts'
 
 describe('elections', () => {
   it('make a server leader once a majority has voted for it', () => {
-    const run = story({ servers: 3 })
+    const run = scenario({ servers: 3 })
     run.act('timeout', 0)
     run.deliver(0, 1)
     expect(run.server(0).role).toEqual({ is: 'candidate', votes: [0] })
@@ -17,13 +17,13 @@ describe('elections', () => {
   })
 
   it('need no messages in a cluster of one', () => {
-    const run = story({ servers: 1 })
+    const run = scenario({ servers: 1 })
     run.act('timeout', 0)
     expect(run.server(0).role.is).toBe('leader')
   })
 
   it('give every server one vote per term', () => {
-    const run = story({ servers: 3 })
+    const run = scenario({ servers: 3 })
     run.act('timeout', 0)
     run.act('timeout', 2)
     run.deliver(0, 1)
@@ -34,7 +34,7 @@ describe('elections', () => {
 
   it('deny a vote to a candidate whose log is less up-to-date, and grant it to one whose log is longer', () => {
     const [older, newer] = [entry(1, 0), entry(2, 1)]
-    const run = story({ servers: 3, maxTerm: 3 }, [
+    const run = scenario({ servers: 3, maxTerm: 3 }, [
       server({ currentTerm: 2, log: [older, { ...older, index: 2 }] }),
       server({ currentTerm: 2, log: [newer] }),
       server({ currentTerm: 2 }),
@@ -47,7 +47,7 @@ describe('elections', () => {
   })
 
   it('do not count a vote of an earlier term', () => {
-    const run = story({ servers: 3 })
+    const run = scenario({ servers: 3 })
     run.act('timeout', 0)
     run.act('timeout', 0)
     run.deliver(0, 1, 1)
@@ -56,14 +56,14 @@ describe('elections', () => {
   })
 
   it('depose a leader that hears of a higher term', () => {
-    const run = story({ servers: 2 }, [leader(0, 1, 2), server({ currentTerm: 1 })])
+    const run = scenario({ servers: 2 }, [leader(0, 1, 2), server({ currentTerm: 1 })])
     run.act('timeout', 1)
     run.deliver(1, 0)
     expect(run.server(0)).toMatchObject({ currentTerm: 2, votedFor: 1, role: { is: 'follower' } })
   })
 
   it('make a candidate with a stale term adopt the newer term and step down', () => {
-    const run = story({ servers: 2 }, [server({}), server({ currentTerm: 2 })])
+    const run = scenario({ servers: 2 }, [server({}), server({ currentTerm: 2 })])
     run.act('timeout', 0)
     run.deliver(0, 1)
     run.deliver(1, 0)
@@ -74,7 +74,7 @@ describe('elections', () => {
 describe('a restarted server', () => {
   it('retains only currentTerm, votedFor, the log and lastApplied', () => {
     const before = leader(0, 1, 2, { log: [entry(1, 0)], commitIndex: 1, lastApplied: 1 })
-    const run = story({ servers: 2, crashes: 1 }, [before, server({ currentTerm: 1 })])
+    const run = scenario({ servers: 2, crashes: 1 }, [before, server({ currentTerm: 1 })])
     run.act('restart', 0)
     expect(run.server(0)).toEqual({ ...before, commitIndex: 0, role: { is: 'follower' } })
     expect(run.can('restart', 1)).toBe(false)
@@ -83,7 +83,7 @@ describe('a restarted server', () => {
 
 describe('replication', () => {
   it('commits an entry once a majority has it, and sends the new commitIndex to followers', () => {
-    const run = story({ servers: 3 }, [leader(0, 1, 3), server({ currentTerm: 1 }), server({ currentTerm: 1 })])
+    const run = scenario({ servers: 3 }, [leader(0, 1, 3), server({ currentTerm: 1 }), server({ currentTerm: 1 })])
     run.act('clientRequest', 0)
     run.act('replicate', [0, 1])
     run.deliver(0, 1)
@@ -96,7 +96,7 @@ describe('replication', () => {
   })
 
   it('decrements nextIndex on a mismatch, then replaces the conflicting entries', () => {
-    const run = story({ servers: 2, maxLog: 2 }, [
+    const run = scenario({ servers: 2, maxLog: 2 }, [
       leader(0, 3, 2, { log: [entry(2, 0)] }),
       server({ currentTerm: 3, log: [entry(1, 1), entry(1, 1, 2)] }),
     ])
@@ -113,7 +113,7 @@ describe('replication', () => {
   it('does not truncate the log on a late AppendEntries', () => {
     const log = [entry(1, 0), entry(1, 0, 2)]
     const request = { kind: 'appendEntries', term: 1, prevLogIndex: 0, prevLogTerm: 0, entries: [entry(1, 0)], leaderCommit: 0 }
-    const run = story({ servers: 2 }, [server({ currentTerm: 1 }), server({ currentTerm: 1, log })], {
+    const run = scenario({ servers: 2 }, [server({ currentTerm: 1 }), server({ currentTerm: 1, log })], {
       'net.inbox[1]': [{ from: 0, message: request }],
     })
     run.deliver(0, 1)
@@ -122,7 +122,7 @@ describe('replication', () => {
   })
 
   it('commits an entry of an earlier term only together with one of the current term', () => {
-    const run = story({ servers: 2, maxLog: 2 }, [leader(0, 2, 2, { log: [entry(1, 0)] }), server({ currentTerm: 2, log: [entry(1, 0)] })])
+    const run = scenario({ servers: 2, maxLog: 2 }, [leader(0, 2, 2, { log: [entry(1, 0)] }), server({ currentTerm: 2, log: [entry(1, 0)] })])
     run.act('replicate', [0, 1])
     run.deliver(0, 1)
     run.deliver(1, 0)
@@ -135,7 +135,7 @@ describe('replication', () => {
   })
 
   it('allows one outstanding AppendEntries per follower, and retries a lost one', () => {
-    const run = story({ servers: 2, drops: 1 }, [leader(0, 1, 2), server({ currentTerm: 1 })])
+    const run = scenario({ servers: 2, drops: 1 }, [leader(0, 1, 2), server({ currentTerm: 1 })])
     run.act('clientRequest', 0)
     run.act('replicate', [0, 1])
     expect(run.can('replicate', [0, 1])).toBe(false)
@@ -149,7 +149,7 @@ describe('replication', () => {
   it('ignores a result from an earlier term', () => {
     const late = { kind: 'appendEntriesResult', term: 1, success: false, matchIndex: 0 }
     const before = leader(0, 2, 2)
-    const run = story({ servers: 2 }, [before, server({ currentTerm: 2 })], { 'net.inbox[0]': [{ from: 1, message: late }] })
+    const run = scenario({ servers: 2 }, [before, server({ currentTerm: 2 })], { 'net.inbox[0]': [{ from: 1, message: late }] })
     run.deliver(1, 0)
     expect(run.server(0)).toEqual(before)
   })
@@ -159,18 +159,18 @@ describe('the properties', () => {
   const shared = entry(1, 0)
 
   it('detect two leaders in one term', () => {
-    expect(judge([leader(0, 2, 2), leader(1, 2, 2)])).toEqual(['electionSafety: servers 0 and 1 both lead term 2'])
-    expect(judge([leader(0, 1, 2), leader(1, 2, 2)])).toEqual([])
+    expect(violatedInvariants([leader(0, 2, 2), leader(1, 2, 2)])).toEqual(['electionSafety: servers 0 and 1 both lead term 2'])
+    expect(violatedInvariants([leader(0, 1, 2), leader(1, 2, 2)])).toEqual([])
   })
 
   it('detect a leader that deletes an entry', () => {
-    const before = place([leader(0, 1, 2, { log: [shared] }), server({})])
-    const after = place([leader(0, 1, 2), server({})])
-    expect(simulated().judgeStep(before, after).map(said)).toEqual([
+    const before = buildState([leader(0, 1, 2, { log: [shared] }), server({})])
+    const after = buildState([leader(0, 1, 2), server({})])
+    expect(simulated().judgeStep(before, after).map(formatFinding)).toEqual([
       'leaderAppendOnly: server[0]: the leader of term 1 had entry 1 of server 0 in term 1 at index 1, and now has no entry',
     ])
     expect(simulated().judgeStep(after, before)).toEqual([])
-    expect(simulated().judgeStep(before, place([server({ currentTerm: 2 }), server({})]))).toEqual([])
+    expect(simulated().judgeStep(before, buildState([server({ currentTerm: 2 }), server({})]))).toEqual([])
   })
 
   it('detect logs that match at an index but differ before it', () => {
@@ -178,11 +178,11 @@ describe('the properties', () => {
       [entry(1, 0), entry(2, 0, 2)],
       [entry(1, 1), entry(2, 0, 2)],
     ]
-    expect(judge(logs.map((log) => server({ log })))).toEqual([
+    expect(violatedInvariants(logs.map((log) => server({ log })))).toEqual([
       'logMatching: at index 1 server 0 has entry 1 of server 0 in term 1 and server 1 entry 1 of server 1 in term 1, though both have an entry of the same term at index 2',
     ])
     expect(
-      judge(
+      violatedInvariants(
         [
           [shared, entry(1, 0, 2)],
           [shared, entry(2, 1, 2)],
@@ -193,28 +193,28 @@ describe('the properties', () => {
 
   it('detect a leader that lacks a committed entry', () => {
     const other = server({ currentTerm: 1, log: [shared], lastApplied: 1 })
-    expect(judge([leader(0, 2, 2), other])).toEqual([
+    expect(violatedInvariants([leader(0, 2, 2), other])).toEqual([
       'leaderCompleteness: server 0 leads term 2, but at index 1 server 0 has no entry and server 1 entry 1 of server 0 in term 1, which is committed',
     ])
-    expect(judge([leader(0, 2, 2), { ...other, lastApplied: 0 }])).toEqual([])
-    expect(judge([leader(0, 2, 2), { ...other, currentTerm: 3 }])).toEqual([])
+    expect(violatedInvariants([leader(0, 2, 2), { ...other, lastApplied: 0 }])).toEqual([])
+    expect(violatedInvariants([leader(0, 2, 2), { ...other, currentTerm: 3 }])).toEqual([])
   })
 
   it('detect applied entries that differ or are missing', () => {
     const applied = (log: RaftEntry[]) => server({ log, commitIndex: 1, lastApplied: 1 })
-    expect(judge([applied([entry(1, 0)]), applied([entry(2, 1)])])).toEqual([
+    expect(violatedInvariants([applied([entry(1, 0)]), applied([entry(2, 1)])])).toEqual([
       'stateMachineSafety: at index 1 server 0 has applied entry 1 of server 0 in term 1 and server 1 entry 1 of server 1 in term 2',
     ])
-    expect(judge([applied([shared]), applied([])])).toEqual([
+    expect(violatedInvariants([applied([shared]), applied([])])).toEqual([
       'stateMachineSafety: at index 1 server 0 has applied entry 1 of server 0 in term 1 and server 1 no entry',
     ])
-    expect(judge([applied([shared]), applied([shared])])).toEqual([])
+    expect(violatedInvariants([applied([shared]), applied([shared])])).toEqual([])
   })
 
   it('report a deadlock when a leader awaits a result that cannot arrive', () => {
     const waiting = leader(0, 2, 2, {}, { awaited: [false, true] })
     const stuck = simulated({ maxLog: 0 })
-    const findings = stuck.judge(place([waiting, server({ currentTerm: 2 })], {}, stuck))
+    const findings = stuck.judge(buildState([waiting, server({ currentTerm: 2 })], {}, stuck))
     expect(findings.filter(({ kind }) => kind !== 'sometimes').map(({ property }) => property)).toEqual(['noDeadlock'])
   })
 
@@ -266,27 +266,27 @@ function simulated(constants: Record<string, number> = {}): Simulation {
 }
 
 /** Builds a state from these servers and, by name, other slots. The remaining slots have their initial values. */
-function place(servers: readonly Server[], others: Record<string, unknown> = {}, model: Simulation = simulated()): State {
-  const given: Record<string, unknown> = { ...others, ...Object.fromEntries(servers.map((value, i) => [`server[${i}]`, value])) }
+function buildState(servers: readonly Server[], others: Record<string, unknown> = {}, model: Simulation = simulated()): State {
+  const overrides: Record<string, unknown> = { ...others, ...Object.fromEntries(servers.map((value, i) => [`server[${i}]`, value])) }
   const [initial = []] = model.initialStates()
-  return model.program.shape.slots.map(({ name }, slot) => (given[name] ?? initial[slot]) as Json)
+  return model.program.shape.slots.map(({ name }, slot) => (overrides[name] ?? initial[slot]) as Json)
 }
 
-function judge(servers: readonly Server[]): string[] {
+function violatedInvariants(servers: readonly Server[]): string[] {
   return simulated()
-    .judge(place(servers))
+    .judge(buildState(servers))
     .filter(({ kind }) => kind === 'always')
-    .map(said)
+    .map(formatFinding)
 }
 
-function said({ property, message }: Finding): string {
+function formatFinding({ property, message }: Finding): string {
   return `${property}: ${message}`
 }
 
 /** Returns a driver that runs the model step by step. */
-function story(constants: Record<string, number>, servers: readonly Server[] = [], others: Record<string, unknown> = {}) {
+function scenario(constants: Record<string, number>, servers: readonly Server[] = [], others: Record<string, unknown> = {}) {
   const model = simulated({ inFlight: 9, ...constants })
-  let now = place(servers, others, model)
+  let now = buildState(servers, others, model)
   const slot = (name: string) => model.record(now)[name]
   const inFlight = (from: number, to: number) =>
     (slot(`net.inbox[${to}]`) as readonly { from: number; message: { term: number } }[])

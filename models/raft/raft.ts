@@ -16,7 +16,7 @@ import { instances } from './instances.ts'
 import { termAt } from './log.ts'
 import type { CoreMessage } from './messages.ts'
 import { appendEntries, isAwaiting, isSettled } from './replication.ts'
-import { react } from './rules.ts'
+import { handleCoreMessage } from './rules.ts'
 import { figure3 } from './safety.ts'
 import { fixedCluster, messageNames, newServer, observeTerm, type Server, serverNames } from './server.ts'
 
@@ -88,7 +88,7 @@ export const raft: Model = defineModel({
         then: (s, i, message, from) => {
           const server = s.server[i]
           if (server.role.is !== 'leader' || !bug('leader-ignores-higher-term')) observeTerm(server, message.term)
-          const reply = react(server, i, message, from, cluster, bug)
+          const reply = handleCoreMessage(server, i, message, from, cluster, bug)
           if (reply !== null) s.net.send(i, from, reply)
         },
       }),

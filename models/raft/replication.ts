@@ -44,7 +44,7 @@ export function appendEntries(server: Server, follower: Id): AppendEntries {
 }
 
 /** AppendEntries RPC, receiver. */
-export function answerAppendEntries(server: Server, request: AppendEntries, bug: RaftBugs): AppendEntriesResult {
+export function handleAppendEntries(server: Server, request: AppendEntries, bug: RaftBugs): AppendEntriesResult {
   const { currentTerm: term, log } = server
   const { prevLogIndex, prevLogTerm, entries, leaderCommit } = request
   const refusal: AppendEntriesResult = { kind: 'appendEntriesResult', term, success: false, matchIndex: 0 }
@@ -69,7 +69,7 @@ export function answerAppendEntries(server: Server, request: AppendEntries, bug:
 }
 
 /** Leaders 3: if successful, update nextIndex and matchIndex for the follower; if not, decrement nextIndex (and retry). */
-export function takeResult(server: Server, follower: Id, result: AppendEntriesResult, cluster: Cluster, bug: RaftBugs): void {
+export function handleAppendEntriesResult(server: Server, follower: Id, result: AppendEntriesResult, cluster: Cluster, bug: RaftBugs): void {
   const { term, success, matchIndex } = result
   if (server.role.is !== 'leader' || term < server.currentTerm) return
   const { role } = server
@@ -82,7 +82,7 @@ export function takeResult(server: Server, follower: Id, result: AppendEntriesRe
 }
 
 /** Leaders 2: append the entry of a client's command to the local log. An entry without any content is a no-op (section 8). */
-export function takeRequest(
+export function appendAsLeader(
   server: Server,
   self: Id,
   cluster: Cluster,

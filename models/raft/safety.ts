@@ -26,18 +26,18 @@ type Safety = 'electionSafety' | 'leaderAppendOnly' | 'logMatching' | 'leaderCom
 export function figure3<S extends Server>(
   on: On<S>,
   servers: number,
-  whole: (server: S) => Server = (server) => server,
+  withFullLog: (server: S) => Server = (server) => server,
 ): Record<Safety, Property> {
   const perPair = (all: readonly [Id, Id][], check: (servers: Servers, i: Id, j: Id) => Judgement) => {
     // A single server has no pairs to check.
     if (all.length === 0) return () => true
-    const judged = ({ server }: View<S>, i: Id, j: Id) => check((id) => whole(server[id]), i, j)
-    return Object.fromEntries(all.map(([i, j]) => [`servers ${i} and ${j}`, (s: View<S>) => judged(s, i, j)]))
+    const checkPair = ({ server }: View<S>, i: Id, j: Id) => check((id) => withFullLog(server[id]), i, j)
+    return Object.fromEntries(all.map(([i, j]) => [`servers ${i} and ${j}`, (s: View<S>) => checkPair(s, i, j)]))
   }
   return {
     electionSafety: on.always('at most one server leads in a given term', perPair(pairs(servers), electionSafety)),
     leaderAppendOnly: on.step('a leader never overwrites or deletes entries in its log', 'server', (before, after) =>
-      leaderAppendOnly(whole(before), whole(after)),
+      leaderAppendOnly(withFullLog(before), withFullLog(after)),
     ),
     logMatching: on.always(
       'two logs with an entry of the same index and term are identical up to it',
@@ -53,9 +53,9 @@ export function figure3<S extends Server>(
 
 /** Election Safety: at most one leader can be elected in a given term. */
 function electionSafety(servers: Servers, i: Id, j: Id): Judgement {
-  const [one, other] = [servers(i), servers(j)]
-  if (one.role.is !== 'leader' || other.role.is !== 'leader' || one.currentTerm !== other.currentTerm) return true
-  return `servers ${i} and ${j} both lead term ${one.currentTerm}`
+  const [first, other] = [servers(i), servers(j)]
+  if (first.role.is !== 'leader' || other.role.is !== 'leader' || first.currentTerm !== other.currentTerm) return true
+  return `servers ${i} and ${j} both lead term ${first.currentTerm}`
 }
 
 /** Leader Append-Only: a leader never overwrites or deletes entries in its log; it only appends new entries. */
@@ -68,10 +68,10 @@ function leaderAppendOnly(before: Server, after: Server): Judgement {
 
 /** Log Matching: if two logs contain an entry with the same index and term, then they are identical in all entries up to it. */
 function logMatching(servers: Servers, i: Id, j: Id): Judgement {
-  const [one, other] = [servers(i).log, servers(j).log]
-  const same = lastSameTerm(one, other)
-  const index = firstDifference(one, other, same)
-  return index === 0 || `${contrast(index, 'has', i, one, j, other)}, though both have an entry of the same term at index ${same}`
+  const [first, other] = [servers(i).log, servers(j).log]
+  const same = lastSameTerm(first, other)
+  const index = firstDifference(first, other, same)
+  return index === 0 || `${describeDifference(index, 'has', i, first, j, other)}, though both have an entry of the same term at index ${same}`
 }
 
 /**
@@ -84,17 +84,17 @@ function leaderCompleteness(servers: Servers, i: Id, j: Id): Judgement {
   const index = firstDifference(leader.log, other.log, Math.min(other.lastApplied, other.log.length))
   return (
     index === 0 ||
-    `server ${i} leads term ${leader.currentTerm}, but ${contrast(index, 'has', i, leader.log, j, other.log)}, which is committed`
+    `server ${i} leads term ${leader.currentTerm}, but ${describeDifference(index, 'has', i, leader.log, j, other.log)}, which is committed`
   )
 }
 
 /** State Machine Safety: if a server has applied an entry at a given index, no other ever applies a different one for that index. */
 function stateMachineSafety(servers: Servers, i: Id, j: Id): Judgement {
-  const [one, other] = [servers(i), servers(j)]
-  const index = firstDifference(one.log, other.log, Math.min(one.lastApplied, other.lastApplied))
-  return index === 0 || contrast(index, 'has applied', i, one.log, j, other.log)
+  const [first, other] = [servers(i), servers(j)]
+  const index = firstDifference(first.log, other.log, Math.min(first.lastApplied, other.lastApplied))
+  return index === 0 || describeDifference(index, 'has applied', i, first.log, j, other.log)
 }
 
-function contrast(index: number, verb: string, i: Id, one: RaftLog, j: Id, other: RaftLog): string {
-  return `at index ${index} server ${i} ${verb} ${entryName(one, index)} and server ${j} ${entryName(other, index)}`
+function describeDifference(index: number, verb: string, i: Id, first: RaftLog, j: Id, other: RaftLog): string {
+  return `at index ${index} server ${i} ${verb} ${entryName(first, index)} and server ${j} ${entryName(other, index)}`
 }

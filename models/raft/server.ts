@@ -64,17 +64,17 @@ export interface Leader {
 export interface Cluster {
   servers: number
   /** Returns whether `voters` form a quorum under the configuration in `log`. Stops iterating as soon as they do. */
-  isQuorum(who: Iterable<Id>, log: RaftLog): boolean
+  isQuorum(voters: Iterable<Id>, log: RaftLog): boolean
 }
 
 /** Returns a cluster with fixed membership, in which any majority is a quorum. */
 export function fixedCluster(servers: number): Cluster {
-  return { servers, isQuorum: (who) => isMajority(who, servers) }
+  return { servers, isQuorum: (voters) => isMajority(voters, servers) }
 }
 
-function isMajority(who: Iterable<Id>, of: number): boolean {
+function isMajority(voters: Iterable<Id>, total: number): boolean {
   let count = 0
-  for (const _ of who) if (2 * ++count > of) return true
+  for (const _ of voters) if (2 * ++count > total) return true
   return false
 }
 
@@ -129,7 +129,7 @@ export function becomeLeader(server: Server, self: Id, servers: number): void {
  * Returns the state of server `id` after server 0 has won term 1 unanimously and all servers have applied `log`. Models use it as an
  * initial state to skip the first election.
  */
-export function electedFirst(id: number, servers: number, log: readonly RaftEntry[] = []): Server {
+export function afterFirstElection(id: number, servers: number, log: readonly RaftEntry[] = []): Server {
   const { length } = log
   const server: Server = { ...newServer, currentTerm: 1, votedFor: 0, log: [...log], commitIndex: length, lastApplied: length }
   if (id !== 0) return server

@@ -5,11 +5,11 @@ import { raftClients } from './clients/raft-clients.ts'
 import { registerAt } from './clients/session.ts'
 import { raftLeadership } from './leadership/raft-leadership.ts'
 import type { RaftEntry, RegisterCommand } from './log.ts'
-import { configurationIndex, configurationOf, decides, targets } from './membership/configurations.ts'
+import { configurationIndex, configurationOf, isConfigurationQuorum, nextMemberSets } from './membership/configurations.ts'
 import { raftMembership } from './membership/raft-membership.ts'
 import type { AppendEntries } from './messages.ts'
-import { electedFirst } from './server.ts'
-import { answerInstallSnapshot, type CompactedServer, compact, noSnapshot, whole, withoutCovered } from './snapshots/compaction.ts'
+import { afterFirstElection } from './server.ts'
+import { handleInstallSnapshot, type CompactedServer, compact, noSnapshot, uncompacted, withoutCovered } from './snapshots/compaction.ts'
 import { raftSnapshots } from './snapshots/raft-snapshots.ts'
 
 const abc = [0, 1, 2] as Id[]
@@ -45,30 +45,30 @@ describe('configurations', () => {
   })
 
   it('need separate majorities of the old and new servers during joint consensus', () => {
-    expect(decides([0, 1] as Id[], joint, false)).toBe(true)
-    expect(decides([0] as Id[], joint, false)).toBe(false)
-    expect(decides([1, 2] as Id[], joint, false)).toBe(false)
-    expect(decides([1, 2] as Id[], joint, true)).toBe(true)
+    expect(isConfigurationQuorum([0, 1] as Id[], joint, false)).toBe(true)
+    expect(isConfigurationQuorum([0] as Id[], joint, false)).toBe(false)
+    expect(isConfigurationQuorum([1, 2] as Id[], joint, false)).toBe(false)
+    expect(isConfigurationQuorum([1, 2] as Id[], joint, true)).toBe(true)
   })
 
   it('always have overlapping majorities if they differ in one server, but not otherwise', () => {
-    const subsets = targets(5, [], false)
+    const subsets = nextMemberSets(5, [], false)
     const meet = (one: Id[], other: Id[]) =>
       subsets
-        .filter((who) => decides(who, { members: one, old: null }, false))
+        .filter((who) => isConfigurationQuorum(who, { members: one, old: null }, false))
         .every((who) =>
           subsets
-            .filter((others) => decides(others, { members: other, old: null }, false))
+            .filter((others) => isConfigurationQuorum(others, { members: other, old: null }, false))
             .every((others) => who.some((id) => others.includes(id))),
         )
-    for (const from of targets(4, [], false)) for (const to of targets(4, from, true)) expect(meet(from, to)).toBe(true)
+    for (const from of nextMemberSets(4, [], false)) for (const to of nextMemberSets(4, from, true)) expect(meet(from, to)).toBe(true)
     expect(meet(abc, [0] as Id[])).toBe(false)
   })
 })
 
 describe('compaction', () => {
   const server = (): CompactedServer => ({
-    ...electedFirst(1, 3, [entry(1), entry(2)]),
+    ...afterFirstElection(1, 3, [entry(1), entry(2)]),
     log: [entry(1), entry(2), entry(3)],
     snapshot: noSnapshot,
   })
@@ -78,7 +78,7 @@ describe('compaction', () => {
     compact(compacted, false)
     expect(compacted.log.map(({ term }) => term)).toEqual([0, 1, 1])
     expect(compacted.snapshot).toMatchObject({ lastIndex: 2, lastTerm: 1 })
-    expect(whole(compacted).log).toEqual(server().log)
+    expect(uncompacted(compacted).log).toEqual(server().log)
   })
 
   it('strips the entries that the snapshot covers from a late AppendEntries', () => {
@@ -103,10 +103,10 @@ describe('compaction', () => {
     const [empty, longer] = [server(), server()]
     Object.assign(empty, { log: [], commitIndex: 0, lastApplied: 0 })
     Object.assign(longer, { commitIndex: 0, lastApplied: 0 })
-    expect(answerInstallSnapshot(empty, request, false)).toMatchObject({ success: true, matchIndex: 2 })
-    expect(whole(empty).log).toEqual([entry(1), entry(2)])
-    answerInstallSnapshot(longer, request, false)
-    expect(whole(longer).log).toEqual(server().log)
+    expect(handleInstallSnapshot(empty, request, false)).toMatchObject({ success: true, matchIndex: 2 })
+    expect(uncompacted(empty).log).toEqual([entry(1), entry(2)])
+    handleInstallSnapshot(longer, request, false)
+    expect(uncompacted(longer).log).toEqual(server().log)
     expect(longer).toMatchObject({ commitIndex: 2, lastApplied: 2 })
   })
 })

@@ -99,34 +99,34 @@ export const abdRegister: Model = defineModel({
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
 
     /** Starts a phase. The client's own replica answers at once. */
-    const begin = (s: Draft, i: Id, is: Phase['is'], operation: RegisterOperation, version: Version): void => {
+    const beginPhase = (s: Draft, i: Id, is: Phase['is'], operation: RegisterOperation, version: Version): void => {
       if (is === 'record' && isNewer(version, s.replica[i])) s.replica[i] = version
       const phase = s.client[i].phases + 1
       s.client[i].phases = phase
       s.client[i].phase = { is, operation, version, answers: [] }
       s.net.broadcast(i, is === 'query' ? { kind: 'query', phase } : { kind: 'record', phase, version })
-      if (majority === 1) conclude(s, i)
+      if (majority === 1) endPhase(s, i)
     }
 
     /** Ends a phase after a majority has answered: starts the record phase or completes the operation. */
-    const conclude = (s: Draft, i: Id): void => {
+    const endPhase = (s: Draft, i: Id): void => {
       const { is, operation, version } = s.client[i].phase as Phase
       const isRead = operation.f === 'read'
       if (is === 'query' && !isRead) {
-        begin(s, i, 'record', operation, { count: version.count + 1, writer: i, value: operation.value })
-      } else if (is === 'query' && !bug('read-without-record')) begin(s, i, 'record', operation, version)
+        beginPhase(s, i, 'record', operation, { count: version.count + 1, writer: i, value: operation.value })
+      } else if (is === 'query' && !bug('read-without-record')) beginPhase(s, i, 'record', operation, version)
       else {
         s.client[i] = { ...s.client[i], answers: s.client[i].answers + 1, isWaiting: false, phase: null }
         s.ops.ok(i, isRead ? version.value : null)
       }
     }
 
-    const answered = (s: Draft, i: Id, from: Id, phase: number, version: Version | null): void => {
+    const handleReply = (s: Draft, i: Id, from: Id, phase: number, version: Version | null): void => {
       const current = s.client[i].phase
       if (current === null || !isAwaited(s.client[i], phase)) return
       if (version !== null && isNewer(version, current.version)) current.version = version
       current.answers = [...current.answers, from].sort()
-      if (current.answers.length + 1 >= majority) conclude(s, i)
+      if (current.answers.length + 1 >= majority) endPhase(s, i)
     }
 
     return {
@@ -137,10 +137,10 @@ export const abdRegister: Model = defineModel({
         then: (s, i, operation) => {
           s.client[i].isWaiting = true
           s.ops.invoke(i, operation.f, operation.value)
-          const own = s.replica[i]
+          const local = s.replica[i]
           if (operation.f === 'write' && bug('write-without-query')) {
-            begin(s, i, 'record', operation, { count: own.count + 1, writer: i, value: operation.value })
-          } else begin(s, i, 'query', operation, own)
+            beginPhase(s, i, 'record', operation, { count: local.count + 1, writer: i, value: operation.value })
+          } else beginPhase(s, i, 'query', operation, local)
         },
       }),
       /** Enabled iff a message is in flight. */
@@ -150,12 +150,12 @@ export const abdRegister: Model = defineModel({
             .with({ kind: 'query' }, ({ phase }) => {
               if (isAwaited(s.client[from], phase)) s.net.send(to, from, { kind: 'newest', phase, version: s.replica[to] })
             })
-            .with({ kind: 'newest' }, ({ phase, version }) => answered(s, to, from, phase, version))
+            .with({ kind: 'newest' }, ({ phase, version }) => handleReply(s, to, from, phase, version))
             .with({ kind: 'record' }, ({ phase, version }) => {
               if (isNewer(version, s.replica[to])) s.replica[to] = version
               if (isAwaited(s.client[from], phase)) s.net.send(to, from, { kind: 'recorded', phase })
             })
-            .with({ kind: 'recorded' }, ({ phase }) => answered(s, to, from, phase, null))
+            .with({ kind: 'recorded' }, ({ phase }) => handleReply(s, to, from, phase, null))
             .exhaustive()
         },
       }),
@@ -170,7 +170,7 @@ export const abdRegister: Model = defineModel({
       c.replicas > 1 && {
         unavailable: on.sometimes(
           'a client on the side of a minority has to wait until the partition heals',
-          (s) => available(waiting(s), (i) => canHear(s.net, i, c.replicas)) !== true,
+          (s) => available(waitingClients(s), (i) => canMakeProgress(s.net, i, c.replicas)) !== true,
         ),
       }),
   }),
@@ -208,12 +208,12 @@ function program(client: number, c: { readonly writers: number; readonly reads: 
 }
 
 /** Returns the clients with an open operation. */
-function waiting({ client }: { readonly client: FamilyView<Process> }): number[] {
+function waitingClients({ client }: { readonly client: FamilyView<Process> }): number[] {
   return client.flatMap(({ isWaiting }, i) => (isWaiting ? [i] : []))
 }
 
 /** Whether a message can be delivered on the client's side of a partition. */
-function canHear(net: NetworkView<Message>, client: number, replicas: number): boolean {
+function canMakeProgress(net: NetworkView<Message>, client: number, replicas: number): boolean {
   const side = ids(replicas).filter((i) => net.connected(client, i))
   return side.some((to) => net.pending(to).some(({ from }) => side.includes(from)))
 }

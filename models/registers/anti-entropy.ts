@@ -20,14 +20,14 @@ interface Gossip<R, M> {
 }
 
 /** Returns the action in which replica i sends `payload` of its state to j. Enabled iff j is in `untold` and reachable. */
-export function gossip<R extends Gossiper, M>(replicas: number, held: (replica: R) => M): Gossip<R, M> {
+export function gossip<R extends Gossiper, M>(replicas: number, payload: (replica: R) => M): Gossip<R, M> {
   return {
     each: links(replicas),
     fair: 'weak',
     when: (s, [i, j]) => s.replica[i].untold.includes(j) && s.net.connected(i, j),
     then: (s, [i, j]) => {
       s.replica[i].untold = s.replica[i].untold.filter((other) => other !== j)
-      s.net.send(i, j, held(s.replica[i]))
+      s.net.send(i, j, payload(s.replica[i]))
     },
   }
 }

@@ -62,7 +62,7 @@ export const growOnlyCounter: Model = defineModel({
     in: { replica: perId({ counts: perId(), untold: 'ids' }), net: perId() },
   }),
   actions: (on, c, bug) => {
-    const merged = (mine: Counts, theirs: Counts): Counts =>
+    const mergeCounts = (mine: Counts, theirs: Counts): Counts =>
       mine.map((count, i) => (bug('merge-by-sum') ? count + (theirs[i] as number) : Math.max(count, theirs[i] as number)))
     return {
       /** Enabled iff the replica has increments left. It acknowledges at once, without coordination. */
@@ -82,7 +82,7 @@ export const growOnlyCounter: Model = defineModel({
       receive: on.receive('net', {
         fair: 'weak',
         then: (s, i, counts) => {
-          s.replica[i].counts = merged(s.replica[i].counts, counts)
+          s.replica[i].counts = mergeCounts(s.replica[i].counts, counts)
         },
       }),
     }
@@ -102,10 +102,10 @@ export const growOnlyCounter: Model = defineModel({
     ),
     durability: on.always('after all messages are sent and delivered, every acknowledged increment is counted', (s) => {
       if (!isQuiet(s)) return true
-      const shown = s.replica.map(({ counts }) => total(counts))
+      const totals = s.replica.map(({ counts }) => total(counts))
       const sum = s.replica.reduce((all, { acknowledged }) => all + acknowledged, 0)
       const increments = ids(sum).map((i) => ({ increment: i + 1 }))
-      return durable(increments, ({ increment }) => shown.every((count) => count >= increment))
+      return durable(increments, ({ increment }) => totals.every((count) => count >= increment))
     }),
     ...(c.partitions > 0 &&
       c.replicas > 1 && {

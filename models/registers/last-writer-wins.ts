@@ -106,8 +106,8 @@ export const lastWriterWinsRegister: Model = defineModel({
   properties: (on, c) => ({
     durability: on.always('after all messages are sent and delivered, no write has lost to one that it had replaced', (s) => {
       if (!isQuiet(s)) return true
-      const back = s.replica.find(({ version }) => s.replaced.has(version.value))
-      return back === undefined || `replicas hold ${back.version.value} again, which a later write had replaced`
+      const stale = s.replica.find(({ version }) => s.replaced.has(version.value))
+      return stale === undefined || `replicas hold ${stale.version.value} again, which a later write had replaced`
     }),
     convergence: on.always(
       'after all messages are sent and delivered, all replicas hold the same value',
@@ -143,6 +143,6 @@ export const lastWriterWinsRegister: Model = defineModel({
   ],
 })
 
-function wins(one: Version, other: Version, isTieKept: boolean): boolean {
-  return one.clock > other.clock || (one.clock === other.clock && !isTieKept && one.replica > other.replica)
+function wins(incoming: Version, other: Version, areTiesUnbroken: boolean): boolean {
+  return incoming.clock > other.clock || (incoming.clock === other.clock && !areTiesUnbroken && incoming.replica > other.replica)
 }

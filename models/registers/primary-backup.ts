@@ -72,7 +72,7 @@ export const primaryBackupRegister: Model = defineModel({
   },
   actions: (on, c, bug) => {
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
-    const places = ids(c.clients).flatMap((i) =>
+    const connections = ids(c.clients).flatMap((i) =>
       ids(c.replicas)
         .filter((r) => bug('roaming-clients') || r === i % c.replicas)
         .map((r): [Id, Id] => [i, r]),
@@ -83,7 +83,7 @@ export const primaryBackupRegister: Model = defineModel({
       s.strict.ok(i, value)
     }
     /** The primary applies a write and broadcasts it, which fixes its position in the total order. */
-    const order = (s: Draft, client: Id, at: Id, value: Content): void => {
+    const sequenceWrite = (s: Draft, client: Id, at: Id, value: Content): void => {
       s.replica[primary] = value
       s.net.broadcast(primary, { kind: 'apply', client, at, value })
       if (at === primary || bug('acknowledged-by-primary')) answer(s, client, null)
@@ -91,7 +91,7 @@ export const primaryBackupRegister: Model = defineModel({
     return {
       /** Enabled iff the client is idle and has operations left. Reads are answered at once. */
       ask: on.action({
-        each: places,
+        each: connections,
         by: 'client',
         over: (s, [i]) => next(s.client[i], [write(i), ...reads(c.reads)]),
         then: (s, [i, r], { f, value }) => {
@@ -99,14 +99,14 @@ export const primaryBackupRegister: Model = defineModel({
           s.strict.invoke(i, f, value)
           s.client[i].isWaiting = true
           if (f === 'read') answer(s, i, s.replica[r])
-          else if (r === primary) order(s, i, r, value)
+          else if (r === primary) sequenceWrite(s, i, r, value)
           else s.net.send(r, primary, { kind: 'forward', client: i, at: r, value })
         },
       }),
       /** Enabled iff a message is in flight. */
       receive: on.receive('net', {
         then: (s, to, { kind, client, at, value }) => {
-          if (kind === 'forward') return order(s, client, at, value)
+          if (kind === 'forward') return sequenceWrite(s, client, at, value)
           s.replica[to] = value
           if (to === at && !bug('acknowledged-by-primary')) answer(s, client, null)
         },

@@ -10,14 +10,14 @@ import { lastWriterWinsRegister } from './last-writer-wins.ts'
 import { primaryBackupRegister } from './primary-backup.ts'
 import { singleCopyRegister } from './single-copy.ts'
 
-interface Watched {
+interface MonitoredModel {
   readonly model: Model
   readonly spec: Spec
   /** The consistency level that each property checks, by property name. */
   readonly levels: Readonly<Record<string, LevelName>>
 }
 
-const watched: readonly Watched[] = [
+const monitoredModels: readonly MonitoredModel[] = [
   { model: singleCopyRegister, spec: register as Spec, levels: { linearizable: 'linearizable' } },
   { model: abdRegister, spec: register as Spec, levels: { linearizable: 'linearizable' } },
   { model: cachedRegister, spec: register as Spec, levels: { linearizable: 'linearizable' } },
@@ -28,12 +28,12 @@ const watched: readonly Watched[] = [
   },
 ]
 
-describe.each(watched.map((one) => ({ ...one, name: one.model.name })))('$name', ({ model, spec, levels }) => {
+describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))('$name', ({ model, spec, levels }) => {
   const bugs = Object.keys(model.bugs).filter((bug) => (model.bugs[bug]?.violates ?? '') in levels)
 
   it.each(bugs)('with the bug %s, every strategy finds a history that the oracle rejects', (bug) => {
     for (const strategy of ['bfs', 'dfs', 'random', 'pct'] as const) {
-      const { violations } = found(model, bug, strategy)
+      const { violations } = checkWithBug(model, bug, strategy)
       const property = violations[0]?.property ?? 'nothing'
       if (strategy === 'bfs') expect(property).toBe(model.bugs[bug]?.violates)
       const events = historyAlong(program(model, { bugs: [bug] }), violations[0]?.trace.steps ?? [], 'ops')
@@ -67,7 +67,7 @@ describe.each(watched.map((one) => ({ ...one, name: one.model.name })))('$name',
 describe.each([lastWriterWinsRegister, growOnlyCounter].map((model) => ({ model, name: model.name })))('$name', ({ model }) => {
   it.each(Object.keys(model.bugs))('with the bug %s, every strategy finds a trace that replays to the violation', (bug) => {
     for (const strategy of ['bfs', 'dfs', 'random', 'pct'] as const) {
-      const [violation] = found(model, bug, strategy).violations
+      const [violation] = checkWithBug(model, bug, strategy).violations
       expect(violation?.property, strategy).toBeDefined()
       if (strategy === 'bfs') expect(violation?.property).toBe(model.bugs[bug]?.violates)
       const run = simulation(program(model, { bugs: [bug] }))
@@ -141,7 +141,7 @@ describe('storing the full history in the state', () => {
   })
 })
 
-function found(model: Model, bug: string, strategy: Strategy): CheckResult {
+function checkWithBug(model: Model, bug: string, strategy: Strategy): CheckResult {
   return check(model, { bugs: [bug], strategy, walks: 20_000, maxDepth: 60, maxStates: 2_000_000 })
 }
 

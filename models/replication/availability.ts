@@ -2,7 +2,7 @@
 import { type FamilyView, type Id, ids } from '../../checker/index.ts'
 import { programs, type ReplicationClient } from './clients.ts'
 import { isBehind } from './failover.ts'
-import { has, held, type ReplicationServer } from './server.ts'
+import { hasEntry, storedEntries, type ReplicationServer } from './server.ts'
 import { acksNeeded } from './shipping.ts'
 import type { ReplicationConstants } from './state.ts'
 
@@ -22,6 +22,6 @@ export function canBeServed(s: View, client: Id, c: ReplicationConstants): boole
   const { waitsAt, home, token } = s.client[client]
   const up = s.server.filter(({ isUp }) => isUp)
   if (waitsAt !== null) return isBehind(s.server[waitsAt], s.server) || up.length - 1 >= acksNeeded(c)
-  if (token !== null) return up.some((server) => has(held(server), token.id))
+  if (token !== null) return up.some((server) => hasEntry(storedEntries(server), token.id))
   return home === null || s.server[home].isUp
 }

@@ -4,7 +4,7 @@
  */
 import type { Id } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { has, type ReplicationServer } from './server.ts'
+import { hasEntry, type ReplicationServer } from './server.ts'
 
 /**
  * The last transaction that a session read or wrote. Logs are prefixes of one another, so one position represents both the read set and the
@@ -49,12 +49,12 @@ export function next({ answers, waitsAt }: ReplicationClient, program: readonly 
 }
 
 /** Converts a client to the generic shape in parts/clients.ts. */
-export function waits({ answers, waitsAt }: ReplicationClient): { readonly answers: number; readonly isWaiting: boolean } {
+export function toRegisterClient({ answers, waitsAt }: ReplicationClient): { readonly answers: number; readonly isWaiting: boolean } {
   return { answers, isWaiting: waitsAt !== null }
 }
 
 /** Returns the client's unacknowledged write and the server that has it, or null. */
-export function awaited(
+export function pendingWrite(
   { answers, waitsAt }: ReplicationClient,
   program: readonly SessionOperation[],
 ): { readonly id: number; readonly at: Id } | null {
@@ -73,5 +73,5 @@ export function positionOf({ log }: ReplicationServer, id: number | null): Sessi
 export function satisfies({ log, epoch }: ReplicationServer, token: SessionToken | null, bug: ReplicationBugs): boolean {
   if (token === null) return true
   if (bug('token-dropped-on-failover') && epoch > token.epoch) return true
-  return bug('token-without-epoch') ? log.length >= token.count : has(log, token.id)
+  return bug('token-without-epoch') ? log.length >= token.count : hasEntry(log, token.id)
 }

@@ -4,7 +4,7 @@
  */
 import type { FamilyView, Id } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { currentPrimary, has, held, isMoreAdvanced, type ReplicationServer } from './server.ts'
+import { currentPrimary, hasEntry, storedEntries, isMoreAdvanced, type ReplicationServer } from './server.ts'
 
 /** Returns the replicas that may be promoted: those at least as advanced as `hears` live replicas, counting themselves. */
 export function candidates(servers: Pick<readonly ReplicationServer[], 'filter' | 'flatMap'>, hears: number, bug: ReplicationBugs): Id[] {
@@ -42,9 +42,9 @@ export function promote(server: ReplicationServer, epoch: number): void {
 export function follow(server: ReplicationServer, primary: ReplicationServer, bug: ReplicationBugs): void {
   const isTailKept = server.role === 'primary' && (bug('rejoin-without-truncating') || bug('positions-are-counts'))
   if (!isTailKept) {
-    const kept = held(primary)
-    server.log = server.log.filter(({ id }) => has(kept, id))
-    server.queue = server.queue.filter(({ id }) => has(kept, id))
+    const primaryEntries = storedEntries(primary)
+    server.log = server.log.filter(({ id }) => hasEntry(primaryEntries, id))
+    server.queue = server.queue.filter(({ id }) => hasEntry(primaryEntries, id))
   }
   if (server.role === 'primary') executeAll(server)
   server.role = 'replica'
@@ -53,8 +53,8 @@ export function follow(server: ReplicationServer, primary: ReplicationServer, bu
 }
 
 /** Returns the IDs of transactions that some server has and the promoted one lacks. */
-export function leftBehind(servers: FamilyView<ReplicationServer>, promoted: ReplicationServer): number[] {
-  return servers.flatMap((server) => held(server).flatMap(({ id }) => (has(held(promoted), id) ? [] : [id])))
+export function lostTransactions(servers: FamilyView<ReplicationServer>, promoted: ReplicationServer): number[] {
+  return servers.flatMap((server) => storedEntries(server).flatMap(({ id }) => (hasEntry(storedEntries(promoted), id) ? [] : [id])))
 }
 
 function executeAll({ log, queue }: ReplicationServer): void {

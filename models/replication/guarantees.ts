@@ -4,20 +4,20 @@ import type { FamilyView, Judgement } from '../../checker/index.ts'
 import { available, converged, durable } from '../../properties/in-models/convergence.ts'
 import { canBeServed, unserved } from './availability.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { currentPrimary, has, held, type ReplicationServer, shown, sourceOf } from './server.ts'
+import { currentPrimary, hasEntry, storedEntries, type ReplicationServer, visibleValue, sourceOf } from './server.ts'
 import { nextShipped } from './shipping.ts'
-import type { PromiseName, ReplicationConstants, ReplicationState } from './state.ts'
+import type { ReplicationGuarantee, ReplicationConstants, ReplicationState } from './state.ts'
 
 /** Returns whether this is one of the four session guarantees (Terry et al. 1994). */
-export function isSessionPromise(name: PromiseName): boolean {
+export function isSessionGuarantee(name: ReplicationGuarantee): boolean {
   return ['readYourWrites', 'monotonicReads', 'monotonicWrites', 'writesFollowReads'].includes(name)
 }
 
 /** Returns the description and the predicate of each guarantee. */
-export function promised(
+export function guaranteeChecks(
   c: ReplicationConstants,
   bug: ReplicationBugs,
-): Readonly<Record<PromiseName, readonly [sentence: string, check: (s: ReplicationState) => Judgement]>> {
+): Readonly<Record<ReplicationGuarantee, readonly [sentence: string, check: (s: ReplicationState) => Judgement]>> {
   return {
     linearizable: ['the client history is linearizable', (s) => s.history.linearizable],
     readYourWrites: ['a client never reads a value older than its own last write', (s) => s.sessions.readYourWrites],
@@ -27,8 +27,8 @@ export function promised(
     durable: [
       'the primary has every write that was acknowledged',
       (s) => {
-        const kept = held(currentPrimary(s.server))
-        return durable(s.acknowledged, (id) => has(kept, id))
+        const primaryEntries = storedEntries(currentPrimary(s.server))
+        return durable(s.acknowledged, (id) => hasEntry(primaryEntries, id))
       },
     ],
     onePrimary: [
@@ -41,15 +41,15 @@ export function promised(
     ],
     convergence: [
       'after all transactions are replicated and executed, all servers show the same value',
-      (s) => !isQuiet(s.server, bug) || converged(s.server.map(shown)),
+      (s) => !isQuiet(s.server, bug) || converged(s.server.map(visibleValue)),
     ],
     noDivergence: ['a replica has no transaction that its primary lacks', (s) => agreesWithPrimary(s.server)],
     noResurrection: [
       'writes lost in a failover never reappear on a later primary',
       (s) => {
         const primary = currentPrimary(s.server)
-        const back = s.lost.find((id) => has(held(primary), id))
-        return back === undefined || `the primary of epoch ${primary.epoch} has ${back}, which a failover had lost`
+        const resurrected = s.lost.find((id) => hasEntry(storedEntries(primary), id))
+        return resurrected === undefined || `the primary of epoch ${primary.epoch} has ${resurrected}, which a failover had lost`
       },
     ],
   }
@@ -67,7 +67,7 @@ export function isQuiet(servers: FamilyView<ReplicationServer>, bug: Replication
 function agreesWithPrimary(servers: FamilyView<ReplicationServer>): Judgement {
   for (const [i, server] of servers.entries()) {
     const source = sourceOf(server, servers)
-    const errant = source && held(server).find(({ id }) => !has(held(source), id))
+    const errant = source && storedEntries(server).find(({ id }) => !hasEntry(storedEntries(source), id))
     if (errant) return `replica ${i} has transaction ${errant.id}, which its primary lacks`
   }
   return true

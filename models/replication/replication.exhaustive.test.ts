@@ -6,21 +6,21 @@ import { programs, type ReplicationClient } from './clients.ts'
 import { candidates } from './failover.ts'
 import { instances } from './instances.ts'
 import { replication } from './replication.ts'
-import { held, newServer, type ReplicationServer, shown } from './server.ts'
+import { storedEntries, newServer, type ReplicationServer, visibleValue } from './server.ts'
 import { tables } from './tables.ts'
 
 type Constants = Readonly<Record<string, number | string>>
 
 describe('a write', () => {
   it('is acknowledged and visible at once with asynchronous replication', () => {
-    const run = story({ mode: 'async', clients: 'wr' })
+    const run = scenario({ mode: 'async', clients: 'wr' })
     run.act('write', [0, 0], 1)
     expect(run.client(0).answers).toBe(1)
     expect(run.shows()).toEqual([1, null, null])
   })
 
   it('is visible at once but acknowledged later with WAIT', () => {
-    const run = story({ mode: 'wait', acks: 2, clients: 'wr' })
+    const run = scenario({ mode: 'wait', acks: 2, clients: 'wr' })
     run.act('write', [0, 0], 1)
     expect(run.shows()).toEqual([1, null, null])
     run.act('ship', 1)
@@ -31,7 +31,7 @@ describe('a write', () => {
   })
 
   it('is invisible at a semi-synchronous primary until acknowledged, but may be visible at a replica', () => {
-    const run = story({ mode: 'semi-sync', reads: 'any-replica', clients: 'w rr' })
+    const run = scenario({ mode: 'semi-sync', reads: 'any-replica', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     run.act('ship', 1)
     run.act('execute', 1)
@@ -41,7 +41,7 @@ describe('a write', () => {
   })
 
   it('is acknowledged by a synchronous primary once all replicas have executed it, not when they have received it', () => {
-    const run = story({ mode: 'sync', reads: 'any-replica', clients: 'w rr' })
+    const run = scenario({ mode: 'sync', reads: 'any-replica', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     for (const replica of [1, 2]) run.act('ship', replica)
     expect(run.can('answer', [0, 0])).toBe(false)
@@ -50,7 +50,7 @@ describe('a write', () => {
   })
 
   it('is indeterminate if its primary is fenced before the acknowledgement', () => {
-    const run = story({ mode: 'semi-sync', clients: 'w rr' })
+    const run = scenario({ mode: 'semi-sync', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     run.act('fence', 0)
     expect(run.client(0)).toMatchObject({ answers: 1, waitsAt: null })
@@ -60,7 +60,7 @@ describe('a write', () => {
 
 describe('a session', () => {
   it('with a token waits for a replica that lags', () => {
-    const run = story({ mode: 'async', reads: 'session-token', failover: 'none', clients: 'wr' })
+    const run = scenario({ mode: 'async', reads: 'session-token', failover: 'none', clients: 'wr' })
     run.act('write', [0, 0], 1)
     expect([0, 1, 2].filter((server) => run.can('read', [server, 0]))).toEqual([0])
     run.act('ship', 1)
@@ -70,7 +70,7 @@ describe('a session', () => {
   })
 
   it('with a token for a write lost in a failover waits forever, without a deadlock being reported', () => {
-    const run = story({ mode: 'async', reads: 'session-token', clients: 'wr' })
+    const run = scenario({ mode: 'async', reads: 'session-token', clients: 'wr' })
     run.act('write', [0, 0], 1)
     run.act('fence', 0)
     run.act('promote', 1)
@@ -80,7 +80,7 @@ describe('a session', () => {
   })
 
   it('that is sticky reads at the server to which it has written', () => {
-    const run = story({ mode: 'async', reads: 'sticky', failover: 'none', clients: 'wr' })
+    const run = scenario({ mode: 'async', reads: 'sticky', failover: 'none', clients: 'wr' })
     run.act('write', [0, 0], 1)
     expect([0, 1, 2].filter((server) => run.can('read', [server, 0]))).toEqual([0])
   })
@@ -88,7 +88,7 @@ describe('a session', () => {
 
 describe('a failover', () => {
   it('without fencing leaves the old primary running until it follows the new one and truncates its log', () => {
-    const run = story({ mode: 'async', failover: 'unfenced', clients: 'w w' })
+    const run = scenario({ mode: 'async', failover: 'unfenced', clients: 'w w' })
     run.act('write', [0, 0], 1)
     run.act('promote', 1)
     run.act('write', [1, 1], 2)
@@ -100,7 +100,7 @@ describe('a failover', () => {
   })
 
   it('promotes the most advanced replica, which executes its relay log', () => {
-    const run = story({ mode: 'semi-sync', reads: 'any-replica', clients: 'w rr' })
+    const run = scenario({ mode: 'semi-sync', reads: 'any-replica', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     run.act('ship', 2)
     run.act('fence', 0)
@@ -110,7 +110,7 @@ describe('a failover', () => {
   })
 
   it('lets a replica that has missed it acknowledge writes of the old primary', () => {
-    const run = story({ mode: 'semi-sync', failover: 'unfenced', clients: 'w w' })
+    const run = scenario({ mode: 'semi-sync', failover: 'unfenced', clients: 'w w' })
     run.act('promote', 1)
     run.act('write', [0, 0], 1)
     run.act('ship', 2)
@@ -282,17 +282,17 @@ it('numbers the writes of all programs', () => {
 
 /** A replica may be promoted iff it is in a set of replicas that are up, large enough, none of which is more advanced. */
 function candidatesByDefinition(servers: readonly ReplicationServer[], hears: number): number[] {
-  const place = ({ log }: ReplicationServer): number => (log.at(-1)?.epoch ?? -1) * 10 + log.length
+  const rank = ({ log }: ReplicationServer): number => (log.at(-1)?.epoch ?? -1) * 10 + log.length
   const up = [...servers.keys()].filter((i) => servers[i]?.role === 'replica' && servers[i]?.isUp)
   const sets = Array.from({ length: 2 ** up.length }, (_, mask) => up.filter((_, bit) => (mask >> bit) & 1))
   const heard = sets.filter(({ length }) => length >= hears)
   const isBest = (i: number, set: readonly number[]) =>
-    set.every((j) => place(servers[j] as ReplicationServer) <= place(servers[i] as ReplicationServer))
+    set.every((j) => rank(servers[j] as ReplicationServer) <= rank(servers[i] as ReplicationServer))
   return up.filter((i) => heard.some((set) => set.includes(i) && isBest(i, set)))
 }
 
 /** Returns a driver that runs the model step by step. If an action has several choices, it takes the first. */
-function story(constants: Constants) {
+function scenario(constants: Constants) {
   const model = simulation(program(replication, { constants }))
   let [now = []] = model.initialStates()
   const slot = <T>(name: string): T => model.record(now)[name] as T
@@ -310,7 +310,7 @@ function story(constants: Constants) {
     enabled: () => model.transitions(now).map(({ action, args }) => ({ action, args })),
     findings: () => model.judge(now).filter(({ kind }) => kind !== 'sometimes'),
     client: (i: Id): ReplicationClient => slot(`client[${i}]`),
-    shows: () => servers().map(shown),
-    logs: () => servers().map((server) => held(server).map(({ id }) => id)),
+    shows: () => servers().map(visibleValue),
+    logs: () => servers().map((server) => storedEntries(server).map(({ id }) => id)),
   }
 }

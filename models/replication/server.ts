@@ -37,16 +37,16 @@ export function newServer(id: Id): ReplicationServer {
 }
 
 /** Returns the value that a read at this server returns. */
-export function shown({ log }: ReplicationServer): Content {
+export function visibleValue({ log }: ReplicationServer): Content {
   return log.at(-1)?.value ?? null
 }
 
 /** Returns all transactions on the server's disk, in order. */
-export function held({ log, queue }: ReplicationServer): readonly ReplicationEntry[] {
+export function storedEntries({ log, queue }: ReplicationServer): readonly ReplicationEntry[] {
   return [...log, ...queue]
 }
 
-export function has(entries: readonly ReplicationEntry[], id: number): boolean {
+export function hasEntry(entries: readonly ReplicationEntry[], id: number): boolean {
   return entries.some((entry) => entry.id === id)
 }
 
@@ -58,12 +58,12 @@ export function sourceOf({ role, epoch }: ReplicationServer, servers: Servers): 
 
 /** Returns the primary with the highest epoch. */
 export function currentPrimary(servers: Servers): ReplicationServer {
-  return servers.filter(({ role }) => role === 'primary').reduce((one, other) => (other.epoch > one.epoch ? other : one))
+  return servers.filter(({ role }) => role === 'primary').reduce((server, other) => (other.epoch > server.epoch ? other : server))
 }
 
 /** Returns whether `server` is ahead of `other`: its last transaction has a later epoch, or the same epoch and a higher position. */
-export function isMoreAdvanced(one: ReplicationServer, other: ReplicationServer): boolean {
-  const [mine, its] = [held(one), held(other)]
+export function isMoreAdvanced(server: ReplicationServer, other: ReplicationServer): boolean {
+  const [mine, its] = [storedEntries(server), storedEntries(other)]
   const [newest, itsNewest] = [mine.at(-1)?.epoch ?? -1, its.at(-1)?.epoch ?? -1]
   return newest > itsNewest || (newest === itsNewest && mine.length > its.length)
 }

@@ -1,9 +1,9 @@
 /** The client-facing operations of a server: accepting writes, acknowledging them and serving reads. */
 import { type Id, ids } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { awaited, newClient, positionOf, programs, type SessionOperation, satisfies } from './clients.ts'
-import { isSessionPromise } from './guarantees.ts'
-import { currentPrimary, shown } from './server.ts'
+import { pendingWrite, newClient, positionOf, programs, type SessionOperation, satisfies } from './clients.ts'
+import { isSessionGuarantee } from './guarantees.ts'
+import { currentPrimary, visibleValue } from './server.ts'
 import { isReplicated } from './shipping.ts'
 import type { ReplicationConstants, ReplicationDraft, ReplicationState } from './state.ts'
 
@@ -23,16 +23,16 @@ export interface Serving {
   disconnect(s: ReplicationDraft, at: Id): void
 }
 
-export function serving(c: ReplicationConstants, bug: ReplicationBugs): Serving {
+export function createServing(c: ReplicationConstants, bug: ReplicationBugs): Serving {
   const all = programs(c.clients)
   const operationsOf = (client: Id): readonly SessionOperation[] => all[client] ?? []
   const isAnsweredAtOnce = c.mode === 'async' || bug('acknowledged-before-replicated')
   const isShownAtOnce = c.mode === 'wait' || isAnsweredAtOnce
-  const tells = c.promise === 'linearizable' ? 'history' : isSessionPromise(c.promise) ? 'sessions' : null
+  const monitorSlot = c.promise === 'linearizable' ? 'history' : isSessionGuarantee(c.promise) ? 'sessions' : null
 
   /** Completes the client's operation, which wrote or read transaction `id` at server `at`. */
-  const end = (s: ReplicationDraft, client: Id, at: Id, id: number | null, value: number | null): void => {
-    if (tells) s[tells].ok(client, value)
+  const complete = (s: ReplicationDraft, client: Id, at: Id, id: number | null, value: number | null): void => {
+    if (monitorSlot) s[monitorSlot].ok(client, value)
     const { answers, token } = s.client[client]
     const isDone = answers + 1 === operationsOf(client).length
     s.client[client] = {
@@ -47,7 +47,7 @@ export function serving(c: ReplicationConstants, bug: ReplicationBugs): Serving 
     if (c.promise === 'durable') s.acknowledged = [...s.acknowledged, id].sort()
     const isAlone = s.server.every((other, j) => j === at || other.role === 'replica' || !other.isUp)
     if (c.promise === 'onePrimary' && !isAlone) s.sides = [...new Set([...s.sides, at])].sort()
-    end(s, client, at, id, null)
+    complete(s, client, at, id, null)
   }
 
   return {
@@ -57,7 +57,7 @@ export function serving(c: ReplicationConstants, bug: ReplicationBugs): Serving 
     },
 
     write: (s, client, at, { id }) => {
-      if (tells) s[tells].invoke(client, 'write', id)
+      if (monitorSlot) s[monitorSlot].invoke(client, 'write', id)
       const { log, queue, epoch } = s.server[at]
       ;(isShownAtOnce ? log : queue).push({ id, value: id, epoch })
       if (c.promise === 'noResurrection' && epoch < currentPrimary(s.server).epoch) s.lost = [...s.lost, id].sort()
@@ -66,14 +66,14 @@ export function serving(c: ReplicationConstants, bug: ReplicationBugs): Serving 
     },
 
     mayAnswer: (s, client) => {
-      const write = awaited(s.client[client], operationsOf(client))
+      const write = pendingWrite(s.client[client], operationsOf(client))
       if (write === null) return false
       if (bug('semi-sync-timeout')) return true
       return isReplicated(s.server[write.at], write.id, s.server, c)
     },
 
     answer: (s, client) => {
-      const write = awaited(s.client[client], operationsOf(client))
+      const write = pendingWrite(s.client[client], operationsOf(client))
       if (write === null) return
       const { log, queue } = s.server[write.at]
       log.push(...queue.splice(0, queue.findIndex(({ id }) => id === write.id) + 1))
@@ -90,14 +90,14 @@ export function serving(c: ReplicationConstants, bug: ReplicationBugs): Serving 
     },
 
     read: (s, client, at) => {
-      if (tells) s[tells].invoke(client, 'read')
-      end(s, client, at, s.server[at].log.at(-1)?.id ?? null, shown(s.server[at]))
+      if (monitorSlot) s[monitorSlot].invoke(client, 'read')
+      complete(s, client, at, s.server[at].log.at(-1)?.id ?? null, visibleValue(s.server[at]))
     },
 
     disconnect: (s, at) => {
       for (const client of ids(all.length)) {
         if (s.client[client].waitsAt !== at) continue
-        if (tells) s[tells].info(client)
+        if (monitorSlot) s[monitorSlot].info(client)
         s.client[client] = { ...newClient, answers: operationsOf(client).length }
       }
     },

@@ -4,7 +4,7 @@
  */
 import type { FamilyView } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { has, held, type ReplicationEntry, type ReplicationServer, sourceOf } from './server.ts'
+import { hasEntry, storedEntries, type ReplicationEntry, type ReplicationServer, sourceOf } from './server.ts'
 import type { ReplicationConstants } from './state.ts'
 
 /** Returns the first transaction of its primary that a replica lacks, if both are up (MySQL: GTID auto-positioning). */
@@ -15,9 +15,9 @@ export function nextShipped(
 ): ReplicationEntry | undefined {
   const source = sourceOf(server, servers)
   if (source === undefined || !source.isUp || !server.isUp) return undefined
-  const own = held(server)
-  if (bug('positions-are-counts')) return held(source)[own.length]
-  return held(source).find(({ id }) => !has(own, id))
+  const stored = storedEntries(server)
+  if (bug('positions-are-counts')) return storedEntries(source)[stored.length]
+  return storedEntries(source).find(({ id }) => !hasEntry(stored, id))
 }
 
 /**
@@ -47,7 +47,7 @@ export function isReplicated(
   c: ReplicationConstants,
 ): boolean {
   const followers = servers.filter(({ role, epoch }) => role === 'replica' && epoch === primary.epoch)
-  return followers.filter((replica) => has(c.mode === 'sync' ? replica.log : held(replica), id)).length >= acksNeeded(c)
+  return followers.filter((replica) => hasEntry(c.mode === 'sync' ? replica.log : storedEntries(replica), id)).length >= acksNeeded(c)
 }
 
 /** A replica executes a transaction that it has received. */

@@ -64,7 +64,7 @@ export const loadBalancer: Model = defineModel({
         const up = ids(c.servers).filter((j) => bug('no-health-checks') || s.server[j].isUp)
         // The server that the client's address maps to, or the next live one.
         const mapped = bug('mapped-by-live-servers') ? up[i % up.length] : (up.find((j) => j >= i % c.servers) ?? up[0])
-        const load = (j: Id): number => s.asked.count((one) => one === j)
+        const load = (j: Id): number => s.asked.count((target) => target === j)
         const chosen = {
           'round-robin': () => up[s.turn % up.length],
           'least-connections': () => up.reduce((a, b) => (load(b) < load(a) ? b : a)),

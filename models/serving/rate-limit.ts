@@ -36,7 +36,7 @@ export const rateLimit: Model = defineModel({
   }),
   actions: (on, c, bug) => {
     const counterOf = (node: Id): Id => (c.counts === 'own' ? node : 0)
-    const counts = (at: number, now: number): boolean =>
+    const isInWindow = (at: number, now: number): boolean =>
       c.algorithm === 'fixed-window' ? Math.floor(at / window) === Math.floor(now / window) : at > now - window
     return {
       request: on.action({
@@ -73,7 +73,7 @@ export const rateLimit: Model = defineModel({
           s.now += 1
           s.passed = s.passed.filter((at) => at > s.now - window)
           for (const i of ids(s.counted.length)) {
-            s.counted[i] = s.counted[i].filter((at) => counts(at, s.now))
+            s.counted[i] = s.counted[i].filter((at) => isInWindow(at, s.now))
             s.tokens[i] = Math.min(c.limit, s.tokens[i] + c.limit / window)
           }
         },

@@ -28,7 +28,7 @@ interface Servers {
   readonly cut: Id | null
 }
 
-export const all: readonly Id[] = ids(3)
+export const serverIds: readonly Id[] = ids(3)
 
 /** Returns whether a server has a change, synced or not. */
 export function has({ held }: StoreServer, { client, keys }: StoreChange): boolean {
@@ -36,40 +36,40 @@ export function has({ held }: StoreServer, { client, keys }: StoreChange): boole
 }
 
 /** Returns the live servers on the same side of the partition as `i`, including `i`. */
-export function reached({ server, cut }: Servers, i: Id): Id[] {
-  return all.filter((j) => server[j].isUp && (i === j || (cut !== i && cut !== j)))
+export function reachableServers({ server, cut }: Servers, i: Id): Id[] {
+  return serverIds.filter((j) => server[j].isUp && (i === j || (cut !== i && cut !== j)))
 }
 
 export function takesWrites({ failover }: Settings, s: Servers, i: Id): boolean {
   const { isUp, leads } = s.server[i]
-  return isUp && (failover === 'peers' || (leads && (failover !== 'fenced' || reached(s, i).length >= 2)))
+  return isUp && (failover === 'peers' || (leads && (failover !== 'fenced' || reachableServers(s, i).length >= 2)))
 }
 
 /** Returns whether enough servers reachable from `i` satisfy `isThere` to acknowledge a write. */
-export function isEnough({ replication, standIns }: Settings, s: Servers, i: Id, isThere: (server: StoreServer) => boolean): boolean {
-  const there = reached(s, i)
-  const having = there.filter((j) => s.server[j].epoch === s.server[i].epoch && isThere(s.server[j])).length
-  const needed = { async: 1, both: 2, sync: there.length }[replication]
-  return having + (standIns ? all.length - there.length : 0) >= needed
+export function hasWriteQuorum({ replication, standIns }: Settings, s: Servers, i: Id, isThere: (server: StoreServer) => boolean): boolean {
+  const reachable = reachableServers(s, i)
+  const having = reachable.filter((j) => s.server[j].epoch === s.server[i].epoch && isThere(s.server[j])).length
+  const needed = { async: 1, both: 2, sync: reachable.length }[replication]
+  return having + (standIns ? serverIds.length - reachable.length : 0) >= needed
 }
 
 /** Returns the sets of servers from which a read can be served now. A read merges the data of one set. */
-export function readers(c: Settings, s: Servers): Id[][] {
-  if (c.reads === 'any') return all.filter((i) => s.server[i].isUp).map((i) => [i])
+export function readSets(c: Settings, s: Servers): Id[][] {
+  if (c.reads === 'any') return serverIds.filter((i) => s.server[i].isUp).map((i) => [i])
   if (c.reads === 'quorum') {
-    const both = pairs(3).filter(([i, j]) => s.server[i].isUp && reached(s, i).includes(j))
+    const both = pairs(3).filter(([i, j]) => s.server[i].isUp && reachableServers(s, i).includes(j))
     return c.standIns && s.cut !== null ? [...both, [s.cut]] : both
   }
   // A fenced leader serves reads only when all its changes are replicated, so that its successor has them too.
-  const isKnown = (i: Id): boolean => isEnough(c, s, i, (server) => s.server[i].held.every((one) => has(server, one)))
-  return all.filter((i) => takesWrites(c, s, i) && (c.failover !== 'fenced' || isKnown(i))).map((i) => [i])
+  const isFullyReplicated = (i: Id): boolean => hasWriteQuorum(c, s, i, (server) => s.server[i].held.every((change) => has(server, change)))
+  return serverIds.filter((i) => takesWrites(c, s, i) && (c.failover !== 'fenced' || isFullyReplicated(i))).map((i) => [i])
 }
 
 /** Returns whether a write that starts at server `i` now can be acknowledged. */
 export function canWrite(c: Settings, s: Servers, i: Id | null): boolean {
-  return i !== null && takesWrites(c, s, i) && isEnough(c, s, i, () => true)
+  return i !== null && takesWrites(c, s, i) && hasWriteQuorum(c, s, i, () => true)
 }
 
 export function canRead(c: Settings, s: Servers, i: Id | null): boolean {
-  return readers(c, s).some((from) => from.some((j) => i === j))
+  return readSets(c, s).some((from) => from.some((j) => i === j))
 }

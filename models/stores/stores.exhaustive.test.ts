@@ -3,8 +3,8 @@ import { check, type Model } from '../../checker/index.ts'
 import { stores } from './stores.ts'
 
 /** Counts the settings by CAP class during a partition: C if linearizable, A if every server still serves, and '' if neither. */
-function placesInCap(model: Model): Record<string, number> {
-  const places: Record<string, number> = {}
+function countCapClasses(model: Model): Record<string, number> {
+  const counts: Record<string, number> = {}
   const holds = (constants: object, property: string): boolean =>
     check(model, { constants: { ...constants, fault: 'cut' }, properties: [property] }).verdict === 'holds'
   for (const replication of ['async', 'both', 'sync'])
@@ -14,12 +14,12 @@ function placesInCap(model: Model): Record<string, number> {
           const setting = { replication, failover, reads, standIns }
           const isConsistent = holds({ ...setting, clients: 'w r r' }, 'linearizable')
           const isAvailable = holds({ ...setting, clients: 'w' }, 'available')
-          const place = `${isConsistent ? 'C' : ''}${isAvailable ? 'A' : ''}`
-          places[place] = (places[place] ?? 0) + 1
+          const capClass = `${isConsistent ? 'C' : ''}${isAvailable ? 'A' : ''}`
+          counts[capClass] = (counts[capClass] ?? 0) + 1
         }
-  return places
+  return counts
 }
 
 it('no setting is both consistent and available during a partition (the CAP theorem)', () => {
-  expect(placesInCap(stores)).toEqual({ '': 67, C: 10, A: 13 })
+  expect(countCapClasses(stores)).toEqual({ '': 67, C: 10, A: 13 })
 })

@@ -4,7 +4,7 @@ import type { Settings } from './settings.ts'
 import { tables } from './tables.ts'
 
 /** Predicts the labels of a row, in column order. */
-function words({ control, storage, replication, scope, failover, reads, standIns }: Settings): string[] {
+function predictLabels({ control, storage, replication, scope, failover, reads, standIns }: Settings): string[] {
   const isReplaced = failover !== 'none' && failover !== 'peers'
   const isCopied = replication !== 'async'
   const isFenced = failover === 'fenced'
@@ -24,6 +24,6 @@ function words({ control, storage, replication, scope, failover, reads, standIns
 }
 
 it.each(Object.entries(tables))('the expected labels of the table %s follow from the settings', (_, { rows, expect: expected }) => {
-  const reckoned = Object.entries(rows).map(([name, { constants }]) => [name, words(constants as unknown as Settings)])
-  expect(Object.fromEntries(reckoned)).toEqual(expected)
+  const predicted = Object.entries(rows).map(([name, { constants }]) => [name, predictLabels(constants as unknown as Settings)])
+  expect(Object.fromEntries(predicted)).toEqual(expected)
 })

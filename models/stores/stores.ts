@@ -12,7 +12,7 @@ import { register } from '../../properties/specs/register.ts'
 import { crash, restart } from '../parts/failures.ts'
 import { links } from '../parts/links.ts'
 import { bugs, instances } from './bugs.ts'
-import { all, canRead, canWrite, has, isEnough, reached, readers, type StoreChange, type StoreServer, takesWrites } from './servers.ts'
+import { serverIds, canRead, canWrite, has, hasWriteQuorum, reachableServers, readSets, type StoreChange, type StoreServer, takesWrites } from './servers.ts'
 import { settings } from './settings.ts'
 import { tables } from './tables.ts'
 
@@ -65,12 +65,12 @@ export const stores: Model = defineModel({
   }),
   roles: (c) => ({ server: 3, client: c.clients.split(' ').length }),
   actions: (on, c, bug) => {
-    const does = c.clients.split(' ')
-    const who = (letters: string): Id[] => ids(does.length).filter((i) => letters.includes(does[i] ?? ''))
-    const anywhere = (letters: string): [Id, Id][] => who(letters).flatMap((i) => all.map((j): [Id, Id] => [i, j]))
-    const isJudged = c.clients.includes('r')
+    const workloads = c.clients.split(' ')
+    const clientsDoing = (letters: string): Id[] => ids(workloads.length).filter((i) => letters.includes(workloads[i] ?? ''))
+    const clientServerPairs = (letters: string): [Id, Id][] => clientsDoing(letters).flatMap((i) => serverIds.map((j): [Id, Id] => [i, j]))
+    const recordsHistory = c.clients.includes('r')
     /** Whether both records can be written atomically. */
-    const isOne = c.scope === 'all' || (c.scope === 'group' && !c.isApart)
+    const isAtomicPair = c.scope === 'all' || (c.scope === 'group' && !c.isApart)
     const isReplaced = c.failover !== 'none' && c.failover !== 'peers'
     const isSynced = c.storage === 'synced'
 
@@ -102,17 +102,17 @@ export const stores: Model = defineModel({
 
     return {
       write: on.action({
-        each: anywhere('wt'),
+        each: clientServerPairs('wt'),
         by: 'client',
         when: (s, [i, j]) => s.client[i].parts === 0 && takesWrites(c, s, j),
         then: (s, [i, j]) => {
-          if (isJudged) s.ops.invoke(i, 'write', i + 1)
-          change(s, i, j, does[i] === 't' && isOne ? 'xy' : 'x')
+          if (recordsHistory) s.ops.invoke(i, 'write', i + 1)
+          change(s, i, j, workloads[i] === 't' && isAtomicPair ? 'xy' : 'x')
         },
       }),
-      ...(!isOne && {
+      ...(!isAtomicPair && {
         writeSecond: on.action({
-          each: who('t'),
+          each: clientsDoing('t'),
           by: 'client',
           when: (s, i) => s.client[i].parts === 1 && s.client[i].at !== null && takesWrites(c, s, s.client[i].at),
           then: (s, i) => change(s, i, s.client[i].at as Id, 'y'),
@@ -120,7 +120,7 @@ export const stores: Model = defineModel({
       }),
       /** The read of a read-modify-write. Locks admit one such client per server, and serial execution writes in the same step. */
       beginUpdate: on.action({
-        each: anywhere('u'),
+        each: clientServerPairs('u'),
         by: 'client',
         when: (s, [i, j]) => {
           const isLocked = c.control === 'locks' && s.client.some(({ at, parts }) => at === j && parts === 0)
@@ -134,7 +134,7 @@ export const stores: Model = defineModel({
       }),
       /** The write of a read-modify-write. MVCC rejects it if the record has changed since the read. */
       update: on.action({
-        each: who('u'),
+        each: clientsDoing('u'),
         by: 'client',
         when: (s, i) => s.client[i].at !== null && s.client[i].parts === 0 && takesWrites(c, s, s.client[i].at),
         then: (s, i) => {
@@ -145,28 +145,28 @@ export const stores: Model = defineModel({
         },
       }),
       acknowledge: on.action({
-        each: who('wtu'),
+        each: clientsDoing('wtu'),
         by: 'client',
         when: (s, i) => {
           const { at, parts } = s.client[i]
-          if (at === null || parts < (does[i] === 't' && !isOne ? 2 : 1)) return false
+          if (at === null || parts < (workloads[i] === 't' && !isAtomicPair ? 2 : 1)) return false
           const isThere = ({ held }: StoreServer): boolean => held.filter(({ client }) => client === i + 1).length === parts
           const isServing = bug('answered-before-arbitration') ? s.server[at].isUp : takesWrites(c, s, at)
-          return isServing && isThere(s.server[at]) && isEnough(c, s, at, isThere)
+          return isServing && isThere(s.server[at]) && hasWriteQuorum(c, s, at, isThere)
         },
         then: (s, i) => {
           s.client[i] = { ...s.client[i], isDone: true, at: null }
-          if (isJudged) s.ops.ok(i)
+          if (recordsHistory) s.ops.ok(i)
         },
       }),
       read: on.action({
-        each: who('rs'),
+        each: clientsDoing('rs'),
         by: 'client',
-        over: (s, i) => (s.client[i].isDone ? [] : readers(c, s)),
+        over: (s, i) => (s.client[i].isDone ? [] : readSets(c, s)),
         then: (s, i, from) => {
           const seen = inOrder(from.flatMap((j) => s.server[j].held))
           s.client[i] = { ...idle, isDone: true }
-          if (does[i] === 's') s.isTorn = newest(seen, 'x') !== newest(seen, 'y')
+          if (workloads[i] === 's') s.isTorn = newest(seen, 'x') !== newest(seen, 'y')
           else {
             s.ops.invoke(i, 'read')
             s.ops.ok(i, newest(seen, 'x'))
@@ -179,7 +179,7 @@ export const stores: Model = defineModel({
         by: 'server',
         when: (s, [i, j]) => {
           const [to, from] = [s.server[i], s.server[j]]
-          if (!to.isUp || !reached(s, i).includes(j) || !(from.leads || c.failover === 'peers')) return false
+          if (!to.isUp || !reachableServers(s, i).includes(j) || !(from.leads || c.failover === 'peers')) return false
           return from.epoch > to.epoch || (from.epoch === to.epoch && from.held.some((one) => !has(to, one)))
         },
         then: (s, [i, j]) => {
@@ -191,7 +191,7 @@ export const stores: Model = defineModel({
       ...(c.storage === 'flushed' &&
         (c.fault === 'crash' || c.fault === 'outage') && {
           flush: on.action({
-            each: all,
+            each: serverIds,
             by: 'server',
             when: (s, i) => s.server[i].isUp && s.server[i].held.some((one) => !one.isSynced),
             then: (s, i) => {
@@ -201,17 +201,17 @@ export const stores: Model = defineModel({
         }),
       ...(isReplaced && {
         elect: on.action({
-          each: all,
+          each: serverIds,
           by: 'server',
           when: (s, i) => {
-            const voters = reached(s, i)
+            const voters = reachableServers(s, i)
             if (!s.server[i].isUp || voters.some((j) => s.server[j].leads) || (voters.length < 2 && c.failover !== 'alone')) return false
             return bug('any-replica-elected') || voters.every((j) => progress(s.server[j]) <= progress(s.server[i]))
           },
           then: (s, i) => {
             const epoch = Math.max(...s.server.map((server) => server.epoch)) + 1
             // Voters stop following the old leader.
-            for (const j of bug('voters-follow-both') ? [i] : reached(s, i)) follow(s, j, i, epoch)
+            for (const j of bug('voters-follow-both') ? [i] : reachableServers(s, i)) follow(s, j, i, epoch)
           },
         }),
       }),
@@ -224,13 +224,13 @@ export const stores: Model = defineModel({
           when: mayFail,
           then: (s) => {
             s.crashes = 0
-            for (const i of all) fail(s.server[i])
+            for (const i of serverIds) fail(s.server[i])
           },
         }),
       }),
       ...(c.fault === 'cut' && {
         cutOff: on.action({
-          each: all,
+          each: serverIds,
           by: 'server',
           when: (s) => s.crashes > 0,
           then: (s, i) => {
@@ -251,13 +251,13 @@ export const stores: Model = defineModel({
     ...(c.clients === 'w' && {
       durable: on.always('no acknowledged write is lost', (s) => {
         const latest = Math.max(...s.server.map(({ leads, epoch }) => (leads ? epoch : -1)))
-        const asked = s.server.filter(({ leads, epoch }) => c.failover === 'peers' || (leads && epoch === latest))
-        const isKept = asked.length === 0 || asked.some(({ held }) => held.length > 0)
-        return !s.client[0].isDone || isKept || 'acknowledged write 1 is lost'
+        const authoritative = s.server.filter(({ leads, epoch }) => c.failover === 'peers' || (leads && epoch === latest))
+        const isPreserved = authoritative.length === 0 || authoritative.some(({ held }) => held.length > 0)
+        return !s.client[0].isDone || isPreserved || 'acknowledged write 1 is lost'
       }),
       ...(c.fault === 'cut' && {
         available: on.always('every server takes writes and answers reads, even if it is cut off', (s) => {
-          const silent = all.find((i) => !canWrite(c, s, i) || !canRead(c, s, i))
+          const silent = serverIds.find((i) => !canWrite(c, s, i) || !canRead(c, s, i))
           return s.cut === null || silent === undefined || `server ${silent} cannot serve while ${s.cut} is cut off`
         }),
         minorityWrites: on.sometimes('a server that is cut off can acknowledge a write', (s) => canWrite(c, s, s.cut)),
@@ -270,8 +270,8 @@ export const stores: Model = defineModel({
         const [one, other] = [s.client[0], s.client[1 as Id]]
         if (!one.isDone || !other.isDone || one.parts + other.parts < 2 || one.read === 2 || other.read === 1) return true
         // MVCC retains concurrent versions as siblings.
-        const isKept = [1, 2].every((client) => s.server.some(({ held }) => held.some((change) => change.client === client)))
-        return (c.control === 'mvcc' && isKept) || `the updates of both clients have changed ${one.read}`
+        const isPreserved = [1, 2].every((client) => s.server.some(({ held }) => held.some((change) => change.client === client)))
+        return (c.control === 'mvcc' && isPreserved) || `the updates of both clients have changed ${one.read}`
       }),
     }),
     ...(c.clients === 't s' && {

@@ -46,8 +46,8 @@ export const meanings: Readonly<Record<string, string>> = {
  * @param systems for each system, its space-separated settings in the order of `settings`, and the expected labels
  */
 function table(about: string, source: string, systems: Readonly<Record<string, readonly [settings: string, words: string]>>): Table {
-  const rows = Object.entries(systems).map(([name, [given, words]]): [string, TableRow] => {
-    const values = given.split(' ').map((value) => value === 'stand-ins' || value)
+  const rows = Object.entries(systems).map(([name, [settingsText, words]]): [string, TableRow] => {
+    const values = settingsText.split(' ').map((value) => value === 'stand-ins' || value)
     const constants = Object.fromEntries(Object.keys(settings).map((setting, at) => [setting, values[at] ?? false]))
     return [name, [constants, ...words.split(' ')]]
   })

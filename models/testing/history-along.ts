@@ -20,9 +20,9 @@ export function historyAlong(program: Program, steps: readonly Pick<TraceStep, '
   for (const { effects } of transitions) {
     for (const effect of effects) {
       if (effect.slot !== at || effect.kind === 'write') continue
-      const [process, ...given] = effect.argument as readonly [number, ...Json[]]
+      const [process, ...args] = effect.argument as readonly [number, ...Json[]]
       const type = effect.operation as HistoryEvent['type']
-      const [f, value] = type === 'invoke' ? [given[0] as string, given[1] ?? null] : [open.get(process) ?? '', given[0] ?? null]
+      const [f, value] = type === 'invoke' ? [args[0] as string, args[1] ?? null] : [open.get(process) ?? '', args[0] ?? null]
       open.set(process, f)
       const name = names.get(process) ?? process
       events.push({ index: events.length, process: name, type, f, value: value as Value })

@@ -47,20 +47,20 @@ function counter(constants: Constants): Model {
 }
 
 describe('smallerConstants', () => {
-  const told = (constants: Constants): string[] =>
+  const findSmaller = (constants: Constants): string[] =>
     smallerConstants(counter(constants), 'no-stop').found.map(({ constant, value }) => `${constant}=${value}`)
 
   it('finds nothing if every single change hides the bug', () => {
-    expect(told({ top: 2, most: 3 })).toEqual([])
+    expect(findSmaller({ top: 2, most: 3 })).toEqual([])
   })
 
   it('finds every lower number that reproduces the bug', () => {
-    expect(told({ top: 4, most: 5 })).toEqual(['top=3', 'top=2'])
-    expect(told({ top: 2, most: 5 })).toEqual(['most=4', 'most=3'])
+    expect(findSmaller({ top: 4, most: 5 })).toEqual(['top=3', 'top=2'])
+    expect(findSmaller({ top: 2, most: 5 })).toEqual(['most=4', 'most=3'])
   })
 
   it('reports an irrelevant number only if the bug declares it', () => {
-    expect(told({ top: 2, most: 3, unused: 2 })).toEqual(['unused=1', 'unused=0'])
+    expect(findSmaller({ top: 2, most: 3, unused: 2 })).toEqual(['unused=1', 'unused=0'])
   })
 
   it('skips a lower value that enlarges the state space', () => {
@@ -72,7 +72,7 @@ describe('smallerConstants', () => {
   })
 
   it('flips a flag only if that removes states', () => {
-    expect(told({ top: 2, most: 3, hasRest: true })).toEqual(['hasRest=false'])
+    expect(findSmaller({ top: 2, most: 3, hasRest: true })).toEqual(['hasRest=false'])
   })
 
   it('reports a change as undecided when the search reaches a limit', () => {

@@ -14,20 +14,20 @@ import { type CheckOptions, type CheckResult, check, isUserError, type Model, pr
 type Constants = Readonly<Record<string, number | boolean | string>>
 
 /** A new value for one constant. */
-export interface Change {
+export interface ConstantChange {
   readonly constant: string
   readonly value: number | boolean | string
 }
 
-export interface Smaller {
+export interface MinimalityReport {
   /** Number of states of the correct model at the bug's constants. */
   readonly distinct: number
   /** The changes that make the instance smaller. */
-  readonly tried: readonly Change[]
+  readonly tried: readonly ConstantChange[]
   /** The tried changes at which the bug still violates its property. */
-  readonly found: readonly Change[]
+  readonly found: readonly ConstantChange[]
   /** The tried changes at which the search was inconclusive. */
-  readonly undecided: readonly Change[]
+  readonly undecided: readonly ConstantChange[]
 }
 
 /** Names of the constants that select a client workload. */
@@ -37,42 +37,42 @@ const workloads: ReadonlySet<string> = new Set(['clients'])
  * Tries every smaller variant of a bug's constants. Throws if the model does not hold at those constants without the bug.
  * @param limits applied to each search for the bug
  */
-export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOptions, 'maxStates' | 'timeMs'> = {}): Smaller {
+export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOptions, 'maxStates' | 'timeMs'> = {}): MinimalityReport {
   const { constants } = program(model, { bugs: [bug] })
   const { violates = '', constants: named = {} } = model.bugs[bug] ?? { about: '' }
-  const now = check(model, { constants, checkPurity: false })
-  if (now.verdict !== 'holds') throw new Error(`${model.name} without the bug ${bug} does not hold at the constants that the bug brings`)
-  const tried: Change[] = []
-  const found: Change[] = []
-  const undecided: Change[] = []
+  const baseline = check(model, { constants, checkPurity: false })
+  if (baseline.verdict !== 'holds') throw new Error(`${model.name} without the bug ${bug} does not hold at the constants that the bug brings`)
+  const tried: ConstantChange[] = []
+  const found: ConstantChange[] = []
+  const undecided: ConstantChange[] = []
   for (const change of changes(model, constants)) {
-    const there = { ...constants, [change.constant]: change.value }
-    const corrected = checkIfAccepted(model, { constants: there, maxStates: now.distinct + 1, checkPurity: false })
-    if (corrected?.verdict !== 'holds' || !isSmaller(change, corrected, now, Object.hasOwn(named, change.constant))) continue
+    const changed = { ...constants, [change.constant]: change.value }
+    const corrected = checkIfAccepted(model, { constants: changed, maxStates: baseline.distinct + 1, checkPurity: false })
+    if (corrected?.verdict !== 'holds' || !isSmaller(change, corrected, baseline, Object.hasOwn(named, change.constant))) continue
     tried.push(change)
-    const isAsked = corrected.properties[violates] !== undefined
-    const { verdict } = isAsked
-      ? check(model, { constants: there, bugs: [bug], properties: [violates], checkPurity: false, ...limits })
+    const hasProperty = corrected.properties[violates] !== undefined
+    const { verdict } = hasProperty
+      ? check(model, { constants: changed, bugs: [bug], properties: [violates], checkPurity: false, ...limits })
       : { verdict: 'holds' }
     if (verdict === 'violated') found.push(change)
     if (verdict === 'inconclusive') undecided.push(change)
   }
-  return { distinct: now.distinct, tried, found, undecided }
+  return { distinct: baseline.distinct, tried, found, undecided }
 }
 
 /** Returns the declared number of states of the correct model at a bug's constants. Throws if no instance declares it. */
 export function correctedStates(model: Model, bug: string): number {
   const { constants } = program(model, { bugs: [bug] })
   const instance = model.instances.find(
-    ({ constants: own = {}, bugs = [], expect }) =>
-      bugs.length === 0 && expect === 'holds' && isEqual(program(model, { constants: own }).constants, constants),
+    ({ constants: instanceConstants = {}, bugs = [], expect }) =>
+      bugs.length === 0 && expect === 'holds' && isEqual(program(model, { constants: instanceConstants }).constants, constants),
   )
   if (instance?.distinct === undefined)
     throw new Error(`${model.name} has no instance without the bug ${bug} at the constants that it brings`)
   return instance.distinct
 }
 
-function changes(model: Model, constants: Constants): Change[] {
+function changes(model: Model, constants: Constants): ConstantChange[] {
   return Object.entries(constants).flatMap(([constant, value]) => {
     const decl = model.constants[constant]
     const { min = 0, oneOf = [] } = typeof decl === 'object' ? (decl as { readonly min?: number; readonly oneOf?: readonly string[] }) : {}
@@ -86,10 +86,10 @@ function changes(model: Model, constants: Constants): Change[] {
   })
 }
 
-function isSmaller({ value }: Change, there: CheckResult, now: CheckResult, isNamed: boolean): boolean {
-  if (typeof value !== 'number') return there.distinct < now.distinct
-  const makesNoDifference = isEqual([there.distinct, there.generated], [now.distinct, now.generated])
-  return there.distinct <= now.distinct && (isNamed || !makesNoDifference)
+function isSmaller({ value }: ConstantChange, changed: CheckResult, baseline: CheckResult, isNamed: boolean): boolean {
+  if (typeof value !== 'number') return changed.distinct < baseline.distinct
+  const makesNoDifference = isEqual([changed.distinct, changed.generated], [baseline.distinct, baseline.generated])
+  return changed.distinct <= baseline.distinct && (isNamed || !makesNoDifference)
 }
 
 /** Checks the model, or returns `null` if it rejects the constants. */

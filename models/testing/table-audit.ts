@@ -3,7 +3,7 @@
  * take "holds" to cover every workload of the model, unless a heading or the column's `scope` says otherwise.
  */
 import { check, type Model, program, type Variant } from '../../checker/index.ts'
-import { otherValues } from '../../checker/language/constants.ts'
+import { sampleValues } from '../../checker/language/constants.ts'
 import { planTable } from '../../checker/table-plan.ts'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { seeded } from '../../core/random.ts'
@@ -131,7 +131,7 @@ function isViolated(model: Model, { property, constants, bugs }: Attempt): boole
 function combine(model: Model, ranges: Ranges): Constants[] {
   return Object.entries(ranges).reduce<Constants[]>(
     (combinations, [name, range]) => {
-      const values = range === 'all' ? otherValues(lookUp(model.constants, name, 'constants')) : range
+      const values = range === 'all' ? sampleValues(lookUp(model.constants, name, 'constants')) : range
       return combinations.flatMap((combination) => values.map((value) => ({ ...combination, [name]: value })))
     },
     [{}],

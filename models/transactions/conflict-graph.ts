@@ -5,7 +5,7 @@
  * Source: Adya, Weak consistency, PhD thesis, MIT 1999, chapter 3; Bernstein, Hadzilacos & Goodman 1987, chapters 2 and 5.
  */
 import { type Id, ids } from '../../checker/index.ts'
-import { type Database, has, type Key, newerThan, newest, rows, transaction } from './database.ts'
+import { type Database, hasStatus, type Key, newerThan, newest, rows, transaction } from './database.ts'
 import { reachable } from './reachable.ts'
 import { isWrite, type Statement } from './workloads.ts'
 
@@ -19,14 +19,14 @@ type Edge = readonly [before: Id, after: Id]
 
 /** Returns whether `t` is on no cycle in the graph of the executed and requested steps of all running and committed transactions. */
 export function isSerializableFor(db: Database, requests: readonly StepRequest[], t: Id): boolean {
-  const all = ids(db.transactions.length).filter((other) => has(db, other, 'running') || has(db, other, 'committed'))
+  const all = ids(db.transactions.length).filter((other) => hasStatus(db, other, 'running') || hasStatus(db, other, 'committed'))
   return !isInCycle(edges(db, all, requests), t)
 }
 
 /** Returns whether the given committed transactions are serializable. */
-export function areSerializable(db: Database, some: readonly Id[]): boolean {
-  const all = edges(db, some, [])
-  return !some.some((t) => isInCycle(all, t))
+export function areSerializable(db: Database, subset: readonly Id[]): boolean {
+  const all = edges(db, subset, [])
+  return !subset.some((t) => isInCycle(all, t))
 }
 
 function isInCycle(all: readonly Edge[], t: Id): boolean {
@@ -50,13 +50,13 @@ function edges(db: Database, among: readonly Id[], requests: readonly StepReques
     const versions = db.versions[key]
     return versions.flatMap((first, i) => [...versions.slice(i + 1), ...later(key)].map((second): Edge => [first, second]))
   })
-  const asked = requests.flatMap(({ t, step }): Edge[] =>
+  const requested = requests.flatMap(({ t, step }): Edge[] =>
     readBy(step).flatMap((key): Edge[] => {
       const version = newest(db, key)
       return version === null ? [] : [[version, t]]
     }),
   )
-  return [...reads, ...writes, ...asked].filter(([a, b]) => a !== b && among.includes(a) && among.includes(b))
+  return [...reads, ...writes, ...requested].filter(([a, b]) => a !== b && among.includes(a) && among.includes(b))
 }
 
 const keys: readonly Key[] = ['x', 'y', ...rows]

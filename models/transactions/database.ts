@@ -72,16 +72,16 @@ export function transaction(db: Database, t: Id): RunningTransaction {
   return db.transactions[t] as RunningTransaction
 }
 
-export function changed(db: Database, t: Id, changes: Partial<RunningTransaction>): Database {
+export function updateTransaction(db: Database, t: Id, changes: Partial<RunningTransaction>): Database {
   return { ...db, transactions: db.transactions.map((one, id) => (id === t ? { ...one, ...changes } : one)) }
 }
 
-export function has(db: Database, t: Id, status: RunningTransaction['status']): boolean {
+export function hasStatus(db: Database, t: Id, status: RunningTransaction['status']): boolean {
   return transaction(db, t).status === status
 }
 
 /** Makes `t` the youngest transaction. Ages are renumbered without gaps, so restarts do not make them grow. */
-export function aged(db: Database, t: Id): Database {
+export function assignAge(db: Database, t: Id): Database {
   const others = db.transactions.map(({ age }, id) => (id === t ? 0 : age)).filter((age) => age > 0)
   const ages = others.sort((a, b) => a - b)
   const transactions = db.transactions.map((one, id) => {
@@ -102,7 +102,7 @@ export function newest(db: Database, key: Key): Version {
 
 /** Returns the newest committed version of a key. */
 export function newestCommitted(db: Database, key: Key): Version {
-  return db.versions[key].findLast((writer) => has(db, writer, 'committed')) ?? null
+  return db.versions[key].findLast((writer) => hasStatus(db, writer, 'committed')) ?? null
 }
 
 /** Returns the versions of a key that are newer than `version`. */
@@ -112,16 +112,16 @@ export function newerThan(db: Database, key: Key, version: Version): readonly Id
 
 /** Returns the running transactions other than `t` that have installed a version of the key. */
 export function uncommittedWriters(db: Database, t: Id, key: Key): readonly Id[] {
-  return db.versions[key].filter((writer) => writer !== t && has(db, writer, 'running'))
+  return db.versions[key].filter((writer) => writer !== t && hasStatus(db, writer, 'running'))
 }
 
 /** Installs the version of `t` as the newest, replacing its earlier version of the key, if any. */
-export function installed(db: Database, t: Id, key: Key): Database {
+export function installVersion(db: Database, t: Id, key: Key): Database {
   return { ...db, versions: { ...db.versions, [key]: [...db.versions[key].filter((writer) => writer !== t), t] } }
 }
 
 /** Adds a lock without checking for conflicts. A write lock replaces the transaction's read lock on the same key. */
-export function locked(db: Database, lock: Lock): Database {
+export function acquireLock(db: Database, lock: Lock): Database {
   const isMine = ({ by, on }: Lock): boolean => by === lock.by && on === lock.on
   if (db.locks.some((held) => isMine(held) && (held.mode === lock.mode || held.mode === 'write'))) return db
   const text = ({ by, on, mode }: Lock): string => `${by} ${on} ${mode}`
@@ -130,31 +130,31 @@ export function locked(db: Database, lock: Lock): Database {
 }
 
 /** Removes the locks that satisfy `isReleased`. */
-export function unlocked(db: Database, isReleased: (lock: Lock) => boolean): Database {
+export function releaseLocks(db: Database, isReleased: (lock: Lock) => boolean): Database {
   return { ...db, locks: db.locks.filter((lock) => !isReleased(lock)) }
 }
 
 /** Returns the other transactions with a conflicting lock: on the same key, or on the predicate and a row, where either is a write lock. */
-export function holders(db: Database, { by, on, mode }: Lock): readonly Id[] {
+export function conflictingHolders(db: Database, { by, on, mode }: Lock): readonly Id[] {
   const conflicting = db.locks.filter((held) => held.by !== by && overlap(held.on, on) && (held.mode === 'write' || mode === 'write'))
   return [...new Set(conflicting.map((held) => held.by))]
 }
 
-export function committed(db: Database, t: Id): Database {
-  return changed(
-    unlocked(db, ({ by }) => by === t),
+export function commitTransaction(db: Database, t: Id): Database {
+  return updateTransaction(
+    releaseLocks(db, ({ by }) => by === t),
     t,
     { status: 'committed' },
   )
 }
 
 /** Aborts `t`, discarding its versions, locks, reads and writes. */
-export function aborted(db: Database, t: Id): Database {
-  const kept = (key: Key): readonly Id[] => db.versions[key].filter((writer) => writer !== t)
-  const versions = { x: kept('x'), y: kept('y'), p: kept('p'), q: kept('q') }
+export function abortTransaction(db: Database, t: Id): Database {
+  const remaining = (key: Key): readonly Id[] => db.versions[key].filter((writer) => writer !== t)
+  const versions = { x: remaining('x'), y: remaining('y'), p: remaining('p'), q: remaining('q') }
   const { done } = transaction(db, t)
-  return changed(
-    unlocked({ ...db, versions }, ({ by }) => by === t),
+  return updateTransaction(
+    releaseLocks({ ...db, versions }, ({ by }) => by === t),
     t,
     { ...ready, status: 'aborted', done },
   )

@@ -12,35 +12,35 @@
  */
 import { everyOf, type Id, ids, type Judgement } from '../../checker/index.ts'
 import { areSerializable } from './conflict-graph.ts'
-import { type Database, has, type Key, newerThan, rows, type TransactionRead, transaction } from './database.ts'
+import { type Database, hasStatus, type Key, newerThan, rows, type TransactionRead, transaction } from './database.ts'
 
 type Phenomenon = (db: Database) => Judgement
 
 /** P0: w1[x] ... w2[x] ... (c1 or a1). */
 export const dirtyWrite: Phenomenon = (db) =>
   everyOf(['x', 'y', ...rows] as const, (key) => {
-    const [first, second] = db.versions[key].filter((writer) => has(db, writer, 'running'))
+    const [first, second] = db.versions[key].filter((writer) => hasStatus(db, writer, 'running'))
     return second === undefined || `${second} overwrites an uncommitted write of ${first} to ${key}`
   })
 
 /** P1: w1[x] ... r2[x] ... (c1 or a1). */
 export const dirtyRead: Phenomenon = (db) =>
-  none(db, (t, { key, version }) =>
-    version !== null && version !== t && has(db, version, 'running') ? `${t} reads an uncommitted write of ${version} to ${key}` : true,
+  checkEveryRead(db, (t, { key, version }) =>
+    version !== null && version !== t && hasStatus(db, version, 'running') ? `${t} reads an uncommitted write of ${version} to ${key}` : true,
   )
 
 /** OTV: w1[x] w1[y] c1 ... w2[x] ... r3[x] ... r3[y] ... w2[y] (c2 and c3 occur), where r3 sees x of the second, and y of the first. */
 export const observedVanishes: Phenomenon = (db) =>
-  none(db, (t, { key, version }, before) => {
-    if (version === null || version === t || !has(db, t, 'committed')) return true
-    const newer = newerThan(db, key, version).filter((writer) => has(db, writer, 'committed'))
+  checkEveryRead(db, (t, { key, version }, before) => {
+    if (version === null || version === t || !hasStatus(db, t, 'committed')) return true
+    const newer = newerThan(db, key, version).filter((writer) => hasStatus(db, writer, 'committed'))
     const gone = before.find((read) => read.key !== key && read.version !== null && newer.includes(read.version))
     return gone === undefined || `${t} sees ${gone.key} as ${gone.version} left it, and then ${key} as ${version} did before that`
   })
 
 /** P2, as A2: r1[x] ... w2[x] ... r1[x]. */
 export const fuzzyRead: Phenomenon = (db) =>
-  none(db, (t, { key, version, way }, before) => {
+  checkEveryRead(db, (t, { key, version, way }, before) => {
     if (way === 'predicate') return true
     const first = before.find((read) => read.key === key && read.way !== 'predicate')
     return first === undefined || first.version === version || version === t || `${t} reads ${key} again, and sees another version`
@@ -48,35 +48,35 @@ export const fuzzyRead: Phenomenon = (db) =>
 
 /** P3, as A3: r1[P] ... w2[y in P] ... r1[P]. */
 export const phantomRead: Phenomenon = (db) =>
-  none(db, (t, { key, version, way }, before) => {
+  checkEveryRead(db, (t, { key, version, way }, before) => {
     if (way !== 'predicate') return true
     const first = before.find((read) => read.way === 'predicate' && read.key === key)
     return first === undefined || first.version === version || version === t || `${t} reads the rows again, and ${key} is new`
   })
 
 /** P3, as in section 4.2: r1[P] ... r2[P] ... w1[y in P] ... w2[z in P] ... (c1 and c2 occur). */
-export const predicateSkew: Phenomenon = (db) => skew(db, 'predicate')
+export const predicateSkew: Phenomenon = (db) => detectSkew(db, 'predicate')
 
 /** P4: r1[x] ... w2[x] ... w1[x] ... c1. */
-export const lostUpdate: Phenomenon = (db) => updateLost(db, ['item', 'cursor'])
+export const lostUpdate: Phenomenon = (db) => detectLostUpdate(db, ['item', 'cursor'])
 
 /** P4C: rc1[x] ... w2[x] ... w1[x] ... c1. */
-export const cursorLostUpdate: Phenomenon = (db) => updateLost(db, ['cursor'])
+export const cursorLostUpdate: Phenomenon = (db) => detectLostUpdate(db, ['cursor'])
 
 /** A5A: r1[x] ... w2[x] ... w2[y] ... c2 ... r1[y] ... (c1 or a1). */
 export const readSkew: Phenomenon = (db) =>
-  none(db, (t, { key, version }, before) => {
-    if (version === null || version === t || !has(db, version, 'committed')) return true
+  checkEveryRead(db, (t, { key, version }, before) => {
+    if (version === null || version === t || !hasStatus(db, version, 'committed')) return true
     const old = before.find((read) => read.key !== key && newerThan(db, read.key, read.version).includes(version))
     return old === undefined || `${t} sees ${key} as ${version} left it, and ${old.key} as it was before`
   })
 
 /** A5B: r1[x] ... r2[y] ... w1[y] ... w2[x] ... (c1 and c2 occur). */
-export const writeSkew: Phenomenon = (db) => skew(db, 'item')
+export const writeSkew: Phenomenon = (db) => detectSkew(db, 'item')
 
 /** Long fork: two transactions see the writes of two others in opposite orders. */
 export const longFork: Phenomenon = (db) => {
-  const done = ids(db.transactions.length).filter((t) => has(db, t, 'committed'))
+  const done = ids(db.transactions.length).filter((t) => hasStatus(db, t, 'committed'))
   /** Returns whether `t` saw a write of `first` and missed one of `second`. */
   const order = (t: Id, first: Id, second: Id): boolean => {
     const { reads } = transaction(db, t)
@@ -95,28 +95,28 @@ export const longFork: Phenomenon = (db) => {
 
 /** The read-only anomaly: the update transactions are serializable, but not together with the read-only ones. */
 export const readOnlyAnomaly: Phenomenon = (db) => {
-  const done = ids(db.transactions.length).filter((t) => has(db, t, 'committed'))
+  const done = ids(db.transactions.length).filter((t) => hasStatus(db, t, 'committed'))
   const writers = done.filter((t) => transaction(db, t).writes.length > 0)
   return (
     !areSerializable(db, writers) || areSerializable(db, done) || 'without the read-only transactions, the committed ones are serializable'
   )
 }
 
-function updateLost(db: Database, ways: readonly TransactionRead['way'][]): Judgement {
-  return none(db, (t, { key, version, way }) => {
-    if (!ways.includes(way) || !has(db, t, 'committed') || !transaction(db, t).writes.includes(key)) return true
+function detectLostUpdate(db: Database, ways: readonly TransactionRead['way'][]): Judgement {
+  return checkEveryRead(db, (t, { key, version, way }) => {
+    if (!ways.includes(way) || !hasStatus(db, t, 'committed') || !transaction(db, t).writes.includes(key)) return true
     const newer = newerThan(db, key, version)
-    const lost = newer.slice(0, Math.max(0, newer.indexOf(t))).find((writer) => has(db, writer, 'committed'))
+    const lost = newer.slice(0, Math.max(0, newer.indexOf(t))).find((writer) => hasStatus(db, writer, 'committed'))
     return lost === undefined || `${t} overwrites the write of ${lost} to ${key} without having read it`
   })
 }
 
 /** Detects two committed transactions that each read a key which the other overwrote, where the keys differ. */
-function skew(db: Database, what: 'item' | 'predicate'): Judgement {
-  const done = ids(db.transactions.length).filter((t) => has(db, t, 'committed'))
+function detectSkew(db: Database, readKind: 'item' | 'predicate'): Judgement {
+  const done = ids(db.transactions.length).filter((t) => hasStatus(db, t, 'committed'))
   const overtaken = (t: Id, by: Id): readonly Key[] =>
     transaction(db, t)
-      .reads.filter(({ way, key, version }) => (way === 'predicate') === (what === 'predicate') && newerThan(db, key, version).includes(by))
+      .reads.filter(({ way, key, version }) => (way === 'predicate') === (readKind === 'predicate') && newerThan(db, key, version).includes(by))
       .map(({ key }) => key)
   for (const [one, other] of distinctPairs(done)) {
     for (const x of overtaken(one, other)) {
@@ -128,7 +128,7 @@ function skew(db: Database, what: 'item' | 'predicate'): Judgement {
 }
 
 /** Applies `check` to every read, together with the earlier reads of the same transaction. */
-function none(db: Database, check: (t: Id, read: TransactionRead, before: readonly TransactionRead[]) => Judgement): Judgement {
+function checkEveryRead(db: Database, check: (t: Id, read: TransactionRead, before: readonly TransactionRead[]) => Judgement): Judgement {
   return everyOf(ids(db.transactions.length), (t) => {
     const { reads } = transaction(db, t)
     return everyOf(reads, (read, i) => check(t, read, reads.slice(0, i)))

@@ -1,6 +1,6 @@
 /** Table 4 of the paper, its extension to the other controls, and the costs of each control. */
 import type { Column, Table, Variant } from '../../checker/index.ts'
-import { type ControlName, promises } from './controls/controls.ts'
+import { type ControlName, guaranteedLevels } from './controls/controls.ts'
 import { type WorkloadTextName, workloadNames, workloads } from './workloads.ts'
 
 const possible = { holds: 'not possible', violated: 'possible', differs: 'sometimes possible' }
@@ -32,7 +32,7 @@ const phenomena: Readonly<Record<string, Column>> = {
   'A5B write skew': phenomenon('A5B', 'write-skew', 'write-skew-by-cursor'),
 }
 
-const [no, yes, some] = ['not possible', 'possible', 'sometimes possible']
+const [no, yes, sometimes] = ['not possible', 'possible', 'sometimes possible']
 
 // biome-ignore format: one row a line
 const berenson: Table = {
@@ -50,9 +50,9 @@ const berenson: Table = {
   expect: {
     'READ UNCOMMITTED, degree 1': [no, yes, yes, yes, yes, yes, yes, yes],
     'READ COMMITTED, degree 2': [no, no, yes, yes, yes, yes, yes, yes],
-    'Cursor stability': [no, no, no, some, some, yes, yes, some],
+    'Cursor stability': [no, no, no, sometimes, sometimes, yes, yes, sometimes],
     'REPEATABLE READ': [no, no, no, no, no, yes, no, no],
-    Snapshot: [no, no, no, no, no, some, no, yes],
+    Snapshot: [no, no, no, no, no, sometimes, no, yes],
     'ANSI SQL SERIALIZABLE, degree 3': [no, no, no, no, no, no, no, no],
   },
 }
@@ -76,15 +76,15 @@ const others: Table = {
     'no control': [yes, yes, yes, yes, yes, yes, yes, yes],
     'short write locks, degree 0': [yes, yes, yes, yes, yes, yes, yes, yes],
     'versions by statement': [no, no, yes, yes, yes, yes, yes, yes],
-    'snapshots, first updater wins': [no, no, no, no, no, some, no, yes],
+    'snapshots, first updater wins': [no, no, no, no, no, sometimes, no, yes],
     'serializable snapshots': [no, no, no, no, no, no, no, no],
     'timestamp ordering': [no, no, no, no, no, no, no, no],
-    'optimistic validation': [no, no, no, no, yes, some, yes, no],
+    'optimistic validation': [no, no, no, no, yes, sometimes, yes, no],
   },
 }
 
-const isSo = { holds: 'yes', violated: 'no' }
-const happens = { holds: 'no', violated: 'yes', differs: 'sometimes' }
+const yesIfHolds = { holds: 'yes', violated: 'no' }
+const yesIfViolated = { holds: 'no', violated: 'yes', differs: 'sometimes' }
 
 // biome-ignore format: one row a line
 const costs: Table = {
@@ -110,17 +110,17 @@ const costs: Table = {
     'optimistic validation': control('optimistic-validation'),
   },
   columns: {
-    serializable: { property: 'isolated', variants: on({ judge: 'serializable' }, ['chain']), words: isSo },
-    'lost increments': { property: 'P4', scope: 'with increments that are one statement each', variants: on({ judge: 'phenomena' }, ['counter']), words: happens },
-    'read-only anomaly': { property: 'readOnlyAnomaly', scope: itemReads, variants: on({ judge: 'phenomena' }, ['read-only-anomaly']), words: happens },
-    'long fork': { property: 'longFork', variants: on({ judge: 'phenomena' }, ['long-fork']), words: happens },
-    deadlock: { property: 'noWaitCircle', variants: on({ judge: 'costs' }, ['crossing-updates']), words: happens },
-    'reader waits for writer': { property: 'readersDoNotWait', variants: on({ judge: 'costs' }, ['read-skew']), words: happens },
-    'writer waits for reader': { property: 'writersDoNotWaitForReaders', variants: on({ judge: 'costs' }, ['fuzzy-read', 'fuzzy-read-by-cursor']), words: happens },
+    serializable: { property: 'isolated', variants: on({ judge: 'serializable' }, ['chain']), words: yesIfHolds },
+    'lost increments': { property: 'P4', scope: 'with increments that are one statement each', variants: on({ judge: 'phenomena' }, ['counter']), words: yesIfViolated },
+    'read-only anomaly': { property: 'readOnlyAnomaly', scope: itemReads, variants: on({ judge: 'phenomena' }, ['read-only-anomaly']), words: yesIfViolated },
+    'long fork': { property: 'longFork', variants: on({ judge: 'phenomena' }, ['long-fork']), words: yesIfViolated },
+    deadlock: { property: 'noWaitCircle', variants: on({ judge: 'costs' }, ['crossing-updates']), words: yesIfViolated },
+    'reader waits for writer': { property: 'readersDoNotWait', variants: on({ judge: 'costs' }, ['read-skew']), words: yesIfViolated },
+    'writer waits for reader': { property: 'writersDoNotWaitForReaders', variants: on({ judge: 'costs' }, ['fuzzy-read', 'fuzzy-read-by-cursor']), words: yesIfViolated },
     'aborts in vain': {
       property: 'noWastedAborts',
       variants: on({ judge: 'costs' }, ['dirty-write', 'crossing-updates', 'read-only-anomaly']),
-      words: happens,
+      words: yesIfViolated,
     },
   },
   expect: {
@@ -191,15 +191,15 @@ const retries: Table = {
   },
 }
 
-const kept = { holds: 'kept', violated: 'broken', differs: 'broken by some' }
+const guaranteeWords = { holds: 'kept', violated: 'broken', differs: 'broken by some' }
 const large: readonly WorkloadTextName[] = workloadNames.filter((name) => workloads[name].length > 2)
-const rowsOfPromises = Object.entries(costs.rows).filter(([, { constants }]) => promises[constants?.['control'] as ControlName] !== null)
+const rowsWithLevel = Object.entries(costs.rows).filter(([, { constants }]) => guaranteedLevels[constants?.['control'] as ControlName] !== null)
 
-const promised: Table = {
+const levelsTable: Table = {
   about: 'Whether each control provides its level: serializable, snapshot isolation or read committed, each in real time',
   source: 'the source of each control',
   isSlow: true,
-  rows: Object.fromEntries(rowsOfPromises),
+  rows: Object.fromEntries(rowsWithLevel),
   columns: {
     'two transactions': {
       property: 'isolated',
@@ -207,11 +207,11 @@ const promised: Table = {
         {},
         workloadNames.filter((name) => !large.includes(name)),
       ),
-      words: kept,
+      words: guaranteeWords,
     },
-    'three or four transactions': { property: 'isolated', variants: on({}, large), words: kept },
+    'three or four transactions': { property: 'isolated', variants: on({}, large), words: guaranteeWords },
   },
-  expect: Object.fromEntries(rowsOfPromises.map(([name]) => [name, ['kept', 'kept']])),
+  expect: Object.fromEntries(rowsWithLevel.map(([name]) => [name, ['kept', 'kept']])),
 }
 
-export const tables: Readonly<Record<string, Table>> = { berenson, others, costs, retries, promises: promised }
+export const tables: Readonly<Record<string, Table>> = { berenson, others, costs, retries, promises: levelsTable }

@@ -5,11 +5,11 @@ import { referenceExplore } from '../../checker/testing/reference.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { areSerializable } from './conflict-graph.ts'
 import { type DeadlockPolicy, deadlockPolicies } from './controls/conflicts.ts'
-import { type ControlName, controlNames, controlOf, promises } from './controls/controls.ts'
-import { changed, type Database, type Key, type RunningTransaction, ready, rows, unwritten, type Version } from './database.ts'
-import { deadlocked, nextStep, type TransactionSystem, taken, timedOut, waiting, withoutVictims } from './steps.ts'
+import { type ControlName, controlNames, controlOf, guaranteedLevels } from './controls/controls.ts'
+import { updateTransaction, type Database, type Key, type RunningTransaction, ready, rows, unwritten, type Version } from './database.ts'
+import { findDeadlocked, nextStep, type TransactionSystem, executeStep, applyTimeout, blockedTransactions, abortVictims } from './steps.ts'
 import { transactions } from './transactions.ts'
-import { type Statement, type TransactionProgram, torn, workloadNames, workloads } from './workloads.ts'
+import { type Statement, type TransactionProgram, splitUpdates, workloadNames, workloads } from './workloads.ts'
 
 const numRuns = effort(60)
 const parameters = { numRuns, ...(process.env['FUZZ_SEED'] === undefined ? {} : { seed: Number(process.env['FUZZ_SEED']) }) }
@@ -34,11 +34,11 @@ const programs = fc
 const small = workloadNames.filter((name) => workloads[name].length < 4)
 
 describe('the committed transactions', () => {
-  const serializable = controlNames.filter((name) => promises[name] === 'strict-serializable')
+  const serializable = controlNames.filter((name) => guaranteedLevels[name] === 'strict-serializable')
 
   it.each(serializable)('under %s are equivalent to a serial order in every workload', (control) => {
     for (const workload of workloadNames) {
-      for (const db of endings(control, workloads[workload]))
+      for (const db of terminalDatabases(control, workloads[workload]))
         expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
     }
   })
@@ -47,7 +47,7 @@ describe('the committed transactions', () => {
     'under two-phase locking with %s are equivalent to a serial order',
     (policy) => {
       for (const workload of small) {
-        const all = endings('two-phase-locking', workloads[workload], policy)
+        const all = terminalDatabases('two-phase-locking', workloads[workload], policy)
         expect(all.length).toBeGreaterThan(0)
         for (const db of all) expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
       }
@@ -56,7 +56,7 @@ describe('the committed transactions', () => {
 
   it.each(controlNames)('under %s have an acyclic graph iff brute force finds a serial order', (control) => {
     for (const workload of small) {
-      for (const db of endings(control, workloads[workload])) {
+      for (const db of terminalDatabases(control, workloads[workload])) {
         const done = ids(db.transactions.length).filter((t) => db.transactions[t]?.status === 'committed')
         if (done.some((t) => readsAborted(db, t))) continue
         expect(areSerializable(db, done), `${workload}: ${text(db)}`).toBe(serialOrder(db, workloads[workload]) !== null)
@@ -69,7 +69,7 @@ describe('the committed transactions', () => {
       control === 'two-phase-locking' ? deadlockPolicies.filter((policy) => policy !== 'undetected') : (['detection'] as const)
     fc.assert(
       fc.property(fc.array(programs, { minLength: 2, maxLength: 2 }), fc.constantFrom(...policies), (workload, policy) => {
-        for (const db of endings(control, workload, policy)) {
+        for (const db of terminalDatabases(control, workload, policy)) {
           expect(db.transactions.map(({ status }) => status)).not.toContain('running')
           expect(serialOrder(db, workload), text(db)).not.toBe(null)
         }
@@ -83,7 +83,7 @@ describe('the committed transactions', () => {
     (control) => {
       fc.assert(
         fc.property(fc.array(programs, { minLength: 2, maxLength: 2 }), (workload) => {
-          for (const db of endings(control, workload)) expect(seesOneSnapshot(db), text(db)).toBe(true)
+          for (const db of terminalDatabases(control, workload)) expect(seesOneSnapshot(db), text(db)).toBe(true)
         }),
         parameters,
       )
@@ -92,7 +92,7 @@ describe('the committed transactions', () => {
 
   it.each(controlNames.filter((name) => !serializable.includes(name)))('under %s need not be serializable', (control) => {
     const broken = small.filter((workload) =>
-      endings(control, workloads[workload]).some((db) => serialOrder(db, workloads[workload]) === null),
+      terminalDatabases(control, workloads[workload]).some((db) => serialOrder(db, workloads[workload]) === null),
     )
     expect(broken).toContain('chain')
   })
@@ -102,17 +102,17 @@ describe('the read-only anomaly of Fekete, O’Neil and O’Neil', () => {
   const story = ['begin 0', 'read 0 x', 'read 0 y', 'begin 1', 'update 1 x', 'commit 1', 'begin 2', 'read 2 x', 'read 2 y', 'commit 2']
 
   it('commits under snapshot isolation', () => {
-    const end = told({ control: 'snapshot-first-updater-wins', workload: 'read-only-anomaly' }, [...story, 'write 0 y', 'commit 0'])
+    const end = runSteps({ control: 'snapshot-first-updater-wins', workload: 'read-only-anomaly' }, [...story, 'write 0 y', 'commit 0'])
     expect(statuses(end)).toEqual(['committed', 'committed', 'committed'])
   })
 
   it('ends with an abort under serializable snapshot isolation', () => {
-    const end = told({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [...story, 'write 0 y', 'commit 0'])
+    const end = runSteps({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [...story, 'write 0 y', 'commit 0'])
     expect(statuses(end)).toEqual(['aborted', 'committed', 'committed'])
   })
 
   it('does not occur without the read-only transaction', () => {
-    const end = told({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [...story.slice(0, 6), 'write 0 y', 'commit 0'])
+    const end = runSteps({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [...story.slice(0, 6), 'write 0 y', 'commit 0'])
     expect(statuses(end)).toEqual(['committed', 'committed', 'ready'])
   })
 })
@@ -147,25 +147,25 @@ describe('the anomalies of Hermitage that are not in the paper', () => {
 describe('the histories of the paper', () => {
   it('snapshot isolation allows H5 (write skew)', () => {
     const run = ['begin 0', 'begin 1', 'read 0 x', 'read 1 y', 'write 0 y', 'write 1 x', 'commit 0', 'commit 1']
-    expect(statuses(told({ control: 'snapshot-first-committer-wins', workload: 'write-skew' }, run))).toEqual(['committed', 'committed'])
+    expect(statuses(runSteps({ control: 'snapshot-first-committer-wins', workload: 'write-skew' }, run))).toEqual(['committed', 'committed'])
   })
 
   it('snapshot isolation aborts the second committer in H4 (lost update)', () => {
     const run = ['begin 0', 'begin 1', 'read 0 x', 'read 1 x', 'write 1 x', 'commit 1', 'write 0 x', 'commit 0']
-    expect(statuses(told({ control: 'snapshot-first-committer-wins', workload: 'lost-update' }, run))).toEqual(['aborted', 'committed'])
+    expect(statuses(runSteps({ control: 'snapshot-first-committer-wins', workload: 'lost-update' }, run))).toEqual(['aborted', 'committed'])
   })
 
   it('read uncommitted allows H1 (inconsistent analysis), and read committed blocks it', () => {
     const run = ['begin 0', 'write 0 x', 'begin 1', 'read 1 x']
-    expect(told({ control: 'read-uncommitted', workload: 'dirty-read' }, run)).not.toBe(null)
-    expect(() => told({ control: 'read-committed-locking', workload: 'dirty-read' }, run)).toThrow()
+    expect(runSteps({ control: 'read-uncommitted', workload: 'dirty-read' }, run)).not.toBe(null)
+    expect(() => runSteps({ control: 'read-committed-locking', workload: 'dirty-read' }, run)).toThrow()
   })
 
   it('cursor stability lets another transaction write an item only after the cursor has moved on', () => {
     const run = ['begin 0', 'fetch 0 x', 'begin 1', 'move 0', 'write 1 x']
-    expect(told({ control: 'cursor-stability', workload: 'read-skew-by-cursor' }, run)).not.toBe(null)
+    expect(runSteps({ control: 'cursor-stability', workload: 'read-skew-by-cursor' }, run)).not.toBe(null)
     const without = run.filter((step) => step !== 'move 0')
-    expect(() => told({ control: 'cursor-stability', workload: 'read-skew-by-cursor' }, without)).toThrow()
+    expect(() => runSteps({ control: 'cursor-stability', workload: 'read-skew-by-cursor' }, without)).toThrow()
   })
 })
 
@@ -174,25 +174,25 @@ describe('lock conflicts', () => {
   const crossing = (deadlocks: DeadlockPolicy) => ({ control: 'two-phase-locking', workload: 'crossing-updates', deadlocks })
 
   it('wait-die: the older waits, the younger dies', () => {
-    expect(() => told(crossing('wait-die'), [...crossed, 'update 0 y'])).toThrow()
-    expect(statuses(told(crossing('wait-die'), [...crossed, 'update 1 x']))).toEqual(['running', 'aborted'])
+    expect(() => runSteps(crossing('wait-die'), [...crossed, 'update 0 y'])).toThrow()
+    expect(statuses(runSteps(crossing('wait-die'), [...crossed, 'update 1 x']))).toEqual(['running', 'aborted'])
   })
 
   it('wound-wait: the older aborts the younger, the younger waits', () => {
-    expect(statuses(told(crossing('wound-wait'), [...crossed, 'update 0 y']))).toEqual(['running', 'aborted'])
-    expect(() => told(crossing('wound-wait'), [...crossed, 'update 1 x'])).toThrow()
+    expect(statuses(runSteps(crossing('wound-wait'), [...crossed, 'update 0 y']))).toEqual(['running', 'aborted'])
+    expect(() => runSteps(crossing('wound-wait'), [...crossed, 'update 1 x'])).toThrow()
   })
 
   it('no-wait: the requester is aborted', () => {
-    expect(statuses(told(crossing('no-wait'), [...crossed, 'update 0 y']))).toEqual(['aborted', 'running'])
-    expect(statuses(told(crossing('no-wait'), [...crossed, 'update 1 x']))).toEqual(['running', 'aborted'])
+    expect(statuses(runSteps(crossing('no-wait'), [...crossed, 'update 0 y']))).toEqual(['aborted', 'running'])
+    expect(statuses(runSteps(crossing('no-wait'), [...crossed, 'update 1 x']))).toEqual(['running', 'aborted'])
   })
 
   it('detection: either may be the victim, once there is a deadlock', () => {
     for (const victim of [0, 1]) {
-      expect(statuses(told(crossing('detection'), [...crossed, `breakDeadlock ${victim}`]))[victim]).toBe('aborted')
+      expect(statuses(runSteps(crossing('detection'), [...crossed, `breakDeadlock ${victim}`]))[victim]).toBe('aborted')
     }
-    expect(() => told(crossing('detection'), [...crossed.slice(0, 3), 'breakDeadlock 0'])).toThrow()
+    expect(() => runSteps(crossing('detection'), [...crossed.slice(0, 3), 'breakDeadlock 0'])).toThrow()
   })
 
   it('undetected: a cycle of waits is reported as a deadlock', () => {
@@ -210,7 +210,7 @@ describe('lock conflicts', () => {
 
   it('timeout: rolls back the whole transaction, not only the statement', () => {
     const run = ['begin 0', 'write 0 y', 'begin 1', 'write 1 x', 'timeOut 1', 'rollback 0', 'begin 2', 'read 2 x', 'read 2 y']
-    const [, waited, reader] = told({ control: 'mvcc-read-committed', workload: 'blocked-write', deadlocks: 'timeout' }, run)
+    const [, waited, reader] = runSteps({ control: 'mvcc-read-committed', workload: 'blocked-write', deadlocks: 'timeout' }, run)
     expect(waited?.status).toBe('aborted')
     expect(reader?.reads.map(({ version }) => version)).toEqual([null, null])
   })
@@ -247,35 +247,35 @@ describe('the model', () => {
 })
 
 /** Returns all terminal databases of a workload under a control, using a plain search that is independent of the engine. */
-function endings(
+function terminalDatabases(
   control: ControlName,
   programs: readonly TransactionProgram[],
   deadlocks: DeadlockPolicy = 'detection',
 ): readonly Database[] {
   const system: TransactionSystem = {
     control: controlOf({ control, deadlocks, snapshot: 'at-begin' }, () => false),
-    programs: control === 'none' ? programs.map(torn) : programs,
+    programs: control === 'none' ? programs.map(splitUpdates) : programs,
   }
   const first: Database = { versions: unwritten, locks: [], commits: [], transactions: programs.map(() => ready) }
   const seen = new Map([[text(first), first]])
   const ends: Database[] = []
   for (const db of seen.values()) {
-    const next = after(system, db, deadlocks)
+    const next = successors(system, db, deadlocks)
     if (next.length === 0) ends.push(db)
     for (const one of next) seen.set(text(one), one)
   }
   return ends
 }
 
-function after(system: TransactionSystem, db: Database, deadlocks: DeadlockPolicy): readonly Database[] {
-  const stuck = waiting(system, db)
+function successors(system: TransactionSystem, db: Database, deadlocks: DeadlockPolicy): readonly Database[] {
+  const stuck = blockedTransactions(system, db)
   const steps = ids(db.transactions.length).flatMap((t): Database[] => {
-    if (db.transactions[t]?.status === 'ready') return [changed(system.control.begin(db, t), t, { status: 'running' })]
+    if (db.transactions[t]?.status === 'ready') return [updateTransaction(system.control.begin(db, t), t, { status: 'running' })]
     const step = nextStep(system, db, t)
-    return step === null || stuck.some((one) => one.t === t) ? [] : [taken(system, db, t, step)]
+    return step === null || stuck.some((one) => one.t === t) ? [] : [executeStep(system, db, t, step)]
   })
-  if (deadlocks === 'timeout') return [...steps, ...stuck.map((one) => timedOut(system, db, one, false))]
-  return deadlocks === 'detection' ? [...steps, ...deadlocked(stuck).map((victim) => withoutVictims(system, db, [victim]))] : steps
+  if (deadlocks === 'timeout') return [...steps, ...stuck.map((one) => applyTimeout(system, db, one, false))]
+  return deadlocks === 'detection' ? [...steps, ...findDeadlocked(stuck).map((victim) => abortVictims(system, db, [victim]))] : steps
 }
 
 function text(db: Database): string {
@@ -330,7 +330,7 @@ function readsAborted(db: Database, t: Id): boolean {
 }
 
 /** Runs steps given as `action arg...` and returns the transactions. Throws if a step is not enabled. */
-function told(constants: Record<string, string>, run: readonly string[]): readonly RunningTransaction[] {
+function runSteps(constants: Record<string, string>, run: readonly string[]): readonly RunningTransaction[] {
   const model = simulation(program(transactions, { constants }))
   const [initial = []] = model.initialStates()
   const end = run.reduce((state, step) => {

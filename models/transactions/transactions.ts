@@ -12,9 +12,9 @@ import { transactions as transactionMonitor } from '../../properties/in-models/t
 import type { IsolationLevel } from '../../properties/index.ts'
 import { bugs } from './bugs.ts'
 import { deadlockPolicies } from './controls/conflicts.ts'
-import { controlNames, controlOf, promises } from './controls/controls.ts'
+import { controlNames, controlOf, guaranteedLevels } from './controls/controls.ts'
 import {
-  changed,
+  updateTransaction,
   type Database,
   type Key,
   type Lock,
@@ -28,9 +28,9 @@ import {
 } from './database.ts'
 import { instances } from './instances.ts'
 import * as phenomena from './phenomena.ts'
-import { ask, deadlocked, isChanged, nextStep, retried, type TransactionSystem, taken, timedOut, waiting, withoutVictims } from './steps.ts'
+import { requestStep, findDeadlocked, isChanged, nextStep, restartAborted, type TransactionSystem, executeStep, applyTimeout, blockedTransactions, abortVictims } from './steps.ts'
 import { tables } from './tables.ts'
-import { isWrite, type Statement, torn, workloadNames, workloads, writesFrom } from './workloads.ts'
+import { isWrite, type Statement, splitUpdates, workloadNames, workloads, writesFrom } from './workloads.ts'
 
 export const transactions: Model = defineModel({
   name: 'transactions',
@@ -90,9 +90,9 @@ export const transactions: Model = defineModel({
     /** Strong fairness models a lock queue that never skips a waiter forever. It matters only when transactions restart. */
     const fair = c.judge === 'progress' ? 'strong' : 'weak'
 
-    const become = (s: Draft, before: Database, result: Database): void => {
-      const after = c.judge === 'progress' ? retried(system, before, result) : result
-      if (level !== null) tell(system, before, s.seen, after, level)
+    const applyDatabase = (s: Draft, before: Database, result: Database): void => {
+      const after = c.judge === 'progress' ? restartAborted(system, before, result) : result
+      if (level !== null) reportToMonitor(system, before, s.seen, after, level)
       if (after.versions !== before.versions) s.versions = after.versions
       if (after.locks !== before.locks) s.locks = after.locks
       if (after.commits !== before.commits) s.commits = after.commits
@@ -101,23 +101,23 @@ export const transactions: Model = defineModel({
     /** Returns the next step as a one-element list if it is of kind `is` and does not block, otherwise an empty list. */
     const next = (db: Database, t: Id, is: Statement['is']): readonly Statement[] => {
       const step = nextStep(system, db, t)
-      return step?.is === is && ask(system, db, t, step).is !== 'waits' ? [step] : []
+      return step?.is === is && requestStep(system, db, t, step).is !== 'waits' ? [step] : []
     }
     /** Creates the action for a kind of statement with a key. Enabled iff it is the transaction's next step and does not block. */
-    const onKey = (is: Statement['is']) =>
+    const keyedAction = (is: Statement['is']) =>
       on.action({
         each: everyone,
         fair,
         over: (s, t) => next(database(s), t, is).map(({ key }) => key),
-        then: (s, t, key) => become(s, database(s), taken(system, database(s), t, { is, key })),
+        then: (s, t, key) => applyDatabase(s, database(s), executeStep(system, database(s), t, { is, key })),
       })
     /** Like `keyedAction`, for statements without a key. */
-    const onAll = (is: Statement['is']) =>
+    const keylessAction = (is: Statement['is']) =>
       on.action({
         each: everyone,
         fair,
         when: (s, t) => next(database(s), t, is).length > 0,
-        then: (s, t) => become(s, database(s), taken(system, database(s), t, { is, key: null })),
+        then: (s, t) => applyDatabase(s, database(s), executeStep(system, database(s), t, { is, key: null })),
       })
     return {
       /** Enabled iff the transaction has not begun. */
@@ -127,34 +127,34 @@ export const transactions: Model = defineModel({
         when: (s, t) => s.transaction[t].status === 'ready',
         then: (s, t) => {
           if (level !== null) s.seen.begin(t)
-          become(s, database(s), changed(system.control.begin(database(s), t), t, { status: 'running' }))
+          applyDatabase(s, database(s), updateTransaction(system.control.begin(database(s), t), t, { status: 'running' }))
         },
       }),
-      read: onKey('read'),
-      fetch: onKey('fetch'),
-      move: onAll('move'),
-      readRows: onAll('readRows'),
-      write: onKey('write'),
-      update: onKey('update'),
-      commit: onAll('commit'),
-      rollback: onAll('rollback'),
+      read: keyedAction('read'),
+      fetch: keyedAction('fetch'),
+      move: keylessAction('move'),
+      readRows: keylessAction('readRows'),
+      write: keyedAction('write'),
+      update: keyedAction('update'),
+      commit: keylessAction('commit'),
+      rollback: keylessAction('rollback'),
       /** Enabled iff there is a deadlock and the policy is `detection`. Any transaction on the cycle may be the victim. */
       breakDeadlock: on.action({
         fair: 'weak',
-        over: (s) => (c.deadlocks === 'detection' ? deadlocked(waiting(system, database(s))) : []),
+        over: (s) => (c.deadlocks === 'detection' ? findDeadlocked(blockedTransactions(system, database(s))) : []),
         then: (s, victim) => {
-          const victims = bug('detector-aborts-all') ? deadlocked(waiting(system, database(s))) : [victim]
-          become(s, database(s), withoutVictims(system, database(s), victims))
+          const victims = bug('detector-aborts-all') ? findDeadlocked(blockedTransactions(system, database(s))) : [victim]
+          applyDatabase(s, database(s), abortVictims(system, database(s), victims))
         },
       }),
       /** Enabled iff the transaction is blocked and the policy is `timeout`. */
       timeOut: on.action({
         each: everyone,
         fair: 'weak',
-        when: (s, t) => c.deadlocks === 'timeout' && waiting(system, database(s)).some((one) => one.t === t),
+        when: (s, t) => c.deadlocks === 'timeout' && blockedTransactions(system, database(s)).some((blocked) => blocked.t === t),
         then: (s, t) => {
-          const one = waiting(system, database(s)).find((waits) => waits.t === t)
-          if (one !== undefined) become(s, database(s), timedOut(system, database(s), one, bug('timeout-aborts-statement-only')))
+          const blocked = blockedTransactions(system, database(s)).find((waits) => waits.t === t)
+          if (blocked !== undefined) applyDatabase(s, database(s), applyTimeout(system, database(s), blocked, bug('timeout-aborts-statement-only')))
         },
       }),
     }
@@ -202,16 +202,16 @@ export const transactions: Model = defineModel({
       }),
       ...(c.judge === 'costs' && {
         noWaitCircle: on.always('the wait-for graph has no cycle (no deadlock)', (s) => {
-          const stuck = deadlocked(waiting(system, database(s)))
+          const stuck = findDeadlocked(blockedTransactions(system, database(s)))
           return stuck.length === 0 || `${stuck.join(' and ')} wait for each other`
         }),
         readersDoNotWait: on.always('no transaction waits to read', (s) => {
-          const one = waiting(system, database(s)).find(({ step }) => step.is === 'read' || step.is === 'fetch' || step.is === 'readRows')
-          return one === undefined || `${one.t} waits for ${one.for.join(' and ')} to read`
+          const blocked = blockedTransactions(system, database(s)).find(({ step }) => step.is === 'read' || step.is === 'fetch' || step.is === 'readRows')
+          return blocked === undefined || `${blocked.t} waits for ${blocked.for.join(' and ')} to read`
         }),
         writersDoNotWaitForReaders: on.always('no transaction waits to write what others have only read', (s) => {
-          const one = waiting(system, database(s)).find((one) => one.for.some((holder) => hasOnlyRead(database(s), holder, one.step)))
-          return one === undefined || `${one.t} waits to write what ${one.for.join(' and ')} has read`
+          const blocked = blockedTransactions(system, database(s)).find((blocked) => blocked.for.some((holder) => hasOnlyRead(database(s), holder, blocked.step)))
+          return blocked === undefined || `${blocked.t} waits to write what ${blocked.for.join(' and ')} has read`
         }),
         noWastedAborts: on.always('no transaction is aborted while all executed and requested operations are serializable', (s) =>
           everyOf(ids(system.programs.length), (t) => !transaction(database(s), t).isWasted || `${t} was aborted unnecessarily`),
@@ -258,7 +258,7 @@ function isOver(all: Transactions): boolean {
 }
 
 /** The events of the transaction monitor. */
-interface Clients {
+interface TransactionEvents {
   begin(t: Id): void
   read(t: Id, key: Key, version: Version | Draft): void
   write(t: Id, key: Key, version: Version | Draft): void
@@ -273,7 +273,7 @@ type Draft = `draft of ${Id}`
  * Reports the operations between two database states to the monitor. Repeatable read protects only existing items, so absent rows are not
  * reported at that level.
  */
-function tell({ programs }: TransactionSystem, before: Database, seen: Clients, after: Database, level: IsolationLevel): void {
+function reportToMonitor({ programs }: TransactionSystem, before: Database, seen: TransactionEvents, after: Database, level: IsolationLevel): void {
   for (const t of ids(before.transactions.length)) {
     const [old, now] = [transaction(before, t), transaction(after, t)]
     if (!isChanged(before, after, t) || old.status !== 'running') continue
@@ -294,12 +294,12 @@ type Choice = Parameters<typeof controlOf>[0]
 
 function systemOf(c: Choice & { readonly workload: keyof typeof workloads }, bug: Parameters<typeof controlOf>[1]): TransactionSystem {
   const programs = workloads[c.workload]
-  return { control: controlOf(c, bug), programs: c.control === 'none' ? programs.map(torn) : programs }
+  return { control: controlOf(c, bug), programs: c.control === 'none' ? programs.map(splitUpdates) : programs }
 }
 
 /** Returns the isolation level to check, if any. */
 function levelOf({ control, judge }: Pick<Choice, 'control'> & { readonly judge: string }): IsolationLevel | null {
-  if (judge === 'promise') return promises[control]
+  if (judge === 'promise') return guaranteedLevels[control]
   return judge === 'phenomena' || judge === 'costs' || judge === 'progress' ? null : (judge as IsolationLevel)
 }
 

@@ -91,7 +91,7 @@ const kinds: Readonly<Record<string, Statement['is']>> = {
 
 /** The transaction programs of each workload. */
 export const workloads: Readonly<Record<WorkloadTextName, readonly TransactionProgram[]>> = Object.fromEntries(
-  Object.entries(texts).map(([name, programs]) => [name, programs.map(parsed)]),
+  Object.entries(texts).map(([name, programs]) => [name, programs.map(parseProgram)]),
 ) as Record<string, readonly TransactionProgram[]> as Readonly<Record<WorkloadTextName, readonly TransactionProgram[]>>
 
 export function isWrite({ is }: Statement): boolean {
@@ -106,7 +106,7 @@ export function writesFrom(program: TransactionProgram, done: number, key: Key):
 export const workloadNames: readonly WorkloadTextName[] = Object.keys(texts) as WorkloadTextName[]
 
 /** Splits each update into a separate read and write, for the control `none`, which does not make statements atomic. */
-export function torn(program: TransactionProgram): TransactionProgram {
+export function splitUpdates(program: TransactionProgram): TransactionProgram {
   return program.flatMap(
     (step): TransactionProgram =>
       step.is !== 'update'
@@ -118,7 +118,7 @@ export function torn(program: TransactionProgram): TransactionProgram {
   )
 }
 
-function parsed(program: string): TransactionProgram {
+function parseProgram(program: string): TransactionProgram {
   return program.split(' ').map((step) => {
     const [, letters = '', key = null] = /^([a-z]+)(?:\[(\w)\])?$/.exec(step) ?? []
     return key === 'P' ? { is: 'readRows', key: null } : { is: kinds[letters] as Statement['is'], key: key as Key | null }

@@ -32,7 +32,7 @@ function transactionCommit(mayAbort: boolean): Model {
   })
 }
 
-function checkedAs(abstract: Model): CheckResult {
+function checkRefinement(abstract: Model): CheckResult {
   const properties = () => ({
     refines: propertyBuilder.step(
       'it is the other model',
@@ -43,8 +43,8 @@ function checkedAs(abstract: Model): CheckResult {
 }
 
 it('refines TCommit, but not a variant of it without aborts', () => {
-  expect(checkedAs(transactionCommit(true))).toMatchObject({ verdict: 'holds', distinct: 288 })
-  expect(checkedAs(transactionCommit(false)).properties['refines']?.message).toBe(
+  expect(checkRefinement(transactionCommit(true))).toMatchObject({ verdict: 'holds', distinct: 288 })
+  expect(checkRefinement(transactionCommit(false)).properties['refines']?.message).toBe(
     'no step of transaction-commit leads from rm[0] "working" to rm[0] "aborted"',
   )
 })

@@ -11,7 +11,7 @@ import { untimed } from '../testing/workloads.ts'
 import { verify } from '../verify.ts'
 import { type HistoryMonitor, type HistoryValue, history } from './history.ts'
 import { plainOf } from './monitor.ts'
-import { eventsWithCrashes, told } from './testing/feed.ts'
+import { eventsWithCrashes, applyEvent } from './testing/feed.ts'
 
 const numRuns = effort(60)
 // Use a fixed default seed, so that the assertions on verdict counts are deterministic.
@@ -29,7 +29,7 @@ describe.each(named)('the history monitor for a %s', (_, { spec, initial = spec.
         const events = eventsWithCrashes(operations)
         let value = monitor.initial
         const first = events.findIndex((event) => {
-          value = told(monitor.events, value, event)
+          value = applyEvent(monitor.events, value, event)
           return monitor.questions.linearizable(value) !== true
         })
         const expected = events.findIndex(

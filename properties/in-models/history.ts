@@ -5,14 +5,14 @@
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { keyOf, showValue, type Value } from '../../core/value.ts'
-import { unplaceable } from '../linearizability/explain.ts'
+import { explainWithoutCore } from '../linearizability/explain.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
 import { requireOperation } from '../operation.ts'
 import { operationName } from '../operation-text.ts'
 import type { Spec } from '../spec.ts'
-import { Configurations, hasTakenEffect, type MonitorConfiguration } from './configurations.ts'
-import { Effects, type Ending, type MonitoredCall, operationOf } from './effects.ts'
-import { type Answer, impossible, inserted, openOf, type Plain, type Process, plainOf, without } from './monitor.ts'
+import { ConfigurationSpace, isLinearized, type MonitorConfiguration } from './configurations.ts'
+import { EffectEvaluator, type CallOutcome, type MonitoredCall, operationOf } from './effects.ts'
+import { type Answer, throwMalformed, withEntry, findByProcess, type Plain, type Process, plainOf, withoutProcess } from './monitor.ts'
 
 export interface HistoryOptions {
   /** The meaning of `fail`: the operation had no effect (the default), or it ran and returned a failure that the specification defines. */
@@ -58,29 +58,29 @@ export interface HistoryMonitor<V = HistoryValue> {
 export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions = {}): HistoryMonitor {
   requireOptions('history', options, { fail: true, initial: true })
   const { fail = 'did-not-happen', initial } = options
-  const general = spec as unknown as Spec
+  const untypedSpec = spec as unknown as Spec
   if (spec.timed) throw new HistoryError('specification', `${spec.name} looks at the times of operations, and models have none`)
-  const sets = new Configurations(new Effects(general, fail === 'observed'))
+  const space = new ConfigurationSpace(new EffectEvaluator(untypedSpec, fail === 'observed'))
 
-  const end = (value: HistoryValue, process: Process, ending: Ending, how: string): HistoryValue => {
+  const end = (value: HistoryValue, process: Process, ending: CallOutcome, eventType: string): HistoryValue => {
     if ('violated' in value) return value
-    const call = openOf(value.open, process) ?? impossible(process, `ends an operation (${how}) without having invoked one`)
+    const call = findByProcess(value.open, process) ?? throwMalformed(process, `ends an operation (${eventType}) without having invoked one`)
     const before = value.possible
-    const open = without(value.open, process)
+    const open = withoutProcess(value.open, process)
     if (ending === 'fail' && fail === 'did-not-happen') {
-      const possible = before.filter((one) => !hasTakenEffect(one, call))
-      if (possible.length > 0) return { open, possible: sets.essential(possible, open) }
+      const possible = before.filter((one) => !isLinearized(one, call))
+      if (possible.length > 0) return { open, possible: space.minimize(possible, open) }
       const sentence = `${operationName(operationOf(call, 'fail'))} did not happen, but no order explains what the others saw without it`
       return { violated: sentence }
     }
-    const possible = sets.ended(before, call, ending, open)
-    if (possible.length > 0) return { open, possible: sets.essential(possible, open) }
+    const possible = space.afterCompletion(before, call, ending, open)
+    if (possible.length > 0) return { open, possible: space.minimize(possible, open) }
     return {
-      violated: unexplained(
-        general,
+      violated: explainViolation(
+        untypedSpec,
         call,
         ending,
-        sets.reachable(before, open).flatMap((one) => sets.statesOf(one)),
+        space.reachable(before, open).flatMap((one) => space.statesOf(one)),
       ),
     }
   }
@@ -90,21 +90,21 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
     initial: { open: [], possible: [{ state: initial ?? plainOf(spec.initial), placed: [], crashed: [], steps: [] }] },
     events: {
       invoke: (value, process, f, input = null) => {
-        requireOperation(f, general)
+        requireOperation(f, untypedSpec)
         if ('violated' in value) return value
-        const already = openOf(value.open, process)
-        if (already) impossible(process, `invokes ${f} while its ${already.f} is open`)
-        return { ...value, open: inserted(value.open, { process, f, input }) }
+        const pending = findByProcess(value.open, process)
+        if (pending) throwMalformed(process, `invokes ${f} while its ${pending.f} is open`)
+        return { ...value, open: withEntry(value.open, { process, f, input }) }
       },
       ok: (value, process, output = null) => end(value, process, { ok: output }, 'ok'),
       fail: (value, process) => end(value, process, 'fail', 'fail'),
       info: (value, process) => {
         if ('violated' in value) return value
-        const call = openOf(value.open, process) ?? impossible(process, 'ends an operation (info) without having invoked one')
-        const open = without(value.open, process)
+        const call = findByProcess(value.open, process) ?? throwMalformed(process, 'ends an operation (info) without having invoked one')
+        const open = withoutProcess(value.open, process)
         const waiting = spec.observers.has(call.f) ? null : spec.perProcess ? call : { ...call, process: 'crashed' }
-        const possible = sets.crashed(value.possible, call, waiting)
-        return { open, possible: sets.essential(possible, open) }
+        const possible = space.afterCrash(value.possible, call, waiting)
+        return { open, possible: space.minimize(possible, open) }
       },
     },
     questions: {
@@ -115,10 +115,10 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
 }
 
 /** Explains why `call` cannot have this outcome in any of the states in `before`. */
-function unexplained(spec: Spec, call: MonitoredCall, ending: Ending, before: readonly Plain[]): string {
+function explainViolation(spec: Spec, call: MonitoredCall, ending: CallOutcome, before: readonly Plain[]): string {
   const machine = new SpecMachine(spec)
   const failing = typeof ending === 'object' ? operationOf(call, 'ok', ending.ok) : operationOf(call, 'fail')
   const states = [...new Map(before.map((state) => [keyOf(state), state])).values()]
-  const refusing = states.map((state) => ({ state: showValue(state), refusal: machine.refusal(machine.stateId(state), failing) }))
-  return unplaceable(failing, refusing)
+  const refusing = states.map((state) => ({ state: showValue(state), refusal: machine.explainRefusal(machine.stateId(state), failing) }))
+  return explainWithoutCore(failing, refusing)
 }

@@ -14,21 +14,21 @@ export type Process = number | string
 export type Answer = true | string
 
 /** An entry in a per-process list, such as a pending operation or a running transaction. */
-export interface Begun {
+export interface ProcessEntry {
   readonly process: Process
 }
 
 /** Returns a copy of the list with `entry` inserted. The list stays sorted by process, so that equivalent monitor states are equal. */
-export function inserted<T extends Begun>(open: readonly T[], begun: T): readonly T[] {
-  const at = open.findIndex(({ process }) => comesBefore(begun.process, process))
-  return at === -1 ? [...open, begun] : [...open.slice(0, at), begun, ...open.slice(at)]
+export function withEntry<T extends ProcessEntry>(open: readonly T[], entry: T): readonly T[] {
+  const at = open.findIndex(({ process }) => comesBefore(entry.process, process))
+  return at === -1 ? [...open, entry] : [...open.slice(0, at), entry, ...open.slice(at)]
 }
 
-export function without<T extends Begun>(open: readonly T[], process: Process): readonly T[] {
+export function withoutProcess<T extends ProcessEntry>(open: readonly T[], process: Process): readonly T[] {
   return open.filter((other) => other.process !== process)
 }
 
-export function openOf<T extends Begun>(open: readonly T[], process: Process): T | undefined {
+export function findByProcess<T extends ProcessEntry>(open: readonly T[], process: Process): T | undefined {
   return open.find((other) => other.process === process)
 }
 
@@ -36,8 +36,8 @@ export function openOf<T extends Begun>(open: readonly T[], process: Process): T
  * Reports that the model's clients produced a malformed history.
  * @throws HistoryError `history-events`
  */
-export function impossible(process: Process, what: string): never {
-  throw new HistoryError('history-events', `process ${showValue(process)} ${what}`)
+export function throwMalformed(process: Process, problem: string): never {
+  throw new HistoryError('history-events', `process ${showValue(process)} ${problem}`)
 }
 
 function comesBefore(a: Process, b: Process): boolean {

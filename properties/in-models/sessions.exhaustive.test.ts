@@ -6,10 +6,10 @@ import { keyOf } from '../../core/value.ts'
 import type { HistoryEvent } from '../history.ts'
 import { queue, register } from '../specs/index.ts'
 import { eventsOf } from '../testing/histories.ts'
-import { recorded } from '../testing/recorded.ts'
+import { parseHistoryLine } from '../testing/recorded.ts'
 import { verify } from '../verify.ts'
 import { type SessionsMonitor, sessions } from './sessions.ts'
-import { told } from './testing/feed.ts'
+import { applyEvent } from './testing/feed.ts'
 
 const numRuns = effort(300)
 const parameters = { numRuns, seed: Number(process.env['FUZZ_SEED'] ?? 2026) }
@@ -32,7 +32,7 @@ describe('the sessions monitor for a register', () => {
         const monitor = sessions(register)
         let value = monitor.initial
         for (const [i, event] of events.entries()) {
-          value = told(monitor.events, value, event)
+          value = applyEvent(monitor.events, value, event)
           if (event.type === 'invoke') continue
           const { verdict } = verify(events.slice(0, i + 1), register, { level, evidence: 'any' })
           // The monitor treats a history with nothing to check as holding.
@@ -100,6 +100,6 @@ const registerHistory = fc
 
 function valueAfter<V>(monitor: { readonly initial: V; readonly events: SessionsMonitor['events'] }, text: string): V {
   let value: unknown = monitor.initial
-  for (const event of eventsOf(recorded(text))) value = told(monitor.events, value as never, event)
+  for (const event of eventsOf(parseHistoryLine(text))) value = applyEvent(monitor.events, value as never, event)
   return value as V
 }

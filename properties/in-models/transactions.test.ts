@@ -35,7 +35,7 @@ describe('the transactions monitor', () => {
       fc.property(runs, (run) => {
         let value = monitor.initial
         for (const [i, step] of run.entries()) {
-          value = told(level, value, step)
+          value = applyStep(level, value, step)
           if (step.is !== 'commit' && step.is !== 'abort' && step.is !== 'info') continue
           const table = tableOf(transactionsOf(eventsOf(run.slice(0, i + 1))), { initial })
           const { verdict } = judgeIsolation(table, { levels: [level] }).levels[0] ?? {}
@@ -88,30 +88,30 @@ describe('the transactions monitor', () => {
   })
 })
 
-type Happening =
+type TransactionEvent =
   | { readonly is: 'begin' | 'commit' | 'abort' | 'info'; readonly process: number }
   | { readonly is: 'read' | 'write'; readonly process: number; readonly key: string; readonly value: Plain }
 
-const begin = (process: number): Happening => ({ is: 'begin', process })
-const commit = (process: number): Happening => ({ is: 'commit', process })
-const read = (process: number, key: string, value: Plain): Happening => ({ is: 'read', process, key, value })
-const write = (process: number, key: string, value: Plain): Happening => ({ is: 'write', process, key, value })
+const begin = (process: number): TransactionEvent => ({ is: 'begin', process })
+const commit = (process: number): TransactionEvent => ({ is: 'commit', process })
+const read = (process: number, key: string, value: Plain): TransactionEvent => ({ is: 'read', process, key, value })
+const write = (process: number, key: string, value: Plain): TransactionEvent => ({ is: 'write', process, key, value })
 
-function told(level: IsolationLevel, value: TransactionsValue, step: Happening): TransactionsValue {
+function applyStep(level: IsolationLevel, value: TransactionsValue, step: TransactionEvent): TransactionsValue {
   const { events } = transactions(level)
   if (step.is === 'read' || step.is === 'write') return events[step.is](value, step.process, step.key, step.value)
   return events[step.is](value, step.process)
 }
 
-function valueAfter(level: IsolationLevel, steps: readonly Happening[]): TransactionsValue {
-  return steps.reduce((value, step) => told(level, value, step), transactions(level).initial)
+function valueAfter(level: IsolationLevel, steps: readonly TransactionEvent[]): TransactionsValue {
+  return steps.reduce((value, step) => applyStep(level, value, step), transactions(level).initial)
 }
 
 /** Generates runs of three processes with unique writes. A read returns one of the key's last three values, which may be null. */
 const runs = fc
   .array(fc.tuple(fc.nat({ max: 2 }), fc.nat({ max: 11 }), fc.constantFrom('x', 'y'), fc.nat({ max: 99 })), { minLength: 8, maxLength: 26 })
-  .map((choices): Happening[] => {
-    const run: Happening[] = []
+  .map((choices): TransactionEvent[] => {
+    const run: TransactionEvent[] = []
     const isRunning = [false, false, false]
     const written: Record<string, number[]> = { x: [], y: [] }
     for (const [process, what, key, which] of choices) {
@@ -137,7 +137,7 @@ const runs = fc
 const initial = 0
 
 /** Converts a run to Jepsen events, in which both the invocation and the completion list the transaction's steps. */
-function eventsOf(run: readonly Happening[]): HistoryEvent<Value>[] {
+function eventsOf(run: readonly TransactionEvent[]): HistoryEvent<Value>[] {
   const events: { -readonly [K in keyof HistoryEvent<Value>]: HistoryEvent<Value>[K] }[] = []
   const names = [0, 1, 2]
   const open = new Map<number, { at: number; steps: Value[] }>()

@@ -10,30 +10,30 @@ import { meaningOf } from '../isolation/lattice.ts'
 import type { IsolationLevel } from '../isolation/level.ts'
 import { tableOf } from '../isolation/table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../isolation/table/transaction.ts'
-import { type Answer, impossible, inserted, openOf, type Plain, type Process, without } from './monitor.ts'
+import { type Answer, throwMalformed, withEntry, findByProcess, type Plain, type Process, withoutProcess } from './monitor.ts'
 
-interface Running {
+interface RunningTransaction {
   readonly process: Process
-  readonly steps: readonly Read[]
+  readonly steps: readonly MicroOperation[]
   readonly began: number
 }
 
 /** A micro-operation in Jepsen's format: `['r' or 'w', key, value]`. */
-type Read = readonly ['r' | 'w', Plain, Plain]
+type MicroOperation = readonly ['r' | 'w', Plain, Plain]
 
-interface Ended {
+interface EndedTransaction {
   /** `null` if the level ignores session order. */
   readonly process: Process | null
   readonly status: TransactionStatus
-  readonly steps: readonly Read[]
+  readonly steps: readonly MicroOperation[]
   readonly began: number
   readonly ended: number
 }
 
 export interface TransactionsValue {
-  readonly running: readonly Running[]
+  readonly running: readonly RunningTransaction[]
   /** In canonical order: by session if the level has session order, otherwise by content. */
-  readonly ended: readonly Ended[]
+  readonly ended: readonly EndedTransaction[]
   /** A logical clock that advances when a transaction begins after another has ended. Always 0 if the level ignores real time. */
   readonly time: number
 }
@@ -69,62 +69,62 @@ export interface TransactionsMonitor {
 export function transactions(level: IsolationLevel = 'serializable'): TransactionsMonitor {
   const { order, base } = meaningOf(level)
   // Every variant of causal consistency includes session order.
-  const keepsSessions = order !== 'none' || base === 'causal'
-  const keepsTime = order === 'real-time'
-  const add = (value: TransactionsValue, process: Process, step: Read): TransactionsValue => {
+  const tracksSessions = order !== 'none' || base === 'causal'
+  const tracksTime = order === 'real-time'
+  const add = (value: TransactionsValue, process: Process, step: MicroOperation): TransactionsValue => {
     const transaction = runningOf(value, process)
-    return { ...value, running: inserted(without(value.running, process), { ...transaction, steps: [...transaction.steps, step] }) }
+    return { ...value, running: withEntry(withoutProcess(value.running, process), { ...transaction, steps: [...transaction.steps, step] }) }
   }
   const end = (value: TransactionsValue, process: Process, status: TransactionStatus): TransactionsValue => {
     const { steps, began } = runningOf(value, process)
-    const one: Ended = { process: keepsSessions ? process : null, status, steps, began, ended: keepsTime ? value.time : 0 }
-    return { ...value, running: without(value.running, process), ended: inOrder([...value.ended, one], keepsSessions) }
+    const entry: EndedTransaction = { process: tracksSessions ? process : null, status, steps, began, ended: tracksTime ? value.time : 0 }
+    return { ...value, running: withoutProcess(value.running, process), ended: sortCanonically([...value.ended, entry], tracksSessions) }
   }
   return {
     name: `${level} transactions`,
     initial: { running: [], ended: [], time: 0 },
     events: {
       begin: (value, process) => {
-        if (openOf(value.running, process)) impossible(process, 'begins a transaction while another is running')
-        const time = keepsTime && value.ended.some(({ ended }) => ended === value.time) ? value.time + 1 : value.time
-        return { ...value, time, running: inserted(value.running, { process, steps: [], began: time }) }
+        if (findByProcess(value.running, process)) throwMalformed(process, 'begins a transaction while another is running')
+        const time = tracksTime && value.ended.some(({ ended }) => ended === value.time) ? value.time + 1 : value.time
+        return { ...value, time, running: withEntry(value.running, { process, steps: [], began: time }) }
       },
       read: (value, process, key, seen) => add(value, process, ['r', key, seen]),
       write: (value, process, key, written) => add(value, process, ['w', key, written]),
       commit: (value, process) => end(value, process, 'committed'),
       abort: (value, process) => end(value, process, 'aborted'),
-      info: (value, process) => crashed(end(value, process, 'unknown'), process, keepsSessions),
+      info: (value, process) => endSession(end(value, process, 'unknown'), process, tracksSessions),
     },
     questions: {
-      isolated: (value) => answer(value, level, keepsTime),
+      isolated: (value) => checkIsolation(value, level, tracksTime),
       isQuiet: ({ running }) => running.length === 0,
     },
   }
 }
 
-function runningOf({ running }: TransactionsValue, process: Process): Running {
-  return openOf(running, process) ?? impossible(process, 'has no transaction running')
+function runningOf({ running }: TransactionsValue, process: Process): RunningTransaction {
+  return findByProcess(running, process) ?? throwMalformed(process, 'has no transaction running')
 }
 
 /** Ends the process's session by renaming it, so that the process ID can start a new one. */
-function crashed(value: TransactionsValue, process: Process, keepsSessions: boolean): TransactionsValue {
-  if (!keepsSessions) return value
-  const taken = new Set(value.ended.map((one) => one.process))
+function endSession(value: TransactionsValue, process: Process, tracksSessions: boolean): TransactionsValue {
+  if (!tracksSessions) return value
+  const taken = new Set(value.ended.map((entry) => entry.process))
   let name = `${process} crashed`
   while (taken.has(name)) name += ' again'
-  const ended = value.ended.map((one) => (one.process === process ? { ...one, process: name } : one))
-  return { ...value, ended: inOrder(ended, true) }
+  const ended = value.ended.map((entry) => (entry.process === process ? { ...entry, process: name } : entry))
+  return { ...value, ended: sortCanonically(ended, true) }
 }
 
 /** Sorts stably by session, or by content if the level ignores sessions. */
-function inOrder(ended: readonly Ended[], keepsSessions: boolean): readonly Ended[] {
-  const named = ended.map((one, at) => ({ one, at, name: keyOf(keepsSessions ? one.process : one) }))
-  return named.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.at - b.at)).map(({ one }) => one)
+function sortCanonically(ended: readonly EndedTransaction[], tracksSessions: boolean): readonly EndedTransaction[] {
+  const named = ended.map((entry, at) => ({ one: entry, at, name: keyOf(tracksSessions ? entry.process : entry) }))
+  return named.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.at - b.at)).map(({ one: entry }) => entry)
 }
 
-function answer({ running, ended }: TransactionsValue, level: IsolationLevel, keepsTime: boolean): Answer {
-  const open = running.map((one): Ended => ({ ...one, status: 'unknown', ended: 0 }))
-  const judgement = judgeIsolation(tableOf([...ended, ...open].map((one, at) => transactionOf(one, keepsTime, at >= ended.length))), {
+function checkIsolation({ running, ended }: TransactionsValue, level: IsolationLevel, tracksTime: boolean): Answer {
+  const open = running.map((entry): EndedTransaction => ({ ...entry, status: 'unknown', ended: 0 }))
+  const judgement = judgeIsolation(tableOf([...ended, ...open].map((entry, at) => transactionOf(entry, tracksTime, at >= ended.length))), {
     levels: [level],
   })
   const [found] = judgement.levels
@@ -142,7 +142,7 @@ function trimmed(text: string): string {
 }
 
 /** Converts to the isolation checker's format. The reads of a running transaction are left unknown, because it may still abort. */
-function transactionOf({ process, status, steps, began, ended }: Ended, keepsTime: boolean, isRunning: boolean): Transaction {
+function transactionOf({ process, status, steps, began, ended }: EndedTransaction, tracksTime: boolean, isRunning: boolean): Transaction {
   return {
     process,
     status,
@@ -151,7 +151,7 @@ function transactionOf({ process, status, steps, began, ended }: Ended, keepsTim
         f === 'w' ? { f: 'write', key, value } : { f: 'read', key, value: isRunning ? undefined : value },
     ),
     // Within one tick of the logical clock, all begins precede all ends.
-    began: keepsTime ? 2 * began : null,
-    ended: keepsTime && !isRunning && status !== 'unknown' ? 2 * ended + 1 : null,
+    began: tracksTime ? 2 * began : null,
+    ended: tracksTime && !isRunning && status !== 'unknown' ? 2 * ended + 1 : null,
   }
 }

@@ -3,7 +3,7 @@
  * with many more states, and serves as a baseline for benchmarks and differential tests.
  */
 import type { Value } from '../../core/value.ts'
-import { nothingJudged } from '../decision.ts'
+import { nothingChecked } from '../decision.ts'
 import type { HistoryEvent } from '../history.ts'
 import type { Spec } from '../spec.ts'
 import { verify } from '../verify.ts'
@@ -40,7 +40,7 @@ export function wholeHistory<S extends Value>(spec: Spec<S>): HistoryMonitor<rea
           spec,
         )
         if (decision.verdict === 'violated') return decision.sentence
-        return decision.verdict === 'holds' || decision === nothingJudged || 'the check reached a limit'
+        return decision.verdict === 'holds' || decision === nothingChecked || 'the check reached a limit'
       },
       isQuiet: (value) => value.filter(({ type }) => type === 'invoke').length === value.filter(({ type }) => type !== 'invoke').length,
     },

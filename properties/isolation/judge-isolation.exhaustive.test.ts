@@ -12,9 +12,9 @@ import { tableOf } from './table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from './table/transaction.ts'
 import { transactionsArb } from './testing/generate.ts'
 import { generateTransactions } from './testing/generate-large.ts'
-import { nonsense } from './testing/nonsense.ts'
+import { unconstrainedHistories } from './testing/nonsense.ts'
 import { referenceLevels } from './testing/reference.ts'
-import { written } from './testing/written-transactions.ts'
+import { parseTransactions } from './testing/written-transactions.ts'
 
 const runs = effort(300)
 
@@ -22,7 +22,7 @@ const histories = {
   lists: transactionsArb({ kind: 'list', transactionsMax: 6, faults: true }),
   registers: transactionsArb({ kind: 'register', transactionsMax: 6, faults: true }),
   both: transactionsArb({ kind: 'mixed', transactionsMax: 6, faults: true }),
-  nonsense,
+  nonsense: unconstrainedHistories,
 } as const
 
 /** Partial histories, from which some transactions have been removed. */
@@ -31,7 +31,7 @@ const parts = fc
   .map(([transactions, draws]) => transactions.filter((_, t) => draws[t] !== 0))
 
 /** Returns whether any step has a known value. */
-function isSaid(steps: Transaction['steps']): boolean {
+function hasKnownValue(steps: Transaction['steps']): boolean {
   return steps.some(({ value }) => value !== undefined)
 }
 
@@ -40,7 +40,7 @@ function expectAgreement(transactions: readonly Transaction[], versions?: NonNul
   const expected = referenceLevels(transactions, versions)
   const judgement = judgeIsolation(tableOf(transactions), { levels: isolationLevels, ...(versions && { versions }) })
   const judged = judgement.levels.filter(({ verdict }) => verdict !== 'inapplicable')
-  const isKnown = transactions.some(({ status, steps }) => status === 'committed' && isSaid(steps))
+  const isKnown = transactions.some(({ status, steps }) => status === 'committed' && hasKnownValue(steps))
   const verdictOf = (level: IsolationLevel): string => (!isKnown ? 'unknown' : expected[level] ? 'holds' : 'violated')
   expect(judged.map(({ level, verdict }) => `${level} ${verdict}`)).toEqual(judged.map(({ level }) => `${level} ${verdictOf(level)}`))
   for (const one of judged) if (one.verdict === 'violated') expect(storyOfLevel(one, judgement), one.level).not.toBeNull()
@@ -159,7 +159,7 @@ describe('isolation levels', () => {
   })
 
   it('reject reads of two different unwritten values, except for the three weakest levels', () => {
-    const table = tableOf(written('s1 0-1: r x 7, r x 8, w y 1'))
+    const table = tableOf(parseTransactions('s1 0-1: r x 7, r x 8, w y 1'))
     const holding = isolationLevels.filter(
       (level) => judgeIsolation(table, { levels: [level], neverWritten: 'ignored' }).levels[0]?.verdict === 'holds',
     )
@@ -204,7 +204,7 @@ it.each([
   ['only a read with an unknown result', 's1 0-1: r x ?\n s2 aborted 2-3: w x 1', 'no operation of a committed transaction is known'],
   ['a read that is ignored', 's1 0-1: r x 7', 'no operation of a committed transaction is known, or all are ignored'],
 ])('every level is unknown for a history with %s', (_, text, why) => {
-  const judgement = judgeIsolation(tableOf(written(text)), { levels: isolationLevels, neverWritten: 'ignored' })
+  const judgement = judgeIsolation(tableOf(parseTransactions(text)), { levels: isolationLevels, neverWritten: 'ignored' })
   const applicable = judgement.levels.filter(({ verdict }) => verdict !== 'inapplicable')
   expect(new Set(applicable.map(({ verdict }) => verdict))).toEqual(new Set(['unknown']))
   for (const { because } of applicable) expect(because).toMatchObject({ reason: expect.stringContaining(why) })
@@ -217,12 +217,12 @@ it.each([
   ['lists that are not empty', 's1 0-1: r x [1 2], a x 6\n s2 2-3: r x [1 2 6], r y [3], a x 7\n s1 4-5: r x [1 2 6 7]'],
 ])('pre-existing data violates no level when unwritten values are ignored: %s', (_, text) => {
   const verdicts = (neverWritten: 'ignored' | 'violation'): unknown =>
-    judgeIsolation(tableOf(written(text)), { levels: ['strict-serializable'], neverWritten }).levels[0]?.verdict
+    judgeIsolation(tableOf(parseTransactions(text)), { levels: ['strict-serializable'], neverWritten }).levels[0]?.verdict
   expect([verdicts('ignored'), verdicts('violation')]).toEqual(['holds', 'violated'])
 })
 
 it('an indeterminate transaction precedes nothing in real time, even if it has an end position', () => {
-  const [first, ...others] = written('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
+  const [first, ...others] = parseTransactions('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
   const verdicts = (status: TransactionStatus): string[] =>
     judgeIsolation(tableOf([{ ...(first as Transaction), status }, ...others]), {
       levels: ['strong-read-atomic', 'strong-causal', 'strong-prefix', 'strict-serializable'],

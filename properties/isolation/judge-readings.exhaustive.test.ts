@@ -8,13 +8,13 @@ import type { Transaction } from './table/transaction.ts'
 import { transactionsArb } from './testing/generate.ts'
 import { initialReadings } from './testing/initial-readings.ts'
 import { referenceLevels } from './testing/reference.ts'
-import { written } from './testing/written-transactions.ts'
+import { parseTransactions } from './testing/written-transactions.ts'
 
 const runs = effort(300)
 
 describe('registers that are rewritten with their initial value', () => {
   const verdicts = (text: string, options?: TransactionTableOptions, neverWritten: 'violation' | 'ignored' = 'violation'): string[] =>
-    judgeIsolation(tableOf(written(text), options), {
+    judgeIsolation(tableOf(parseTransactions(text), options), {
       neverWritten,
       levels: ['serializable', 'strong-session-serializable', 'strict-serializable'],
     }).levels.map(({ verdict }) => verdict)

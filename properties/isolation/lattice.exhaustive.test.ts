@@ -72,7 +72,7 @@ describe('the lattice of isolation levels', () => {
   })
 
   it.each(levelsOf)('has no implication that $name refutes', ({ levels }) => {
-    expect(refuted(levels)).toEqual([])
+    expect(refutedImplications(levels)).toEqual([])
   })
 
   const seen = new Map<IsolationLevel, number>()
@@ -81,7 +81,7 @@ describe('the lattice of isolation levels', () => {
     fc.assert(
       fc.property(transactionsArb({ kind, transactionsMax: 6, faults: true }), (history) => {
         const levels = referenceLevels(history)
-        expect(refuted(levels)).toEqual([])
+        expect(refutedImplications(levels)).toEqual([])
         for (const level of isolationLevels) if (levels[level]) seen.set(level, (seen.get(level) ?? 0) + 1)
       }),
       { numRuns: runs },
@@ -175,7 +175,7 @@ describe('level names', () => {
 const runs = 600
 
 /** Returns the implications that these verdicts refute. */
-function refuted(levels: Readonly<Record<IsolationLevel, boolean>>): string[] {
+function refutedImplications(levels: Readonly<Record<IsolationLevel, boolean>>): string[] {
   return isolationLevels
     .filter((level) => levels[level])
     .flatMap((level) =>

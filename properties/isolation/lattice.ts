@@ -41,8 +41,8 @@ export function levelNamed(base: LevelBase, order: LevelOrder): IsolationLevel |
 /** Returns a one-line description of a level's guarantee, with its source. */
 export function describeIsolationLevel(level: IsolationLevel): string {
   const { base, order } = meaningOf(level)
-  const { promise, source } = about[base]
-  return `${promise}${alsoIn[order]} (${source})`
+  const { promise, source } = descriptions[base]
+  return `${promise}${orderSuffixes[order]} (${source})`
 }
 
 /**
@@ -95,7 +95,7 @@ export function weakest(levels: readonly IsolationLevel[]): IsolationLevel[] {
  * cycle that the weaker level forbids is also forbidden by the stronger. If the weaker level requires read committed or internal
  * consistency, so does the stronger.
  */
-const ofOneOrder: readonly (readonly [LevelBase, LevelBase])[] = [
+const sameOrderImplications: readonly (readonly [LevelBase, LevelBase])[] = [
   // D contains WW ∪ O, and read committed also forbids the non-cycle anomalies that read uncommitted forbids.
   ['read-committed', 'read-uncommitted'],
   // By definition.
@@ -121,7 +121,7 @@ const ofOneOrder: readonly (readonly [LevelBase, LevelBase])[] = [
 ]
 
 /** Implications [stronger, weaker] that hold only for specific variants. */
-const ofOtherOrders: readonly (readonly [IsolationLevel, IsolationLevel])[] = [
+const variantImplications: readonly (readonly [IsolationLevel, IsolationLevel])[] = [
   // If T reads x from both V and W, with V ≪ W, then W WR T RW W.
   ['read-atomic', 'item-cut-isolation'],
   // If O includes session order, H ; RW is a path of WR ∪ O followed by one step of (WR ∪ O) ; RW.
@@ -151,18 +151,18 @@ function directlyImplied(level: IsolationLevel): IsolationLevel[] {
   const lessOrder: readonly LevelOrder[] = order === 'real-time' ? ['session', 'none'] : ['none']
   return [
     ...lessOrder.flatMap((less) => levelNamed(base, less) ?? []),
-    ...ofOneOrder.flatMap(([stronger, weaker]) => (stronger === base ? (levelNamed(weaker, order) ?? []) : [])),
-    ...ofOtherOrders.flatMap(([stronger, weaker]) => (stronger === level ? [weaker] : [])),
+    ...sameOrderImplications.flatMap(([stronger, weaker]) => (stronger === base ? (levelNamed(weaker, order) ?? []) : [])),
+    ...variantImplications.flatMap(([stronger, weaker]) => (stronger === level ? [weaker] : [])),
   ]
 }
 
-const alsoIn: Readonly<Record<LevelOrder, string>> = {
+const orderSuffixes: Readonly<Record<LevelOrder, string>> = {
   none: '',
   session: '; respects session order',
   'real-time': '; respects real-time and session order',
 }
 
-const about: Readonly<Record<LevelBase, { readonly promise: string; readonly source: string }>> = {
+const descriptions: Readonly<Record<LevelBase, { readonly promise: string; readonly source: string }>> = {
   'read-uncommitted': { promise: 'no cycle of write-write dependencies (G0)', source: 'Adya 1999, PL-1' },
   'read-committed': {
     promise: 'reads return only committed, final writes, and write-write and write-read dependencies form no cycle (G1)',

@@ -2,7 +2,7 @@ import type { InferOptions } from './inference/inference.ts'
 import { committed, readStep, type TransactionTable, unknownVersion } from './table/transaction-table.ts'
 
 /** Returns the reason why any verdict would be vacuous, or null if some committed transaction has a step that can be checked. */
-export function nothingJudged(table: TransactionTable, { neverWritten }: InferOptions): string | null {
+export function vacuityReason(table: TransactionTable, { neverWritten }: InferOptions): string | null {
   const { count, status, stepsFrom, kind, version, versions } = table
   let why = 'no transaction committed'
   for (let t = 0; t < count; t++) {

@@ -1,6 +1,6 @@
 /** Indexes the slots by their writing transaction. */
 import type { Facts } from './facts.ts'
-import { grouped } from './graph/groups.ts'
+import { groupIndices } from './graph/groups.ts'
 
 export interface WrittenSlots {
   /** `count + 1` offsets. The slots of transaction t are the range [`from[t]`, `from[t + 1]`) of `slot`. */
@@ -12,7 +12,7 @@ export interface WrittenSlots {
 }
 
 export function writtenSlots({ table, slots, slotsFrom, writer }: Facts): WrittenSlots {
-  const { from, members } = grouped(writer, table.count)
+  const { from, members } = groupIndices(writer, table.count)
   const keyOf = new Int32Array(slots)
   for (let key = 0; key < slotsFrom.length - 1; key++) keyOf.fill(key, slotsFrom[key], slotsFrom[key + 1])
   return { from, slot: members, keyOf }

@@ -1,26 +1,26 @@
 import { describe, expect, it } from 'vitest'
-import { columns, problemOf } from '../testing/levels-histories.ts'
-import { causalConvergence, causallyConsistent, weaklyCausal } from './causal.ts'
-import { pram } from './pram.ts'
-import { sequentiallyConsistent } from './sequential.ts'
-import { monotonicReads, monotonicWrites, readYourWrites } from './session-guarantees.ts'
-import { writesFollowReads } from './writes-follow-reads.ts'
+import { parseColumns, problemOf } from '../testing/levels-histories.ts'
+import { checkCausalConvergence, checkCausalMemory, checkWeakCausal } from './causal.ts'
+import { checkPram } from './pram.ts'
+import { checkSequential } from './sequential.ts'
+import { checkMonotonicReads, checkMonotonicWrites, checkReadYourWrites } from './session-guarantees.ts'
+import { checkWritesFollowReads } from './writes-follow-reads.ts'
 
 const levels = {
-  SC: sequentiallyConsistent,
-  CM: causallyConsistent,
-  CCv: causalConvergence,
-  CC: weaklyCausal,
-  PRAM: pram,
-  MR: monotonicReads,
-  MW: monotonicWrites,
-  RYW: readYourWrites,
-  WFR: writesFollowReads,
+  SC: checkSequential,
+  CM: checkCausalMemory,
+  CCv: checkCausalConvergence,
+  CC: checkWeakCausal,
+  PRAM: checkPram,
+  MR: checkMonotonicReads,
+  MW: checkMonotonicWrites,
+  RYW: checkReadYourWrites,
+  WFR: checkWritesFollowReads,
 }
 
 /** Returns the names of the levels that the history satisfies. */
 function satisfied(text: string): string {
-  const problem = problemOf(columns(text))
+  const problem = problemOf(parseColumns(text))
   return Object.entries(levels)
     .filter(([, decide]) => decide(problem).verdict === 'holds')
     .map(([name]) => name)
@@ -57,7 +57,7 @@ describe('litmus tests', () => {
   })
 
   it("reports a writes-follow-reads violation that arises from reading the process's own write", () => {
-    const decision = writesFollowReads(problemOf(columns('A: ra3 wb2 rb2 ra0\nB: wa3')))
+    const decision = checkWritesFollowReads(problemOf(parseColumns('A: ra3 wb2 rb2 ra0\nB: wa3')))
     expect(decision).toMatchObject({
       verdict: 'violated',
       sentence: expect.stringContaining('process A read 0 of a, the initial value, after it had read 2 of b'),
@@ -66,22 +66,22 @@ describe('litmus tests', () => {
   })
 
   it('explains each kind of violation in one sentence', () => {
-    const sentence = (decide: typeof pram, text: string): string => {
-      const decision = decide(problemOf(columns(text)))
+    const sentence = (decide: typeof checkPram, text: string): string => {
+      const decision = decide(problemOf(parseColumns(text)))
       return decision.verdict === 'violated' ? decision.sentence : decision.verdict
     }
     expect({
-      back: sentence(monotonicReads, 'A: wx1\nB: wx2\nC: . rx1 rx2 rx1'),
-      own: sentence(readYourWrites, 'A: wx1 rx0'),
-      order: sentence(monotonicWrites, 'A: wx1 wx2\nB: . . rx2 rx1'),
-      message: sentence(monotonicWrites, 'A: wx1 wy1\nB: . . ry1 rx0'),
-      answer: sentence(writesFollowReads, 'A: wx1\nB: . rx1 wy1\nC: . . . ry1 rx0'),
-      cause: sentence(causallyConsistent, 'A: wx1\nB: . rx1 wx2\nC: . . . rx2 rx1'),
-      circle: sentence(causallyConsistent, 'A: rx1 wy1\nB: ry1 wx1'),
-      buffers: sentence(sequentiallyConsistent, 'A: wx1 ry0\nB: wy1 rx0'),
-      convergence: sentence(causalConvergence, 'A: wx1 rx2\nB: wx2 rx1'),
-      pram: sentence(pram, 'A: wx1 wy1\nB: . . ry1 rx0'),
-      thin: sentence(causallyConsistent, 'A: rx7'),
+      back: sentence(checkMonotonicReads, 'A: wx1\nB: wx2\nC: . rx1 rx2 rx1'),
+      own: sentence(checkReadYourWrites, 'A: wx1 rx0'),
+      order: sentence(checkMonotonicWrites, 'A: wx1 wx2\nB: . . rx2 rx1'),
+      message: sentence(checkMonotonicWrites, 'A: wx1 wy1\nB: . . ry1 rx0'),
+      answer: sentence(checkWritesFollowReads, 'A: wx1\nB: . rx1 wy1\nC: . . . ry1 rx0'),
+      cause: sentence(checkCausalMemory, 'A: wx1\nB: . rx1 wx2\nC: . . . rx2 rx1'),
+      circle: sentence(checkCausalMemory, 'A: rx1 wy1\nB: ry1 wx1'),
+      buffers: sentence(checkSequential, 'A: wx1 ry0\nB: wy1 rx0'),
+      convergence: sentence(checkCausalConvergence, 'A: wx1 rx2\nB: wx2 rx1'),
+      pram: sentence(checkPram, 'A: wx1 wy1\nB: . . ry1 rx0'),
+      thin: sentence(checkCausalMemory, 'A: rx7'),
     }).toMatchInlineSnapshot(`
       {
         "answer": "process C read 0 of x, the initial value, after it had read 1 of y, whose writer had seen that process A wrote 1 to x",

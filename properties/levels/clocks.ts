@@ -7,7 +7,7 @@ import type { Budget } from '../../core/budget.ts'
 import type { RegisterHistory } from './register-history.ts'
 
 /** The size of one vector clock entry. */
-export const bytesOfClock = 4
+export const bytesPerClockEntry = 4
 
 const empty = 0
 const partial = 1
@@ -29,7 +29,7 @@ export class OperationClocks {
     this.position = position
     this.width = width
     this.budget = problem.budget
-    this.budget.requireBytes(bytesOfClock * chain.length * width)
+    this.budget.requireBytes(bytesPerClockEntry * chain.length * width)
     this.known = known
     this.state = new Uint8Array(chain.length)
     this.rows = new Int32Array(chain.length * width)
@@ -40,10 +40,10 @@ export class OperationClocks {
     this.low = low
     this.state.fill(empty)
     for (const i of order) {
-      if (this.isOwn(i)) {
-        this.open(i)
+      if (this.isInBlock(i)) {
+        this.initializeRow(i)
         this.rows[i * this.width + (this.chain[i] as number) - low] = (this.position[i] as number) + 1
-      } else if (this.state[i] === partial && this.knowsAll(i)) this.state[i] = complete
+      } else if (this.state[i] === partial && this.isComplete(i)) this.state[i] = complete
       if (this.state[i] !== empty) eachSuccessor(i, (to) => this.merge(i, to))
     }
   }
@@ -62,13 +62,13 @@ export class OperationClocks {
   private merge(from: number, to: number): void {
     const { rows, width, known, low } = this
     if (this.state[to] === complete) return
-    if (this.state[from] === complete && !this.isOwn(to)) {
+    if (this.state[from] === complete && !this.isInBlock(to)) {
       this.state[to] = complete
       return
     }
     this.budget.spend(width)
     const isComplete = this.state[from] === complete
-    this.open(to)
+    this.initializeRow(to)
     const [source, target] = [from * width, to * width]
     for (let c = 0; c < width; c++) {
       const count = (isComplete ? (known[low + c] ?? 0) : rows[source + c]) as number
@@ -76,19 +76,19 @@ export class OperationClocks {
     }
   }
 
-  private open(i: number): void {
+  private initializeRow(i: number): void {
     if (this.state[i] !== empty) return
     this.state[i] = partial
     this.rows.fill(0, i * this.width, (i + 1) * this.width)
   }
 
-  private knowsAll(i: number): boolean {
+  private isComplete(i: number): boolean {
     const end = Math.min(this.width, this.known.length - this.low)
     for (let c = 0; c < end; c++) if ((this.rows[i * this.width + c] as number) < (this.known[this.low + c] as number)) return false
     return true
   }
 
-  private isOwn(i: number): boolean {
+  private isInBlock(i: number): boolean {
     const column = (this.chain[i] as number) - this.low
     return column >= 0 && column < this.width
   }

@@ -17,37 +17,37 @@ export function guessOrder(history: RegisterHistory, forced: readonly Precedence
     if ((before[i] as number) >= 0) successors[before[i] as number]?.push(i)
     if (from >= 0) successors[from]?.push(i)
     if (from < fromInitial) continue
-    pushTo(readers, from === fromInitial ? initialOf(key[i] as number) : from, i)
+    pushTo(readers, from === fromInitial ? initialVersionOf(key[i] as number) : from, i)
   }
   for (const { from, to } of forced) successors[from]?.push(to)
   const current = new Map<number, number>()
-  for (const write of earliestFirst(successors) ?? []) {
+  for (const write of sortTopologically(successors) ?? []) {
     if (writes[write] === 0) continue
-    const last = current.get(key[write] as number) ?? initialOf(key[write] as number)
+    const last = current.get(key[write] as number) ?? initialVersionOf(key[write] as number)
     if (last >= 0) successors[last]?.push(write)
     for (const read of readers.get(last) ?? []) if (read !== write) successors[read]?.push(write)
     current.set(key[write] as number, write)
   }
-  return earliestFirst(successors)
+  return sortTopologically(successors)
 }
 
 /** Returns the negative ID that stands for a key's initial value among the write indexes. */
-function initialOf(key: number): number {
+function initialVersionOf(key: number): number {
   return -1 - key
 }
 
 /** Sorts topologically, breaking ties by invocation order. Returns `null` if the graph has a cycle. */
-function earliestFirst(successors: readonly (readonly number[])[]): number[] | null {
-  const waiting = new Int32Array(successors.length)
-  for (const targets of successors) for (const to of targets) waiting[to] = (waiting[to] as number) + 1
-  const ready = new Heap(waiting.map((_, i) => i))
-  for (const [i, count] of waiting.entries()) if (count === 0) ready.push(i)
+function sortTopologically(successors: readonly (readonly number[])[]): number[] | null {
+  const inDegree = new Int32Array(successors.length)
+  for (const targets of successors) for (const to of targets) inDegree[to] = (inDegree[to] as number) + 1
+  const ready = new Heap(inDegree.map((_, i) => i))
+  for (const [i, count] of inDegree.entries()) if (count === 0) ready.push(i)
   const order: number[] = []
   for (let i = ready.pop(); i !== -1; i = ready.pop()) {
     order.push(i)
     for (const to of successors[i] as readonly number[]) {
-      waiting[to] = (waiting[to] as number) - 1
-      if (waiting[to] === 0) ready.push(to)
+      inDegree[to] = (inDegree[to] as number) - 1
+      if (inDegree[to] === 0) ready.push(to)
     }
   }
   return order.length === successors.length ? order : null

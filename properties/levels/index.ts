@@ -1,16 +1,16 @@
 /** The registry of all consistency levels except linearizability. */
 import { boundedStaleness } from './bounded-staleness.ts'
-import { causalConvergence, causallyConsistent } from './causal.ts'
+import { checkCausalConvergence, checkCausalMemory } from './causal.ts'
 import { delivery } from './delivery.ts'
-import { eventuallyConverges } from './eventual.ts'
+import { checkEventual } from './eventual.ts'
 import { kAtomic } from './k-atomic.ts'
-import { noLostWrites } from './no-lost-writes.ts'
-import { pram } from './pram.ts'
+import { checkNoLostWrites } from './no-lost-writes.ts'
+import { checkPram } from './pram.ts'
 import type { Level } from './problem.ts'
-import { regularRegister, safeRegister } from './regular.ts'
-import { sequentiallyConsistent } from './sequential.ts'
-import { monotonicReads, monotonicWrites, readYourWrites } from './session-guarantees.ts'
-import { writesFollowReads } from './writes-follow-reads.ts'
+import { checkRegular, checkSafe } from './regular.ts'
+import { checkSequential } from './sequential.ts'
+import { checkMonotonicReads, checkMonotonicWrites, checkReadYourWrites } from './session-guarantees.ts'
+import { checkWritesFollowReads } from './writes-follow-reads.ts'
 
 export type { Level, LevelOptions } from './problem.ts'
 
@@ -19,62 +19,62 @@ const list: readonly Level[] = [
     name: 'sequential',
     about: 'one order of all operations, consistent with the order of each process, explains every result',
     source: 'Lamport 1979',
-    decide: sequentiallyConsistent,
+    decide: checkSequential,
   },
   {
     name: 'causal',
     about: 'each process sees the writes in an order that respects causality and explains all its reads (causal memory)',
     source: 'Ahamad, Neiger, Burns, Kohli & Hutto 1995; Bouajjani, Enea, Guerraoui & Hamza 2017 (CM)',
-    decide: causallyConsistent,
+    decide: checkCausalMemory,
   },
   {
     name: 'causal-convergence',
     about:
       'all processes agree on one order of the writes that respects causality, and each read returns the last write that causally precedes it',
     source: 'Bouajjani, Enea, Guerraoui & Hamza 2017 (CCv)',
-    decide: causalConvergence,
+    decide: checkCausalConvergence,
   },
   {
     name: 'pram',
     about: 'each process sees the writes of every other in the order in which they were issued',
     source: 'Lipton & Sandberg 1988',
-    decide: pram,
+    decide: checkPram,
   },
   {
     name: 'read-your-writes',
     about: 'after a write, the same process reads that write or a later one',
     source: 'Terry et al. 1994',
-    decide: readYourWrites,
+    decide: checkReadYourWrites,
   },
   {
     name: 'monotonic-reads',
     about: 'after reading a value, a process never reads an older one again',
     source: 'Terry et al. 1994',
-    decide: monotonicReads,
+    decide: checkMonotonicReads,
   },
   {
     name: 'monotonic-writes',
     about: 'all processes see the writes of one process in the order in which it issued them',
     source: 'Terry et al. 1994',
-    decide: monotonicWrites,
+    decide: checkMonotonicWrites,
   },
   {
     name: 'writes-follow-reads',
     about: 'after reading a write, a process reads nothing older than what the writer had read before it',
     source: 'Terry et al. 1994; Viotti & Vukolić 2016',
-    decide: writesFollowReads,
+    decide: checkWritesFollowReads,
   },
   {
     name: 'regular',
     about: 'a read returns a concurrent write, or one that was not overwritten before the read began',
     source: 'Lamport 1986; Shao, Pierce & Welch 2003 (MWR-weak)',
-    decide: regularRegister,
+    decide: checkRegular,
   },
   {
     name: 'safe',
     about: 'a read that is not concurrent with a write returns one that was not overwritten before the read began',
     source: 'Lamport 1986; Shao, Pierce & Welch 2003',
-    decide: safeRegister,
+    decide: checkSafe,
   },
   {
     name: 'bounded-staleness',
@@ -93,13 +93,13 @@ const list: readonly Level[] = [
     name: 'eventual',
     about: 'after the last write has completed and a quiet time has passed, all reads agree',
     source: 'Terry et al. 1995; Vogels 2009',
-    decide: eventuallyConverges,
+    decide: checkEventual,
   },
   {
     name: 'no-lost-writes',
     about: 'no acknowledged write is missing from the final reads',
     source: 'Jepsen (set, set-full)',
-    decide: (problem) => noLostWrites(problem),
+    decide: (problem) => checkNoLostWrites(problem),
   },
   {
     name: 'at-least-once',

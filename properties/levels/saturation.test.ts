@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
-import { brief, problemOf, registerHistories } from '../testing/levels-histories.ts'
+import { formatOperations, problemOf, registerHistories } from '../testing/levels-histories.ts'
 import { unambiguousHistory } from './register-history.ts'
-import { type Rules, saturate } from './saturation.ts'
+import { type SaturationRules, saturate } from './saturation.ts'
 
 describe('saturation', () => {
   it.each([1, 2, 3])('reaches the same verdict with a block width of %i', (blockWidth) => {
@@ -18,10 +18,10 @@ describe('saturation', () => {
           const history = unambiguousHistory(problemOf(operations))
           if (history === null || 'verdict' in history) return
           const everything = (): boolean => true
-          const rules: Rules = { follows: everything, forces: everything, antidependencies, depth }
+          const rules: SaturationRules = { follows: everything, forces: everything, antidependencies, depth }
           const whole = saturate(history, rules).contradiction === null
-          expect(`${saturate(history, { ...rules, blockWidth }).contradiction === null}: ${brief(operations)}`).toBe(
-            `${whole}: ${brief(operations)}`,
+          expect(`${saturate(history, { ...rules, blockWidth }).contradiction === null}: ${formatOperations(operations)}`).toBe(
+            `${whole}: ${formatOperations(operations)}`,
           )
           seen.add(whole)
         },

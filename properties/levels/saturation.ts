@@ -15,10 +15,10 @@
 import { firstWhere } from '../../core/bisect.ts'
 import type { Budget } from '../../core/budget.ts'
 import { pushTo } from '../../core/groups.ts'
-import { bytesOfClock, OperationClocks } from './clocks.ts'
+import { bytesPerClockEntry, OperationClocks } from './clocks.ts'
 import { fromInitial, type RegisterHistory } from './register-history.ts'
 
-export interface Rules {
+export interface SaturationRules {
   /** Whether the operation is ordered after the write that it read from. */
   readonly follows: (operation: number) => boolean
   /** Whether the overwritten rule applies to this read. */
@@ -60,42 +60,42 @@ export interface Saturation {
   readonly order: readonly number[]
 }
 
-const usualBlockWidth = 128
-const bytesOfEdge = 200
+const defaultBlockWidth = 128
+const bytesPerEdge = 200
 /** The budget steps charged for searching one chain's writes to a key. */
-const stepsOfLook = 16
+const stepsPerLookup = 16
 
 /**
  * Infers precedence edges according to `rules`, and returns them with either a topological order or a contradiction.
  * @throws LimitReached
  */
-export function saturate(history: RegisterHistory, rules: Rules): Saturation {
-  const graph = new Graph(history, rules)
+export function saturate(history: RegisterHistory, rules: SaturationRules): Saturation {
+  const graph = new PrecedenceGraph(history, rules)
   if (rules.antidependencies) graph.orderInitialReads()
   for (;;) {
     const order = graph.topologicalOrder()
-    if (order === null) return { contradiction: graph.cycle(), forced: graph.forced, order: [] }
-    const known = graph.forced.length
+    if (order === null) return { contradiction: graph.findCycle(), forced: graph.forced, order: [] }
+    const edgesBefore = graph.forced.length
     if (rules.depth !== 'fixpoint' && graph.rounds > 0) return { contradiction: null, forced: graph.forced, order }
-    const contradiction = graph.force(order)
+    const contradiction = graph.inferEdges(order)
     if (contradiction !== null) return { contradiction, forced: graph.forced, order: [] }
-    if (graph.forced.length === known || rules.depth === 'direct') return { contradiction: null, forced: graph.forced, order }
+    if (graph.forced.length === edgesBefore || rules.depth === 'direct') return { contradiction: null, forced: graph.forced, order }
   }
 }
 
 /** Sorts the operations by program order and reads-from, or returns a cycle in those relations. */
 export function causalOrder(history: RegisterHistory): Omit<Saturation, 'forced'> {
-  const graph = new Graph(history, readsFollow)
+  const graph = new PrecedenceGraph(history, readsFollow)
   const order = graph.topologicalOrder()
-  return order === null ? { order: [], contradiction: graph.cycle() } : { order, contradiction: null }
+  return order === null ? { order: [], contradiction: graph.findCycle() } : { order, contradiction: null }
 }
 
 /** Returns a shortest path of program-order and reads-from edges, or an empty list if there is none. */
 export function causalPath(history: RegisterHistory, from: number, to: number): readonly PrecedenceEdge[] {
-  return new Graph(history, readsFollow).path(from, to, 0) ?? []
+  return new PrecedenceGraph(history, readsFollow).path(from, to, 0) ?? []
 }
 
-const readsFollow: Rules = { follows: () => true, forces: () => false, antidependencies: false, depth: 'direct' }
+const readsFollow: SaturationRules = { follows: () => true, forces: () => false, antidependencies: false, depth: 'direct' }
 
 /** The writes to one key in one chain, in program order. */
 interface ChainWrites {
@@ -104,11 +104,11 @@ interface ChainWrites {
 }
 
 /** The base edges, in compressed sparse row form, and the inferred edges, in one linked list per operation. */
-class Graph {
+class PrecedenceGraph {
   readonly forced: PrecedenceEdge[] = []
   rounds = 0
   private readonly history: RegisterHistory
-  private readonly rules: Rules
+  private readonly rules: SaturationRules
   private readonly budget: Budget
   private readonly size: number
   /** Indexed by key, and sorted by chain. */
@@ -120,7 +120,7 @@ class Graph {
   private readonly forcedNext: number[] = []
   private readonly known = new Set<number>()
 
-  constructor(history: RegisterHistory, rules: Rules) {
+  constructor(history: RegisterHistory, rules: SaturationRules) {
     this.history = history
     this.rules = rules
     this.budget = history.problem.budget
@@ -143,7 +143,7 @@ class Graph {
 
   /** Sorts with Kahn's algorithm. Returns `null` if there is a cycle. */
   topologicalOrder(): readonly number[] | null {
-    const incoming = this.incoming()
+    const incoming = this.inDegrees()
     const order: number[] = []
     for (let i = 0; i < this.size; i++) if (incoming[i] === 0) order.push(i)
     for (let done = 0; done < order.length; done++)
@@ -155,22 +155,22 @@ class Graph {
   }
 
   /** Runs one round of inference. `order` must be a topological order of the current edges. */
-  force(order: readonly number[]): Contradiction | null {
+  inferEdges(order: readonly number[]): Contradiction | null {
     this.rounds++
     const chains = this.history.chains.length
-    const fitting = Math.max(1, Math.floor(this.budget.bytes / (2 * bytesOfClock * this.size)))
-    const width = this.rules.depth === 'direct' ? chains : Math.min(chains, this.rules.blockWidth ?? usualBlockWidth, fitting)
-    const clocks = new OperationClocks(this.history, width, this.knownLengths())
+    const fitting = Math.max(1, Math.floor(this.budget.bytes / (2 * bytesPerClockEntry * this.size)))
+    const width = this.rules.depth === 'direct' ? chains : Math.min(chains, this.rules.blockWidth ?? defaultBlockWidth, fitting)
+    const clocks = new OperationClocks(this.history, width, this.visibleLengths())
     for (let low = 0; low < chains; low += width) {
       clocks.fill(low, order, (i, visit) => this.eachSuccessor(i, visit))
-      const contradiction = this.forceBlock(clocks, low, width)
+      const contradiction = this.inferInBlock(clocks, low, width)
       if (contradiction !== null) return contradiction
     }
     return null
   }
 
   /** Returns, for each chain, the length of the prefix that ends with its last operation that has a successor in another chain. */
-  private knownLengths(): Int32Array {
+  private visibleLengths(): Int32Array {
     const { chain, position, chains } = this.history
     const lengths = new Int32Array(chains.length)
     for (let i = 0; i < this.size; i++)
@@ -182,7 +182,7 @@ class Graph {
   }
 
   /** Returns the shortest cycle through any of up to 40 sampled operations. */
-  cycle(): Contradiction {
+  findCycle(): Contradiction {
     const inside = this.cyclicPart()
     let best: PrecedenceEdge[] | null = null
     const starts =
@@ -196,7 +196,7 @@ class Graph {
     return this.contradiction('cycle', best ?? [])
   }
 
-  private forceBlock(clocks: OperationClocks, low: number, width: number): Contradiction | null {
+  private inferInBlock(clocks: OperationClocks, low: number, width: number): Contradiction | null {
     const { key, source, writes, chain, position } = this.history
     const isInBlock = (i: number): boolean => (chain[i] as number) >= low && (chain[i] as number) < low + width
     const precedes = (a: number, b: number): boolean => a !== b && clocks.count(b, chain[a] as number) > (position[a] as number)
@@ -210,7 +210,7 @@ class Graph {
         const group = groups[g] as ChainWrites
         const limit = group.chain === chain[i] ? (position[i] as number) : clocks.count(i, group.chain)
         const write = lastBefore(group.operations, position, limit)
-        this.budget.spend(stepsOfLook)
+        this.budget.spend(stepsPerLookup)
         if (write === undefined) continue
         if (forces && write !== from) {
           if (from === fromInitial) return this.contradiction('initial', this.path(write, i, Number.POSITIVE_INFINITY) ?? [])
@@ -231,7 +231,7 @@ class Graph {
     const name = edge.from * this.size + edge.to
     if (this.known.has(name)) return
     this.known.add(name)
-    this.budget.requireBytes(bytesOfEdge * this.known.size)
+    this.budget.requireBytes(bytesPerEdge * this.known.size)
     this.forcedNext.push(this.forcedFirst[edge.from] as number)
     this.forcedFirst[edge.from] = this.forced.push(edge) - 1
   }
@@ -243,7 +243,7 @@ class Graph {
     for (let e = this.forcedFirst[i] as number; e >= 0; e = this.forcedNext[e] as number) visit((this.forced[e] as PrecedenceEdge).to)
   }
 
-  private incoming(): Int32Array {
+  private inDegrees(): Int32Array {
     const incoming = new Int32Array(this.size)
     for (let i = 0; i < this.size; i++)
       this.eachSuccessor(i, (to) => {
@@ -254,7 +254,7 @@ class Graph {
 
   /** Returns the operations on or between cycles, by repeatedly removing sources and then sinks. */
   private cyclicPart(): number[] {
-    const incoming = this.incoming()
+    const incoming = this.inDegrees()
     const outgoing = new Int32Array(this.size)
     const sources: number[][] = Array.from({ length: this.size }, () => [])
     for (let i = 0; i < this.size; i++)
@@ -329,7 +329,7 @@ class Graph {
   }
 }
 
-function baseEdges(history: RegisterHistory, rules: Rules): { first: Int32Array; to: Int32Array } {
+function baseEdges(history: RegisterHistory, rules: SaturationRules): { first: Int32Array; to: Int32Array } {
   const { before, source } = history
   const size = before.length
   const first = new Int32Array(size + 2)

@@ -21,7 +21,7 @@ interface Configuration {
 }
 
 /** Runs the search. `maxConfigurations` limits the configurations explored at any one return. */
-export function findStaleOrder(intervals: readonly Interval[], k: number, budget: Budget, memory: number): StaleResult {
+export function findStaleOrder(intervals: readonly Interval[], k: number, budget: Budget, maxConfigurations: number): StaleResult {
   const open = new Set<number>()
   const closed = new Set<number>()
   let configurations = new Map<string, Configuration>([['', { done: new Set(), recent: [fromInitial] }]])
@@ -30,7 +30,7 @@ export function findStaleOrder(intervals: readonly Interval[], k: number, budget
     const interval = intervals[i] as Interval
     if (isStart) {
       open.add(i)
-      configurations = distinct([...configurations.values()].flatMap((configuration) => settled(configuration) ?? []))
+      configurations = distinct([...configurations.values()].flatMap((configuration) => linearizeReads(configuration) ?? []))
       continue
     }
     const next = new Map<string, Configuration>()
@@ -41,18 +41,18 @@ export function findStaleOrder(intervals: readonly Interval[], k: number, budget
         const done = new Set(configuration.done)
         done.delete(i)
         const after = { done, recent: configuration.recent }
-        next.set(nameOf(after), after)
+        next.set(configurationKey(after), after)
         continue
       }
       for (const write of open) {
-        const after = written(configuration, write)
+        const after = linearizeWrite(configuration, write)
         if (after === null) continue
-        const name = nameOf(after)
+        const name = configurationKey(after)
         if (seen.has(name)) continue
         seen.add(name)
         pending.push(after)
       }
-      if (seen.size > memory) return { found: 'limit', limit: 'memory', ended }
+      if (seen.size > maxConfigurations) return { found: 'limit', limit: 'memory', ended }
     }
     open.delete(i)
     closed.add(i)
@@ -64,14 +64,14 @@ export function findStaleOrder(intervals: readonly Interval[], k: number, budget
   return { found: 'order' }
 
   /** Linearizes the pending write `i`. Returns `null` if that is illegal, or if it makes a pending read impossible. */
-  function written({ done, recent }: Configuration, i: number): Configuration | null {
+  function linearizeWrite({ done, recent }: Configuration, i: number): Configuration | null {
     const { writes, source } = intervals[i] as Interval
     if (!writes || done.has(i) || (source !== fromNothing && !recent.includes(source))) return null
-    return settled({ done: new Set(done).add(i), recent: [i, ...recent.slice(0, k - 1)] })
+    return linearizeReads({ done: new Set(done).add(i), recent: [i, ...recent.slice(0, k - 1)] })
   }
 
   /** Linearizes every pending read that is legal. Returns `null` if the write that one needs is no longer among the last k. */
-  function settled({ done, recent }: Configuration): Configuration | null {
+  function linearizeReads({ done, recent }: Configuration): Configuration | null {
     const after = new Set(done)
     for (const i of open) {
       const { writes, source } = intervals[i] as Interval
@@ -89,10 +89,10 @@ export function findStaleOrder(intervals: readonly Interval[], k: number, budget
 }
 
 function distinct(configurations: readonly Configuration[]): Map<string, Configuration> {
-  return new Map(configurations.map((configuration) => [nameOf(configuration), configuration]))
+  return new Map(configurations.map((configuration) => [configurationKey(configuration), configuration]))
 }
 
-function nameOf({ done, recent }: Configuration): string {
+function configurationKey({ done, recent }: Configuration): string {
   return `${[...done].sort((a, b) => a - b).join()} ${recent.join()}`
 }
 

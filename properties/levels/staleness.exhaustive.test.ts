@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
-import { brief, columns, problemOf, registerHistories } from '../testing/levels-histories.ts'
+import { formatOperations, parseColumns, problemOf, registerHistories } from '../testing/levels-histories.ts'
 import * as reference from '../testing/levels-reference.ts'
 import { boundedStaleness, deltaAtomic, smallestStaleness } from './bounded-staleness.ts'
 import { kAtomic, smallestK } from './k-atomic.ts'
@@ -27,16 +27,16 @@ describe('staleness bounds', () => {
         const k = smallestK(problem)
         const delta = smallestStaleness(problem)
         const expectedK = Array.from({ length: 8 }, (__, i) => i + 1).find((bound) => reference.isKAtomic(problem, bound))
-        expect(`${k}: ${brief(operations)}`).toBe(`${expectedK ?? null}: ${brief(operations)}`)
+        expect(`${k}: ${formatOperations(operations)}`).toBe(`${expectedK ?? null}: ${formatOperations(operations)}`)
         seen.add(`k ${k}`).add(`delta ${delta === 0 || delta === null ? delta : '> 0'}`)
         if (delta === null) {
           expect(reference.isDeltaAtomic(problem, 1e6)).toBe(false)
           return
         }
         expect(delta).toBeTypeOf('number')
-        expect(`${reference.isDeltaAtomic(problem, delta as number)}: ${brief(operations)}`).toBe(`true: ${brief(operations)}`)
+        expect(`${reference.isDeltaAtomic(problem, delta as number)}: ${formatOperations(operations)}`).toBe(`true: ${formatOperations(operations)}`)
         if (delta !== 0)
-          expect(`${reference.isDeltaAtomic(problem, (delta as number) - 1)} below ${delta}: ${brief(operations)}`).toMatch(/^false/)
+          expect(`${reference.isDeltaAtomic(problem, (delta as number) - 1)} below ${delta}: ${formatOperations(operations)}`).toMatch(/^false/)
       }),
       { numRuns: effort(400) },
     )
@@ -69,7 +69,7 @@ describe('staleness bounds', () => {
   })
 
   it('the note and the explanation state the staleness', () => {
-    const stale = columns('A: wx1 wx2 wx3\nB: . . . rx1')
+    const stale = parseColumns('A: wx1 wx2 wx3\nB: . . . rx1')
     const told = (problem: Problem): string | undefined => {
       const decision = boundedStaleness()(problem)
       return decision.verdict === 'holds' ? decision.note : decision.verdict
@@ -77,7 +77,7 @@ describe('staleness bounds', () => {
     expect(told(problemOf(stale))).toBe('every read is at most 152 events stale; every read returns one of the last 3 writes')
     const timed = stale.map((operation) => ({ ...operation, callTime: operation.call * 1e5, returnTime: operation.return * 1e5 }))
     expect(told(problemOf(timed))).toBe('every read is at most 15.2 ms stale; every read returns one of the last 3 writes')
-    expect(told(problemOf(columns('A: wx1 rx1')))).toBe('every read is at most 0 events stale; every read returns the last write')
+    expect(told(problemOf(parseColumns('A: wx1 rx1')))).toBe('every read is at most 0 events stale; every read returns the last write')
     const decision = kAtomic(2)(problemOf(stale))
     expect(decision).toMatchObject({
       verdict: 'violated',

@@ -8,12 +8,12 @@ import { type Interval, isBefore, type Moment } from './intervals.ts'
 import { fromInitial } from './register-history.ts'
 
 /** The operations that bound two conflicting zones: from each zone, the first to end and the last to start. */
-export type Conflict = readonly Interval[]
+export type ZoneConflict = readonly Interval[]
 
 /**
  * Returns a conflict, or `null` if the intervals are linearizable. No operation may both read and write, or end before its source begins.
  */
-export function zoneConflict(intervals: readonly Interval[]): Conflict | null {
+export function findZoneConflict(intervals: readonly Interval[]): ZoneConflict | null {
   const zones = zonesOf(intervals)
   const forward = zones.filter(isForward).sort((a, b) => compare(a.first, b.first))
   let last: Zone | undefined
@@ -69,7 +69,7 @@ function lastBegunBefore(forward: readonly Zone[], moment: Moment): Zone | undef
   return forward[firstWhere(0, forward.length, (i) => !isBefore((forward[i] as Zone).first, moment)) - 1]
 }
 
-function conflict(...zones: readonly Zone[]): Conflict {
+function conflict(...zones: readonly Zone[]): ZoneConflict {
   const extremes = zones.flatMap(({ firstOf, lastOf }) => [firstOf, lastOf]).filter((interval) => interval !== null)
   return [...new Set(extremes)].sort((a, b) => a.operation.call - b.operation.call)
 }

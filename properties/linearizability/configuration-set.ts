@@ -87,27 +87,27 @@ export class ConfigurationSet {
   #compare(offset: number, row: Int32Array, mutators: Int32Array): 'covers' | 'covered' | 'apart' {
     const { rows, words, freeColumn, freeWords } = this
     if (rows[offset + stateColumn] !== row[stateColumn]) return 'apart'
-    let more = true
-    let less = true
+    let storedCovers = true
+    let newCovers = true
     for (let w = 0; w < words; w++) {
-      const mine = rows[offset + maskColumn + w] as number
-      const its = row[maskColumn + w] as number
-      const mineFree = freeWords === 0 ? 0 : (rows[offset + freeColumn + w] as number)
-      const itsFree = freeWords === 0 ? 0 : (row[freeColumn + w] as number)
-      if (mine === its && mineFree === itsFree) continue
+      const stored = rows[offset + maskColumn + w] as number
+      const added = row[maskColumn + w] as number
+      const storedFree = freeWords === 0 ? 0 : (rows[offset + freeColumn + w] as number)
+      const addedFree = freeWords === 0 ? 0 : (row[freeColumn + w] as number)
+      if (stored === added && storedFree === addedFree) continue
       const mutating = mutators[w] as number
-      const different = ((mine ^ its) | (mineFree ^ itsFree)) & mutating
-      if (different & ~mineFree || its & ~mine & ~mutating) more = false
-      if (different & ~itsFree || mine & ~its & ~mutating) less = false
-      if (!more && !less) return 'apart'
+      const different = ((stored ^ added) | (storedFree ^ addedFree)) & mutating
+      if (different & ~storedFree || added & ~stored & ~mutating) storedCovers = false
+      if (different & ~addedFree || stored & ~added & ~mutating) newCovers = false
+      if (!storedCovers && !newCovers) return 'apart'
     }
     for (let c = maskColumn + words; c < freeColumn; c++) {
-      const mine = rows[offset + c] as number
-      const its = row[c] as number
-      if (mine > its) more = false
-      if (mine < its) less = false
+      const stored = rows[offset + c] as number
+      const added = row[c] as number
+      if (stored > added) storedCovers = false
+      if (stored < added) newCovers = false
     }
-    return more ? 'covers' : less ? 'covered' : 'apart'
+    return storedCovers ? 'covers' : newCovers ? 'covered' : 'apart'
   }
 
   #append(row: Int32Array, hash: number): number {

@@ -27,7 +27,7 @@ export interface CallEntry {
 /** `paused` means that the step limit was reached, and `full` that the cache exceeded its memory limit. */
 export type SearchResult = 'holds' | 'violated' | 'paused' | 'full'
 
-export class DepthFirst {
+export class DepthFirstLinearizer {
   readonly #machine: SpecMachine
   readonly #entries: readonly CallEntry[]
   readonly #initial: readonly number[]
@@ -42,7 +42,7 @@ export class DepthFirst {
   readonly #previousOpen: Int32Array
   readonly #bits: Int32Array
   readonly #count: number
-  #left: number
+  #remaining: number
   #highest: Int32Array
 
   readonly #crashedClass: number[] = []
@@ -57,10 +57,10 @@ export class DepthFirst {
   readonly #frames: number[] = []
   readonly #path: number[] = []
   #state = -1
-  readonly #memo: Memo
+  readonly #cache: ConfigurationCache
   readonly #longest: number[] = []
   /** The length of the common prefix of `#path` and `#longest`. */
-  #shared = 0
+  #commonPrefix = 0
   steps = 0
 
   constructor(machine: SpecMachine, entries: readonly CallEntry[], initial: readonly number[], maxBytes: number) {
@@ -84,7 +84,7 @@ export class DepthFirst {
     })
     const n = this.#index.length
     this.#count = n
-    this.#left = n
+    this.#remaining = n
     this.#class = Int32Array.from(this.#index, (i) => (entries[i] as CallEntry).classId)
     this.#call = Float64Array.from(this.#index, (i) => (entries[i] as CallEntry).call)
     this.#return = Float64Array.from(this.#index, (i) => (entries[i] as CallEntry).return)
@@ -95,11 +95,11 @@ export class DepthFirst {
     this.#bits = new Int32Array((n >> 5) + 1)
     this.#highest = new Int32Array(n + 1)
     this.#used = new Int32Array(this.#crashedClass.length)
-    this.#memo = new Memo(this.#used.length, maxBytes)
+    this.#cache = new ConfigurationCache(this.#used.length, maxBytes)
   }
 
   get bytes(): number {
-    return this.#memo.bytes
+    return this.#cache.bytes
   }
 
   /** The longest partial linearization that was backtracked from, as entry indexes. */
@@ -120,12 +120,12 @@ export class DepthFirst {
         const initial = this.#initial[this.#initialNext++]
         if (initial === undefined) return 'violated'
         this.#state = initial
-        this.#open()
+        this.#pushFrame()
       }
-      if (this.#left === 0) return 'holds'
+      if (this.#remaining === 0) return 'holds'
       if (this.steps > until) return 'paused'
-      if (this.#memo.isFull) return 'full'
-      if (!this.#advance()) this.#back()
+      if (this.#cache.isFull) return 'full'
+      if (!this.#advance()) this.#backtrack()
     }
   }
 
@@ -137,35 +137,35 @@ export class DepthFirst {
     while ((frames[top] as number) < candidates.length) {
       const at = frames[top] as number
       frames[top] = at + 2
-      const what = candidates[at] as number
+      const candidate = candidates[at] as number
       const before = this.#state
-      this.#take(what)
+      this.#take(candidate)
       this.#state = candidates[at + 1] as number
       this.steps++
-      if (this.#memo.add(this.#state, this.#base(), this.#top(), this.#bits, this.#used)) {
-        this.#candidates.push(what, before)
-        this.#open()
+      if (this.#cache.add(this.#state, this.#firstWord(), this.#lastWord(), this.#bits, this.#used)) {
+        this.#candidates.push(candidate, before)
+        this.#pushFrame()
         return true
       }
-      this.#release(what)
+      this.#undo(candidate)
       this.#state = before
     }
     return false
   }
 
   /** Pops the top frame and undoes the operation that led to it. */
-  #back(): void {
+  #backtrack(): void {
     const start = this.#frames[this.#frames.length - 1] as number
     this.#frames.length -= 2
     this.#candidates.length = start
     if (this.#frames.length === 0) return
     const before = this.#candidates.pop() as number
-    this.#release(this.#candidates.pop() as number)
+    this.#undo(this.#candidates.pop() as number)
     this.#state = before
   }
 
   /** Pushes a frame with the legal minimal operations: those called before every remaining operation's return. */
-  #open(): void {
+  #pushFrame(): void {
     const candidates = this.#candidates
     const start = candidates.length
     this.#frames.push(start, start)
@@ -200,56 +200,56 @@ export class DepthFirst {
     }
   }
 
-  #propose(what: number, next: number): void {
-    if (next >= 0) this.#candidates.push(what, next)
-    else for (const one of this.#machine.several(next)) this.#candidates.push(what, one)
+  #propose(candidate: number, next: number): void {
+    if (next >= 0) this.#candidates.push(candidate, next)
+    else for (const one of this.#machine.statesOf(next)) this.#candidates.push(candidate, one)
   }
 
-  #take(what: number): void {
-    if (what < 0) {
-      const k = -1 - what
+  #take(candidate: number): void {
+    if (candidate < 0) {
+      const k = -1 - candidate
       this.#path.push(this.#crashedEntries[k]?.[this.#used[k] as number] as number)
       this.#used[k] = (this.#used[k] as number) + 1
     } else {
-      const next = this.#nextOpen[what] as number
-      const previous = this.#previousOpen[what] as number
+      const next = this.#nextOpen[candidate] as number
+      const previous = this.#previousOpen[candidate] as number
       this.#nextOpen[previous] = next
       this.#previousOpen[next] = previous
-      this.#bits[what >> 5] = (this.#bits[what >> 5] as number) | (1 << (what & 31))
-      this.#left--
-      this.#path.push(this.#index[what] as number)
-      const depth = this.#count - this.#left
-      this.#highest[depth] = Math.max(this.#highest[depth - 1] as number, what)
+      this.#bits[candidate >> 5] = (this.#bits[candidate >> 5] as number) | (1 << (candidate & 31))
+      this.#remaining--
+      this.#path.push(this.#index[candidate] as number)
+      const depth = this.#count - this.#remaining
+      this.#highest[depth] = Math.max(this.#highest[depth - 1] as number, candidate)
     }
   }
 
-  #release(what: number): void {
-    if (this.#path.length > this.#longest.length) this.#keepLongest()
+  #undo(candidate: number): void {
+    if (this.#path.length > this.#longest.length) this.#saveLongest()
     this.#path.pop()
-    this.#shared = Math.min(this.#shared, this.#path.length)
-    if (what < 0) {
-      this.#used[-1 - what] = (this.#used[-1 - what] as number) - 1
+    this.#commonPrefix = Math.min(this.#commonPrefix, this.#path.length)
+    if (candidate < 0) {
+      this.#used[-1 - candidate] = (this.#used[-1 - candidate] as number) - 1
       return
     }
-    this.#nextOpen[this.#previousOpen[what] as number] = what
-    this.#previousOpen[this.#nextOpen[what] as number] = what
-    this.#bits[what >> 5] = (this.#bits[what >> 5] as number) & ~(1 << (what & 31))
-    this.#left++
+    this.#nextOpen[this.#previousOpen[candidate] as number] = candidate
+    this.#previousOpen[this.#nextOpen[candidate] as number] = candidate
+    this.#bits[candidate >> 5] = (this.#bits[candidate >> 5] as number) & ~(1 << (candidate & 31))
+    this.#remaining++
   }
 
   /** Saves the current path as the longest, copying only the part after their common prefix. */
-  #keepLongest(): void {
-    for (let i = this.#shared; i < this.#path.length; i++) this.#longest[i] = this.#path[i] as number
-    this.#shared = this.#path.length
+  #saveLongest(): void {
+    for (let i = this.#commonPrefix; i < this.#path.length; i++) this.#longest[i] = this.#path[i] as number
+    this.#commonPrefix = this.#path.length
   }
 
   /** Returns the index of the word of `#bits` that holds the first remaining operation. */
-  #base(): number {
+  #firstWord(): number {
     return (this.#nextOpen[this.#count] as number) >> 5
   }
 
-  #top(): number {
-    return (this.#highest[this.#count - this.#left] as number) >> 5
+  #lastWord(): number {
+    return (this.#highest[this.#count - this.#remaining] as number) >> 5
   }
 }
 
@@ -257,7 +257,7 @@ export class DepthFirst {
  * The visited set: a chained hash table of variable-length records in one array. A record holds the next record's offset, the hash, the
  * state, the first word's index, the number of words, the words, and the counts of used crashed operations.
  */
-class Memo {
+class ConfigurationCache {
   readonly #crashed: number
   readonly #maxBytes: number
   #arena: Int32Array = new Int32Array(1024)

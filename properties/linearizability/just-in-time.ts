@@ -23,25 +23,25 @@
 import { invariant } from '../../core/invariant.ts'
 import { ConfigurationSet, maskColumn, pathColumn, stateColumn } from './configuration-set.ts'
 import { illegal, type SpecMachine } from './machine.ts'
-import { blind, inOrder, overwritten, Paths, plain } from './paths.ts'
+import { blindTag, decodePath, overwrittenTag, LinearizationTree, plainTag } from './paths.ts'
 
 /** The result of processing a return: it was linearized (`done`), it cannot be (`stuck`), or the step limit was reached (`paused`). */
 export type StreamStatus = 'done' | 'stuck' | 'paused'
 
-export class JustInTime {
+export class JustInTimeLinearizer {
   #machine: SpecMachine
-  readonly #paths: Paths
+  readonly #paths: LinearizationTree
   #current: ConfigurationSet
   #next: ConfigurationSet
   #scratch: Int32Array
   /** The bitmask of pending mutators, by slot. */
   #mutators: Int32Array
   /** The bitmask of pending blind writes, by slot. */
-  #overwriting: Int32Array
+  #blindWrites: Int32Array
 
   readonly #slotOperation: number[] = []
   readonly #slotClass: number[] = []
-  readonly #free: number[] = []
+  readonly #unusedSlots: number[] = []
   /** The slots of the pending mutators, sorted by return position. */
   readonly #openMutators: number[] = []
   readonly #openObservers: number[] = []
@@ -56,13 +56,13 @@ export class JustInTime {
    */
   #conditional: number[][] = []
 
-  readonly #closed: number[] = []
+  readonly #linearizedObservers: number[] = []
 
   /** The slot whose return is being processed, or -1 between events. */
   #returning = -1
   #isOptional = false
   #cursor = 0
-  #before = 0
+  #countBeforeReturn = 0
   /** The work done so far, in the unit of the step limits. */
   steps = 0
   /** The largest number of configurations held at once. */
@@ -71,16 +71,16 @@ export class JustInTime {
   /** @param keepsOrder whether to record complete linearizations, which takes memory for every operation */
   constructor(machine: SpecMachine, initial: readonly number[], keepsOrder: boolean) {
     this.#machine = machine
-    this.#paths = new Paths(keepsOrder)
+    this.#paths = new LinearizationTree(keepsOrder)
     this.#current = new ConfigurationSet(1, 0, 16, machine.canOverwrite)
     this.#next = new ConfigurationSet(1, 0, 16, machine.canOverwrite)
     this.#scratch = new Int32Array(this.#current.stride)
     this.#mutators = new Int32Array(1)
-    this.#overwriting = new Int32Array(1)
+    this.#blindWrites = new Int32Array(1)
     for (const state of initial) {
       this.#scratch[stateColumn] = state
-      this.#scratch[pathColumn] = Paths.root
-      this.#current.insert(this.#scratch, this.#mutators, this.#overwriting)
+      this.#scratch[pathColumn] = LinearizationTree.root
+      this.#current.insert(this.#scratch, this.#mutators, this.#blindWrites)
     }
   }
 
@@ -93,17 +93,17 @@ export class JustInTime {
    * @param deadline the position of the operation's return
    */
   call(operation: number, classId: number, deadline: number): number {
-    const slot = this.#free.pop() ?? this.#slotOperation.length
+    const slot = this.#unusedSlots.pop() ?? this.#slotOperation.length
     if (slot >> 5 >= this.#current.words) this.#widen(2 * this.#current.words, this.#current.crashed)
     this.#slotOperation[slot] = operation
     this.#slotClass[slot] = classId
     this.#deadline[slot] = deadline
     if (this.#machine.observes(classId)) {
       this.#openObservers.push(slot)
-      this.#observe(slot, classId)
+      this.#linearizeObserver(slot, classId)
     } else {
       setBit(this.#mutators, slot, true)
-      setBit(this.#overwriting, slot, this.#machine.overwrites(classId))
+      setBit(this.#blindWrites, slot, this.#machine.isBlindWriteClass(classId))
       let at = this.#openMutators.length
       while (at > 0 && (this.#deadline[this.#openMutators[at - 1] as number] as number) > deadline) at--
       this.#openMutators.splice(at, 0, slot)
@@ -120,12 +120,12 @@ export class JustInTime {
       this.#crashedClass.push(classId)
       this.#crashedOperations.push([])
       if (index >= this.#current.crashed) this.#widen(this.#current.words, Math.max(4, 2 * this.#current.crashed))
-      this.#noteConditions()
+      this.#indexConditionalClasses()
     }
     this.#crashedOperations[index]?.push(operation)
   }
 
-  #noteConditions(): void {
+  #indexConditionalClasses(): void {
     const unconditional = this.#crashedClass.map((classId) => this.#machine.unconditional(classId))
     this.#conditional = this.#crashedClass.map((classId) => [...unconditional.keys()].filter((other) => unconditional[other] === classId))
   }
@@ -147,14 +147,14 @@ export class JustInTime {
     this.#returning = slot
     this.#isOptional = isOptional
     this.#cursor = 0
-    this.#before = this.#current.count
+    this.#countBeforeReturn = this.#current.count
     this.#next.clear()
-    this.#keepAll(slot)
+    this.#carryOverAll(slot)
     return this.resume(limit)
   }
 
   /** Copies to `#next` the configurations that already allow the return, because the operation is linearized, free or optional. */
-  #keepAll(slot: number): void {
+  #carryOverAll(slot: number): void {
     const { count, stride, freeColumn, freeWords } = this.#current
     const word = slot >> 5
     const bit = 1 << (slot & 31)
@@ -162,8 +162,8 @@ export class JustInTime {
       const offset = index * stride
       const { rows } = this.#current
       if (rows[offset + stateColumn] === -1) continue
-      if ((rows[offset + maskColumn + word] as number) & bit || this.#isOptional) this.#keep(offset, word, bit, false)
-      else if (freeWords > 0 && (rows[offset + freeColumn + word] as number) & bit) this.#keep(offset, word, bit, true)
+      if ((rows[offset + maskColumn + word] as number) & bit || this.#isOptional) this.#carryOver(offset, word, bit, false)
+      else if (freeWords > 0 && (rows[offset + freeColumn + word] as number) & bit) this.#carryOver(offset, word, bit, true)
     }
     this.steps += count >> 2
   }
@@ -183,7 +183,7 @@ export class JustInTime {
     }
     if (this.configurations > this.peak) this.peak = this.configurations
     if (this.#next.count === 0) return 'stuck'
-    this.#close(slot)
+    this.#finishReturn(slot)
     return 'done'
   }
 
@@ -191,7 +191,7 @@ export class JustInTime {
   possibleStates(): number[] {
     const { rows, stride } = this.#current
     const found = new Set<number>()
-    const end = this.#returning === -1 ? this.#current.count : this.#before
+    const end = this.#returning === -1 ? this.#current.count : this.#countBeforeReturn
     for (let row = 0; row < end; row++) {
       const state = rows[row * stride + stateColumn] as number
       if (state !== -1) found.add(state)
@@ -202,7 +202,7 @@ export class JustInTime {
   /** Returns a linearization of the operations that have returned: the longest among the first 1,000 configurations. */
   longest(): number[] {
     const { rows, stride, count } = this.#current
-    let best = Paths.root
+    let best = LinearizationTree.root
     let length = -1
     for (let row = 0; row < Math.min(count, 1000); row++) {
       const end = rows[row * stride + pathColumn] as number
@@ -211,7 +211,7 @@ export class JustInTime {
       best = end
       length = itsLength
     }
-    return inOrder(this.#paths.list(best))
+    return decodePath(this.#paths.list(best))
   }
 
   /** Switches to another machine, translating all state and class IDs. Call it only between events. */
@@ -225,19 +225,19 @@ export class JustInTime {
     this.#crashedClass.forEach((classId, index) => {
       this.#crashedIndex.set(classId, index)
     })
-    this.#noteConditions()
+    this.#indexConditionalClasses()
     const old = this.#current
     this.#current = new ConfigurationSet(old.words, old.crashed, 16, machine.canOverwrite)
     for (let index = 0; index < old.count; index++) {
       if (old.isDead(index)) continue
       const row = old.rows.slice(index * old.stride, (index + 1) * old.stride)
       row[stateColumn] = machine.stateId(before.state(row[stateColumn] as number))
-      this.#current.insert(row, this.#mutators, this.#overwriting)
+      this.#current.insert(row, this.#mutators, this.#blindWrites)
     }
   }
 
   /** Linearizes a new observer in every configuration in which it is legal. */
-  #observe(slot: number, classId: number): void {
+  #linearizeObserver(slot: number, classId: number): void {
     const { rows, stride, count } = this.#current
     const word = maskColumn + (slot >> 5)
     const bit = 1 << (slot & 31)
@@ -246,31 +246,31 @@ export class JustInTime {
       const state = rows[offset + stateColumn] as number
       if (state === -1 || this.#machine.step(state, classId) === illegal) continue
       rows[offset + word] = (rows[offset + word] as number) | bit
-      rows[offset + pathColumn] = this.#paths.add(rows[offset + pathColumn] as number, 4 * (this.#slotOperation[slot] as number) + plain)
+      rows[offset + pathColumn] = this.#paths.add(rows[offset + pathColumn] as number, 4 * (this.#slotOperation[slot] as number) + plainTag)
     }
     this.steps += count
   }
 
-  #keep(offset: number, word: number, bit: number, wasFree: boolean): void {
+  #carryOver(offset: number, word: number, bit: number, wasFree: boolean): void {
     const row = this.#scratch
     const { rows, stride } = this.#current
     for (let c = 0; c < stride; c++) row[c] = rows[offset + c] as number
-    this.#forget(row, word, bit)
-    const index = this.#next.insert(row, this.#mutators, this.#overwriting)
+    this.#clearSlot(row, word, bit)
+    const index = this.#next.insert(row, this.#mutators, this.#blindWrites)
     if (index === -1 || !wasFree) return
     const operation = this.#slotOperation[this.#returning] as number
-    this.#next.rows[index * stride + pathColumn] = this.#paths.add(row[pathColumn] as number, 4 * operation + overwritten)
+    this.#next.rows[index * stride + pathColumn] = this.#paths.add(row[pathColumn] as number, 4 * operation + overwrittenTag)
   }
 
   /** Clears the returning operation's bits in `row`, so that its slot can be reused. */
-  #forget(row: Int32Array, word: number, bit: number): void {
+  #clearSlot(row: Int32Array, word: number, bit: number): void {
     const { freeColumn, freeWords } = this.#current
     row[maskColumn + word] = (row[maskColumn + word] as number) & ~bit
     if (freeWords > 0) row[freeColumn + word] = (row[freeColumn + word] as number) & ~bit
   }
 
   /** Whether `state` rules out, now and in every later state, some pending operation that is not linearized. */
-  #missesSome(row: Int32Array, state: number): boolean {
+  #rulesOutPending(row: Int32Array, state: number): boolean {
     const isMissed = (slot: number): boolean =>
       ((row[maskColumn + (slot >> 5)] as number) & (1 << (slot & 31))) === 0 &&
       this.#machine.isTooLate(state, this.#slotClass[slot] as number)
@@ -288,7 +288,7 @@ export class JustInTime {
       const linearized = (this.#current.rows[offset + maskColumn + (slot >> 5)] as number) & (1 << (slot & 31))
       const classId = this.#slotClass[slot] as number
       if (linearized || this.#machine.mark(classId, round)) continue
-      if (isBlind && slot !== this.#returning && !this.#closesSomething(offset, state, classId)) continue
+      if (isBlind && slot !== this.#returning && !this.#enablesObserver(offset, state, classId)) continue
       this.#step(offset, state, classId, slot, -1, word, bit)
     }
     const isLeft = (k: number): boolean =>
@@ -309,11 +309,11 @@ export class JustInTime {
    */
   #onlyBlindWrites(): boolean {
     if (this.#current.freeWords === 0 || this.#crashedClass.length > 0) return false
-    if (!hasBit(this.#overwriting, this.#returning)) return false
-    return this.#mutators.every((word, w) => word === this.#overwriting[w])
+    if (!hasBit(this.#blindWrites, this.#returning)) return false
+    return this.#mutators.every((word, w) => word === this.#blindWrites[w])
   }
 
-  #closesSomething(offset: number, state: number, classId: number): boolean {
+  #enablesObserver(offset: number, state: number, classId: number): boolean {
     const { rows } = this.#current
     const next = this.#machine.step(state, classId)
     for (const observer of this.#openObservers) {
@@ -327,11 +327,11 @@ export class JustInTime {
     this.steps++
     const next = this.#machine.step(state, classId)
     if (next === illegal) return
-    if (next >= 0) this.#reach(offset, next, classId, slot, crashed, word, bit)
-    else for (const one of this.#machine.several(next)) this.#reach(offset, one, classId, slot, crashed, word, bit)
+    if (next >= 0) this.#addSuccessor(offset, next, classId, slot, crashed, word, bit)
+    else for (const one of this.#machine.statesOf(next)) this.#addSuccessor(offset, one, classId, slot, crashed, word, bit)
   }
 
-  #reach(offset: number, state: number, classId: number, slot: number, crashed: number, word: number, bit: number): void {
+  #addSuccessor(offset: number, state: number, classId: number, slot: number, crashed: number, word: number, bit: number): void {
     const { rows, stride, words } = this.#current
     // A crashed operation that changes nothing is better left unused.
     if (crashed >= 0 && state === rows[offset + stateColumn]) return
@@ -341,68 +341,68 @@ export class JustInTime {
     row[stateColumn] = state
     if (slot >= 0) row[maskColumn + (slot >> 5)] = (row[maskColumn + (slot >> 5)] as number) | (1 << (slot & 31))
     else row[maskColumn + words + crashed] = (row[maskColumn + words + crashed] as number) + 1
-    const overwrites = this.#current.freeWords > 0 && this.#machine.overwrites(classId)
+    const overwrites = this.#current.freeWords > 0 && this.#machine.isBlindWriteClass(classId)
     if (overwrites) this.#freeOthers(row)
-    this.#closed.length = 0
+    this.#linearizedObservers.length = 0
     for (const observer of this.#openObservers) {
       const at = maskColumn + (observer >> 5)
-      const its = 1 << (observer & 31)
-      if ((row[at] as number) & its || this.#machine.step(state, this.#slotClass[observer] as number) === illegal) continue
-      row[at] = (row[at] as number) | its
-      this.#closed.push(this.#slotOperation[observer] as number)
+      const observerBit = 1 << (observer & 31)
+      if ((row[at] as number) & observerBit || this.#machine.step(state, this.#slotClass[observer] as number) === illegal) continue
+      row[at] = (row[at] as number) | observerBit
+      this.#linearizedObservers.push(this.#slotOperation[observer] as number)
     }
     this.steps += this.#openObservers.length >> 2
-    if (this.#machine.knowsLateness && this.#missesSome(row, state)) return
-    const placed = ((row[word] as number) & bit) !== 0
-    if (placed) this.#forget(row, word - maskColumn, bit)
-    const set = placed ? this.#next : this.#current
-    const index = set.insert(row, this.#mutators, this.#overwriting)
+    if (this.#machine.definesIsTooLate && this.#rulesOutPending(row, state)) return
+    const isReturnLinearized = ((row[word] as number) & bit) !== 0
+    if (isReturnLinearized) this.#clearSlot(row, word - maskColumn, bit)
+    const set = isReturnLinearized ? this.#next : this.#current
+    const index = set.insert(row, this.#mutators, this.#blindWrites)
     if (index === -1) return
     const used = crashed >= 0 ? (rows[offset + maskColumn + words + crashed] as number) : 0
     const operation = slot >= 0 ? this.#slotOperation[slot] : this.#crashedOperations[crashed]?.[used]
-    let end = this.#paths.add(path, 4 * (operation as number) + (overwrites ? blind : plain))
-    for (const closed of this.#closed) end = this.#paths.add(end, 4 * closed + plain)
+    let end = this.#paths.add(path, 4 * (operation as number) + (overwrites ? blindTag : plainTag))
+    for (const closed of this.#linearizedObservers) end = this.#paths.add(end, 4 * closed + plainTag)
     set.rows[index * stride + pathColumn] = end
   }
 
   /** Marks every pending, unlinearized blind write as free. Called after a blind write is linearized. */
   #freeOthers(row: Int32Array): void {
     const { words, freeColumn } = this.#current
-    for (let w = 0; w < words; w++) row[freeColumn + w] = (this.#overwriting[w] as number) & ~(row[maskColumn + w] as number)
+    for (let w = 0; w < words; w++) row[freeColumn + w] = (this.#blindWrites[w] as number) & ~(row[maskColumn + w] as number)
   }
 
   /** Finishes a return: makes `#next` the current set and releases the slot. */
-  #close(slot: number): void {
-    const kept = this.#next
+  #finishReturn(slot: number): void {
+    const survivors = this.#next
     this.#next = this.#current
-    this.#current = kept
+    this.#current = survivors
     this.#next.clear()
     this.#returning = -1
-    this.#free.push(slot)
+    this.#unusedSlots.push(slot)
     const open = this.#machine.observes(this.#slotClass[slot] as number) ? this.#openObservers : this.#openMutators
     open.splice(open.indexOf(slot), 1)
     // No row has this bit set any more, so changing the masks does not affect any hash.
     setBit(this.#mutators, slot, false)
-    setBit(this.#overwriting, slot, false)
-    if (this.#paths.isFull) this.#collect()
+    setBit(this.#blindWrites, slot, false)
+    if (this.#paths.isFull) this.#compactPaths()
   }
 
-  #collect(): void {
+  #compactPaths(): void {
     const { rows, stride, count } = this.#current
     const ends = new Set<number>()
     for (let row = 0; row < count; row++) {
       if (!this.#current.isDead(row)) ends.add(rows[row * stride + pathColumn] as number)
     }
-    const names = this.#paths.collect([...ends])
+    const names = this.#paths.compact([...ends])
     for (let row = 0; row < count; row++) {
-      rows[row * stride + pathColumn] = names.get(rows[row * stride + pathColumn] as number) ?? Paths.root
+      rows[row * stride + pathColumn] = names.get(rows[row * stride + pathColumn] as number) ?? LinearizationTree.root
     }
   }
 
   #widen(words: number, crashed: number): void {
     const old = this.#current
     this.#mutators = Int32Array.from({ length: words }, (_, w) => this.#mutators[w] ?? 0)
-    this.#overwriting = Int32Array.from({ length: words }, (_, w) => this.#overwriting[w] ?? 0)
+    this.#blindWrites = Int32Array.from({ length: words }, (_, w) => this.#blindWrites[w] ?? 0)
     const canBeFree = old.freeWords > 0
     this.#current = new ConfigurationSet(words, crashed, Math.max(16, 2 ** Math.ceil(Math.log2(old.count + 1))), canBeFree)
     this.#next = new ConfigurationSet(words, crashed, 16, canBeFree)
@@ -414,7 +414,7 @@ export class JustInTime {
       for (let c = 0; c < maskColumn + old.words; c++) row[c] = old.rows[from + c] as number
       for (let k = 0; k < old.crashed; k++) row[maskColumn + words + k] = old.rows[from + maskColumn + old.words + k] as number
       for (let w = 0; w < old.freeWords; w++) row[this.#current.freeColumn + w] = old.rows[from + old.freeColumn + w] as number
-      this.#current.insert(row, this.#mutators, this.#overwriting)
+      this.#current.insert(row, this.#mutators, this.#blindWrites)
     }
   }
 }

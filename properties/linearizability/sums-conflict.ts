@@ -3,7 +3,7 @@ import type { Budget } from '../../core/budget.ts'
 import type { CounterRead, CounterUpdate } from './sums-order.ts'
 
 /** Above this magnitude, weighted sums could lose precision. */
-const numbersMax = 1e9
+const maxMagnitude = 1e9
 
 /**
  * Returns the first read that no subset of its concurrent and crashed updates explains, or null if none is found. Solves each subset-sum
@@ -12,18 +12,18 @@ const numbersMax = 1e9
  * @param reads in return order
  * @param maxSums the number of distinct sums in either half at which to give up
  */
-export function contradictingRead(
+export function findContradictingRead(
   start: readonly number[] | null,
   reads: readonly CounterRead[],
   updates: readonly CounterUpdate[],
-  sumsMax: number,
+  maxSums: number,
   budget: Budget,
 ): CounterRead | null {
   const from = start === null ? reads[0] : undefined
   const first = start ?? from?.numbers ?? []
   const moved = updates.reduce((sum, { amounts }) => amounts.reduce((total, [, amount]) => total + Math.abs(amount), sum), 0)
   const isExact = ({ numbers }: Pick<CounterRead, 'numbers'>): boolean =>
-    numbers.reduce((sum, number) => sum + Math.abs(number), moved) < numbersMax
+    numbers.reduce((sum, number) => sum + Math.abs(number), moved) < maxMagnitude
   if (!isExact({ numbers: first }) || !reads.every(isExact)) return null
   // Hash each vector to a weighted sum. Different sums imply different vectors, so a collision can only hide a violation.
   const weight = (column: number): number => 1 + ((column * 736_879) % 1_000_003)
@@ -44,7 +44,7 @@ export function contradictingRead(
       else {
         const [small, large] = halves[0].size < halves[1].size ? halves : [halves[1], halves[0]]
         for (const other of [...small]) small.add(other + sum)
-        if (large.size > sumsMax) return null
+        if (large.size > maxSums) return null
       }
     }
     if (![...halves[0]].some((sum) => halves[1].has(need - sum))) return read

@@ -10,7 +10,7 @@ import { isLinearizable } from '../testing/brute-force.ts'
 import { type BusyClients, busyHistory } from '../testing/busy-store.ts'
 import { type Clients, histories } from '../testing/histories.ts'
 import { judge } from '../verify.ts'
-import { Sums } from './sums.ts'
+import { SumsSearch } from './sums.ts'
 import { witnessError } from './witness.ts'
 
 const spec = bank as unknown as Spec
@@ -35,7 +35,7 @@ it.each([
   fc.assert(
     fc.property(histories(clients, { processes: 4, ticks: 24, changes: 2, crashes: 7 }), (all) => {
       const operations = all.filter(({ completion }) => completion !== 'fail').map((operation, id) => ({ ...operation, id }))
-      const result = Sums.of(clients.spec, operations, initial, new Budget())?.run(1 << 16)
+      const result = SumsSearch.of(clients.spec, operations, initial, new Budget())?.run(1 << 16)
       found[result?.verdict ?? 'nothing']++
       if (result?.verdict === 'holds') expect(witnessError(result.order, operations, clients.spec, initial)).toBeNull()
       if (result?.verdict === 'violated') expect(isLinearizable(operations, clients.spec, initial)).toBe(false)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { fewest } from './core.ts'
+import { minimalSubset } from './core.ts'
 
 describe('minimalSubset', () => {
   it('returns a violated subset from which no unit can be removed', () => {
@@ -8,7 +8,7 @@ describe('minimalSubset', () => {
     fc.assert(
       fc.property(sets, (cores) => {
         const violated = (units: readonly number[]): boolean => cores.some((core) => core.every((unit) => units.includes(unit)))
-        const found = fewest([...Array(16).keys()], violated)
+        const found = minimalSubset([...Array(16).keys()], violated)
         expect(violated(found)).toBe(true)
         for (const unit of found) expect(violated(found.filter((other) => other !== unit))).toBe(false)
       }),

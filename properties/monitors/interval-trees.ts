@@ -1,8 +1,8 @@
 /** The two segment trees of the stack monitor: one counts the intervals that cover each position, the other answers stabbing queries. */
-import { at, orderBy } from './positions.ts'
+import { at, sortedIndexes } from './positions.ts'
 
 /** A count above any real one, which stops a position from being reported again. */
-const served = 2 ** 29
+const reportedCount = 2 ** 29
 
 /**
  * Counts the intervals that cover each position while intervals are removed. `next` reports each position once when no interval covers it.
@@ -12,7 +12,7 @@ const served = 2 ** 29
 export class PositionCounts {
   readonly #leaves: number
   /** The minimum count in each node's subtree. It includes `#added`, the amount added to the whole subtree. */
-  readonly #least: Int32Array
+  readonly #minimum: Int32Array
   readonly #added: Int32Array
   /** The XOR of the interval indexes stored at each node. If only one interval covers a leaf, the XOR along its path is that index. */
   readonly #indices: Int32Array
@@ -25,7 +25,7 @@ export class PositionCounts {
     let leaves = 1
     while (leaves < size) leaves *= 2
     this.#leaves = leaves
-    this.#least = new Int32Array(2 * leaves).fill(served)
+    this.#minimum = new Int32Array(2 * leaves).fill(reportedCount)
     this.#added = new Int32Array(leaves)
     this.#indices = new Int32Array(2 * leaves)
     this.#stage = new Uint8Array(size).fill(withOwners ? 1 : 2)
@@ -46,13 +46,13 @@ export class PositionCounts {
     for (let p = 0; p < size; p++) {
       count += at(change, p)
       index ^= at(turn, p)
-      this.#least[leaves + p] = count
+      this.#minimum[leaves + p] = count
       this.#indices[leaves + p] = index
     }
     for (let node = leaves - 1; node > 0; node--) this.#pull(node)
   }
 
-  leave(index: number): void {
+  removeInterval(index: number): void {
     const [first, last] = [at(this.#low, index) + 1, at(this.#high, index) - 1]
     if (first > last) return
     let left = first + this.#leaves
@@ -70,30 +70,30 @@ export class PositionCounts {
    * no such position until more intervals are removed.
    */
   next(): { readonly position: number; readonly owner: number } | null {
-    if (at(this.#least, 1) > 0) return null
+    if (at(this.#minimum, 1) > 0) return null
     let node = 1
     let owner = 0
     while (node < this.#leaves) {
       owner ^= at(this.#indices, node)
-      node = 2 * node + (at(this.#least, 2 * node) <= at(this.#least, 2 * node + 1) ? 0 : 1)
+      node = 2 * node + (at(this.#minimum, 2 * node) <= at(this.#minimum, 2 * node + 1) ? 0 : 1)
     }
     owner ^= at(this.#indices, node)
-    const isHeld = this.#stage[node - this.#leaves] === 1 && at(this.#least, 1) === 0
+    const isHeld = this.#stage[node - this.#leaves] === 1 && at(this.#minimum, 1) === 0
     const position = node - this.#leaves
-    this.#least[node] = isHeld ? at(this.#least, node) + 1 : served
+    this.#minimum[node] = isHeld ? at(this.#minimum, node) + 1 : reportedCount
     this.#stage[position] = 2
     this.#pullAbove(node)
     return { position, owner: isHeld ? owner : -1 }
   }
 
   #bump(node: number, by: number, index: number): void {
-    this.#least[node] = at(this.#least, node) + by
+    this.#minimum[node] = at(this.#minimum, node) + by
     this.#indices[node] = at(this.#indices, node) ^ index
     if (node < this.#leaves) this.#added[node] = at(this.#added, node) + by
   }
 
   #pull(node: number): void {
-    this.#least[node] = Math.min(at(this.#least, 2 * node), at(this.#least, 2 * node + 1)) + at(this.#added, node)
+    this.#minimum[node] = Math.min(at(this.#minimum, 2 * node), at(this.#minimum, 2 * node + 1)) + at(this.#added, node)
   }
 
   #pullAbove(leaf: number): void {
@@ -102,10 +102,10 @@ export class PositionCounts {
 }
 
 /** Closed intervals in groups. A stabbing query removes and returns one interval of a group that contains a given position. */
-export class WaitingIntervals {
+export class StabbingTree {
   readonly #leaves: number
   /** The latest end among the remaining intervals in each node's subtree. */
-  readonly #last: Int32Array
+  readonly #maxEnd: Int32Array
   /** The interval indexes, sorted by group and then by start. */
   readonly #order: Int32Array
   readonly #begin: Int32Array
@@ -114,8 +114,8 @@ export class WaitingIntervals {
   /** Group numbers are below `groups`. An interval with group -1 is never returned. */
   constructor(intervals: { group: Int32Array; begin: Int32Array; finish: Int32Array }, groups: number, end: number) {
     const { group, begin, finish } = intervals
-    const byBegin = orderBy(begin, end)
-    const byGroup = orderBy(
+    const byBegin = sortedIndexes(begin, end)
+    const byGroup = sortedIndexes(
       byBegin.map((i) => at(group, i) + 1),
       groups,
     )
@@ -128,34 +128,34 @@ export class WaitingIntervals {
     let leaves = 1
     while (leaves < group.length) leaves *= 2
     this.#leaves = leaves
-    this.#last = new Int32Array(2 * leaves).fill(-1)
-    for (const [place, i] of this.#order.entries()) this.#last[leaves + place] = at(finish, i)
+    this.#maxEnd = new Int32Array(2 * leaves).fill(-1)
+    for (const [slot, i] of this.#order.entries()) this.#maxEnd[leaves + slot] = at(finish, i)
     for (let node = leaves - 1; node > 0; node--) this.#pull(node)
   }
 
   /** Removes an interval of the group that contains the position, and returns its index, or -1 if there is none. */
   take(group: number, position: number): number {
-    const place = this.#firstEndingFrom(at(this.#groupStart, group + 1), position)
-    if (place >= at(this.#groupStart, group + 2) || at(this.#begin, place) > position) return -1
-    this.#last[this.#leaves + place] = -1
-    for (let node = (this.#leaves + place) >> 1; node > 0; node >>= 1) this.#pull(node)
-    return at(this.#order, place)
+    const slot = this.#firstEndingFrom(at(this.#groupStart, group + 1), position)
+    if (slot >= at(this.#groupStart, group + 2) || at(this.#begin, slot) > position) return -1
+    this.#maxEnd[this.#leaves + slot] = -1
+    for (let node = (this.#leaves + slot) >> 1; node > 0; node >>= 1) this.#pull(node)
+    return at(this.#order, slot)
   }
 
   /** Returns the first index in `#order`, at or after `from`, of a remaining interval that ends at or after `position`. */
   #firstEndingFrom(from: number, position: number): number {
     if (from >= this.#order.length) return this.#order.length
     let node = from + this.#leaves
-    while (at(this.#last, node) < position) {
+    while (at(this.#maxEnd, node) < position) {
       while (node & 1) node >>= 1
       if (node === 0) return this.#order.length
       node++
     }
-    while (node < this.#leaves) node = 2 * node + (at(this.#last, 2 * node) < position ? 1 : 0)
+    while (node < this.#leaves) node = 2 * node + (at(this.#maxEnd, 2 * node) < position ? 1 : 0)
     return node - this.#leaves
   }
 
   #pull(node: number): void {
-    this.#last[node] = Math.max(at(this.#last, 2 * node), at(this.#last, 2 * node + 1))
+    this.#maxEnd[node] = Math.max(at(this.#maxEnd, 2 * node), at(this.#maxEnd, 2 * node + 1))
   }
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { FreePositions, groupsOf, orderBy, rank } from './positions.ts'
+import { FreePositions, indexGroups, sortedIndexes, compressPositions } from './positions.ts'
 
 describe('compressPositions', () => {
   it('ranks both dense and sparse positions in order and without gaps', () => {
@@ -11,7 +11,7 @@ describe('compressPositions', () => {
         const expected = (list: readonly number[]): number[] =>
           list.map((p) => (Number.isFinite(p) ? distinct.indexOf(p) : distinct.length))
         const [first, second] = [Float64Array.from(a), Float64Array.from(b)]
-        expect(rank(first, second)).toBe(distinct.length)
+        expect(compressPositions(first, second)).toBe(distinct.length)
         expect([...first, ...second]).toEqual([...expected(a), ...expected(b)])
       }),
     )
@@ -22,7 +22,7 @@ describe('sortedIndexes', () => {
   it('is a stable sort', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 9 })), (keys) => {
-        expect([...orderBy(keys, 9)]).toEqual([...keys.keys()].sort((a, b) => (keys[a] ?? 0) - (keys[b] ?? 0)))
+        expect([...sortedIndexes(keys, 9)]).toEqual([...keys.keys()].sort((a, b) => (keys[a] ?? 0) - (keys[b] ?? 0)))
       }),
     )
   })
@@ -30,7 +30,7 @@ describe('sortedIndexes', () => {
 
 describe('indexGroups', () => {
   it('returns the indexes at which each value occurs', () => {
-    const group = groupsOf(Int32Array.from([2, 0, 2]), 3)
+    const group = indexGroups(Int32Array.from([2, 0, 2]), 3)
     expect([0, 1, 2].map((number) => [...group(number)])).toEqual([[1], [], [0, 2]])
   })
 })

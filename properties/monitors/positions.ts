@@ -4,7 +4,7 @@
  * Replaces each position with its rank among the distinct finite positions, in place. `Infinity` becomes the number of those positions,
  * which is also returned.
  */
-export function rank(...positions: readonly Float64Array[]): number {
+export function compressPositions(...positions: readonly Float64Array[]): number {
   let low = Number.POSITIVE_INFINITY
   let high = Number.NEGATIVE_INFINITY
   let size = 0
@@ -24,16 +24,16 @@ export function rank(...positions: readonly Float64Array[]): number {
 }
 
 /** Returns the indexes of `keys` in ascending key order, by a stable counting sort. Keys must be integers from 0 to `limit`. */
-export function orderBy(keys: ArrayLike<number>, limit: number): Int32Array {
+export function sortedIndexes(keys: ArrayLike<number>, limit: number): Int32Array {
   const starts = new Int32Array(limit + 2)
   for (let i = 0; i < keys.length; i++) starts[at(keys, i) + 1] = at(starts, at(keys, i) + 1) + 1
   for (let key = 0; key <= limit; key++) starts[key + 1] = at(starts, key + 1) + at(starts, key)
   const order = new Int32Array(keys.length)
   for (let i = 0; i < keys.length; i++) {
     const key = at(keys, i)
-    const place = at(starts, key)
-    order[place] = i
-    starts[key] = place + 1
+    const slot = at(starts, key)
+    order[slot] = i
+    starts[key] = slot + 1
   }
   return order
 }
@@ -41,8 +41,8 @@ export function orderBy(keys: ArrayLike<number>, limit: number): Int32Array {
 /**
  * Groups the indexes of `list` by their value, which must be below `size`. Returns a function that looks up a value's indexes, in order.
  */
-export function groupsOf(list: Int32Array, size: number): (number: number) => Int32Array {
-  const order = orderBy(list, size)
+export function indexGroups(list: Int32Array, size: number): (number: number) => Int32Array {
+  const order = sortedIndexes(list, size)
   const starts = new Int32Array(size + 2)
   for (const number of list) starts[number + 1] = at(starts, number + 1) + 1
   for (let number = 0; number < size; number++) starts[number + 1] = at(starts, number + 1) + at(starts, number)
@@ -72,12 +72,12 @@ export class FreePositions {
 
   /** Returns the first free position at or after `position`, or `size` if there is none. */
   atOrAfter(position: number): number {
-    return root(this.#right, position + 1) - 1
+    return findRoot(this.#right, position + 1) - 1
   }
 
   /** Returns the last free position at or before `position`, or -1 if there is none. */
   atOrBefore(position: number): number {
-    return root(this.#left, position + 1) - 1
+    return findRoot(this.#left, position + 1) - 1
   }
 }
 
@@ -86,7 +86,7 @@ export function at(list: ArrayLike<number>, index: number): number {
   return list[index] as number
 }
 
-function root(parents: Int32Array, start: number): number {
+function findRoot(parents: Int32Array, start: number): number {
   let node = start
   for (let parent = at(parents, node); parent !== node; parent = at(parents, node)) {
     const grandparent = at(parents, parent)
@@ -121,12 +121,12 @@ function rankSparse(positions: readonly Float64Array[], size: number): number {
     if (position !== Number.POSITIVE_INFINITY && (end === 0 || at(sorted, end - 1) !== position)) sorted[end++] = position
   }
   for (const list of positions) {
-    for (let i = 0; i < list.length; i++) list[i] = at(list, i) === Number.POSITIVE_INFINITY ? end : search(sorted, end, at(list, i))
+    for (let i = 0; i < list.length; i++) list[i] = at(list, i) === Number.POSITIVE_INFINITY ? end : lowerBound(sorted, end, at(list, i))
   }
   return end
 }
 
-function search(sorted: Float64Array, length: number, wanted: number): number {
+function lowerBound(sorted: Float64Array, length: number, wanted: number): number {
   let low = 0
   let high = length
   while (low < high) {

@@ -2,22 +2,22 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import type { Spec } from '../spec.ts'
 import { minPriorityQueue, priorityQueue } from '../specs/index.ts'
-import { compare, itConforms, saidBy } from '../testing/conformance.ts'
+import { compareWithBruteForce, itConforms, monitorResults } from '../testing/conformance.ts'
 import type { Clients } from '../testing/histories.ts'
-import { recorded } from '../testing/recorded.ts'
+import { parseHistoryLine } from '../testing/recorded.ts'
 import { priorityQueueMonitor } from './priority-queue.ts'
 
 const greatest = priorityQueueMonitor('max')
 const calls: Clients['calls'] = [(n) => ['insert', (n * 37) % 1009], ['poll', null], ['peek', null]]
 
-const { sentenceOf, reasonOf } = saidBy(greatest)
+const { sentenceOf, reasonOf } = monitorResults(greatest)
 
 describe('the priority queue monitor', () => {
   itConforms(greatest, { spec: priorityQueue as unknown as Spec, calls })
 
   it('agrees with brute force for a min-priority queue', () => {
     const least = { spec: minPriorityQueue as unknown as Spec, calls }
-    const shares = compare(priorityQueueMonitor('min'), least, { processes: 3, ticks: 20, changes: 1 }, effort(1200))
+    const shares = compareWithBruteForce(priorityQueueMonitor('min'), least, { processes: 3, ticks: 20, changes: 1 }, effort(1200))
     expect(Math.min(shares.holds, shares.violated)).toBeGreaterThan(effort(50))
   })
 
@@ -34,8 +34,8 @@ describe('the priority queue monitor', () => {
   })
 
   it('orders integers of any size', () => {
-    const [a, b] = recorded('0 insert 1, 0 ok, 0 insert 2, 0 ok')
-    const [poll] = recorded('1 poll, 1 ok 1')
+    const [a, b] = parseHistoryLine('0 insert 1, 0 ok, 0 insert 2, 0 ok')
+    const [poll] = parseHistoryLine('1 poll, 1 ok 1')
     if (a === undefined || b === undefined || poll === undefined) throw new Error('recorded')
     const large = 2n ** 80n
     const operations = [

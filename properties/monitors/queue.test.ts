@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { Spec } from '../spec.ts'
 import { queue } from '../specs/index.ts'
-import { itConforms, saidBy } from '../testing/conformance.ts'
+import { itConforms, monitorResults } from '../testing/conformance.ts'
 import type { Clients } from '../testing/histories.ts'
 import { queueMonitor } from './queue.ts'
 
 const object: Clients = { spec: queue as unknown as Spec, calls: [(n) => ['enqueue', n], ['dequeue', null]] }
 
-const { sentenceOf, orderOf, reasonOf } = saidBy(queueMonitor)
+const { sentenceOf, orderOf, reasonOf } = monitorResults(queueMonitor)
 
 describe('the queue monitor', () => {
   itConforms(queueMonitor, object)

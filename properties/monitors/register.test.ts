@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { Spec } from '../spec.ts'
 import { register } from '../specs/index.ts'
-import { itConforms, saidBy } from '../testing/conformance.ts'
+import { itConforms, monitorResults } from '../testing/conformance.ts'
 import type { Clients } from '../testing/histories.ts'
 import { registerZones } from './register.ts'
 
 const object: Clients = { spec: register as unknown as Spec, calls: [(n) => ['write', n], ['read', null]] }
 
-const { sentenceOf, orderOf, reasonOf } = saidBy(registerZones, null)
+const { sentenceOf, orderOf, reasonOf } = monitorResults(registerZones, null)
 
 describe('the register monitor', () => {
   itConforms(registerZones, object)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Value } from '../../core/value.ts'
 import type { Spec } from '../spec.ts'
 import { set } from '../specs/index.ts'
-import { itConforms, saidBy } from '../testing/conformance.ts'
+import { itConforms, monitorResults } from '../testing/conformance.ts'
 import type { Clients } from '../testing/histories.ts'
 import { setMonitor } from './set.ts'
 
@@ -12,7 +12,7 @@ const object: Clients = {
   calls: [(n) => ['insert', n % 3], (n) => ['remove', n % 3], (n) => ['contains', n % 3]],
 }
 
-const { sentenceOf, orderOf, reasonOf } = saidBy(setMonitor)
+const { sentenceOf, orderOf, reasonOf } = monitorResults(setMonitor)
 
 describe('the set monitor', () => {
   itConforms(setMonitor, object)

@@ -1,19 +1,19 @@
 /** Finds a small conflict among the stuck values of a stack history: those of which none can be at the bottom. */
 import { firstWhere } from '../../core/bisect.ts'
 import type { ContainerTable } from './container-table.ts'
-import { at, groupsOf, orderBy } from './positions.ts'
+import { at, indexGroups, sortedIndexes } from './positions.ts'
 
 /** The approximate number of start values to sample. */
-const startsMax = 24
+const maxStarts = 24
 
 /**
  * Returns a small set of values in which each has an operation whose interval is covered by the critical intervals of the others. Such a
  * set is not linearizable by itself.
  */
-export function blockedValues(table: ContainerTable, stuck: Int32Array): readonly number[] {
+export function findBlockedValues(table: ContainerTable, stuck: Int32Array): readonly number[] {
   const blockers = blockersAmong(table, stuck)
   let best: readonly number[] = Array.from(stuck)
-  const stride = Math.max(1, Math.floor(stuck.length / startsMax))
+  const stride = Math.max(1, Math.floor(stuck.length / maxStarts))
   for (let i = 0; i < stuck.length; i += stride) best = closure(at(stuck, i), blockers, best)
   return best
 }
@@ -31,7 +31,7 @@ function closure(start: number, blockers: (value: number) => readonly number[], 
 /** Returns a function that maps a stuck value to the fewest other values whose critical intervals cover one of its operations. */
 function blockersAmong(table: ContainerTable, stuck: Int32Array): (value: number) => readonly number[] {
   const { end, insertCall, insertReturn, removeCall, removeReturn, observers, observed } = table
-  const byLow = orderBy(
+  const byLow = sortedIndexes(
     stuck.map((value) => at(insertReturn, value)),
     end,
   ).map((i) => at(stuck, i))
@@ -41,24 +41,24 @@ function blockersAmong(table: ContainerTable, stuck: Int32Array): (value: number
   const second = new Int32Array(byLow.length)
   let [one, two] = [-1, -1]
   const endOf = (value: number): number => (value < 0 ? -1 : at(removeCall, value))
-  for (const [place, value] of byLow.entries()) {
+  for (const [index, value] of byLow.entries()) {
     if (endOf(value) > endOf(one)) [one, two] = [value, one]
     else if (endOf(value) > endOf(two)) two = value
-    first[place] = one
-    second[place] = two
+    first[index] = one
+    second[index] = two
   }
   const chain = (value: number, from: number, to: number): number[] | null => {
     const found: number[] = []
     for (let reached = from; reached <= to; reached = endOf(found.at(-1) ?? -1)) {
-      const place = lastBelow(lows, reached)
-      const longest = place < 0 ? -1 : at(first, place)
-      const next = longest === value ? at(second, place) : longest
+      const index = lastBelow(lows, reached)
+      const longest = index < 0 ? -1 : at(first, index)
+      const next = longest === value ? at(second, index) : longest
       if (endOf(next) <= reached) return null
       found.push(next)
     }
     return found
   }
-  const observersOf = groupsOf(observed, insertCall.length)
+  const observersOf = indexGroups(observed, insertCall.length)
   return (value) => {
     const seen = Array.from(observersOf(value), (i) => [at(observers.call, i), at(observers.return, i)] as const)
     const push = [at(insertCall, value), at(insertReturn, value)] as const

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { Spec } from '../spec.ts'
 import { stack } from '../specs/index.ts'
-import { itConforms, saidBy } from '../testing/conformance.ts'
+import { itConforms, monitorResults } from '../testing/conformance.ts'
 import type { Clients } from '../testing/histories.ts'
 import { stackMonitor } from './stack.ts'
 
 const object: Clients = { spec: stack as unknown as Spec, calls: [(n) => ['push', n], ['pop', null], ['peek', null]] }
 
-const { sentenceOf, orderOf } = saidBy(stackMonitor)
+const { sentenceOf, orderOf } = monitorResults(stackMonitor)
 
 describe('the stack monitor', () => {
   itConforms(stackMonitor, object)

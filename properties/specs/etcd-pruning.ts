@@ -7,10 +7,10 @@ import { firstWhere } from '../../core/bisect.ts'
 import { pushTo } from '../../core/groups.ts'
 import { isList, isRecord, keyOf, type Value } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
-import { agrees, type EtcdStore, type EtcdTransaction, type StoredEntry, word } from './etcd-store.ts'
+import { matchesResponse, type EtcdStore, type EtcdTransaction, type StoredEntry, stripKeyword } from './etcd-store.ts'
 
 /** The observed fields of a key from revision `from` to `until`, inclusive. `entry` is null if the key was absent. */
-interface Fact {
+interface KeyFact {
   readonly from: number
   readonly until: number
   readonly entry: { readonly [field: string]: Value } | null
@@ -20,12 +20,12 @@ type EtcdCall = readonly [f: string, input: Value]
 
 /** Returns a predicate for the states that can occur in a linearization. */
 export function foresight(operations: readonly Operation[], initial: EtcdStore): (state: EtcdStore) => boolean {
-  const known = new Known(operations, initial)
-  return (state) => known.allows(state)
+  const constraints = new RevisionConstraints(operations, initial)
+  return (state) => constraints.allows(state)
 }
 
 /** Replaces written values that were never observed. */
-const unseen: Value = { unseen: true }
+const unobservedValue: Value = { unseen: true }
 
 /**
  * Returns a function that canonicalizes a crashed operation: puts of values that occur in no response or comparison are interchangeable.
@@ -39,15 +39,15 @@ export function simplified(operations: readonly Operation[]): (crashed: Operatio
   for (const { f, input, output } of operations) {
     see(output)
     for (const [, field, relation, value] of f === 'txn' ? ((input as unknown as EtcdTransaction).compare ?? []) : []) {
-      if (word(field) !== 'value') continue
+      if (stripKeyword(field) !== 'value') continue
       // An ordering comparison depends on the actual values, so nothing can be replaced.
-      if (word(relation) !== '=' && word(relation) !== '!=') return (crashed) => crashed
+      if (stripKeyword(relation) !== '=' && stripKeyword(relation) !== '!=') return (crashed) => crashed
       seen.add(keyOf(value))
     }
   }
-  if (seen.has(keyOf(unseen))) return (crashed) => crashed
+  if (seen.has(keyOf(unobservedValue))) return (crashed) => crashed
   const plain = ([f, input]: EtcdCall): EtcdCall =>
-    word(f) === 'put' && isRecord(input) && !seen.has(keyOf(input['value'] ?? null)) ? [f, { ...input, value: unseen }] : [f, input]
+    stripKeyword(f) === 'put' && isRecord(input) && !seen.has(keyOf(input['value'] ?? null)) ? [f, { ...input, value: unobservedValue }] : [f, input]
   return (crashed) => {
     const { f, input } = crashed
     if (f === 'put') return { ...crashed, input: plain([f, input])[1] }
@@ -64,8 +64,8 @@ export function simplified(operations: readonly Operation[]): (crashed: Operatio
 export function unconditional(operation: Operation): Operation | null {
   if (operation.f !== 'txn') return null
   const { success: [only, ...others] = [], failure = [] } = operation.input as unknown as EtcdTransaction
-  if (only === undefined || others.length > 0 || failure.some(([f]) => word(f) !== 'range')) return null
-  return { ...operation, f: word(only[0]), input: only[1] }
+  if (only === undefined || others.length > 0 || failure.some(([f]) => stripKeyword(f) !== 'range')) return null
+  return { ...operation, f: stripKeyword(only[0]), input: only[1] }
 }
 
 /** Whether the response shows that a request changed nothing. */
@@ -73,7 +73,7 @@ export function changesNothing({ f, input, output }: Operation): boolean {
   if (!isRecord(output)) return false
   if (f === 'delete') return output['deleted'] === 0
   return (
-    f === 'txn' && typeof output['succeeded'] === 'boolean' && stepsOf(input, output['succeeded']).every(([name]) => word(name) === 'range')
+    f === 'txn' && typeof output['succeeded'] === 'boolean' && stepsOf(input, output['succeeded']).every(([name]) => stripKeyword(name) === 'range')
   )
 }
 
@@ -83,19 +83,19 @@ export function isTooLate({ revision }: EtcdStore, { output }: Operation): boole
 }
 
 /** The constraints that the responses of a history put on the state at each revision. */
-class Known {
+class RevisionConstraints {
   /** Facts by key, then by presence and first revision, so that repeated observations are merged. */
-  readonly #found = new Map<string, Map<string, Fact>>()
+  readonly #factsByStart = new Map<string, Map<string, KeyFact>>()
   /** Facts by key, sorted by their last revision. */
-  readonly #facts = new Map<string, readonly Fact[]>()
+  readonly #facts = new Map<string, readonly KeyFact[]>()
   /** By key, the revisions at which it was certainly written. */
   readonly #writes = new Map<string, number[]>()
   /** The revisions of operations that certainly changed a key, in ascending order. */
-  readonly #taken: readonly number[]
+  readonly #takenRevisions: readonly number[]
   /** For each key and value that only one operation writes, its observed `mod_revision`. */
-  readonly #placed = new Map<string, number>()
+  readonly #revisionOfValue = new Map<string, number>()
   /** An upper bound on how often one operation writes the same key. */
-  #repeats = 1
+  #maxWritesPerOperation = 1
 
   constructor(operations: readonly Operation[], initial: EtcdStore) {
     const taken = new Set<number>()
@@ -106,19 +106,19 @@ class Known {
         const name = keyOf([key, value])
         writers.set(name, (writers.get(name) ?? 0) + 1)
       }
-      if (puts.length > 1) this.#repeats = Math.max(this.#repeats, puts.length)
+      if (puts.length > 1) this.#maxWritesPerOperation = Math.max(this.#maxWritesPerOperation, puts.length)
       const { output } = operation
       if (isRecord(output) && typeof output['revision'] === 'number') this.#learnFrom(operation, output, output['revision'], taken)
     }
-    this.#taken = rising(taken)
+    this.#takenRevisions = sortAscending(taken)
     for (const writes of this.#writes.values()) writes.sort((a, b) => a - b)
-    for (const [key, found] of this.#found) {
+    for (const [key, found] of this.#factsByStart) {
       const facts = [...found.values()].sort((a, b) => a.until - b.until)
       this.#facts.set(key, facts)
       for (const { entry } of facts) {
         if (entry === null || entry['value'] === undefined || typeof entry['mod_revision'] !== 'number') continue
         const name = keyOf([key, entry['value']])
-        if (writers.get(name) === 1) this.#placed.set(name, entry['mod_revision'])
+        if (writers.get(name) === 1) this.#revisionOfValue.set(name, entry['mod_revision'])
       }
     }
   }
@@ -126,27 +126,27 @@ class Known {
   allows({ revision, keys }: EtcdStore): boolean {
     for (const [key, entry] of Object.entries(keys)) {
       if (entry.mod_revision !== revision) continue
-      const placed = this.#placed.get(keyOf([key, entry.value]))
+      const placed = this.#revisionOfValue.get(keyOf([key, entry.value]))
       if (placed !== undefined && placed !== revision) return false
     }
     for (const [key, facts] of this.#facts) {
-      const next = facts[firstWhere(0, facts.length, (i) => (facts[i] as Fact).until >= revision)]
-      if (next !== undefined && !this.#leadsTo(next, key, keys[key], revision)) return false
+      const next = facts[firstWhere(0, facts.length, (i) => (facts[i] as KeyFact).until >= revision)]
+      if (next !== undefined && !this.#isConsistentWith(next, key, keys[key], revision)) return false
     }
     return true
   }
 
   /** Whether a key's current entry is consistent with a fact about this or a later revision. */
-  #leadsTo({ from, entry }: Fact, key: string, now: StoredEntry | undefined, revision: number): boolean {
-    if (from <= revision) return entry === null ? now === undefined : agrees(entry, now)
+  #isConsistentWith({ from, entry }: KeyFact, key: string, now: StoredEntry | undefined, revision: number): boolean {
+    if (from <= revision) return entry === null ? now === undefined : matchesResponse(entry, now)
     const { create_revision: created, version } = entry ?? {}
     // If the key is created again later, its current entry is unconstrained.
     if (typeof created !== 'number' || created > revision) return true
     if (now?.create_revision !== created) return false
     if (typeof version !== 'number') return true
-    const certain = between(this.#writes.get(key) ?? [], revision, from)
-    const open = from - revision - between(this.#taken, revision, from)
-    return now.version + certain <= version && version <= now.version + this.#repeats * (certain + open)
+    const certain = countBetween(this.#writes.get(key) ?? [], revision, from)
+    const open = from - revision - countBetween(this.#takenRevisions, revision, from)
+    return now.version + certain <= version && version <= now.version + this.#maxWritesPerOperation * (certain + open)
   }
 
   #learnFrom({ f, input }: Operation, output: { readonly [field: string]: Value }, revision: number, taken: Set<number>): void {
@@ -167,13 +167,13 @@ class Known {
     { succeeded, responses }: { readonly [field: string]: Value },
     revision: number,
   ): void {
-    const isPutting = steps.some(([name]) => word(name) === 'put')
+    const isPutting = steps.some(([name]) => stripKeyword(name) === 'put')
     // A transaction that only deletes may have deleted nothing, so it is unclear whether the revision is its own.
-    if (!isPutting && steps.some(([name]) => word(name) === 'delete')) return
+    if (!isPutting && steps.some(([name]) => stripKeyword(name) === 'delete')) return
     const before = isPutting ? revision - 1 : revision
     const { compare = [] } = input as unknown as EtcdTransaction
     for (const [key, field, relation, value] of succeeded ? compare : [])
-      if (value === 0 && word(relation) === '=' && /^version$|_revision$/.test(word(field))) this.#learn(key, before, before, null)
+      if (value === 0 && stripKeyword(relation) === '=' && /^version$|_revision$/.test(stripKeyword(field))) this.#learn(key, before, before, null)
     if (isPutting || !isList(responses)) return
     for (const [i, response] of responses.entries())
       if (isRecord(response)) this.#learnRange(steps[i]?.[1] ?? null, response['kvs'], revision)
@@ -181,11 +181,11 @@ class Known {
 
   /** Records the state in which a request's writes leave their keys. */
   #learnWrites(steps: readonly EtcdCall[], revision: number, taken: Set<number>): void {
-    const left = new Map<string, Fact['entry']>()
+    const left = new Map<string, KeyFact['entry']>()
     for (const [name, argument] of steps) {
-      if (word(name) === 'put' && isRecord(argument))
+      if (stripKeyword(name) === 'put' && isRecord(argument))
         left.set(String(argument['key']), { value: argument['value'] ?? null, mod_revision: revision })
-      if (word(name) !== 'delete') continue
+      if (stripKeyword(name) !== 'delete') continue
       // A range deletion may affect any key, so record nothing.
       if (isList(argument)) return
       left.set(String(argument), null)
@@ -208,9 +208,9 @@ class Known {
     }
   }
 
-  #learn(key: string, from: number, until: number, entry: Fact['entry']): void {
-    const facts = this.#found.get(key) ?? new Map<string, Fact>()
-    this.#found.set(key, facts)
+  #learn(key: string, from: number, until: number, entry: KeyFact['entry']): void {
+    const facts = this.#factsByStart.get(key) ?? new Map<string, KeyFact>()
+    this.#factsByStart.set(key, facts)
     const name = `${entry === null ? 'gone' : 'there'} ${from}`
     const same = facts.get(name)
     facts.set(name, {
@@ -222,12 +222,12 @@ class Known {
 }
 
 /** Counts the elements of an ascending array that are greater than `above` and at most `most`. */
-function between(numbers: readonly number[], above: number, most: number): number {
+function countBetween(numbers: readonly number[], above: number, most: number): number {
   const after = (bound: number): number => firstWhere(0, numbers.length, (i) => (numbers[i] as number) > bound)
   return after(most) - after(above)
 }
 
-function rising(numbers: Iterable<number>): number[] {
+function sortAscending(numbers: Iterable<number>): number[] {
   return [...numbers].sort((a, b) => a - b)
 }
 
@@ -239,5 +239,5 @@ function stepsOf(input: Value, succeeded: boolean): readonly EtcdCall[] {
 /** Returns every put that an operation may perform, in either branch. */
 function putsIn({ f, input }: Operation): readonly { readonly key: string; readonly value: Value }[] {
   const steps: readonly EtcdCall[] = f === 'txn' ? [...stepsOf(input, true), ...stepsOf(input, false)] : [[f, input]]
-  return steps.flatMap(([name, put]) => (word(name) === 'put' ? [put as { readonly key: string; readonly value: Value }] : []))
+  return steps.flatMap(([name, put]) => (stripKeyword(name) === 'put' ? [put as { readonly key: string; readonly value: Value }] : []))
 }

@@ -26,16 +26,16 @@ export interface EtcdTransaction {
 }
 
 /** Whether a recorded response matches the expected one. Fields that were not recorded are not compared, except inside a `value`. */
-export function agrees(recorded: Value, right: Value | undefined): boolean {
-  if (isList(recorded)) return isList(right) && recorded.length === right.length && recorded.every((one, i) => agrees(one, right[i]))
-  if (isRecord(recorded) && isRecord(right))
+export function matchesResponse(recorded: Value, expected: Value | undefined): boolean {
+  if (isList(recorded)) return isList(expected) && recorded.length === expected.length && recorded.every((one, i) => matchesResponse(one, expected[i]))
+  if (isRecord(recorded) && isRecord(expected))
     return Object.entries(recorded).every(([name, value]) =>
-      name === 'value' ? equal(value, right[name] ?? null) : agrees(value, right[name]),
+      name === 'value' ? equal(value, expected[name] ?? null) : matchesResponse(value, expected[name]),
     )
-  return right !== undefined && equal(recorded, right)
+  return expected !== undefined && equal(recorded, expected)
 }
 
 /** Strips the colon of a keyword, since Jepsen writes names inside transactions as keywords. */
-export function word(name: Value | undefined): string {
+export function stripKeyword(name: Value | undefined): string {
   return String(name).replace(/^:/, '')
 }

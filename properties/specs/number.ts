@@ -29,8 +29,8 @@ export const growing: Spec<number | null> = defineSpec<number | null>({
   about: 'A timestamp or counter that only grows: next (greater than all before), read (not smaller)',
   initial: null,
   operations: {
-    next: (last, _, { output }) => grown(last, output, false),
-    read: (last, _, { output }) => grown(last, output, true),
+    next: (last, _, { output }) => checkGrowth(last, output, false),
+    read: (last, _, { output }) => checkGrowth(last, output, true),
   },
   signatures: { next: { returns: number }, read: { takes: noArgument, returns: number } },
   states: { expected: 'a number, or null', fits: (state) => state === null || number.fits(state) },
@@ -38,7 +38,7 @@ export const growing: Spec<number | null> = defineSpec<number | null>({
   monitors: [growingMonitor],
 })
 
-function grown(last: number | null, output: Value | undefined, mayBeSame: boolean): { state?: number } | string {
+function checkGrowth(last: number | null, output: Value | undefined, mayBeSame: boolean): { state?: number } | string {
   if (output === undefined) return {}
   const next = output as number
   return last === null || next > last || (mayBeSame && next === last) ? { state: next } : `${last} was returned before`

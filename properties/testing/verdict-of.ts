@@ -2,15 +2,15 @@
 import type { Value } from '../../core/value.ts'
 import type { Spec } from '../spec.ts'
 import { judge } from '../verify.ts'
-import { recorded } from './recorded.ts'
+import { parseHistoryLine } from './recorded.ts'
 
 /**
  * Returns the verdict for a history such as `0 write 1, 0 ok, 0 read, 0 ok 1`, or describes the mismatch if search and monitor disagree.
  */
 export function verdictOf<S extends Value>(spec: Spec<S>, text: string, initial?: Value): string {
   const from = initial === undefined ? {} : { initial }
-  const { verdict } = judge(recorded(text), spec, { ...from, algorithm: 'general' })
-  const automatic = judge(recorded(text), spec, from).verdict
+  const { verdict } = judge(parseHistoryLine(text), spec, { ...from, algorithm: 'general' })
+  const automatic = judge(parseHistoryLine(text), spec, from).verdict
   return automatic === verdict ? verdict : `${verdict} in general, ${automatic} by a monitor`
 }
 

@@ -27,22 +27,22 @@ import {
   stack,
   uniqueIds,
 } from '../specs/index.ts'
-import { lacking, madeUp, type Step, type Workload } from './planted.ts'
+import { withoutValue, firstScriptValue, type PlantedStep, type Workload } from './planted.ts'
 
-const [u1, u2, u3] = [madeUp + 1, madeUp + 2, madeUp + 3]
+const [u1, u2, u3] = [firstScriptValue + 1, firstScriptValue + 2, firstScriptValue + 3]
 
-function real(f: string, input: Value = null, client: 0 | 1 = 0): Step {
+function real(f: string, input: Value = null, client: 0 | 1 = 0): PlantedStep {
   return { call: [f, input], client }
 }
 
 /** A step with a forged result: a constant, or a function of the object's true state. */
-function made(f: string, input: Value, output: Value | ((state: Value) => Value), client: 0 | 1 = 0): Step {
+function forged(f: string, input: Value, output: Value | ((state: Value) => Value), client: 0 | 1 = 0): PlantedStep {
   return { call: [f, input], client, says: ({ state }) => ({ output: typeof output === 'function' ? output(state) : output }) }
 }
 
 type Settings = Omit<Workload, 'name' | 'spec'> & { readonly name?: string }
 
-function of<S extends Value>(spec: Spec<S>, settings: Settings): Workload {
+function workloadFor<S extends Value>(spec: Spec<S>, settings: Settings): Workload {
   return { name: spec.name, ...settings, spec: spec as unknown as Spec }
 }
 
@@ -57,45 +57,45 @@ const bag = defineSpec<readonly number[]>({
   },
 })
 
-const overwritten = [real('write', u1), real('write', u2), made('read', null, u1)]
+const overwritten = [real('write', u1), real('write', u2), forged('read', null, u1)]
 const registerScripts = {
   'a read of what was overwritten': overwritten,
-  'a read of what was overwritten, by another': [real('write', u1), real('write', u2), made('read', null, u1, 1)],
-  'a read of what nobody wrote': [made('read', null, u3)],
-  'a read that goes back': [real('write', u1), real('write', u2), made('read', null, u2, 1), made('read', null, u1, 1)],
+  'a read of what was overwritten, by another': [real('write', u1), real('write', u2), forged('read', null, u1, 1)],
+  'a read of what nobody wrote': [forged('read', null, u3)],
+  'a read that goes back': [real('write', u1), real('write', u2), forged('read', null, u2, 1), forged('read', null, u1, 1)],
 }
 
 /** Scripts that violate a container. `order` is an illegal order in which to remove the two inserted elements. */
 function containerScripts(put: string, take: string, order: readonly [number, number]): Workload['scripts'] {
   const [first, second] = order
   return {
-    'an element that comes out twice': [real(put, u1), made(take, null, u1), made(take, null, u1, 1)],
-    'an element that nobody put in': [made(take, null, u3)],
-    'elements in the wrong order': [real(put, u1), real(put, u2), made(take, null, first), made(take, null, second, 1)],
-    'empty while something is in it': [real(put, u1), made(take, null, null, 1), made(take, null, u1)],
+    'an element that comes out twice': [real(put, u1), forged(take, null, u1), forged(take, null, u1, 1)],
+    'an element that nobody put in': [forged(take, null, u3)],
+    'elements in the wrong order': [real(put, u1), real(put, u2), forged(take, null, first), forged(take, null, second, 1)],
+    'empty while something is in it': [real(put, u1), forged(take, null, null, 1), forged(take, null, u1)],
   }
 }
 
 export const workloads: readonly Workload[] = [
-  of(register, {
+  workloadFor(register, {
     calls: [['read', null], (n) => ['write', n % 4]],
     scripts: registerScripts,
   }),
-  of(register, {
+  workloadFor(register, {
     name: 'register of unique values',
     calls: [['read', null], (n) => ['write', n]],
     scripts: registerScripts,
   }),
-  of(casRegister, {
+  workloadFor(casRegister, {
     initial: 0,
     calls: [['read', null], (n) => ['write', n % 4], (n) => ['cas', [n % 4, (n >> 2) % 4]]],
     scripts: {
       ...registerScripts,
-      'a compare-and-set of what was overwritten': [real('write', u1), real('write', u2), made('cas', [u1, u3], null, 1)],
-      'two that both found the same': [real('write', u1), made('cas', [u1, u2], true), made('cas', [u1, u3], true, 1)],
+      'a compare-and-set of what was overwritten': [real('write', u1), real('write', u2), forged('cas', [u1, u3], null, 1)],
+      'two that both found the same': [real('write', u1), forged('cas', [u1, u2], true), forged('cas', [u1, u3], true, 1)],
     },
   }),
-  of(multiRegister, {
+  workloadFor(multiRegister, {
     calls: [
       (n) => ['txn', [['write', 'x', n % 3]]],
       (n) => ['txn', [['write', 'y', n % 3]]],
@@ -118,7 +118,7 @@ export const workloads: readonly Workload[] = [
       'a read of what was overwritten': [
         real('txn', [['write', 'x', u1]]),
         real('txn', [['write', 'x', u2]]),
-        made('txn', [['read', 'x', null]], [['read', 'x', u1]], 1),
+        forged('txn', [['read', 'x', null]], [['read', 'x', u1]], 1),
       ],
       'a torn read': [
         real('txn', [
@@ -129,7 +129,7 @@ export const workloads: readonly Workload[] = [
           ['write', 'x', u2],
           ['write', 'y', u2],
         ]),
-        made(
+        forged(
           'txn',
           [
             ['read', 'x', null],
@@ -143,31 +143,31 @@ export const workloads: readonly Workload[] = [
       ],
     },
   }),
-  of(keyValue, {
+  workloadFor(keyValue, {
     initial: '',
     calls: [['get', null], (n) => ['append', `a${n}.`], (n) => ['append', `b${n}.`]],
     scripts: {
-      'a lost append': [real('append', 'U.'), made('get', null, (state) => String(state).replace('U.', ''))],
-      'an append that happened twice': [real('append', 'U.'), made('get', null, (state) => `${String(state)}U.`)],
+      'a lost append': [real('append', 'U.'), forged('get', null, (state) => String(state).replace('U.', ''))],
+      'an append that happened twice': [real('append', 'U.'), forged('get', null, (state) => `${String(state)}U.`)],
     },
     isHardToSearch: true,
     operationsMax: 60,
     processesMax: 5,
     crashesMax: 2,
   }),
-  of(keyValue, {
+  workloadFor(keyValue, {
     name: 'key-value with puts',
     initial: '',
     calls: [['get', null], (n) => ['put', `p${n}.`], (n) => ['append', `a${n}.`], ['delete', null]],
     scripts: {
-      'a read of what was overwritten': [real('put', 'U1.'), real('put', 'U2.'), made('get', null, 'U1.', 1)],
-      'a lost append': [real('put', 'U1.'), real('append', 'V.'), made('get', null, 'U1.', 1)],
+      'a read of what was overwritten': [real('put', 'U1.'), real('put', 'U2.'), forged('get', null, 'U1.', 1)],
+      'a lost append': [real('put', 'U1.'), real('append', 'V.'), forged('get', null, 'U1.', 1)],
     },
     operationsMax: 60,
     processesMax: 5,
     crashesMax: 2,
   }),
-  of(etcd, {
+  workloadFor(etcd, {
     calls: [
       (n) => ['range', `k${n % 3}`],
       ['range', ['k0', 'k9']],
@@ -188,19 +188,19 @@ export const workloads: readonly Workload[] = [
       'a read of what was overwritten': [
         real('put', { key: 'u', value: u1 }),
         real('put', { key: 'u', value: u2 }),
-        made('range', 'u', { kvs: [{ key: 'u', value: u1 }] }, 1),
+        forged('range', 'u', { kvs: [{ key: 'u', value: u1 }] }, 1),
       ],
       'a revision that was given out twice': [
         real('put', { key: 'u', value: u1 }),
         { call: ['put', { key: 'u', value: u2 }], client: 1, says: ({ script }) => ({ output: script.at(-1)?.output }) },
       ],
       'a comparison with what was never there': [
-        made('txn', { compare: [['u', 'value', '=', u3]], success: [], failure: [] }, { succeeded: true }),
+        forged('txn', { compare: [['u', 'value', '=', u3]], success: [], failure: [] }, { succeeded: true }),
       ],
     },
     operationsMax: 100,
   }),
-  of(growing, {
+  workloadFor(growing, {
     calls: [
       ['next', null],
       ['read', null],
@@ -211,11 +211,11 @@ export const workloads: readonly Workload[] = [
         real('next'),
         { call: ['next', null], client: 1, says: ({ script }) => ({ output: script.at(-1)?.output }) },
       ],
-      'a number that goes back': [real('next'), made('read', null, -1, 1)],
+      'a number that goes back': [real('next'), forged('read', null, -1, 1)],
     },
     isHardToSearch: true,
   }),
-  of(uniqueIds, {
+  workloadFor(uniqueIds, {
     calls: [['generate', null]],
     answer: (state) => `id${(state as readonly Value[]).length}`,
     scripts: {
@@ -226,42 +226,42 @@ export const workloads: readonly Workload[] = [
     },
     isHardToSearch: true,
   }),
-  of(counter, {
+  workloadFor(counter, {
     calls: [['read', null], (n) => ['add', 1 + (n % 2)], ['decrement', null], ['increment', null]],
     scripts: {
-      'a lost update': [real('add', madeUp), made('read', null, (state) => Number(state) - madeUp, 1)],
-      'an update that happened twice': [real('add', madeUp), made('read', null, (state) => Number(state) + madeUp)],
+      'a lost update': [real('add', firstScriptValue), forged('read', null, (state) => Number(state) - firstScriptValue, 1)],
+      'an update that happened twice': [real('add', firstScriptValue), forged('read', null, (state) => Number(state) + firstScriptValue)],
     },
     operationsMax: 100,
   }),
-  of(growOnlySet, {
+  workloadFor(growOnlySet, {
     calls: [['read', null], (n) => ['add', n % 30]],
     scripts: {
-      'a lost element': [real('add', u1), made('read', null, (state) => lacking(state, u1), 1)],
-      'an element that nobody added': [made('read', null, (state) => [...(state as readonly Value[]), u3])],
+      'a lost element': [real('add', u1), forged('read', null, (state) => withoutValue(state, u1), 1)],
+      'an element that nobody added': [forged('read', null, (state) => [...(state as readonly Value[]), u3])],
     },
     operationsMax: 80,
     processesMax: 6,
     crashesMax: 2,
   }),
-  of(set, {
+  workloadFor(set, {
     calls: [(n) => ['insert', n % 5], (n) => ['remove', n % 5], (n) => ['contains', n % 5]],
     scripts: {
-      'an element that is inserted twice': [real('insert', u1), made('insert', u1, true, 1)],
-      'an element that is gone': [real('insert', u1), made('contains', u1, false, 1)],
-      'an element that came back': [real('insert', u1), real('remove', u1), made('contains', u1, true, 1)],
-      'an element that is removed twice': [real('insert', u1), made('remove', u1, true), made('remove', u1, true, 1)],
+      'an element that is inserted twice': [real('insert', u1), forged('insert', u1, true, 1)],
+      'an element that is gone': [real('insert', u1), forged('contains', u1, false, 1)],
+      'an element that came back': [real('insert', u1), real('remove', u1), forged('contains', u1, true, 1)],
+      'an element that is removed twice': [real('insert', u1), forged('remove', u1, true), forged('remove', u1, true, 1)],
     },
     operationsMax: 60,
   }),
-  of(queue, {
+  workloadFor(queue, {
     calls: [(n) => ['enqueue', n], ['dequeue', null], ['dequeue', null]],
     scripts: containerScripts('enqueue', 'dequeue', [u2, u1]),
     isHardToSearch: true,
     crashing: ['enqueue'],
     crashesMax: 2,
   }),
-  of(queue, {
+  workloadFor(queue, {
     name: 'queue of few values',
     calls: [(n) => ['enqueue', n % 3], ['dequeue', null], ['peek', null]],
     scripts: containerScripts('enqueue', 'dequeue', [u2, u1]),
@@ -269,40 +269,40 @@ export const workloads: readonly Workload[] = [
     processesMax: 4,
     operationsMax: 40,
   }),
-  of(stack, {
+  workloadFor(stack, {
     calls: [(n) => ['push', n], ['pop', null], ['pop', null]],
     scripts: containerScripts('push', 'pop', [u1, u2]),
     isHardToSearch: true,
     crashing: ['push'],
     crashesMax: 2,
   }),
-  of(deque, {
+  workloadFor(deque, {
     calls: [(n) => ['push-front', n], (n) => ['push-back', n], ['pop-front', null], ['pop-back', null], ['peek-back', null]],
     scripts: containerScripts('push-back', 'pop-back', [u1, u2]),
     crashesMax: 1,
     processesMax: 4,
     operationsMax: 40,
   }),
-  of(priorityQueue, {
+  workloadFor(priorityQueue, {
     calls: [(n) => ['insert', n], ['poll', null], ['poll', null]],
     scripts: containerScripts('insert', 'poll', [u1, u2]),
     isHardToSearch: true,
     crashing: ['insert'],
     crashesMax: 2,
   }),
-  of(minPriorityQueue, {
+  workloadFor(minPriorityQueue, {
     calls: [(n) => ['insert', n], ['poll', null], ['poll', null]],
     scripts: containerScripts('insert', 'poll', [u2, u1]),
     isHardToSearch: true,
     crashing: ['insert'],
     crashesMax: 2,
   }),
-  of(log, {
+  workloadFor(log, {
     calls: [['read', null], (n) => ['append', n], (n) => ['get', n % 10]],
     answer: (state, [f, input]) =>
       f === 'append' ? (state as readonly Value[]).length : f === 'read' ? state : ((state as readonly Value[])[Number(input)] ?? null),
     scripts: {
-      'a lost entry': [real('append', u1), made('read', null, (state) => lacking(state, u1), 1)],
+      'a lost entry': [real('append', u1), forged('read', null, (state) => withoutValue(state, u1), 1)],
       'an offset that was given out twice': [
         real('append', u1),
         { call: ['append', u2], client: 1, says: ({ script }) => ({ output: script.at(-1)?.output }) },
@@ -316,24 +316,24 @@ export const workloads: readonly Workload[] = [
     processesMax: 5,
     crashesMax: 2,
   }),
-  of(mutex, {
+  workloadFor(mutex, {
     calls: [
       ['acquire', null],
       ['release', null],
     ],
     scripts: {
-      'two that hold it': [real('acquire'), made('acquire', null, null, 1)],
-      'a release by one who never held it': [made('release', null, null)],
+      'two that hold it': [real('acquire'), forged('acquire', null, null, 1)],
+      'a release by one who never held it': [forged('release', null, null)],
     },
   }),
-  of(ownedMutex, {
+  workloadFor(ownedMutex, {
     calls: [(n) => ['acquire', n % 3], (n) => ['release', n % 3]],
     scripts: {
-      'two that hold it': [real('acquire', 'u1'), made('acquire', 'u2', null, 1)],
-      'a release by one who never held it': [made('release', 'u1', null)],
+      'two that hold it': [real('acquire', 'u1'), forged('acquire', 'u2', null, 1)],
+      'a release by one who never held it': [forged('release', 'u1', null)],
     },
   }),
-  of(reentrantMutex, {
+  workloadFor(reentrantMutex, {
     calls: [
       ['acquire', null],
       ['release', null],
@@ -341,11 +341,11 @@ export const workloads: readonly Workload[] = [
       ['release', 'b'],
     ],
     scripts: {
-      'two that hold it': [real('acquire', 'u1'), real('acquire', 'u1'), real('release', 'u1'), made('acquire', 'u2', null, 1)],
-      'a release by one who never held it': [made('release', 'u1', null)],
+      'two that hold it': [real('acquire', 'u1'), real('acquire', 'u1'), real('release', 'u1'), forged('acquire', 'u2', null, 1)],
+      'a release by one who never held it': [forged('release', 'u1', null)],
     },
   }),
-  of(fencedLock, {
+  workloadFor(fencedLock, {
     calls: [['acquire', null], ['release', null], (n) => ['use', n % 9]],
     answer: (state, [f], n) => (f === 'acquire' ? (state as { granted: number }).granted + 1 + (n % 3) : null),
     scripts: {
@@ -358,17 +358,17 @@ export const workloads: readonly Workload[] = [
         real('release'),
         { call: ['acquire', null], client: 1, says: ({ script }) => ({ output: script[0]?.output }) },
       ],
-      'the use of an old token': [real('use', u2), made('use', u1, null, 1)],
+      'the use of an old token': [real('use', u2), forged('use', u1, null, 1)],
     },
   }),
-  of(lease, {
+  workloadFor(lease, {
     calls: [(n) => ['acquire', 10 + (n % 40)], (n) => ['renew', 10 + (n % 40)], ['release', null], (n) => ['acquire', 5 + (n % 9)]],
     scripts: {
-      'two that hold it': [real('acquire', madeUp), made('acquire', 10, null, 1)],
-      'a release by one who never held it': [made('release', null, null)],
+      'two that hold it': [real('acquire', firstScriptValue), forged('acquire', 10, null, 1)],
+      'a release by one who never held it': [forged('release', null, null)],
     },
   }),
-  of(semaphore, {
+  workloadFor(semaphore, {
     initial: 2,
     calls: [
       ['acquire', null],
@@ -387,23 +387,23 @@ export const workloads: readonly Workload[] = [
       ],
     },
   }),
-  of(bank, {
+  workloadFor(bank, {
     initial: { a: 20, b: 20, c: 20 },
     calls: [['read', null], (n) => ['transfer', { from: 'abc'[n % 3] as string, to: 'abc'[(n >> 2) % 3] as string, amount: n % 7 }]],
     answer: (state, [f]) => (f === 'read' ? state : null),
     scripts: {
       'a total that is wrong': [
-        made('read', null, (state) => ({ ...(state as Record<string, number>), a: Number((state as { a: number }).a) + 1 })),
+        forged('read', null, (state) => ({ ...(state as Record<string, number>), a: Number((state as { a: number }).a) + 1 })),
       ],
-      'an account below zero': [made('read', null, { a: -1, b: 30, c: 31 })],
+      'an account below zero': [forged('read', null, { a: -1, b: 30, c: 31 })],
     },
     operationsMax: 60,
   }),
-  of(bag, {
+  workloadFor(bag, {
     calls: [(n) => ['put', n % 5], ['take', null]],
     scripts: {
-      'an element that comes out twice': [real('put', u1), made('take', null, u1), made('take', null, u1, 1)],
-      'an element that nobody put in': [made('take', null, u3)],
+      'an element that comes out twice': [real('put', u1), forged('take', null, u1), forged('take', null, u1, 1)],
+      'an element that nobody put in': [forged('take', null, u3)],
     },
     processesMax: 4,
     crashesMax: 2,

@@ -25,33 +25,33 @@ export interface ExplorerDocument {
 }
 
 /** The request and response type of each route. Any route may respond with an `ExplorerErrorResponse` instead. */
-export interface Questions {
+export interface ExplorerRoutes {
   /** Returns the states along a path. */
-  readonly path: { readonly question: { readonly path: Path }; readonly answer: PathAnswer }
+  readonly path: { readonly question: { readonly path: Path }; readonly answer: PathResponse }
   /** Returns the enabled and disabled actions at the end of a path. */
-  readonly choices: { readonly question: { readonly path: Path }; readonly answer: ChoicesAnswer }
+  readonly choices: { readonly question: { readonly path: Path }; readonly answer: ChoicesResponse }
   /** Extends a path by a uniform random walk, which stops at the first violation. */
   readonly walk: {
     readonly question: { readonly path: Path; readonly steps: number; readonly seed: number }
-    readonly answer: WalkAnswer
+    readonly answer: WalkResponse
   }
   /** Searches breadth-first from the path's initial state for a state whose digest is not in `seen`. */
-  readonly next: { readonly question: { readonly path: Path; readonly seen: readonly string[] }; readonly answer: SearchAnswer }
+  readonly next: { readonly question: { readonly path: Path; readonly seen: readonly string[] }; readonly answer: SearchResponse }
   /** Searches from the end of the path for the nearest state that satisfies a JavaScript expression over `s`. */
-  readonly find: { readonly question: { readonly path: Path; readonly predicate: string }; readonly answer: SearchAnswer }
+  readonly find: { readonly question: { readonly path: Path; readonly predicate: string }; readonly answer: SearchResponse }
   /** Exports the path as a trace document, or as a lasso if `loop` (the length of its prefix) is set. */
-  readonly trace: { readonly question: { readonly path: Path; readonly loop?: number }; readonly answer: TraceAnswer }
+  readonly trace: { readonly question: { readonly path: Path; readonly loop?: number }; readonly answer: TraceResponse }
 }
 
 /** An error response: one line with the problem and its fix. */
-export interface RefusedQuestion {
+export interface ExplorerErrorResponse {
   readonly error: string
 }
 
 /** A path to draw. */
 export type PathView = Omit<TraceView, 'exports'>
 
-export interface PathAnswer {
+export interface PathResponse {
   /** The longest prefix of the requested path that the model allows. */
   readonly path: Path
   /** The reason the path was truncated, or null if it was not. */
@@ -61,9 +61,9 @@ export interface PathAnswer {
   readonly digests: readonly string[]
 }
 
-export interface ChoicesAnswer {
-  readonly possible: readonly Possible[]
-  readonly refused: readonly Refused[]
+export interface ChoicesResponse {
+  readonly possible: readonly EnabledChoice[]
+  readonly refused: readonly DisabledAction[]
   /** The number of disabled actions omitted from `refused`. */
   readonly refusedMore: number
   /** The properties violated by the last state or step. */
@@ -88,7 +88,7 @@ export interface LassoPath {
 }
 
 /** An enabled transition, as the page lists it. */
-export interface Possible {
+export interface EnabledChoice {
   readonly choice: number
   /** The lane of the acting process, or null for the environment. */
   readonly process: number | null
@@ -105,7 +105,7 @@ export interface Possible {
 }
 
 /** A disabled action and the reason it is disabled. */
-export interface Refused {
+export interface DisabledAction {
   readonly text: string
   readonly process: number | null
   /** The cause: `when` returned false, `over` was empty, or `then` produced no transition. */
@@ -118,12 +118,12 @@ export interface Refused {
   readonly slots: readonly { readonly name: string; readonly value: string }[]
 }
 
-export interface WalkAnswer {
+export interface WalkResponse {
   readonly path: Path
   readonly ended: 'steps' | 'violated' | 'stuck' | 'too long'
 }
 
-export interface SearchAnswer {
+export interface SearchResponse {
   /** The path to the matching state, or null if none was found. */
   readonly path: Path | null
   /** The number of states visited. */
@@ -132,7 +132,7 @@ export interface SearchAnswer {
   readonly limit: string | null
 }
 
-export interface TraceAnswer {
+export interface TraceResponse {
   /** The serialized trace document. */
   readonly text: string
   /** The file the trace was saved to, or null if it was not saved. */

@@ -7,14 +7,14 @@ import { laneTitle } from '../../traces/drawing/lane-state.ts'
 import { kindOf } from '../../traces/drawing/literal.ts'
 import type { DrawnStep, TraceMessage } from '../html/document.ts'
 import { pathView } from '../html/trace-view.ts'
-import type { Possible } from './api.ts'
-import { digestOf, type Offer, type Stop, type Walker } from './walker.ts'
+import type { EnabledChoice } from './api.ts'
+import { digestOf, type OutgoingTransition, type WalkerNode, type Walker } from './walker.ts'
 
-export function choicesAt(walker: Walker, here: Stop): Possible[] {
-  return walker.offers(here).map((offer, choice) => possible(walker, here.state, offer, choice))
+export function listEnabledSteps(walker: Walker, here: WalkerNode): EnabledChoice[] {
+  return walker.successors(here).map((offer, choice) => describeTransition(walker, here.state, offer, choice))
 }
 
-function possible({ program }: Walker, before: State, offer: Offer, choice: number): Possible {
+function describeTransition({ program }: Walker, before: State, offer: OutgoingTransition, choice: number): EnabledChoice {
   const { steps, messages, lanes } = pathView(executionOf({ program, states: [before, offer.after], transitions: [offer] }))
   const { lane: taker = null, writes: _, ...step } = steps[0] as DrawnStep
   const names = lanes.map(({ name }) => name)
@@ -33,7 +33,7 @@ function possible({ program }: Walker, before: State, offer: Offer, choice: numb
 }
 
 /** Returns the name of `lane`, shortened to its number if `other` has the same role. */
-function besideOf(names: readonly string[], lane: number, other: number | null): string {
+function relativeLaneName(names: readonly string[], lane: number, other: number | null): string {
   const [name = '', near = ''] = [names[lane], other === null ? '' : names[other]]
   const [, role, number] = /^(.+) (\d+)$/.exec(name) ?? []
   return role !== undefined && number !== undefined && near.startsWith(`${role} `) ? number : name
@@ -45,9 +45,9 @@ function sentTexts(messages: readonly TraceMessage[], names: readonly string[]):
     isCall ? [`${from === null ? '' : `${names[from] ?? ''} `}to ${names[to] ?? ''}${text === '' ? '' : `: ${text}`}`] : [],
   )
   const sent = messages.filter(({ isCall, copyOf, ...message }) => !isCall && copyOf === null && message.sent === 1)
-  const alike = [...groupsOf(sent, ({ text }) => text).values()]
+  const groups = [...groupsOf(sent, ({ text }) => text).values()]
   return [
     ...calls,
-    ...alike.map((all) => `sends ${kindOf(all[0]?.content ?? null)} to ${all.map(({ from, to }) => besideOf(names, to, from)).join(', ')}`),
+    ...groups.map((all) => `sends ${kindOf(all[0]?.content ?? null)} to ${all.map(({ from, to }) => relativeLaneName(names, to, from)).join(', ')}`),
   ]
 }

@@ -5,9 +5,9 @@ import { anyOf, cell, defineModel, ids, type Model, program } from '../../checke
 import { raft, twoPhaseCommit } from '../../models/index.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
-import { browserProgram, browserRemedy, refuseHistory, seriousFaults, startBrowser } from '../html/testing/browser.ts'
+import { browserProgram, browserRemedy, blockHistoryApi, accessibilityViolations, startBrowser } from '../html/testing/browser.ts'
 import { startExplorer } from './server.ts'
-import { at, by, digest, type ExploringOptions, exploringIn, type Opened, said } from './testing/exploring.ts'
+import { waitForStep, stepButton, digest, type ExploringOptions, withExplorerPage, type ExplorerFixture, waitForStatus } from './testing/exploring.ts'
 
 const hostile = '</script><img src=x onerror=alert(1)> \u202egnirts 👩‍💻 "quotes" \u2028 &amp;'
 
@@ -43,20 +43,20 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
   })
   afterAll(() => browser.close())
 
-  const exploring = (model: Model, use: (opened: Opened) => Promise<void>, options?: ExploringOptions): Promise<void> =>
-    exploringIn(browser, model, use, options)
+  const exploring = (model: Model, use: (opened: ExplorerFixture) => Promise<void>, options?: ExploringOptions): Promise<void> =>
+    withExplorerPage(browser, model, use, options)
 
   it('takes steps, goes back, switches branches and removes a branch with the mouse', async () => {
     await exploring(raft, async ({ page }) => {
-      await by(page, 'server 0').click()
-      await at(page, 1, 1)
-      await by(page, 'server 1', /receives requestVote from 0/).click()
-      await at(page, 2, 2)
+      await stepButton(page, 'server 0').click()
+      await waitForStep(page, 1, 1)
+      await stepButton(page, 'server 1', /receives requestVote from 0/).click()
+      await waitForStep(page, 2, 2)
       const left = await digest(page)
       await page.getByRole('button', { name: 'step back' }).click()
-      await at(page, 1, 2)
-      await by(page, 'server 2', /receives requestVote from 0/).click()
-      await at(page, 2, 2)
+      await waitForStep(page, 1, 2)
+      await stepButton(page, 'server 2', /receives requestVote from 0/).click()
+      await waitForStep(page, 2, 2)
       const tree = page.getByRole('region', { name: 'what has been walked' })
       await tree.getByRole('heading', { name: '1 other branch' }).waitFor()
       expect(await digest(page)).not.toBe(left)
@@ -67,17 +67,17 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       await tree.getByRole('button', { name: /^forget the branch that ends with step 2: server 2 receives/ }).click()
       await expect.poll(() => tree.count()).toBe(0)
       await page.locator('.row').nth(1).click()
-      await at(page, 1, 2)
+      await waitForStep(page, 1, 2)
       for (const [name, step] of [
         ['last state', 2],
         ['first state', 0],
         ['step forward', 1],
       ] as const) {
         await page.getByRole('button', { name, exact: true }).click()
-        await at(page, step, 2)
+        await waitForStep(page, step, 2)
       }
       await page.goBack()
-      await at(page, 0, 2)
+      await waitForStep(page, 0, 2)
     })
   })
 
@@ -87,22 +87,22 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
         .poll(() => page.getByRole('region', { name: 'by server 0' }).locator('.effects').first().textContent())
         .toContain('currentTerm')
       await page.keyboard.press('1')
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
       await page.locator('.what', { hasText: 'server 0 times out' }).waitFor()
       await page.keyboard.press('k')
-      await at(page, 0, 1)
+      await waitForStep(page, 0, 1)
       await page.keyboard.press('End')
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
       await page.keyboard.press('Home')
-      await at(page, 0, 1)
+      await waitForStep(page, 0, 1)
       await page.keyboard.press('n')
-      await said(page, /1 step from the start/)
+      await waitForStatus(page, /1 step from the start/)
       await page.keyboard.press('r')
-      await said(page, /at random/)
+      await waitForStatus(page, /at random/)
       await page.keyboard.press('/')
       await page.keyboard.type('s.server[2].currentTerm === 2')
       await page.keyboard.press('Enter')
-      await said(page, /from where you were|is no state|satisfies it/)
+      await waitForStatus(page, /from where you were|is no state|satisfies it/)
       for (let i = 0; i < 60 && (await page.locator('.choice:focus').count()) === 0; i++) await page.keyboard.press('Tab')
       const steps = await page.locator('output').textContent()
       await page.keyboard.press('Enter')
@@ -113,15 +113,15 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
   it('shows the guards of disabled actions and passes accessibility checks in both themes', async () => {
     await exploring(twoPhaseCommit, async ({ page }) => {
       await page.locator('.choice').first().click()
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
       await page.locator('.choices summary').focus()
       await page.keyboard.press('Enter')
       const guard = page.locator('.guard').filter({ hasText: /^commit/ })
       await expect.poll(() => guard.locator('pre').textContent()).toContain('when: (s)')
       await expect.poll(() => guard.locator('.looked').first().textContent()).toBe('tm: init')
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ media: 'print' })
       await expect.poll(() => page.locator('.tools').isVisible()).toBe(false)
     })
@@ -135,15 +135,15 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
         const find = page.getByRole('button', { name: 'find', exact: true })
         await field.fill('s.server[')
         await find.click()
-        await said(page, /^✗ the predicate s\.server\[: syntax error/)
+        await waitForStatus(page, /^✗ the predicate s\.server\[: syntax error/)
         await field.fill("s.server.filter(({ role }) => role.is === 'leader').length === 2")
         await find.click()
-        await said(page, /^7 steps from where you were; \d+ states looked at$/)
-        await at(page, 7, 7)
+        await waitForStatus(page, /^7 steps from where you were; \d+ states looked at$/)
+        await waitForStep(page, 7, 7)
         await page.getByRole('heading', { name: 'servers 0 and 2 both lead term 1' }).waitFor()
         await expect.poll(() => page.getByRole('button', { name: /violated after step 7/ }).count()).toBe(1)
         await find.click()
-        await said(page, /^the state here satisfies it/)
+        await waitForStatus(page, /^the state here satisfies it/)
         const [download] = await Promise.all([
           page.waitForEvent('download'),
           page.getByRole('button', { name: 'save as trace', exact: true }).click(),
@@ -151,7 +151,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
         expect(download.suggestedFilename()).toBe('raft-trace.json')
         const replayed = replay(raft, readTrace(readFileSync(await download.path(), 'utf8'), 'raft-trace.json'))
         expect(replayed.finding?.property).toBe('electionSafety')
-        await said(page, /^saved: electionSafety is violated at its end/)
+        await waitForStatus(page, /^saved: electionSafety is violated at its end/)
       },
       { bugs: ['vote-not-persisted'] },
     )
@@ -162,10 +162,10 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       await page.getByRole('textbox', { name: /nearest state/ }).fill('false')
       await page.getByRole('button', { name: 'find', exact: true }).click()
       await page.getByRole('button', { name: 'stop', exact: true }).click()
-      await said(page, /stopped/)
+      await waitForStatus(page, /stopped/)
       await page.keyboard.press('Escape')
       await page.locator('.choice').first().click()
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
     })
   })
 
@@ -175,7 +175,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
     const state = (page: Page): Promise<string | null> => page.getByRole('region', { name: 'state', exact: true }).textContent()
     await exploring(raft, async ({ page }) => {
       await page.getByRole('button', { name: 'walk at random' }).click()
-      await at(page, 10, 10)
+      await waitForStep(page, 10, 10)
       await page.keyboard.press('Shift+Tab')
       await page.locator('.row').nth(4).click()
       await expect.poll(() => page.locator('output').textContent()).not.toBe('step 10 of 10')
@@ -207,17 +207,17 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
   it('escapes markup in model text and switches to another initial state', async () => {
     await exploring(hostileModel, async ({ page }) => {
       await page.locator('.choice').first().click()
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
       await page.locator('.choices summary').click()
       await page.getByRole('combobox').selectOption('1')
-      await at(page, 0, 0)
+      await waitForStep(page, 0, 0)
       expect(new URL(page.url()).hash).toMatch(/^#path=1&branches=0:0\.\d/)
       const elsewhere = page.getByRole('list', { name: 'from other initial states', exact: true })
       await expect.poll(() => elsewhere.textContent()).toMatch(/step 1: node 1: <\/script><img src=x onerror=alert\(1\)>/)
       await expect.poll(() => page.locator('img').count()).toBe(0)
       await expect.poll(() => page.locator('.where strong').textContent()).toContain(hostile)
       await expect.poll(() => page.locator('.strip strong').first().textContent()).toBe(hostile)
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
     })
   })
 
@@ -262,14 +262,14 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
   it('keeps working while the browser rejects URL changes and updates the URL later', async () => {
     await exploring(raft, async ({ page }) => {
       const first = await digest(page)
-      const allow = await refuseHistory(page)
+      const allow = await blockHistoryApi(page)
       await page.keyboard.press('1')
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
       expect(await digest(page)).toBe(first)
       await allow()
       await page.waitForURL((url) => !url.hash.includes(first))
       await page.reload()
-      await at(page, 1, 1)
+      await waitForStep(page, 1, 1)
     })
   })
 

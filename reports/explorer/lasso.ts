@@ -2,10 +2,10 @@
 import { type Finding, fairnessViolation, judgeLasso, type LassoRun, type Simulation } from '../../checker/index.ts'
 import { isLiveness } from '../../checker/language/properties.ts'
 import { sameJson } from '../../core/json.ts'
-import type { Stop, Walker } from './walker.ts'
+import type { WalkerNode, Walker } from './walker.ts'
 
 /** The result of checking a lasso. */
-export interface JudgedLoop {
+export interface CheckedLoop {
   /** The number of steps before the cycle. Equals the path's length for a terminal state. */
   readonly loop: number
   /** Describes the fairness condition that the cycle violates, or null if it is fair. */
@@ -15,10 +15,10 @@ export interface JudgedLoop {
 }
 
 /** The maximum number of cycles to check for one path. */
-const visitsMax = 20
+const maxCycles = 20
 
 /** Returns the earlier positions of the path's last state, latest first. */
-export function earlierVisits(stops: readonly Stop[]): number[] {
+export function earlierVisits(stops: readonly WalkerNode[]): number[] {
   const here = stops.at(-1)?.digest
   return stops.flatMap(({ digest }, i) => (digest === here && i < stops.length - 1 ? [i] : [])).reverse()
 }
@@ -27,11 +27,11 @@ export function earlierVisits(stops: readonly Stop[]): number[] {
  * Returns the shortest final cycle that violates a property, or else the shortest final cycle, or null if there is none. Stuttering in a
  * terminal state is returned only if it violates a property.
  */
-export function loopOf(walker: Walker, stops: readonly Stop[]): JudgedLoop | null {
+export function findLoop(walker: Walker, stops: readonly WalkerNode[]): CheckedLoop | null {
   const visits = earlierVisits(stops)
-  let shortest: JudgedLoop | null = null
-  for (const loop of [...visits.slice(0, visitsMax), ...(isStuck(walker, stops) ? [stops.length - 1] : [])]) {
-    const judged = judgedLoop(walker, stops, loop)
+  let shortest: CheckedLoop | null = null
+  for (const loop of [...visits.slice(0, maxCycles), ...(isStuck(walker, stops) ? [stops.length - 1] : [])]) {
+    const judged = checkLoop(walker, stops, loop)
     if (judged.findings.length > 0) return judged
     if (visits.length > 0) shortest ??= judged
   }
@@ -39,8 +39,8 @@ export function loopOf(walker: Walker, stops: readonly Stop[]): JudgedLoop | nul
 }
 
 /** Checks fairness and then liveness for the lasso whose cycle starts after `loop` steps. That state must equal the last one. */
-export function judgedLoop(walker: Walker, stops: readonly Stop[], loop: number): JudgedLoop {
-  const sim = remembering(walker, stops)
+export function checkLoop(walker: Walker, stops: readonly WalkerNode[], loop: number): CheckedLoop {
+  const sim = cachingSimulation(walker, stops)
   const run: LassoRun = {
     states: stops.map(({ state }) => state),
     steps: stops.flatMap(({ transition }) => transition ?? []),
@@ -56,20 +56,20 @@ export function judgedLoop(walker: Walker, stops: readonly Stop[], loop: number)
   return { loop, unfair, findings }
 }
 
-function isStuck(walker: Walker, stops: readonly Stop[]): boolean {
+function isStuck(walker: Walker, stops: readonly WalkerNode[]): boolean {
   const here = stops.at(-1)
-  return here !== undefined && walker.offers(here).every(({ after }) => sameJson(after, here.state))
+  return here !== undefined && walker.successors(here).every(({ after }) => sameJson(after, here.state))
 }
 
 /** Returns a simulation that reuses the cached transitions of the path's states. */
-function remembering(walker: Walker, stops: readonly Stop[]): Simulation {
-  const known = new Map(stops.map((stop) => [stop.state, stop]))
+function cachingSimulation(walker: Walker, stops: readonly WalkerNode[]): Simulation {
+  const nodeByState = new Map(stops.map((stop) => [stop.state, stop]))
   const { simulation } = walker
   return {
     ...simulation,
     transitions: (state) => {
-      const stop = known.get(state)
-      return stop === undefined ? simulation.transitions(state) : [...walker.offers(stop)]
+      const stop = nodeByState.get(state)
+      return stop === undefined ? simulation.transitions(state) : [...walker.successors(stop)]
     },
   }
 }

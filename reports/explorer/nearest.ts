@@ -6,7 +6,7 @@ import { Machine } from '../../checker/engine/machine.ts'
 import { Space } from '../../checker/engine/space.ts'
 import type { Json, Limit, Program, State, TraceStep } from '../../checker/index.ts'
 import type { SearchLimits } from '../../checker/search/search.ts'
-import { PerState, ProgressTimer } from '../../checker/search/search.ts'
+import { StateIntArray, ProgressTimer } from '../../checker/search/search.ts'
 import { assertIndexed } from '../../checker/store/visited-set.ts'
 import { isOutOfMemory } from '../../core/budget.ts'
 import { invariant } from '../../core/invariant.ts'
@@ -18,7 +18,7 @@ export interface NearestOptions {
   readonly limits: SearchLimits
 }
 
-export interface Nearest {
+export interface NearestResult {
   /** The path to the goal; `null` if none was found. */
   readonly steps: readonly TraceStep[] | null
   /** The number of states tested. */
@@ -28,48 +28,48 @@ export interface Nearest {
 }
 
 /** The goal is tested once this many new states have accumulated. */
-const batch = 64
+const batchSize = 64
 
 /** Runs the search, yielding periodically so that the caller stays responsive. */
-export function* nearest(program: Program, { from, accepts, limits }: NearestOptions): Generator<void, Nearest, void> {
+export function* findNearest(program: Program, { from, accepts, limits }: NearestOptions): Generator<void, NearestResult, void> {
   const machine = new Machine({ ...program, properties: new Map(), done: null }, { checkPurity: false, memoize: true })
   const space = new Space(machine, limits.reserve)
-  const parents = new PerState()
-  const pacer = new ProgressTimer()
+  const parents = new StateIntArray()
+  const timer = new ProgressTimer()
   const { table } = space
   assertIndexed(table)
-  let judged = 0
+  let tested = 0
   try {
     const start = space.add(Int32Array.from(from, (value, slot) => machine.values.intern(slot, value)))
     invariant(start === 0, 'the explorer stays within the boundary')
     parents.set(start, -1)
     for (let head = 0; ; head++) {
-      if (head === table.size || table.size - judged >= batch) {
-        const news = Array.from({ length: Math.min(table.size, limits.maxStates) - judged }, (_, i) => stateAt(space, judged + i))
-        const at = accepts(news)
-        if (at >= 0) return { steps: stepsTo(space, parents, judged + at), states: judged + at + 1, limit: null }
-        judged += news.length
+      if (head === table.size || table.size - tested >= batchSize) {
+        const untested = Array.from({ length: Math.min(table.size, limits.maxStates) - tested }, (_, i) => stateAt(space, tested + i))
+        const at = accepts(untested)
+        if (at >= 0) return { steps: stepsTo(space, parents, tested + at), states: tested + at + 1, limit: null }
+        tested += untested.length
       }
-      if (head === table.size) return { steps: null, states: judged, limit: null }
-      if (judged >= limits.maxStates) return { steps: null, states: judged, limit: 'states' }
-      if (pacer.due()) {
+      if (head === table.size) return { steps: null, states: tested, limit: null }
+      if (tested >= limits.maxStates) return { steps: null, states: tested, limit: 'states' }
+      if (timer.due()) {
         yield
         const limit = limits.exceeded()
-        if (limit !== null) return { steps: null, states: judged, limit }
+        if (limit !== null) return { steps: null, states: tested, limit }
       }
-      let known = table.size
+      let firstNew = table.size
       space.load(head)
       const count = space.expand(false)
       for (let i = 0; i < count; i++) {
         const successor = space.successors[i] as number
-        if (successor < known) continue
+        if (successor < firstNew) continue
         parents.set(successor, head)
-        known = successor + 1
+        firstNew = successor + 1
       }
     }
   } catch (error) {
     if (!isOutOfMemory(error)) throw error
-    return { steps: null, states: judged, limit: 'memory' }
+    return { steps: null, states: tested, limit: 'memory' }
   }
 }
 
@@ -77,7 +77,7 @@ function stateAt(space: Space, id: number): State {
   return Array.from(space.peek(id), (value, slot): Json => space.machine.values.valueOf(slot, value))
 }
 
-function stepsTo(space: Space, parents: PerState, found: number): TraceStep[] {
+function stepsTo(space: Space, parents: StateIntArray, found: number): TraceStep[] {
   const { actions, program } = space.machine
   const steps: TraceStep[] = []
   for (let state = found, parent = parents.get(state); parent >= 0; state = parent, parent = parents.get(state)) {

@@ -3,10 +3,10 @@ import { UserError } from '../../checker/index.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { noProperty, pathDocument } from '../../traces/document/path-document.ts'
 import { findingText } from '../../traces/document/replay.ts'
-import { earlierVisits, judgedLoop } from './lasso.ts'
-import type { Stop, Walker } from './walker.ts'
+import { earlierVisits, checkLoop } from './lasso.ts'
+import type { WalkerNode, Walker } from './walker.ts'
 
-type Stops = readonly [Stop, ...Stop[]]
+type Stops = readonly [WalkerNode, ...WalkerNode[]]
 type Claim = Pick<TraceDocument, 'property' | 'kind' | 'message' | 'part'>
 
 /**
@@ -15,7 +15,7 @@ type Claim = Pick<TraceDocument, 'property' | 'kind' | 'message' | 'part'>
  */
 export function pathTrace(walker: Walker, stops: Stops): TraceDocument {
   const [finding] = walker.violations(stops)
-  if (finding === undefined) return traceOf(walker, stops, chosen)
+  if (finding === undefined) return traceOf(walker, stops, manualPathClaim)
   return traceOf(walker, stops, {
     property: finding.property,
     kind: finding.kind,
@@ -33,15 +33,15 @@ export function pathTrace(walker: Walker, stops: Stops): TraceDocument {
 export function lassoTrace(walker: Walker, stops: Stops, loop: number): TraceDocument {
   if (loop !== stops.length - 1 && !earlierVisits(stops).includes(loop))
     throw new UserError('bad-option', `the last state of the path differs from the state after step ${loop}; save it without a loop`)
-  const { unfair, findings } = judgedLoop(walker, stops, loop)
+  const { unfair, findings } = checkLoop(walker, stops, loop)
   const [finding] = findings
   if (finding !== undefined)
     return { ...traceOf(walker, stops, { property: finding.property, kind: finding.kind, message: findingText(finding) }), loop }
-  const message = unfair === null ? chosen.message : `${chosen.message}, and cannot repeat forever, because ${unfair}`
-  return { ...traceOf(walker, stops, { ...chosen, message }), loop }
+  const message = unfair === null ? manualPathClaim.message : `${manualPathClaim.message}, and cannot repeat forever, because ${unfair}`
+  return { ...traceOf(walker, stops, { ...manualPathClaim, message }), loop }
 }
 
-const chosen: Claim = { ...noProperty, message: 'was chosen step by step in the explorer' }
+const manualPathClaim: Claim = { ...noProperty, message: 'was chosen step by step in the explorer' }
 
 function traceOf(walker: Walker, stops: Stops, claim: Claim): TraceDocument {
   const steps = stops.flatMap(({ transition }) => transition ?? [])

@@ -10,10 +10,10 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import { byProcess } from '../html/page/explorer/groups.ts'
-import { browserProgram, browserRemedy, seriousFaults, startBrowser } from '../html/testing/browser.ts'
-import type { ChoicesAnswer, WalkAnswer } from './api.ts'
+import { browserProgram, browserRemedy, accessibilityViolations, startBrowser } from '../html/testing/browser.ts'
+import type { ChoicesResponse, WalkResponse } from './api.ts'
 import { ExplorerSession } from './session.ts'
-import { at, by, exploringIn, said } from './testing/exploring.ts'
+import { waitForStep, stepButton, withExplorerPage, waitForStatus } from './testing/exploring.ts'
 
 /** The steps of a lasso that loops from step 4: both processes raise their flags, and one backs off forever. */
 const politeness = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations.flatMap(({ trace }) =>
@@ -33,19 +33,19 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
     const summary = async (page: Page): Promise<string> => (await treeOf(page).textContent()) ?? ''
     const session = new ExplorerSession(program(raft))
     const signal = new AbortController().signal
-    const { path } = (await session.answer('walk', { path: [0], steps: 10, seed: 1 }, signal)) as WalkAnswer
-    const { possible } = (await session.answer('choices', { path: path.slice(0, 3) }, signal)) as ChoicesAnswer
+    const { path } = (await session.handle('walk', { path: [0], steps: 10, seed: 1 }, signal)) as WalkResponse
+    const { possible } = (await session.handle('choices', { path: path.slice(0, 3) }, signal)) as ChoicesResponse
     const enabled = byProcess(possible).flatMap(({ members }) => members.filter(({ isOutside }) => !isOutside))
     const other = enabled.findIndex((one) => one.choice !== path[3] && !one.isIdle)
-    await exploringIn(browser, raft, async ({ page }) => {
+    await withExplorerPage(browser, raft, async ({ page }) => {
       await page.getByRole('spinbutton', { name: 'seed' }).fill('1')
       await page.getByRole('button', { name: 'walk at random' }).click()
-      await at(page, 10, 10)
+      await waitForStep(page, 10, 10)
       await page.locator('.row').nth(2).click()
-      await at(page, 2, 10)
+      await waitForStep(page, 2, 10)
       await page.locator('.choice:enabled').nth(other).focus()
       await page.keyboard.press('Enter')
-      await at(page, 3, 3)
+      await waitForStep(page, 3, 3)
       const tree = treeOf(page)
       await tree.getByRole('heading', { name: 'the present path ● and 1 other branch ○' }).waitFor()
       await expect.poll(() => tree.locator('[aria-current=step]').textContent()).toMatch(/^step 3: /)
@@ -57,14 +57,14 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
       await expect.poll(() => branch.locator('details li').count()).toBe(6)
       await expect.poll(async () => /choice \d/.test(await summary(page))).toBe(false)
       hash = new URL(page.url()).hash
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await branch.getByRole('button', { name: /^step 5: / }).focus()
       await page.keyboard.press('Enter')
-      await at(page, 5, 10)
+      await waitForStep(page, 5, 10)
     })
-    await exploringIn(
+    await withExplorerPage(
       browser,
       raft,
       async ({ page }) => {
@@ -72,7 +72,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
         await expect.poll(() => branch.locator('.place').count()).toBe(2)
         await expect.poll(async () => /choice \d/.test(await summary(page))).toBe(false)
         await treeOf(page).getByRole('button', { name: 'the initial state' }).click()
-        await at(page, 0, 3)
+        await waitForStep(page, 0, 3)
         await treeOf(page)
           .getByRole('button', { name: /^forget the branch/ })
           .focus()
@@ -90,24 +90,24 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
       writeFileSync(join(folder, 'lasso.json'), writeTrace(trace))
       return 'lasso.json'
     }
-    await exploringIn(
+    await withExplorerPage(
       browser,
       peterson,
       async ({ page }) => {
         const loop = page.getByRole('status', { name: 'loop' })
         await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
         expect(await page.getByRole('button', { name: 'save as lasso' }).count()).toBe(0)
-        for (const { who, step } of politeness) await by(page, who, step).click()
-        await at(page, politeness.length, politeness.length)
+        for (const { who, step } of politeness) await stepButton(page, who, step).click()
+        await waitForStep(page, politeness.length, politeness.length)
         await expect
           .poll(() => loop.textContent())
           .toBe('⟲ the same state as after step 4; to repeat steps 5 to 6 forever violates process0GetsIn')
         await page.getByRole('heading', { name: /triggered after step 1/ }).waitFor()
         await expect.poll(() => page.locator('text.lasso').textContent()).toContain('⟲ back to the state after step 4, forever')
-        expect(await seriousFaults(page)).toEqual([])
+        expect(await accessibilityViolations(page)).toEqual([])
         await page.getByRole('button', { name: 'save as lasso' }).focus()
         await page.keyboard.press('Enter')
-        await said(page, /^saved as lasso\.json: process0GetsIn is violated forever; counterpoint show and replay take it$/)
+        await waitForStatus(page, /^saved as lasso\.json: process0GetsIn is violated forever; counterpoint show and replay take it$/)
         const trace = readTrace(readFileSync(join(folder, 'lasso.json'), 'utf8'), 'lasso.json')
         expect(trace.loop).toBe(4)
         expect(replay(peterson, trace).finding?.property).toBe('process0GetsIn')

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError, program, simulation } from '../../checker/index.ts'
 import { models, raft } from '../../models/index.ts'
-import { examplePredicate, predicateOf } from './predicate.ts'
+import { examplePredicate, compilePredicate } from './predicate.ts'
 
 const sim = simulation(program(raft))
 const [initial = []] = sim.initialStates()
-const test = (text: string, limitMs = 1000): number => predicateOf(text, sim, limitMs)([initial])
+const test = (text: string, limitMs = 1000): number => compilePredicate(text, sim, limitMs)([initial])
 
 function refused(text: string): string {
   try {
@@ -23,7 +23,7 @@ describe('a search predicate', () => {
       const instance = program(model)
       const simulated = simulation(instance)
       const [first = []] = simulated.initialStates()
-      expect(predicateOf(examplePredicate(instance, first), simulated)([first])).toBe(0)
+      expect(compilePredicate(examplePredicate(instance, first), simulated)([first])).toBe(0)
     }
   })
 

@@ -19,15 +19,15 @@ const timeMs = 1000
  *
  * @throws UserError if `text` is empty, asynchronous or not an expression
  */
-export function predicateOf(text: string, sim: Simulation, limitMs: number = timeMs): Predicate {
-  const shown = clip(text.replace(/\s+/g, ' ').trim(), 80)
-  const fault = (what: string): UserError => new UserError('bad-option', `the predicate ${shown}: ${what}`)
-  if (shown === '') throw new UserError('bad-option', 'the predicate is empty; type an expression over s, such as s.crashes === 0')
+export function compilePredicate(text: string, sim: Simulation, limitMs: number = timeMs): Predicate {
+  const label = clip(text.replace(/\s+/g, ' ').trim(), 80)
+  const fault = (what: string): UserError => new UserError('bad-option', `the predicate ${label}: ${what}`)
+  if (label === '') throw new UserError('bad-option', 'the predicate is empty; type an expression over s, such as s.crashes === 0')
   // Asynchronous code could fail after the call has returned, with no handler.
   const [waiting] = /\b(?:async|await|import|Promise)\b/.exec(text) ?? []
   if (waiting !== undefined) throw fault(`it cannot wait; remove ${waiting}`)
   const context = createContext({}, { microtaskMode: 'afterEvaluate', codeGeneration: { strings: false, wasm: false } })
-  const test = compiled(text, context, fault)
+  const test = compileExpression(text, context, fault)
   const run = new Script('run()')
   return (states) => {
     context['run'] = () => states.findIndex((state) => satisfies(state))
@@ -44,14 +44,14 @@ export function predicateOf(text: string, sim: Simulation, limitMs: number = tim
   }
 
   function satisfies(state: State): boolean {
-    const answer = asked(state)
+    const answer = evaluate(state)
     if (typeof answer === 'boolean') return answer
     throw fault(`gives ${kindOf(answer)}; expected true or false`)
   }
 
-  function asked(state: State): unknown {
+  function evaluate(state: State): unknown {
     try {
-      return sim.observe(state, `the predicate ${shown}`, (s) => test(s, sim.program.constants) as unknown).result
+      return sim.observe(state, `the predicate ${label}`, (s) => test(s, sim.program.constants) as unknown).result
     } catch (error) {
       // These errors usually come from a misspelled slot, so list the valid names.
       if (!isUserError(error) || !/ threw: .*(undefined|not defined|not a function)/.test(error.message)) throw error
@@ -65,18 +65,18 @@ export function examplePredicate({ shape }: Program, state: State): string {
   for (const [at, { name, slot }] of shape.slots.entries()) {
     const value = state[at] as Json
     if (slot.kind !== 'cell' || !/^\w+(\[\d+\])?$/.test(name)) continue
-    if (isPlain(value)) return `s.${name} === ${JSON.stringify(value)}`
-    const [field] = Object.entries(value as object).filter(([key, member]) => /^\w+$/.test(key) && isPlain(member))
+    if (isShortPrimitive(value)) return `s.${name} === ${JSON.stringify(value)}`
+    const [field] = Object.entries(value as object).filter(([key, member]) => /^\w+$/.test(key) && isShortPrimitive(member))
     if (field !== undefined && !Array.isArray(value)) return `s.${name}.${field[0]} === ${JSON.stringify(field[1])}`
   }
   return 'an expression over s'
 }
 
-function isPlain(value: Json): boolean {
+function isShortPrimitive(value: Json): boolean {
   return value === null || (typeof value !== 'object' && String(value).length < 20)
 }
 
-function compiled(text: string, context: object, fault: (what: string) => UserError): (...given: unknown[]) => unknown {
+function compileExpression(text: string, context: object, fault: (what: string) => UserError): (...given: unknown[]) => unknown {
   try {
     return compileFunction(`'use strict'; return (\n${text}\n)`, ['s', 'c'], { parsingContext: context }) as (
       ...given: unknown[]

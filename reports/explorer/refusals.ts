@@ -1,21 +1,21 @@
 /** Explains why actions are disabled in a state, by reporting the guard and its read set. */
 import type { Json, Program, Simulation, State } from '../../checker/index.ts'
 import type { ProgramAction } from '../../checker/language/actions.ts'
-import { wrappedBy } from '../../checker/language/actions.ts'
+import { generatedInfoOf } from '../../checker/language/actions.ts'
 import { canonicalKey, plain, sameJson } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import { stepText } from '../../traces/document/replay.ts'
 import { literal } from '../../traces/drawing/literal.ts'
-import type { Refused } from './api.ts'
+import type { DisabledAction } from './api.ts'
 
-type Asked = NonNullable<ProgramAction['when'] | ProgramAction['over']>
+type GuardFunction = NonNullable<ProgramAction['when'] | ProgramAction['over']>
 
 /** Display limits, in columns, for a guard's source and a slot's value. */
 const textMax = 600
 const valueMax = 200
 
 /** Yields each disabled action instance. An action with an empty `over` is yielded without that argument. */
-export function* refusalsAt(sim: Simulation, state: State): Generator<Refused, void, void> {
+export function* disabledActionsAt(sim: Simulation, state: State): Generator<DisabledAction, void, void> {
   const taken = sim.transitions(state)
   for (const action of sim.program.actions) {
     for (const each of action.each) {
@@ -23,11 +23,11 @@ export function* refusalsAt(sim: Simulation, state: State): Generator<Refused, v
       const offered = argumentsOf(sim, action, state, first)
       const process = action.process(each)
       if (action.over !== null && offered.lists.length === 0)
-        yield refused(sim, state, action.over, offered.reads, { action, args: first, process }, 'over')
+        yield describeDisabled(sim, state, action.over, offered.reads, { action, args: first, process }, 'over')
       for (const args of offered.lists) {
         const { when, name } = action
         const { result, reads } = sim.observe(state, `when of action ${name}`, (s) => when?.(s, ...args) ?? true)
-        if (when !== null && result === false) yield refused(sim, state, when, reads, { action, args, process }, 'when')
+        if (when !== null && result === false) yield describeDisabled(sim, state, when, reads, { action, args, process }, 'when')
         else if (!taken.some((step) => step.action === name && sameJson(step.args.slice(0, args.length), args)))
           yield { text: stepText({ action: name, args }), process, by: 'then', source: null, also: '', slots: [] }
       }
@@ -49,22 +49,22 @@ function argumentsOf(sim: Simulation, { name, over }: ProgramAction, state: Stat
   return { lists: result.map((element) => [...first, element]), reads }
 }
 
-interface ActionOffer {
+interface ActionCandidate {
   readonly action: ProgramAction
   readonly args: readonly Json[]
   readonly process: number | null
 }
 
-function refused(
+function describeDisabled(
   sim: Simulation,
   state: State,
-  asked: Asked,
+  guard: GuardFunction,
   reads: readonly number[],
-  { action, args, process }: ActionOffer,
-  by: Refused['by'],
-): Refused {
-  const wrapped = wrappedBy(asked)
-  const own = wrapped === undefined ? asked : wrapped.own
+  { action, args, process }: ActionCandidate,
+  by: DisabledAction['by'],
+): DisabledAction {
+  const wrapped = generatedInfoOf(guard)
+  const own = wrapped === undefined ? guard : wrapped.own
   return {
     text: stepText({ action: action.name, args }),
     process,

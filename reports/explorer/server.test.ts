@@ -3,11 +3,11 @@ import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { cell, defineModel, program } from '../../checker/index.ts'
 import { raft } from '../../models/index.ts'
-import { bodyMax } from './body.ts'
+import { maxBodyBytes } from './body.ts'
 import { type RunningExplorer, startExplorer } from './server.ts'
-import { ask } from './testing/asking.ts'
+import { callApi } from './testing/asking.ts'
 
-interface Told {
+interface HttpReply {
   readonly status: number
   readonly text: string
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
@@ -25,7 +25,7 @@ beforeAll(async () => {
 afterAll(() => explorer.close())
 
 /** Sends a raw request. Unlike fetch, it allows any Host and Origin header. */
-function send(method: string, path: string, headers: Readonly<Record<string, string>> = {}, body = ''): Promise<Told> {
+function send(method: string, path: string, headers: Readonly<Record<string, string>> = {}, body = ''): Promise<HttpReply> {
   return new Promise((resolve, reject) => {
     const request = httpRequest(
       { host: '127.0.0.1', port, method, path, headers: { host: `127.0.0.1:${port}`, ...headers } },
@@ -86,11 +86,11 @@ describe('the explorer server', () => {
     ['a wrong token', () => ({ ...own(), authorization: `Bearer ${token.slice(0, -1)}` }), 'the token is missing or wrong'],
     ['a token of the wrong kind', () => ({ ...own(), authorization: `Basic ${token}` }), 'the token is missing or wrong'],
   ]
-  it.each(foreign)('rejects %s with a one-line 403', async (_, headers, said) => {
+  it.each(foreign)('rejects %s with a one-line 403', async (_, headers, expected) => {
     const { status, text, headers: sent } = await send('POST', '/api/path', headers(), place)
     expect({ status, text }).toEqual({
       status: 403,
-      text: expect.stringMatching(new RegExp(`^${said}.*counterpoint explore printed\n$`)),
+      text: expect.stringMatching(new RegExp(`^${expected}.*counterpoint explore printed\n$`)),
     })
     expect(Object.keys(sent).filter((name) => name.startsWith('access-control'))).toEqual([])
   })
@@ -133,7 +133,7 @@ describe('the explorer server', () => {
   })
 
   it('rejects an oversized body or wrong content type and keeps serving', async () => {
-    expect((await send('POST', '/api/path', own(), ' '.repeat(bodyMax + 1))).status).toBe(413)
+    expect((await send('POST', '/api/path', own(), ' '.repeat(maxBodyBytes + 1))).status).toBe(413)
     expect((await send('POST', '/api/path', { ...own(), 'content-type': 'text/plain' }, place)).status).toBe(415)
     expect((await send('POST', '/api/path', own(), place)).status).toBe(200)
   })
@@ -151,21 +151,21 @@ describe('the explorer server', () => {
     [`{"path":[${'0,'.repeat(6000)}0]}`, 'path: path: '],
     ['{"path":{"length":1}}', 'path: path: '],
     [`${'['.repeat(20_000)}`, 'the request is not JSON'],
-  ])('returns a one-line error for the malformed body %.30s', async (body, said) => {
+  ])('returns a one-line error for the malformed body %.30s', async (body, expected) => {
     const { status, text } = await send('POST', '/api/path', own(), body)
     const { error } = JSON.parse(text) as { error: string }
-    expect({ status, error }).toEqual({ status: 200, error: expect.stringContaining(said) })
+    expect({ status, error }).toEqual({ status: 200, error: expect.stringContaining(expected) })
     expect(error).not.toContain('\n')
   })
 
   it('returns an error for an invalid or non-terminating predicate and keeps serving', async () => {
-    expect(await ask(explorer, 'find', { path: [0], predicate: 's.' })).toEqual({
+    expect(await callApi(explorer, 'find', { path: [0], predicate: 's.' })).toEqual({
       error: expect.stringMatching(/^the predicate s\.: syntax error/),
     })
-    expect(await ask(explorer, 'find', { path: [0], predicate: '(() => { for (;;); })()' })).toEqual({
+    expect(await callApi(explorer, 'find', { path: [0], predicate: '(() => { for (;;); })()' })).toEqual({
       error: expect.stringContaining('takes more than 1000 ms; it may be in an endless loop'),
     })
-    expect(await ask(explorer, 'find', { path: [0], predicate: 's.server[0].currentTerm === 1' })).toMatchObject({ path: [0, 0] })
+    expect(await callApi(explorer, 'find', { path: [0], predicate: 's.server[0].currentTerm === 1' })).toMatchObject({ path: [0, 0] })
   })
 
   it('returns the first line of an error thrown by the model and keeps serving', async () => {
@@ -184,10 +184,10 @@ describe('the explorer server', () => {
       properties: () => ({}),
     })
     const other = await startExplorer(program(model))
-    expect(await ask(other, 'choices', { path: [0, 0] })).toEqual({
+    expect(await callApi(other, 'choices', { path: [0, 0] })).toEqual({
       error: 'action go of model throws threw: first line',
     })
-    expect(await ask(other, 'choices', { path: [0] })).toMatchObject({ possible: [{ choice: 0 }] })
+    expect(await callApi(other, 'choices', { path: [0] })).toMatchObject({ possible: [{ choice: 0 }] })
     await other.close()
   })
 
@@ -200,7 +200,7 @@ describe('the explorer server', () => {
       body: JSON.stringify({ path: [0], predicate: 'false' }),
       signal: stop.signal,
     })
-    await expect(ask(explorer, 'path', { path: [0] })).resolves.toMatchObject({ cut: null })
+    await expect(callApi(explorer, 'path', { path: [0] })).resolves.toMatchObject({ cut: null })
     stop.abort()
     await expect(searching).rejects.toThrow()
   })

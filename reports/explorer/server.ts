@@ -7,10 +7,10 @@ import { thrownText } from '../../core/errors.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { visible } from '../../core/text/text.ts'
 import { pageHtml } from '../html/report.ts'
-import { type Admission, refusal } from './admission.ts'
-import type { Questions, RefusedQuestion } from './api.ts'
-import { bodyMax, readBody } from './body.ts'
-import { ExplorerSession, type QuestionName, type SessionOptions } from './session.ts'
+import { type Admission, rejectionReason } from './admission.ts'
+import type { ExplorerRoutes, ExplorerErrorResponse } from './api.ts'
+import { maxBodyBytes, readBody } from './body.ts'
+import { ExplorerSession, type ExplorerRouteName, type SessionOptions } from './session.ts'
 
 export interface ExplorerOptions extends SessionOptions {
   /** Defaults to a free port. */
@@ -40,20 +40,20 @@ export async function startExplorer(program: Program, options: ExplorerOptions =
   const page = pageHtml(`Explore ${document.model} · Counterpoint`, 'explorer', document, "'self'")
   const token = randomBytes(24).toString('base64url')
   const server = createServer({ requestTimeout: 30_000, headersTimeout: 10_000 })
-  const port = await listening(server, options.port ?? 0)
+  const port = await listen(server, options.port ?? 0)
   const admission: Admission = { port, token }
   server.on('request', (request, response) => {
-    const gone = new AbortController()
+    const controller = new AbortController()
     // Abort the work if the client disconnects or cancels the request.
-    response.once('close', () => gone.abort())
-    const served = { session, page, admission, signal: gone.signal }
+    response.once('close', () => controller.abort())
+    const served = { session, page, admission, signal: controller.signal }
     respond(request, served).then(
       (reply) => send(response, reply),
       // The connection failed while the body was being read.
       () => response.destroy(),
     )
   })
-  return { url: `http://127.0.0.1:${port}/?token=${token}`, close: () => closed(server) }
+  return { url: `http://127.0.0.1:${port}/?token=${token}`, close: () => closeServer(server) }
 }
 
 interface Reply {
@@ -62,41 +62,41 @@ interface Reply {
   readonly text: string
 }
 
-interface Served {
+interface RequestContext {
   readonly session: ExplorerSession
   readonly page: string
   readonly admission: Admission
   readonly signal: AbortSignal
 }
 
-async function respond(request: IncomingMessage, { session, page, admission, signal }: Served): Promise<Reply> {
+async function respond(request: IncomingMessage, { session, page, admission, signal }: RequestContext): Promise<Reply> {
   const [path = '', query = ''] = (request.url ?? '').split('?', 2)
   const [, bearer = null] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
   const isPage = request.method === 'GET' && path === '/'
-  const refused = refusal(request, isPage ? new URLSearchParams(query).get('token') : bearer, admission)
-  if (refused !== null) return plain(403, refused)
+  const refused = rejectionReason(request, isPage ? new URLSearchParams(query).get('token') : bearer, admission)
+  if (refused !== null) return textReply(403, refused)
   if (isPage) return { status: 200, type: 'text/html', text: page }
   const [, question = ''] = /^\/api\/(\w+)$/.exec(path) ?? []
-  if (request.method !== 'POST' || !session.knows(question)) return plain(404, 'not found')
-  if (request.headers['content-type'] !== 'application/json') return plain(415, 'a request must have the type application/json')
+  if (request.method !== 'POST' || !session.hasRoute(question)) return textReply(404, 'not found')
+  if (request.headers['content-type'] !== 'application/json') return textReply(415, 'a request must have the type application/json')
   const body = await readBody(request)
-  if (body === null) return plain(413, `the request is larger than ${bodyMax} bytes`)
-  const answer = await answered(session, question, { body, signal })
+  if (body === null) return textReply(413, `the request is larger than ${maxBodyBytes} bytes`)
+  const answer = await handleApiRequest(session, question, { body, signal })
   return { status: 200, type: 'application/json', text: JSON.stringify(answer) }
 }
 
-interface Asked {
+interface ApiRequest {
   readonly body: string
   readonly signal: AbortSignal
 }
 
-async function answered(
+async function handleApiRequest(
   session: ExplorerSession,
-  name: QuestionName,
-  { body, signal }: Asked,
-): Promise<Questions[QuestionName]['answer'] | RefusedQuestion> {
+  name: ExplorerRouteName,
+  { body, signal }: ApiRequest,
+): Promise<ExplorerRoutes[ExplorerRouteName]['answer'] | ExplorerErrorResponse> {
   try {
-    return await session.answer(name, parsed(body), signal)
+    return await session.handle(name, parseBody(body), signal)
   } catch (error) {
     // Errors are sent with status 200, and the page displays them.
     if (isUserError(error)) return { error: visible(error.message.replace(/\s*\n\s*/g, ' ')) }
@@ -105,7 +105,7 @@ async function answered(
   }
 }
 
-function parsed(text: string): unknown {
+function parseBody(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
@@ -113,7 +113,7 @@ function parsed(text: string): unknown {
   }
 }
 
-function plain(status: number, text: string): Reply {
+function textReply(status: number, text: string): Reply {
   return { status, type: 'text/plain', text: `${text}\n` }
 }
 
@@ -130,7 +130,7 @@ function send(response: ServerResponse, { status, type, text }: Reply): void {
   response.end(text)
 }
 
-function listening(server: Server, port: number): Promise<number> {
+function listen(server: Server, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const taken =
@@ -145,7 +145,7 @@ function listening(server: Server, port: number): Promise<number> {
   })
 }
 
-function closed(server: Server): Promise<void> {
+function closeServer(server: Server): Promise<void> {
   return new Promise((done) => {
     server.close(() => done())
     server.closeAllConnections()

@@ -9,7 +9,7 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { election } from '../../traces/testing/models.ts'
 import { randomActions, randomModel } from '../../traces/testing/random-model.ts'
-import type { ChoicesAnswer, Path, PathAnswer, Questions, SearchAnswer, TraceAnswer, WalkAnswer } from './api.ts'
+import type { ChoicesResponse, Path, PathResponse, ExplorerRoutes, SearchResponse, TraceResponse, WalkResponse } from './api.ts'
 import { ExplorerSession } from './session.ts'
 
 const never = new AbortController().signal
@@ -29,12 +29,12 @@ const counter: Model = defineModel({
   boundary: (s) => s.x < 4,
 })
 
-async function asked<N extends keyof Questions>(
+async function request<N extends keyof ExplorerRoutes>(
   session: ExplorerSession,
   name: N,
-  question: Questions[N]['question'],
-): Promise<Questions[N]['answer']> {
-  return session.answer(name, question, never)
+  question: ExplorerRoutes[N]['question'],
+): Promise<ExplorerRoutes[N]['answer']> {
+  return session.handle(name, question, never)
 }
 
 function sessionOf(model: Model, options: Parameters<typeof program>[1] = {}): ExplorerSession {
@@ -54,10 +54,10 @@ const stateAt = (session: ExplorerSession, path: Path): State => session.walker.
 
 describe('the path and choices routes', () => {
   it('name the acting process by its role, or by number if the model has no roles', async () => {
-    const { possible } = (await asked(sessionOf(dynamo), 'choices', { path: [0] })) as ChoicesAnswer
+    const { possible } = (await request(sessionOf(dynamo), 'choices', { path: [0] })) as ChoicesResponse
     expect([...new Set(possible.map(({ who }) => who))]).toEqual(['client 0', 'client 1'])
     expect(possible.find(({ who }) => who === 'client 1')?.messages).toEqual(['client 1 to node 0'])
-    const { possible: plain } = (await asked(sessionOf(election), 'choices', { path: [0] })) as ChoicesAnswer
+    const { possible: plain } = (await request(sessionOf(election), 'choices', { path: [0] })) as ChoicesResponse
     expect(plain.map(({ who, process }) => [who, process])).toEqual([0, 1, 2].map((node) => [`node ${node}`, node]))
   })
 
@@ -65,8 +65,8 @@ describe('the path and choices routes', () => {
     await fc.assert(
       fc.asyncProperty(fc.oneof(randomModel, randomActions), fc.integer(), fc.integer({ min: 1, max: 12 }), async (model, seed, steps) => {
         const session = sessionOf(model)
-        const { path } = (await asked(session, 'walk', { path: [0], steps, seed })) as WalkAnswer
-        const { possible, refused } = (await asked(session, 'choices', { path })) as ChoicesAnswer
+        const { path } = (await request(session, 'walk', { path: [0], steps, seed })) as WalkResponse
+        const { possible, refused } = (await request(session, 'choices', { path })) as ChoicesResponse
         const sim = simulation(program(model))
         const successors = sim.transitions(stateAt(session, path))
         const offered = possible.map(({ choice }) => canonicalKey(stateAt(session, [...path, choice])))
@@ -81,8 +81,8 @@ describe('the path and choices routes', () => {
 
   it('return a digest and property values for each state on the path', async () => {
     const session = sessionOf(election)
-    const { path } = (await asked(session, 'walk', { path: [0], steps: 9, seed: 4 })) as WalkAnswer
-    const { view, digests, cut } = (await asked(session, 'path', { path })) as PathAnswer
+    const { path } = (await request(session, 'walk', { path: [0], steps: 9, seed: 4 })) as WalkResponse
+    const { view, digests, cut } = (await request(session, 'path', { path })) as PathResponse
     expect({ cut, steps: view.steps.length, digests: digests.length }).toEqual({ cut: null, steps: path.length - 1, digests: path.length })
     expect(new Set(digests).size).toBe(new Set(session.walker.follow(path).map(({ state }) => canonicalKey(state))).size)
     for (const strip of view.properties) expect(strip.holds).toHaveLength(path.length)
@@ -90,21 +90,21 @@ describe('the path and choices routes', () => {
 
   it('truncate or reject a path that the model does not allow', async () => {
     const session = sessionOf(raft)
-    expect(await asked(session, 'path', { path: [0, 1, 99, 0] })).toMatchObject({
+    expect(await request(session, 'path', { path: [0, 1, 99, 0] })).toMatchObject({
       path: [0, 1],
       cut: 'the model allows 1 of 3 steps of the path, and then has no choice 99 there; the model has changed',
     })
-    expect(await asked(session, 'path', { path: [7, 1] })).toMatchObject({
+    expect(await request(session, 'path', { path: [7, 1] })).toMatchObject({
       path: [0],
       cut: expect.stringContaining('initial state 7 does not exist, of 1'),
     })
-    await expect(asked(session, 'choices', { path: [0, 99] })).rejects.toThrow(
+    await expect(request(session, 'choices', { path: [0, 99] })).rejects.toThrow(
       'the model allows 0 of 1 steps of the path, and then has no choice 99 there',
     )
   })
 
   it('report the source and read set of a false guard', async () => {
-    const { refused } = (await asked(sessionOf(twoPhaseCommit), 'choices', { path: [0] })) as ChoicesAnswer
+    const { refused } = (await request(sessionOf(twoPhaseCommit), 'choices', { path: [0] })) as ChoicesResponse
     const commit = refused.find(({ text }) => text === 'commit()')
     expect(commit?.by).toBe('when')
     expect(commit?.source).toMatch(/^\(s\)\s*=>/)
@@ -130,14 +130,14 @@ describe('the path and choices routes', () => {
       }),
       properties: () => ({}),
     })
-    const refusedAt = async (path: readonly number[]) => ((await asked(sessionOf(model), 'choices', { path })) as ChoicesAnswer).refused
+    const refusedAt = async (path: readonly number[]) => ((await request(sessionOf(model), 'choices', { path })) as ChoicesResponse).refused
     expect(await refusedAt([0])).toEqual([])
     expect(await refusedAt([0, 0])).toMatchObject([{ text: 'draw()', by: 'then', source: null }])
   })
 
   it("report the network's condition separately from the model's guard", async () => {
     const options = { constants: { drops: 1, partitions: 1 } }
-    const { refused } = (await asked(sessionOf(election, options), 'choices', { path: [0] })) as ChoicesAnswer
+    const { refused } = (await request(sessionOf(election, options), 'choices', { path: [0] })) as ChoicesResponse
     const by = (text: string) => refused.find((one) => one.text.startsWith(text))
     expect(by('heal')).toMatchObject({ by: 'when', source: null, also: 'a partition', slots: [{ name: 'net.side', value: 'null' }] })
     expect(by('drop')).toMatchObject({ by: 'over', source: null, also: 'a message, and something left of the budget drops' })
@@ -156,8 +156,8 @@ describe('the nearest-state search', () => {
     await fc.assert(
       fc.asyncProperty(randomModel, fc.record({ a: slot, b: slot, sum }), fc.integer(), async (model, { a, b, sum }, seed) => {
         const session = sessionOf(model)
-        const { path } = (await asked(session, 'walk', { path: [0], steps: 3, seed })) as WalkAnswer
-        const found = (await asked(session, 'find', { path, predicate: `s.n[${a}] + s.n[${b}] >= ${sum}` })) as SearchAnswer
+        const { path } = (await request(session, 'walk', { path: [0], steps: 3, seed })) as WalkResponse
+        const found = (await request(session, 'find', { path, predicate: `s.n[${a}] + s.n[${b}] >= ${sum}` })) as SearchResponse
         const from = stateAt(session, path)
         const all = [...distances(simulation(program(model)), from).values()]
         const isGood = (state: State): boolean => Number(state[a]) + Number(state[b]) >= sum
@@ -183,12 +183,12 @@ describe('the nearest-state search', () => {
     const sim = session.walker.simulation
     const all = distances(sim, session.walker.initial[0] as State)
     const depths: number[] = []
-    const seen = new Set(((await asked(session, 'path', { path: [0] })) as PathAnswer).digests)
+    const seen = new Set(((await request(session, 'path', { path: [0] })) as PathResponse).digests)
     for (let next: Path | null = [0]; next !== null && depths.length <= 40; ) {
-      const answer: SearchAnswer = (await asked(session, 'next', { path: next, seen: [...seen] })) as SearchAnswer
+      const answer: SearchResponse = (await request(session, 'next', { path: next, seen: [...seen] })) as SearchResponse
       next = answer.path
       if (next === null) break
-      const { digests } = (await asked(session, 'path', { path: next })) as PathAnswer
+      const { digests } = (await request(session, 'path', { path: next })) as PathResponse
       expect(seen.has(digests.at(-1) as string)).toBe(false)
       for (const digest of digests) seen.add(digest)
       expect(all.get(canonicalKey(stateAt(session, next)))?.distance).toBe(next.length - 1)
@@ -196,7 +196,7 @@ describe('the nearest-state search', () => {
     }
     expect(depths).toEqual([...depths].sort((a, b) => a - b))
     expect(depths.length).toBe(41)
-    const last = (await asked(session, 'next', { path: [0], seen: [...(await everyDigest(session))] })) as SearchAnswer
+    const last = (await request(session, 'next', { path: [0], seen: [...(await everyDigest(session))] })) as SearchResponse
     expect(last).toEqual({ path: null, states: 288, limit: null })
   })
 
@@ -206,7 +206,7 @@ describe('the nearest-state search', () => {
       const digest = session.walker.follow(path).at(-1)?.digest as string
       if (digests.has(digest)) return
       digests.add(digest)
-      for (const [choice] of session.walker.offers(session.walker.follow(path).at(-1) as never).entries()) await visit([...path, choice])
+      for (const [choice] of session.walker.successors(session.walker.follow(path).at(-1) as never).entries()) await visit([...path, choice])
     }
     await visit([0])
     return digests
@@ -214,14 +214,14 @@ describe('the nearest-state search', () => {
 
   it('reports the state or time limit that stopped it', async () => {
     const limited = new ExplorerSession(program(raft), { maxStates: 500 })
-    expect(await asked(limited, 'find', { path: [0], predicate: 'false' })).toEqual({ path: null, states: 500, limit: '500 states' })
+    expect(await request(limited, 'find', { path: [0], predicate: 'false' })).toEqual({ path: null, states: 500, limit: '500 states' })
     const hurried = new ExplorerSession(program(raft), { timeMs: 200 })
-    expect(await asked(hurried, 'find', { path: [0], predicate: 'false' })).toMatchObject({ path: null, limit: '0.2 s' })
+    expect(await request(hurried, 'find', { path: [0], predicate: 'false' })).toMatchObject({ path: null, limit: '0.2 s' })
   })
 
   it('stops when its signal is aborted', async () => {
     const stopped = new AbortController()
-    const answer = sessionOf(raft).answer('find', { path: [0], predicate: 'false' }, stopped.signal)
+    const answer = sessionOf(raft).handle('find', { path: [0], predicate: 'false' }, stopped.signal)
     setTimeout(() => stopped.abort(), 100)
     expect(await answer).toMatchObject({ path: null, limit: 'your stopping it' })
   })
@@ -231,30 +231,30 @@ describe('a random walk', () => {
   it('is deterministic for a seed and stays inside the boundary', async () => {
     const session = sessionOf(raft)
     const walk = { path: [0], steps: 40, seed: 11 }
-    const walked = (await asked(session, 'walk', walk)) as WalkAnswer
-    expect(await asked(sessionOf(raft), 'walk', walk)).toEqual(walked)
+    const walked = (await request(session, 'walk', walk)) as WalkResponse
+    expect(await request(sessionOf(raft), 'walk', walk)).toEqual(walked)
     for (const { state } of session.walker.follow(walked.path)) expect(session.walker.simulation.inside(state)).toBe(true)
   })
 
   it('stops at a violation or when every step leaves the boundary', async () => {
     const session = sessionOf(counter)
-    const violated = (await asked(session, 'walk', { path: [0], steps: 9, seed: 1 })) as WalkAnswer
+    const violated = (await request(session, 'walk', { path: [0], steps: 9, seed: 1 })) as WalkResponse
     expect(violated).toEqual({ path: [0, 0, 0], ended: 'violated' })
-    const { path } = (await asked(session, 'walk', { ...violated, steps: 1, seed: 1 })) as WalkAnswer
-    expect(await asked(session, 'walk', { path, steps: 9, seed: 1 })).toEqual({ path: [0, 0, 0, 0], ended: 'stuck' })
+    const { path } = (await request(session, 'walk', { ...violated, steps: 1, seed: 1 })) as WalkResponse
+    expect(await request(session, 'walk', { path, steps: 9, seed: 1 })).toEqual({ path: [0, 0, 0, 0], ended: 'stuck' })
   })
 })
 
 describe('a step out of the boundary', () => {
   it('is listed but cannot be taken', async () => {
     const session = sessionOf(counter)
-    const { possible } = (await asked(session, 'choices', { path: [0, 0, 0, 0] })) as ChoicesAnswer
+    const { possible } = (await request(session, 'choices', { path: [0, 0, 0, 0] })) as ChoicesResponse
     expect(possible).toMatchObject([{ choice: 0, isOutside: true, step: { changes: [{ path: 'x', before: '3', after: '4' }] } }])
-    expect(await asked(session, 'path', { path: [0, 0, 0, 0, 0] })).toMatchObject({
+    expect(await request(session, 'path', { path: [0, 0, 0, 0, 0] })).toMatchObject({
       path: [0, 0, 0, 0],
       cut: 'the model allows 3 of 4 steps of the path, and then has choice 0 outside the boundary; the model has changed',
     })
-    expect(await asked(session, 'find', { path: [0], predicate: 's.x > 3' })).toEqual({ path: null, states: 4, limit: null })
+    expect(await request(session, 'find', { path: [0], predicate: 's.x > 3' })).toEqual({ path: null, states: 4, limit: null })
   })
 })
 
@@ -262,8 +262,8 @@ describe('a saved path', () => {
   it('is a replayable counterexample if its last state violates a property', async () => {
     const [violation] = check(raft, { bugs: ['vote-not-persisted'] }).violations
     const session = sessionOf(raft, { bugs: ['vote-not-persisted'] })
-    const path = session.walker.continued([0], violation?.trace.steps ?? [])
-    const { text, message } = (await asked(session, 'trace', { path })) as TraceAnswer
+    const path = session.walker.extend([0], violation?.trace.steps ?? [])
+    const { text, message } = (await request(session, 'trace', { path })) as TraceResponse
     expect(message).toBe('electionSafety is violated at its end')
     const trace = readTrace(text, 'trace.json')
     expect(trace).toMatchObject({ property: 'electionSafety', kind: 'always', steps: violation?.trace.steps })
@@ -273,17 +273,17 @@ describe('a saved path', () => {
   it('is passed to the save callback and has no model file', async () => {
     const kept: TraceDocument[] = []
     const save = (trace: TraceDocument): string => `trace-${kept.push(trace)}.json`
-    const { text, file } = await asked(new ExplorerSession(program(counter), { save }), 'trace', { path: [0, 0] })
+    const { text, file } = await request(new ExplorerSession(program(counter), { save }), 'trace', { path: [0, 0] })
     expect(file).toBe('trace-1.json')
     expect(kept.map(writeTrace)).toEqual([text])
     expect(readTrace(text, 'trace.json')).not.toHaveProperty('file')
-    expect(await asked(sessionOf(counter), 'trace', { path: [0] })).toMatchObject({ file: null })
+    expect(await request(sessionOf(counter), 'trace', { path: [0] })).toMatchObject({ file: null })
   })
 
   it('has kind path if nothing is violated', async () => {
     const session = sessionOf(raft)
-    const { path } = (await asked(session, 'walk', { path: [0], steps: 12, seed: 3 })) as WalkAnswer
-    const trace = readTrace(((await asked(session, 'trace', { path })) as TraceAnswer).text, 'trace.json')
+    const { path } = (await request(session, 'walk', { path: [0], steps: 12, seed: 3 })) as WalkResponse
+    const trace = readTrace(((await request(session, 'trace', { path })) as TraceResponse).text, 'trace.json')
     expect(trace).toMatchObject({ property: '', kind: 'path', strategy: 'by-hand' })
     expect(replay(raft, trace).states).toEqual(session.walker.follow(path).map(({ state }) => state))
   })
@@ -311,22 +311,22 @@ describe('a path that ends in a loop', () => {
     properties: (on) => ({ two: on.eventually('x is two', (s) => s.x === 2) }),
   })
 
-  async function lassoAt(session: ExplorerSession, path: Path): Promise<ChoicesAnswer['lasso']> {
-    return (await asked(session, 'choices', { path })).lasso
+  async function lassoAt(session: ExplorerSession, path: Path): Promise<ChoicesResponse['lasso']> {
+    return (await request(session, 'choices', { path })).lasso
   }
 
   it('reports the same loop and liveness violation as the checker', async () => {
     const checked = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations[0]?.trace as TraceDocument
     const session = sessionOf(peterson, { bugs: ['after-you'] })
-    const path = session.walker.continued([0], checked.steps)
+    const path = session.walker.extend([0], checked.steps)
     const violated = [{ property: 'process0GetsIn', message: checked.message }]
     expect(await lassoAt(session, path)).toEqual({ loop: checked.loop, unfair: null, violated: expect.arrayContaining(violated) })
-    expect((await asked(session, 'path', { path })).view.loop).toBe(checked.loop)
+    expect((await request(session, 'path', { path })).view.loop).toBe(checked.loop)
     expect(await lassoAt(session, path.slice(0, -1))).toBeNull()
-    expect((await asked(session, 'path', { path: path.slice(0, -1) })).view.loop).toBeNull()
+    expect((await request(session, 'path', { path: path.slice(0, -1) })).view.loop).toBeNull()
 
     const only = sessionOf(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] })
-    const { text, message } = await asked(only, 'trace', { path, loop: checked.loop as number })
+    const { text, message } = await request(only, 'trace', { path, loop: checked.loop as number })
     expect(message).toBe('process0GetsIn is violated forever')
     const trace = readTrace(text, 'trace.json')
     expect(trace).toMatchObject({ ...checked, schema: 2, strategy: 'by-hand' })
@@ -336,9 +336,9 @@ describe('a path that ends in a loop', () => {
   it('is saved with kind path if it violates nothing', async () => {
     const session = sessionOf(tokenRing)
     const round = [0, 1, 2].map((i) => ({ action: 'pass', args: [i] }))
-    const path = session.walker.continued([0], round)
+    const path = session.walker.extend([0], round)
     expect(await lassoAt(session, path)).toEqual({ loop: 0, unfair: null, violated: [] })
-    const { text, message } = await asked(session, 'trace', { path, loop: 0 })
+    const { text, message } = await request(session, 'trace', { path, loop: 0 })
     expect(message).toBe('a lasso of the model; nothing is violated forever')
     const trace = readTrace(text, 'trace.json')
     expect(trace).toMatchObject({ kind: 'path', property: '', loop: 0, message: 'was chosen step by step in the explorer' })
@@ -370,7 +370,7 @@ describe('a path that ends in a loop', () => {
     const session = sessionOf(unfair)
     const reason = 'end() is weakly fair and enabled throughout the loop, but never taken'
     expect(await lassoAt(session, [0, 0, 0])).toEqual({ loop: 0, unfair: reason, violated: [] })
-    const trace = readTrace((await asked(session, 'trace', { path: [0, 0, 0], loop: 0 })).text, 'trace.json')
+    const trace = readTrace((await request(session, 'trace', { path: [0, 0, 0], loop: 0 })).text, 'trace.json')
     expect(trace).toMatchObject({
       kind: 'path',
       message: `was chosen step by step in the explorer, and cannot repeat forever, because ${reason}`,
@@ -380,19 +380,19 @@ describe('a path that ends in a loop', () => {
 
   it('includes stuttering in a terminal state if that violates a property', async () => {
     const session = sessionOf(spinning)
-    const path = session.walker.continued([0], [{ action: 'stop', args: [] }])
+    const path = session.walker.extend([0], [{ action: 'stop', args: [] }])
     expect(await lassoAt(session, path)).toEqual({
       loop: 1,
       unfair: null,
       violated: [{ property: 'two', message: 'no state of this execution satisfies it' }],
     })
-    const trace = readTrace((await asked(session, 'trace', { path, loop: 1 })).text, 'trace.json')
+    const trace = readTrace((await request(session, 'trace', { path, loop: 1 })).text, 'trace.json')
     expect(replay(spinning, trace)).toMatchObject({ finding: { property: 'two' } })
     expect(await lassoAt(sessionOf(counter), [0])).toBeNull()
   })
 
   it('cannot be saved with a loop index whose state differs from the last', async () => {
-    await expect(asked(sessionOf(spinning), 'trace', { path: [0, 0], loop: 0 })).rejects.toThrow(
+    await expect(request(sessionOf(spinning), 'trace', { path: [0, 0], loop: 0 })).rejects.toThrow(
       'the last state of the path differs from the state after step 0',
     )
   })
@@ -402,14 +402,14 @@ describe('a path that ends in a loop', () => {
     await fc.assert(
       fc.asyncProperty(randomModel, fc.integer(), fc.integer({ min: 1, max: 12 }), async (model, seed, steps) => {
         const session = sessionOf(model)
-        const { path } = await asked(session, 'walk', { path: [0], steps, seed })
+        const { path } = await request(session, 'walk', { path: [0], steps, seed })
         const keys = session.walker.follow(path).map(({ state }) => canonicalKey(state))
         const before = keys.slice(0, -1).lastIndexOf(keys.at(-1) as string)
         const lasso = await lassoAt(session, path)
         expect(lasso === null ? -1 : lasso.loop).toBe(before)
         if (lasso === null) return
         found++
-        const trace = readTrace((await asked(session, 'trace', { path, loop: lasso.loop })).text, 'trace.json')
+        const trace = readTrace((await request(session, 'trace', { path, loop: lasso.loop })).text, 'trace.json')
         expect(replay(model, trace).states.map((state) => canonicalKey(state))).toEqual(keys)
         for (const [loop, key] of keys.entries()) {
           const refused = key === keys.at(-1) ? null : `its last state differs from the state after step ${loop}`

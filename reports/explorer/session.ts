@@ -13,14 +13,14 @@ import { executionOf } from '../../traces/drawing/execution.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import { modelFacts } from '../html/trace-report.ts'
 import { pathView, stripOf } from '../html/trace-view.ts'
-import type { ChoicesAnswer, ExplorerDocument, Path, PathAnswer, Questions, Refused, SearchAnswer, TraceAnswer, WalkAnswer } from './api.ts'
-import { choicesAt } from './choices.ts'
-import { earlierVisits, loopOf } from './lasso.ts'
-import { nearest } from './nearest.ts'
+import type { ChoicesResponse, ExplorerDocument, Path, PathResponse, ExplorerRoutes, DisabledAction, SearchResponse, TraceResponse, WalkResponse } from './api.ts'
+import { listEnabledSteps } from './choices.ts'
+import { earlierVisits, findLoop } from './lasso.ts'
+import { findNearest } from './nearest.ts'
 import { lassoTrace, pathTrace } from './path-trace.ts'
-import { examplePredicate, type Predicate, predicateOf } from './predicate.ts'
-import { refusalsAt } from './refusals.ts'
-import { digestOf, type Stop, Walker } from './walker.ts'
+import { examplePredicate, type Predicate, compilePredicate } from './predicate.ts'
+import { disabledActionsAt } from './refusals.ts'
+import { digestOf, type WalkerNode, Walker } from './walker.ts'
 
 export interface SessionOptions {
   /**
@@ -35,11 +35,11 @@ export interface SessionOptions {
   readonly timeMs?: number
 }
 
-export type QuestionName = keyof Questions
+export type ExplorerRouteName = keyof ExplorerRoutes
 type Handlers = {
-  readonly [N in QuestionName]: (question: Questions[N]['question'], signal: AbortSignal) => AnswerTo<N> | Promise<AnswerTo<N>>
+  readonly [N in ExplorerRouteName]: (question: ExplorerRoutes[N]['question'], signal: AbortSignal) => RouteResponse<N> | Promise<RouteResponse<N>>
 }
-type AnswerTo<N extends QuestionName> = Questions[N]['answer']
+type RouteResponse<N extends ExplorerRouteName> = ExplorerRoutes[N]['answer']
 
 /** The maximum number of steps in a path. */
 const pathMax = 5000
@@ -77,7 +77,7 @@ export class ExplorerSession {
     }
   }
 
-  knows(name: string): name is QuestionName {
+  hasRoute(name: string): name is ExplorerRouteName {
     return Object.hasOwn(schemas, name)
   }
 
@@ -86,16 +86,16 @@ export class ExplorerSession {
    *
    * @throws UserError if the request, the model or a predicate is invalid
    */
-  async answer(name: QuestionName, question: unknown, signal: AbortSignal): Promise<AnswerTo<QuestionName>> {
+  async handle(name: ExplorerRouteName, question: unknown, signal: AbortSignal): Promise<RouteResponse<ExplorerRouteName>> {
     const read = schemas[name].safeParse(question)
     if (read.success)
-      return (this.#handlers[name] as (question: unknown, signal: AbortSignal) => Promise<AnswerTo<QuestionName>>)(read.data, signal)
+      return (this.#handlers[name] as (question: unknown, signal: AbortSignal) => Promise<RouteResponse<ExplorerRouteName>>)(read.data, signal)
     const [issue] = read.error.issues
     const place = issue === undefined || issue.path.length === 0 ? 'the request' : issue.path.join('.')
     throw new UserError('bad-option', `${name}: ${place}: ${(issue?.message ?? 'is wrong').replace(/\s+/g, ' ')}`)
   }
 
-  #path(path: Path): PathAnswer {
+  #path(path: Path): PathResponse {
     const { stops, cut } = this.walker.walk(path)
     const { program, simulation } = this.walker
     const states = stops.map(({ state }) => state)
@@ -109,19 +109,19 @@ export class ExplorerSession {
     }
   }
 
-  #choices(path: Path): ChoicesAnswer {
+  #choices(path: Path): ChoicesResponse {
     const stops = this.walker.follow(path)
-    const here = stops.at(-1) as Stop
-    const refused: Refused[] = []
+    const here = stops.at(-1) as WalkerNode
+    const refused: DisabledAction[] = []
     let refusedMore = 0
-    for (const one of refusalsAt(this.walker.simulation, here.state)) {
+    for (const one of disabledActionsAt(this.walker.simulation, here.state)) {
       if (refused.length < refusedMax) refused.push(one)
       else refusedMore++
     }
     const findings = this.walker
       .violations(stops)
       .map((finding) => ({ property: finding.property, message: visible(findingText(finding)) }))
-    const looping = loopOf(this.walker, stops)
+    const looping = findLoop(this.walker, stops)
     const lasso =
       looping === null
         ? null
@@ -130,17 +130,17 @@ export class ExplorerSession {
             unfair: looping.unfair,
             violated: looping.findings.map((finding) => ({ property: finding.property, message: visible(findingText(finding)) })),
           }
-    return { possible: choicesAt(this.walker, here), refused, refusedMore, findings, lasso }
+    return { possible: listEnabledSteps(this.walker, here), refused, refusedMore, findings, lasso }
   }
 
-  async #walk(path: Path, { steps, seed }: { readonly steps: number; readonly seed: number }, signal: AbortSignal): Promise<WalkAnswer> {
+  async #walk(path: Path, { steps, seed }: { readonly steps: number; readonly seed: number }, signal: AbortSignal): Promise<WalkResponse> {
     const random = seeded(seed)
     let reached = path
     for (let step = 0; step < steps && !signal.aborted; step++) {
       if (step % 20 === 19) await yieldToEventLoop()
       if (reached.length > pathMax) return { path: reached, ended: 'too long' }
       const offers = this.walker
-        .offers(this.walker.follow(reached).at(-1) as Stop)
+        .successors(this.walker.follow(reached).at(-1) as WalkerNode)
         .flatMap(({ isInside }, choice) => (isInside ? [choice] : []))
       if (offers.length === 0) return { path: reached, ended: 'stuck' }
       reached = [...reached, offers[random(offers.length)] as number]
@@ -149,20 +149,20 @@ export class ExplorerSession {
     return { path: reached, ended: 'steps' }
   }
 
-  #next(path: Path, seen: readonly string[], signal: AbortSignal): Promise<SearchAnswer> {
+  #next(path: Path, seen: readonly string[], signal: AbortSignal): Promise<SearchResponse> {
     const known = new Set(seen)
     return this.#search(path.slice(0, 1), (states) => states.findIndex((state) => !known.has(digestOf(state))), signal)
   }
 
-  #find(path: Path, predicate: string, signal: AbortSignal): Promise<SearchAnswer> {
-    return this.#search(path, predicateOf(predicate, this.walker.simulation), signal)
+  #find(path: Path, predicate: string, signal: AbortSignal): Promise<SearchResponse> {
+    return this.#search(path, compilePredicate(predicate, this.walker.simulation), signal)
   }
 
-  async #search(path: Path, accepts: Predicate, signal: AbortSignal): Promise<SearchAnswer> {
+  async #search(path: Path, accepts: Predicate, signal: AbortSignal): Promise<SearchResponse> {
     const { maxStates = 1_000_000, timeMs = 60_000 } = this.#options
     const bounds = limits({ maxStates, timeMs, signal })
-    const from = (this.walker.follow(path).at(-1) as Stop).state
-    const run = nearest(this.walker.program, { from, accepts, limits: bounds })
+    const from = (this.walker.follow(path).at(-1) as WalkerNode).state
+    const run = findNearest(this.walker.program, { from, accepts, limits: bounds })
     let slice = run.next()
     while (!slice.done) {
       await yieldToEventLoop()
@@ -170,13 +170,13 @@ export class ExplorerSession {
     }
     const { steps, states, limit } = slice.value
     return {
-      path: steps === null ? null : this.walker.continued(path, steps),
+      path: steps === null ? null : this.walker.extend(path, steps),
       states,
       limit: limit === null ? null : limitTexts[limit](maxStates, timeMs),
     }
   }
 
-  #trace(path: Path, loop?: number): TraceAnswer {
+  #trace(path: Path, loop?: number): TraceResponse {
     const stops = this.walker.follow(path)
     const trace = loop === undefined ? pathTrace(this.walker, stops) : lassoTrace(this.walker, stops, loop)
     const [what, end] = loop === undefined ? ['a path', 'at its end'] : ['a lasso', 'forever']
@@ -201,7 +201,7 @@ const path = z
   .array(z.int().nonnegative())
   .min(1)
   .max(pathMax + 1)
-const schemas: { readonly [N in QuestionName]: z.ZodType<Questions[N]['question']> } = {
+const schemas: { readonly [N in ExplorerRouteName]: z.ZodType<ExplorerRoutes[N]['question']> } = {
   path: z.object({ path }),
   choices: z.object({ path }),
   walk: z.object({ path, steps: z.int().min(1).max(1000), seed: z.int() }),

@@ -16,40 +16,40 @@ import { canonicalKey, sameJson } from '../../core/json.ts'
 import type { Path } from './api.ts'
 
 /** An outgoing transition of a state. */
-export interface Offer extends Transition {
+export interface OutgoingTransition extends Transition {
   /** True if the successor is inside the model's boundary. */
   readonly isInside: boolean
 }
 
 /** A node in the cached tree of paths. */
-export interface Stop {
+export interface WalkerNode {
   readonly state: State
   /** The incoming transition, or null for an initial state. */
   readonly transition: Transition | null
   readonly digest: string
-  readonly children: Map<number, Stop>
+  readonly children: Map<number, WalkerNode>
   /** The outgoing transitions, or null until `Walker.successors` computes them. */
-  offers: readonly Offer[] | null
+  offers: readonly OutgoingTransition[] | null
 }
 
 /** The states along a path. */
-export interface Walked {
+export interface ResolvedPath {
   /** The initial state, followed by one node per valid step. */
-  readonly stops: readonly [Stop, ...Stop[]]
+  readonly stops: readonly [WalkerNode, ...WalkerNode[]]
   /** The reason the path was truncated, or null if it was not. */
   readonly cut: string | null
 }
 
 /** The path cache is cleared when it exceeds this many nodes. */
-const keptMax = 20_000
+const maxCachedNodes = 20_000
 
 export class Walker {
   readonly program: Program
   readonly simulation: Simulation
   /** The initial states inside the boundary. */
   readonly initial: readonly State[]
-  readonly #roots: Map<number, Stop> = new Map()
-  #kept = 0
+  readonly #roots: Map<number, WalkerNode> = new Map()
+  #cachedCount = 0
 
   constructor(program: Program) {
     this.program = program
@@ -61,34 +61,34 @@ export class Walker {
   }
 
   /** Follows the longest prefix of a path that the model allows. */
-  walk(path: Path): Walked {
-    if (this.#kept > keptMax) this.#forget()
+  walk(path: Path): ResolvedPath {
+    if (this.#cachedCount > maxCachedNodes) this.#clearCache()
     const [first = 0, ...choices] = path
     const start = this.initial[first] === undefined ? 0 : first
-    const stops: [Stop, ...Stop[]] = [this.#child(this.#roots, start, () => this.#stop(this.initial[start] as State, null))]
+    const stops: [WalkerNode, ...WalkerNode[]] = [this.#child(this.#roots, start, () => this.#createNode(this.initial[start] as State, null))]
     if (start !== first) return { stops, cut: `initial state ${first} does not exist, of ${this.initial.length}; the model has changed` }
     for (const [i, choice] of choices.entries()) {
-      const here = stops.at(-1) as Stop
+      const here = stops.at(-1) as WalkerNode
       const known = here.children.get(choice)
-      const offer = known === undefined ? this.offers(here)[choice] : undefined
+      const offer = known === undefined ? this.successors(here)[choice] : undefined
       if (known === undefined && offer?.isInside !== true) {
         const what = offer === undefined ? `has no choice ${choice} there` : `has choice ${choice} outside the boundary`
         return { stops, cut: `the model allows ${i} of ${choices.length} steps of the path, and then ${what}; the model has changed` }
       }
-      stops.push(known ?? this.#child(here.children, choice, () => this.#stop((offer as Offer).after, offer as Offer)))
+      stops.push(known ?? this.#child(here.children, choice, () => this.#createNode((offer as OutgoingTransition).after, offer as OutgoingTransition)))
     }
     return { stops, cut: null }
   }
 
   /** Follows a whole path. Throws a `UserError` if the model does not allow it. */
-  follow(path: Path): readonly [Stop, ...Stop[]] {
+  follow(path: Path): readonly [WalkerNode, ...WalkerNode[]] {
     const { stops, cut } = this.walk(path)
     if (cut !== null) throw new UserError('bad-option', cut)
     return stops
   }
 
   /** Returns a state's outgoing transitions. The elements of a path are indices into this list. */
-  offers(stop: Stop): readonly Offer[] {
+  successors(stop: WalkerNode): readonly OutgoingTransition[] {
     stop.offers ??= this.simulation
       .transitions(stop.state)
       .map((transition) => ({ ...transition, isInside: this.simulation.inside(transition.after) }))
@@ -96,37 +96,37 @@ export class Walker {
   }
 
   /** Returns `path` extended by `steps`. */
-  continued(path: Path, steps: readonly Pick<TraceStep, 'action' | 'args'>[]): Path {
-    let [reached, stop] = [path, this.follow(path).at(-1) as Stop]
+  extend(path: Path, steps: readonly Pick<TraceStep, 'action' | 'args'>[]): Path {
+    let [reached, stop] = [path, this.follow(path).at(-1) as WalkerNode]
     for (const { action, args } of steps) {
-      const choice = this.offers(stop).findIndex((offer) => offer.action === action && sameJson(offer.args, args))
+      const choice = this.successors(stop).findIndex((offer) => offer.action === action && sameJson(offer.args, args))
       reached = [...reached, choice]
-      stop = this.follow(reached).at(-1) as Stop
+      stop = this.follow(reached).at(-1) as WalkerNode
     }
     return reached
   }
 
   /** Returns the violations of the last state and of the step that led to it. */
-  violations(stops: readonly Stop[]): Finding[] {
-    const [before, here] = [stops.at(-2), stops.at(-1) as Stop]
+  violations(stops: readonly WalkerNode[]): Finding[] {
+    const [before, here] = [stops.at(-2), stops.at(-1) as WalkerNode]
     const found = this.simulation.judge(here.state).filter(({ kind }) => kind !== 'sometimes')
     return before === undefined ? found : [...found, ...this.simulation.judgeStep(before.state, here.state)]
   }
 
-  #stop(state: State, transition: Transition | null): Stop {
+  #createNode(state: State, transition: Transition | null): WalkerNode {
     return { state, transition, digest: digestOf(state), children: new Map(), offers: null }
   }
 
-  #child(of: Map<number, Stop>, choice: number, make: () => Stop): Stop {
+  #child(of: Map<number, WalkerNode>, choice: number, make: () => WalkerNode): WalkerNode {
     return getOrMake(of, choice, () => {
-      this.#kept++
+      this.#cachedCount++
       return make()
     })
   }
 
-  #forget(): void {
+  #clearCache(): void {
     this.#roots.clear()
-    this.#kept = 0
+    this.#cachedCount = 0
   }
 }
 

@@ -1,8 +1,8 @@
 import { describeBuiltInChecks, nothingChecked } from '../../checker/coverage.ts'
 import type { CheckResult, Program } from '../../checker/index.ts'
-import { foundBy, statesSeen, toldApart } from '../../checker/search/result.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { isolated } from '../../core/text/text.ts'
+import { reportedFindings, statesSeen, viewQualifier } from '../../checker/search/result.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { isolateDirection } from '../../core/text/text.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { strategyNames } from '../../traces/drawing/strategies.ts'
 import type { Fact, NextCommand, ReportDocument, Tone } from './document.ts'
@@ -23,7 +23,7 @@ export function checkReport(result: CheckResult, instance: Program, command: str
 }
 
 function buildReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
-  const [found, ...more] = foundBy(result)
+  const [found, ...more] = reportedFindings(result)
   const facts = statistics(result)
   if (found !== undefined) {
     const replayed = replay(instance.model, { ...found.trace, part: found.part })
@@ -67,9 +67,9 @@ function outcomeOf(result: CheckResult): {
 } {
   const { model, verdict, properties, constants, outside, unchecked, reason } = result
   const states = statesSeen(result)
-  const name = isolated(model)
+  const name = isolateDirection(model)
   if (verdict === 'holds') {
-    const apart = toldApart(result)
+    const apart = viewQualifier(result)
     const where = `${outside === 0 ? '' : ' within the boundary'}${apart}`
     const builtIn = describeBuiltInChecks(result)
     if (builtIn !== null) {
@@ -77,15 +77,15 @@ function outcomeOf(result: CheckResult): {
       const tone = builtIn === nothingChecked ? 'unsure' : 'good'
       return { tone, headline: `holds: ${builtIn}`, rule, sentence: `${name} holds: ${builtIn}; ${rule}` }
     }
-    const headline = `holds${sizeText(constants)}, in ${states === 1 ? 'its only state' : `all ${counted(states)} states`}${where}`
+    const headline = `holds${sizeText(constants)}, in ${states === 1 ? 'its only state' : `all ${formatCount(states)} states`}${where}`
     const rule = `${heldText(Object.keys(properties), unchecked)}, in every ${outside === 0 ? 'reachable state' : 'state within the boundary'}${apart}`
     return { tone: 'good', headline, rule, sentence: `${name} holds: ${rule}` }
   }
   const those = Object.entries(properties).filter(([, property]) => property.verdict === verdict)
   const why =
-    reason ?? those.map(([one, { message }]) => (message === null ? isolated(one) : `${isolated(one)} (${isolated(message)})`)).join(', ')
+    reason ?? those.map(([one, { message }]) => (message === null ? isolateDirection(one) : `${isolateDirection(one)} (${isolateDirection(message)})`)).join(', ')
   if (verdict === 'violated') {
-    const rule = those.map(([, property]) => isolated(property.sentence)).join('; ')
+    const rule = those.map(([, property]) => isolateDirection(property.sentence)).join('; ')
     return { tone: 'bad', headline: `violated: ${why}`, rule, sentence: `${name} is violated: ${why}` }
   }
   const headline = `no violation in the ${plural(states, 'state')} explored`
@@ -96,7 +96,7 @@ function outcomeOf(result: CheckResult): {
 function sizeText(constants: Readonly<Record<string, unknown>>): string {
   const [[name, value] = ['', null]] = Object.entries(constants)
   if (typeof value !== 'number' || value < 2 || !/^(?!max|min)[a-zA-Z]+s$/.test(name)) return ''
-  return ` with ${counted(value)} ${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`
+  return ` with ${formatCount(value)} ${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`
 }
 
 function heldText(held: readonly string[], unchecked: readonly string[]): string {

@@ -23,13 +23,13 @@ export interface ReportHeader {
   /** The command that reproduces the result, if any. */
   readonly command: string | null
   /** A structured summary. If present, it replaces `sentence` and the facts move to the end of the page. */
-  readonly opening?: Opening
+  readonly opening?: ReportSummary
   /** The warnings of the result, shown below the verdict. */
   readonly warnings?: readonly string[]
 }
 
 /** The summary at the top of a report. */
-export interface Opening {
+export interface ReportSummary {
   /** The kind of report, such as `counterexample` or `witness`. */
   readonly what: string
   readonly bugs: readonly string[]
@@ -189,10 +189,10 @@ export interface OperationOrder {
   readonly isWhole: boolean
   /** The length of the order, including operations omitted from `places`. */
   readonly length: number
-  readonly places: readonly OrderPlace[]
+  readonly places: readonly OrderEntry[]
 }
 
-export interface OrderPlace {
+export interface OrderEntry {
   /** The operation's ID. */
   readonly id: number
   /** 1-based. */

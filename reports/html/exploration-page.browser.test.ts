@@ -5,7 +5,7 @@ import { peterson, raft, twoPhaseCommit } from '../../models/index.ts'
 import { checkReport } from './check-report.ts'
 import type { ExplorationView, ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
 
 function reportOf(model: Model, options: CheckOptions = {}): ReportDocument {
   return checkReport(check(model, options), program(model, options), 'counterpoint check')
@@ -57,7 +57,7 @@ describe.skipIf(browserProgram === null)(`the exploration page${browserProgram =
     await page.getByRole('tab', { name: 'Trace' }).focus()
     await page.keyboard.press('ArrowRight')
     await expect.poll(() => tab.getAttribute('aria-selected')).toBe('true')
-    expect(await seriousFaults(page)).toEqual([])
+    expect(await accessibilityViolations(page)).toEqual([])
     const states = page.locator('.states')
     // Start from the view of the whole graph.
     await page.getByRole('button', { name: 'show all' }).click()

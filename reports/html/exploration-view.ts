@@ -9,14 +9,14 @@ import { literal } from '../../traces/drawing/literal.ts'
 import type { DrawnGraph, ExplorationView, StateNode } from './document.ts'
 
 /** Above this many states, only the neighbourhood of the trace is drawn. */
-const wholeMax = 2000
+const maxFullGraphStates = 2000
 /** The maximum number of states drawn in addition to the trace. */
-const besideMax = 400
+const maxNeighbourStates = 400
 
 /** @param replayed the counterexample or witness to highlight, if any */
 export function explorationView(result: CheckResult, instance: Program, replayed: Replay | null): ExplorationView {
   const { levels, actions, properties } = result
-  const whole = statesSeen(result) <= wholeMax ? wholeGraph(simulation(instance), replayed) : null
+  const whole = statesSeen(result) <= maxFullGraphStates ? wholeGraph(simulation(instance), replayed) : null
   return {
     kind: 'exploration',
     levels,
@@ -31,7 +31,7 @@ export function explorationView(result: CheckResult, instance: Program, replayed
 }
 
 /** Accumulates the states and transitions of the graph to draw. */
-class Graph {
+class GraphBuilder {
   readonly #sim: Simulation
   readonly #ids = new Map<string, number>()
   readonly #edges = new Map<string, { from: number; to: number; text: string; isOnTrace: boolean }>()
@@ -82,11 +82,11 @@ class Graph {
 
 /** Builds the full state graph, or returns null if it is too large. The check's state count is only a lower bound if it stopped early. */
 function wholeGraph(sim: Simulation, replayed: Replay | null): DrawnGraph | null {
-  const graph = new Graph(sim)
+  const graph = new GraphBuilder(sim)
   for (const state of sim.initialStates()) if (sim.inside(state)) graph.add(state, 0)
   for (let id = 0; id < graph.nodes.length; id++) {
     expand(graph, sim, id, Number.POSITIVE_INFINITY)
-    if (graph.nodes.length > wholeMax) return null
+    if (graph.nodes.length > maxFullGraphStates) return null
   }
   if (replayed !== null) graph.mark(replayed)
   return graph.toGraph(true)
@@ -94,19 +94,19 @@ function wholeGraph(sim: Simulation, replayed: Replay | null): DrawnGraph | null
 
 function graphAround(replayed: Replay): DrawnGraph {
   const { simulation: sim } = replayed
-  const graph = new Graph(sim)
+  const graph = new GraphBuilder(sim)
   graph.mark(replayed)
-  const most = graph.nodes.length + besideMax
-  for (let id = 0, own = graph.nodes.length; id < own; id++) expand(graph, sim, id, most)
+  const maxNodes = graph.nodes.length + maxNeighbourStates
+  for (let id = 0, traceNodeCount = graph.nodes.length; id < traceNodeCount; id++) expand(graph, sim, id, maxNodes)
   return graph.toGraph(false)
 }
 
 /** Adds a state's successors until the graph has `maxNodes` nodes. */
-function expand(graph: Graph, sim: Simulation, id: number, most: number): void {
+function expand(graph: GraphBuilder, sim: Simulation, id: number, maxNodes: number): void {
   const node = graph.nodes[id]
   if (node === undefined) return
   for (const transition of sim.transitions(node.state)) {
-    if (!sim.inside(transition.after) || graph.nodes.length >= most) continue
+    if (!sim.inside(transition.after) || graph.nodes.length >= maxNodes) continue
     graph.link(id, graph.add(transition.after, node.depth + 1), stepText(transition))
   }
 }

@@ -5,7 +5,7 @@ import { isThorough } from '../../core/testing/effort.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticHistory } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 
@@ -53,9 +53,9 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       await expect.poll(() => details(page).textContent()).toMatch(/cannot be placed.*returned1possible3/)
       // The whole timeline fits, so there are no zoom buttons.
       await expect.poll(() => page.getByRole('button', { name: 'zoom in' }).count()).toBe(0)
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
     })
   })
 
@@ -191,7 +191,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       await expect.poll(() => page.locator('.oracle bdi').textContent()).toBe(hostile)
       await expect.poll(() => chosen(page)).toBe(`${hostile} 59`)
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ media: 'print' })
       await expect.poll(() => page.locator('.controls').first().isVisible()).toBe(false)
     })

@@ -1,18 +1,18 @@
 /** Builds the report view for a history and its verdict at one consistency level. */
 
 import { Budget } from '../../core/budget.ts'
-import { shortenedApart } from '../../core/shortened.ts'
+import { truncateDistinctly } from '../../core/shortened.ts'
 import { visible } from '../../core/text/text.ts'
 import { equal } from '../../core/value.ts'
 import { verdictText } from '../../histories/drawing/picture-verdict.ts'
 import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
 import { isResourceLimit } from '../../properties/decision.ts'
 import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec, showValue, type Value } from '../../properties/index.ts'
-import { objectsOf } from '../../properties/linearizability/linearizable.ts'
+import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
-import { listed, named, returned } from '../../properties/monitors/wording.ts'
+import { joinWithAnd, describeInvocation, describeOutcome } from '../../properties/monitors/wording.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
-import { orderPlaces } from './order-places.ts'
+import { buildOrderEntries } from './order-places.ts'
 
 /** The maximum length of an operation's text. The page shortens it further to fit its bar. */
 const textWidth = 1000
@@ -28,7 +28,7 @@ export const tones: Readonly<Record<HistoryJudgement['verdict'], Tone>> = {
 
 /** @param operationsMax the maximum number of operations to include, preferring those near the failing one */
 export function historyView(found: FileVerdict, judgement: HistoryJudgement, operationsMax: number): HistoryView {
-  const parts = objectsOf(found.operations ?? knownOf(judgement))
+  const parts = splitByObject(found.operations ?? evidenceOperations(judgement))
   const about = judgement.key === undefined ? null : keyOf(judgement.key)
   const isAbout = ([first]: readonly Operation[]): boolean => about !== null && first?.key !== undefined && keyOf(first.key) === about
   const sorted = [...parts.filter(isAbout), ...parts.filter((part) => !isAbout(part))]
@@ -48,7 +48,7 @@ export function historyView(found: FileVerdict, judgement: HistoryJudgement, ope
     level: judgement.level,
     tone: tones[judgement.verdict],
     verdict: verdictText(judgement).text,
-    happened: happenedOf(judgement, found.spec, object?.results ?? null),
+    happened: violationHeadline(judgement, found.spec, object?.results ?? null),
     sentence: sentenceOf(judgement),
     objects,
     notes: notesOf(found, judgement, { shown, total, keys: objects.length, keysTotal: parts.length }),
@@ -56,7 +56,7 @@ export function historyView(found: FileVerdict, judgement: HistoryJudgement, ope
 }
 
 /** Returns the operations of the violation, which are all that remains of a streamed history. */
-function knownOf({ decision }: HistoryJudgement): readonly Operation[] {
+function evidenceOperations({ decision }: HistoryJudgement): readonly Operation[] {
   if (decision.verdict !== 'violated') return []
   const { core, failing } = decision
   const known = failing === null || core.some(({ id }) => id === failing.id) ? core : [...core, failing]
@@ -85,27 +85,27 @@ function sentenceOf({ decision, objects }: HistoryJudgement): string {
 const headlineMax = 90
 
 /** Returns a headline such as `the read by process 3 returned 1, when only 3 was possible`, or null to use the oracle's sentence. */
-function happenedOf({ level, decision }: HistoryJudgement, { access }: Spec, results: HistoryObject['results']): string | null {
+function violationHeadline({ level, decision }: HistoryJudgement, { access }: Spec, results: HistoryObject['results']): string | null {
   if (level !== 'linearizable' || decision.verdict !== 'violated' || decision.failing === null) return null
   const { failing, sentence } = decision
   if (results === null || results.possible.length === 0)
-    return sentence.length <= headlineMax ? null : visible(`no order explains that the ${returned(failing, nothing(access))}`)
+    return sentence.length <= headlineMax ? null : visible(`no order explains that the ${describeOutcome(failing, nullResultText(access))}`)
   const { got, possible } = results
-  return visible(`the ${named(failing)} returned ${got}, when only ${listed(possible)} ${possible.length === 1 ? 'was' : 'were'} possible`)
+  return visible(`the ${describeInvocation(failing)} returned ${got}, when only ${joinWithAnd(possible)} ${possible.length === 1 ? 'was' : 'were'} possible`)
 }
 
 /** Returns the word for a null result: `empty` for containers, otherwise `null`. */
-function nothing(access: Spec['access']): string {
+function nullResultText(access: Spec['access']): string {
   return access === null ? 'empty' : 'null'
 }
 
-function objectOf(found: FileVerdict, judgement: HistoryJudgement, operations: readonly Operation[], most: number): HistoryObject {
+function objectOf(found: FileVerdict, judgement: HistoryJudgement, operations: readonly Operation[], limit: number): HistoryObject {
   const { decision } = judgement
   const violated = decision.verdict === 'violated' ? decision : null
   const ids = new Set(operations.map(({ id }) => id))
   const failing = violated?.failing != null && ids.has(violated.failing.id) ? violated.failing : null
   const core = new Set(violated?.core.map(({ id }) => id))
-  const shown = partOf(operations, failing, core, most)
+  const shown = selectOperations(operations, failing, core, limit)
   const [first] = operations
   const isOfTime = judgement.level === 'linearizable' && failing !== null
   return {
@@ -128,8 +128,8 @@ function resultsOf({ spec, reading }: FileVerdict, operations: readonly Operatio
     failing.output === undefined ? null : possibleResults(operations, failing, spec, initial, new Budget({ seconds: 1 }), resultsMax)
   // If the initial value was only assumed, do not claim that the operation should have returned it.
   if (possible === null || (reading.initial === undefined && possible.some((value) => equal(value, initial)))) return null
-  const text = (value: Value): string => (value === null ? nothing(spec.access) : showValue(value, Number.POSITIVE_INFINITY))
-  const [got = '', ...others] = shortenedApart([failing.output ?? null, ...possible].map(text), resultWidth)
+  const text = (value: Value): string => (value === null ? nullResultText(spec.access) : showValue(value, Number.POSITIVE_INFINITY))
+  const [got = '', ...others] = truncateDistinctly([failing.output ?? null, ...possible].map(text), resultWidth)
   return { got, possible: others }
 }
 
@@ -142,18 +142,18 @@ function gapOf(failing: Operation, core: readonly Operation[]): HistoryObject['g
 }
 
 /** Selects up to `limit` operations in their original order, preferring the conflict and then those nearest to the failing one. */
-function partOf(
+function selectOperations(
   operations: readonly Operation[],
   failing: Operation | null,
   core: ReadonlySet<number>,
-  most: number,
+  limit: number,
 ): readonly Operation[] {
-  if (operations.length <= most) return operations
+  if (operations.length <= limit) return operations
   const at = failing === null ? 0 : operations.findIndex(({ id }) => id === failing.id)
   const ranked = operations.map(({ id }, i) => ({ i, matters: core.has(id) || id === failing?.id, away: Math.abs(i - at) }))
   ranked.sort((a, b) => Number(b.matters) - Number(a.matters) || a.away - b.away)
   return ranked
-    .slice(0, most)
+    .slice(0, limit)
     .sort((a, b) => a.i - b.i)
     .map(({ i }) => operations[i] as Operation)
 }
@@ -172,7 +172,7 @@ function orderOf(
   return {
     isWhole: decision.verdict === 'holds',
     length: own.length,
-    places: orderPlaces(own, spec, initial).filter(({ id }) => shownIds.has(id)),
+    places: buildOrderEntries(own, spec, initial).filter(({ id }) => shownIds.has(id)),
   }
 }
 

@@ -3,10 +3,10 @@ import { cell, check, defineModel, type Model, program } from '../../checker/ind
 import { peterson, raft, twoPhaseCommit } from '../../models/index.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { checkReport } from './check-report.ts'
-import type { Opening } from './document.ts'
+import type { ReportSummary } from './document.ts'
 import { traceReport } from './trace-report.ts'
 
-function openingOf(model: Model, options: Parameters<typeof check>[1] = {}): Opening | undefined {
+function openingOf(model: Model, options: Parameters<typeof check>[1] = {}): ReportSummary | undefined {
   return checkReport(check(model, options), program(model, options), 'counterpoint check').header.opening
 }
 

@@ -1,6 +1,6 @@
 /** Replays an order of operations on a specification to show the intermediate states. */
 import { keyOf, type Operation, type Spec, showValue, statesAfter, type Value } from '../../properties/index.ts'
-import type { OrderPlace } from './document.ts'
+import type { OrderEntry } from './document.ts'
 
 /** The maximum displayed length of a state. */
 const stateWidth = 160
@@ -11,7 +11,7 @@ const charactersMax = 40_000_000
  * Returns each operation's position and the states before and after it. States are null from the first operation that the specification
  * rejects, which can happen at weaker consistency levels.
  */
-export function orderPlaces(order: readonly Operation[], spec: Spec, initial: Value): OrderPlace[] {
+export function buildOrderEntries(order: readonly Operation[], spec: Spec, initial: Value): OrderEntry[] {
   let states: readonly Value[] = [initial]
   let characters = 0
   let before: string | null = textOf(states)

@@ -9,12 +9,12 @@ import { peterson, raft } from '../../models/index.ts'
 import { checkReport } from './check-report.ts'
 import type { ReportDocument, TraceView } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, openSvg, savedBy, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, openSvg, downloadFrom, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticHistory, syntheticTrace, syntheticTransactions } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 
 const example = (name: string): string => resolve(import.meta.dirname, '../../examples', name)
-const checked = (model: typeof raft | typeof peterson, bug: string): ReportDocument =>
+const checkedReport = (model: typeof raft | typeof peterson, bug: string): ReportDocument =>
   checkReport(check(model, { bugs: [bug] }), program(model, { bugs: [bug] }), 'counterpoint check')
 const staleRead = (): ReportDocument => verdictReport(verifyFile(example('stale-read.edn'), { file: 'stale-read.edn' }), 'counterpoint')
 const writeSkew = (): ReportDocument =>
@@ -36,7 +36,7 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
   const button = (page: Page, name: 'SVG' | 'PNG', nth = 0): Locator => page.getByRole('button', { name, exact: true }).nth(nth)
 
   /** Opens an exported SVG by itself and checks its title and element counts. */
-  async function alone(svg: string, counts: Readonly<Record<string, number>>, title: string): Promise<void> {
+  async function expectStandaloneSvg(svg: string, counts: Readonly<Record<string, number>>, title: string): Promise<void> {
     expect(svg).not.toMatch(/var\(|light-dark|url\((?!#)/)
     const { page, requests, errors, close } = await openSvg(browser, svg)
     expect(await page.locator(':root').evaluate((root) => root.localName)).toBe('svg')
@@ -61,20 +61,20 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
   }
 
   it('of a trace contain every step, including collapsed ones', async () => {
-    const document = checked(raft, 'commit-on-half')
+    const document = checkedReport(raft, 'commit-on-half')
     const { steps, messages } = document.views[0] as TraceView
     await opened(document, async (page) => {
-      const svg = (await savedBy(page, button(page, 'SVG'))).toString()
-      await alone(svg, { '.row': steps.length + 1, '.message': messages.length }, `${document.header.title}: ${document.header.sentence}`)
-      const [width, height] = sizeOf(await savedBy(page, button(page, 'PNG')))
+      const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
+      await expectStandaloneSvg(svg, { '.row': steps.length + 1, '.message': messages.length }, `${document.header.title}: ${document.header.sentence}`)
+      const [width, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
       expect(width).toBeGreaterThan(1200)
       expect(height).toBeGreaterThan(2 * 26 * steps.length)
     })
   })
 
   it('of a lasso contain the back arrow', async () => {
-    await opened(checked(peterson, 'after-you'), async (page) => {
-      const svg = (await savedBy(page, button(page, 'SVG'))).toString()
+    await opened(checkedReport(peterson, 'after-you'), async (page) => {
+      const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
       expect(svg).toContain('back to the state after step 4, forever')
       expect(svg.match(/<g class="lasso"><path/g)).toHaveLength(1)
     })
@@ -82,11 +82,11 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
 
   it('of a history contain every labelled operation and the order', async () => {
     await opened(staleRead(), async (page) => {
-      const svg = (await savedBy(page, button(page, 'SVG'))).toString()
+      const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
       const title = `stale-read.edn: ${(await page.locator('.rule bdi').textContent()) ?? ''}`
-      await alone(svg, { '.bar': 5, '.label': 5, '.bar.failing': 1, '.point': 3 }, title)
+      await expectStandaloneSvg(svg, { '.bar': 5, '.label': 5, '.bar.failing': 1, '.point': 3 }, title)
       expect(svg).toContain('✗ read → 1')
-      expect(sizeOf(await savedBy(page, button(page, 'PNG')))[0]).toBeGreaterThan(600)
+      expect(sizeOf(await downloadFrom(page, button(page, 'PNG')))[0]).toBeGreaterThan(600)
     })
   })
 
@@ -95,23 +95,23 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
       await page.keyboard.press('j')
       await expect.poll(() => page.locator('.cycle .chosen').count()).toBeGreaterThan(0)
       const title = `write-skew.edn: ${(await page.locator('h1 bdi').textContent()) ?? ''}`
-      const cycle = (await savedBy(page, button(page, 'SVG', 0))).toString()
-      await alone(cycle, { '.transaction': 2, '.edge.proof .line': 2, '.marked': 4 }, title)
+      const cycle = (await downloadFrom(page, button(page, 'SVG', 0))).toString()
+      await expectStandaloneSvg(cycle, { '.transaction': 2, '.edge.proof .line': 2, '.marked': 4 }, title)
       expect(cycle).toContain('color: rgb(')
-      await alone((await savedBy(page, button(page, 'SVG', 1))).toString(), { '.bar': 3, '.label': 3 }, title)
-      for (const nth of [0, 1]) expect(sizeOf(await savedBy(page, button(page, 'PNG', nth)))[0]).toBeGreaterThan(600)
+      await expectStandaloneSvg((await downloadFrom(page, button(page, 'SVG', 1))).toString(), { '.bar': 3, '.label': 3 }, title)
+      for (const nth of [0, 1]) expect(sizeOf(await downloadFrom(page, button(page, 'PNG', nth)))[0]).toBeGreaterThan(600)
     })
   })
 
   it('of a state graph contain every state, regardless of zoom', async () => {
-    const document = checked(peterson, 'after-you')
+    const document = checkedReport(peterson, 'after-you')
     await opened(
       document,
       async (page) => {
         const states = await page.locator('.node').count()
         for (let i = 0; i < 5; i++) await page.keyboard.press('+')
-        const svg = (await savedBy(page, button(page, 'SVG'))).toString()
-        await alone(svg, { '.node': states }, `${document.header.title}: ${document.header.sentence}`)
+        const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
+        await expectStandaloneSvg(svg, { '.node': states }, `${document.header.title}: ${document.header.sentence}`)
         const { page: picture } = await openSvg(browser, svg)
         const inside = await picture.locator(':root').evaluate((root) => {
           const { width, height } = root.getBoundingClientRect()
@@ -119,7 +119,7 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
           return nodes.every(({ left, right, top, bottom }) => left >= 0 && top >= 0 && right <= width && bottom <= height)
         })
         expect(inside).toBe(true)
-        expect(sizeOf(await savedBy(page, button(page, 'PNG')))[0]).toBeGreaterThan(600)
+        expect(sizeOf(await downloadFrom(page, button(page, 'PNG')))[0]).toBeGreaterThan(600)
       },
       '#view=1',
     )
@@ -127,9 +127,9 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
 
   it('use dark colours when the page does', async () => {
     await opened(staleRead(), async (page) => {
-      const light = (await savedBy(page, button(page, 'SVG'))).toString()
+      const light = (await downloadFrom(page, button(page, 'SVG'))).toString()
       await page.emulateMedia({ colorScheme: 'dark' })
-      const dark = (await savedBy(page, button(page, 'SVG'))).toString()
+      const dark = (await downloadFrom(page, button(page, 'SVG'))).toString()
       expect(light).toContain('fill="rgb(255, 255, 255)"')
       expect(dark).toContain('fill="rgb(20, 23, 27)"')
     })
@@ -139,7 +139,7 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
     for (const document of [syntheticTrace(60, hostile), syntheticHistory(60, hostile, hostile), syntheticTransactions(60, hostile)])
       await opened(document, async (page) => {
         for (let nth = 0; nth < (await page.getByRole('button', { name: 'SVG', exact: true }).count()); nth++) {
-          const svg = (await savedBy(page, button(page, 'SVG', nth))).toString()
+          const svg = (await downloadFrom(page, button(page, 'SVG', nth))).toString()
           const { page: picture, requests, errors } = await openSvg(browser, svg)
           await expect.poll(() => picture.locator('svg > title').first().textContent()).toContain('</script><img src=x')
           await expect.poll(() => picture.locator('img, script, parsererror').count()).toBe(0)
@@ -153,9 +153,9 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
       syntheticHistory(8000, 'write'),
       async (page) => {
         await expect.poll(() => page.locator('.exports').textContent()).toContain('The PNG is of the operations around the chosen one')
-        const svg = (await savedBy(page, button(page, 'SVG'))).toString()
+        const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
         expect(svg.match(/<text class="label/g)).toHaveLength(8000)
-        const [width, height] = sizeOf(await savedBy(page, button(page, 'PNG')))
+        const [width, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
         expect(width * height).toBeLessThan(61_000_000)
         expect(Math.max(width, height)).toBeLessThanOrEqual(16_000)
       },
@@ -170,9 +170,9 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
         await expect
           .poll(() => page.locator('.exports').textContent())
           .toMatch(/The PNG is of the states after steps 5\d\d to 9\d\d, around/)
-        const svg = (await savedBy(page, button(page, 'SVG'))).toString()
+        const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
         expect(svg.match(/<g class="row /g)).toHaveLength(1501)
-        const [, height] = sizeOf(await savedBy(page, button(page, 'PNG')))
+        const [, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
         expect(height).toBeGreaterThan(15_000)
         expect(height).toBeLessThanOrEqual(16_000)
       },

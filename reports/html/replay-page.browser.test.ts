@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 
 /** A report with a replay tab that diverges at the second of three steps, followed by the trace tab. */
@@ -29,7 +29,7 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
     for (const text of ['write', hostile]) {
       const { page, requests, errors, close } = await openHtml(browser, reportHtml(replayed(text)))
       await expect.poll(() => page.locator('.differs').innerText()).toContain('first difference: other')
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.setViewportSize({ width: 390, height: 844 })
       const { wide, right } = await page
         .locator('.differs td')
@@ -40,7 +40,7 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
         }))
       expect([wide, right <= 390]).toEqual([390, true])
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.getByRole('button', { name: 'show the model after step 2' }).click()
       await expect.poll(() => page.url()).toContain('view=1&step=2')
       expect({ requests, errors }).toEqual({ requests: [], errors: [] })

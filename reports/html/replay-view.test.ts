@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import type { RecordedRow, RecordedRun } from '../../traces/document/recorded-run.ts'
-import type { Opening, ReportHeader } from './document.ts'
+import type { ReportSummary, ReportHeader } from './document.ts'
 import { replayHeader } from './replay-view.ts'
 
-const opening: Opening = { what: 'counterexample', bugs: ['b'], headline: 'h', rule: null, about: ['it forgets'], step: 3, next: [] }
+const opening: ReportSummary = { what: 'counterexample', bugs: ['b'], headline: 'h', rule: null, about: ['it forgets'], step: 3, next: [] }
 const header: ReportHeader = { title: 'raft', tone: 'bad', sentence: 's', facts: [], command: null }
 const row = (of: number, real: string | null, isAllowed = true): RecordedRow => ({ of, text: `step ${of}`, model: 'ok', real, isAllowed })
 

@@ -1,8 +1,8 @@
 /** Builds the report view for a replay on a real system. */
-import { counted } from '../../core/text/quantities.ts'
+import { formatCount } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import type { RecordedRun } from '../../traces/document/recorded-run.ts'
-import type { Opening, ReplayView, ReportHeader } from './document.ts'
+import type { ReportSummary, ReplayView, ReportHeader } from './document.ts'
 
 export function replayView({ target, verdict, reason, rows }: RecordedRun): ReplayView {
   const differing = rows.findIndex(({ isAllowed }) => !isAllowed)
@@ -12,13 +12,13 @@ export function replayView({ target, verdict, reason, rows }: RecordedRun): Repl
 const tones = { reproduced: 'bad', prevented: 'good', conforms: 'good', diverged: 'unsure', inconclusive: 'unsure' } as const
 
 /** Adapts a trace's header to describe the outcome of its replay. */
-export function replayHeader(header: ReportHeader, opening: Opening, run: RecordedRun): ReportHeader {
+export function replayHeader(header: ReportHeader, opening: ReportSummary, run: RecordedRun): ReportHeader {
   const { target, verdict, reason, rows, at } = run
   const differing = rows.find(({ isAllowed }) => !isAllowed)
   const isOutcome = differing !== undefined && reason === `${differing.text}: ${differing.real}`
   const all = rows.at(-1)?.of ?? 0
   const taken = rows.findLast(({ real }) => real !== null)?.of ?? 0
-  const steps = taken === all ? `all ${counted(all)} steps were taken` : `${counted(taken)} of ${counted(all)} steps were taken`
+  const steps = taken === all ? `all ${formatCount(all)} steps were taken` : `${formatCount(taken)} of ${formatCount(all)} steps were taken`
   return {
     ...header,
     title: `${header.title} on ${target}`,

@@ -5,7 +5,7 @@ import { replay } from '../../traces/document/replay.ts'
 import { checkReport } from './check-report.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
 import { traceReport } from './trace-report.ts'
 
 const document = (): ReportDocument => {
@@ -93,7 +93,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
         'A restarted server has forgotten its vote, and votes again in the same term',
       ])
       expect(await page.locator('.next code').allTextContents()).toEqual(['counterpoint check raft --bug vote-not-persisted'])
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       expect({ requests, errors }).toEqual({ requests: [], errors: [] })
       await close()
     } finally {

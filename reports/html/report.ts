@@ -23,7 +23,7 @@ export function reportHtml(document: ReportDocument): string {
  * @param connects the `connect-src` of the content security policy
  */
 export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', data: unknown, connects = "'none'"): string {
-  const { script, style } = built()
+  const { script, style } = loadPageAssets()
   const policy = [
     "default-src 'none'",
     `script-src '${digest(script)}'`,
@@ -42,12 +42,12 @@ export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', d
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <link rel="icon" href="data:,">
-<title>${escaped(title)}</title>
+<title>${escapeHtml(title)}</title>
 <style>${style}</style>
 </head>
 <body>
 <div id="page"></div>
-<script type="application/json" id="data" data-kind="${kind}">${inScript(data)}</script>
+<script type="application/json" id="data" data-kind="${kind}">${embedJson(data)}</script>
 <script type="module">${script}</script>
 </body>
 </html>
@@ -55,11 +55,11 @@ export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', d
 }
 
 /** Serializes JSON so that it cannot close the enclosing script element. */
-function inScript(data: unknown): string {
+function embedJson(data: unknown): string {
   return JSON.stringify(data).replaceAll('<', '\\u003c').replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
 }
 
-function escaped(text: string): string {
+function escapeHtml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;')
 }
 
@@ -67,16 +67,16 @@ function digest(text: string): string {
   return `sha256-${createHash('sha256').update(text).digest('base64')}`
 }
 
-interface Built {
+interface PageAssets {
   readonly script: string
   readonly style: string
 }
 
-let found: Built | undefined
+let cachedAssets: PageAssets | undefined
 
 /** Loads the built script and style sheet: from page/ in the package, or from dist/ when running from source. */
-function built(): Built {
-  if (found !== undefined) return found
+function loadPageAssets(): PageAssets {
+  if (cachedAssets !== undefined) return cachedAssets
   const folder = ['page/', '../../dist/reports/html/page/']
     .map((path) => new URL(path, import.meta.url))
     .find((url) => existsSync(new URL('page.js', url)))
@@ -84,6 +84,6 @@ function built(): Built {
     throw new UserError('bad-file', `${fileURLToPath(new URL('page/page.js', import.meta.url))}: the page is not built; run npm run build`)
   const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
   // "</" occurs only in string literals, where the added backslash is harmless.
-  found = { script: read('page.js').replaceAll('</', '<\\/'), style: read('page.css') }
-  return found
+  cachedAssets = { script: read('page.js').replaceAll('</', '<\\/'), style: read('page.css') }
+  return cachedAssets
 }

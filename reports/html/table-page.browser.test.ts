@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { TableDocument } from './document.ts'
 import { pageHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 
 /** Two rows and three columns; only the last cell has a trace. */
@@ -43,13 +43,13 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
       expect(await page.locator('.warning bdi').allTextContents()).toEqual([text])
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme })
-        expect(await seriousFaults(page)).toEqual([])
+        expect(await accessibilityViolations(page)).toEqual([])
       }
       await page.setViewportSize({ width: 390, height: 844 })
       expect(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)).toBe(390)
       await page.getByRole('link', { name: 'lost' }).click()
       await expect.poll(() => page.locator('output').innerText()).toBe('3 of 3')
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       // The URL records both the cell and the step.
       await page.keyboard.press('ArrowLeft')
       await expect.poll(() => page.url()).toMatch(/#view=0&step=2&cell=5$/)

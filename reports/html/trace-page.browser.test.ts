@@ -10,9 +10,9 @@ import {
   browserRemedy,
   type OpenPage,
   openHtml,
-  refuseHistory,
-  savedBy,
-  seriousFaults,
+  blockHistoryApi,
+  downloadFrom,
+  accessibilityViolations,
   startBrowser,
 } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
@@ -43,7 +43,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
   it('keeps stepping while the browser rejects URL changes and updates the URL later', async () => {
     await opened(reportOf(raft, 'commit-earlier-term'), async (page) => {
       await page.locator('output').waitFor()
-      const allow = await refuseHistory(page)
+      const allow = await blockHistoryApi(page)
       for (const key of ['Home', 'j', 'j']) await page.keyboard.press(key)
       await expect.poll(() => step(page)).toMatch(/^2 of /)
       expect(page.url()).not.toContain('step=2')
@@ -56,7 +56,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     const document = reportOf(raft, 'commit-earlier-term')
     const last = (document.views[0] as TraceView).steps.length
     await opened(document, async (page) => {
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       expect(await step(page)).toBe(`${last} of ${last}`)
       await expect.poll(() => page.locator('.row').last().isVisible()).toBe(true)
       await page.keyboard.press('Home')
@@ -195,7 +195,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
 
   it('exports Mermaid, ITF and trace files', async () => {
     await opened(reportOf(raft, 'commit-on-half'), async (page) => {
-      const saved = (name: string): Promise<Buffer> => savedBy(page, page.getByRole('button', { name, exact: true }))
+      const saved = (name: string): Promise<Buffer> => downloadFrom(page, page.getByRole('button', { name, exact: true }))
       expect((await saved('Mermaid')).toString()).toMatch(/^sequenceDiagram/)
       expect(JSON.parse((await saved('ITF')).toString())['#meta'].format).toBe('ITF')
       expect(JSON.parse((await saved('trace')).toString()).schema).toBe(2)
@@ -207,7 +207,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
       await expect.poll(() => page.locator('img').count()).toBe(0)
       await expect.poll(() => page.locator('.strip strong').first().textContent()).toBe(hostile)
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ media: 'print' })
       await expect.poll(() => page.locator('.controls').first().isVisible()).toBe(false)
     })

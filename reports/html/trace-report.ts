@@ -1,10 +1,10 @@
 import { requireOptions } from '../../core/history-options.ts'
-import { isolated } from '../../core/text/text.ts'
+import { isolateDirection } from '../../core/text/text.ts'
 import type { Replay } from '../../traces/document/replay.ts'
 import { type Drawable, drawable } from '../../traces/drawing/drawable.ts'
 import { strategyNames } from '../../traces/drawing/strategies.ts'
 import type { Fact, NextCommand, ReportDocument, ReportHeader, ReportView } from './document.ts'
-import { openingOf } from './opening.ts'
+import { buildSummary } from './opening.ts'
 import { replayHeader, replayView } from './replay-view.ts'
 import { traceView } from './trace-view.ts'
 
@@ -34,14 +34,14 @@ export function traceReport(replayed: Replay | Drawable, options: TraceReportOpt
   const drawn = drawable(replayed)
   const header = headerOf(drawn)
   const { real } = replayed.trace
-  const opening = openingOf(replayed, drawn, header.sentence, next)
+  const opening = buildSummary(replayed, drawn, header.sentence, next)
   return {
     header: {
       ...(real === undefined ? { ...header, opening } : replayHeader(header, opening, real)),
       facts: [
         ...header.facts,
         ...(others.length > 0 ? [{ name: 'violated, too', value: others.join(', ') }] : []),
-        ...(facts ?? howFound(replayed)),
+        ...(facts ?? searchFacts(replayed)),
       ],
       command: command ?? null,
     },
@@ -59,9 +59,9 @@ export function modelFacts(bugs: readonly string[], constants: Readonly<Record<s
 
 function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawable): ReportHeader {
   const { property, kind, message, constants, bugs, steps, loop } = trace
-  const because = says === '' ? '' : `: ${isolated(says)}`
-  const name = isolated(property)
-  const gone = `${name} is not ${kind === 'sometimes' ? 'witnessed' : 'violated'} any more${refused === undefined ? '' : `, because ${isolated(refused)}`}`
+  const because = says === '' ? '' : `: ${isolateDirection(says)}`
+  const name = isolateDirection(property)
+  const gone = `${name} is not ${kind === 'sometimes' ? 'witnessed' : 'violated'} any more${refused === undefined ? '' : `, because ${isolateDirection(refused)}`}`
   const found = `${name} is ${kind === 'sometimes' ? 'witnessed' : 'violated'}${because}${reasonOf(says, finding?.message ?? '')}`
   const forEver =
     loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, those after step ${loop} repeated forever`
@@ -69,7 +69,7 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
   return {
     title: trace.model,
     tone: kind === 'path' || (finding !== null && kind === 'sometimes') ? 'good' : finding === null ? 'unsure' : 'bad',
-    sentence: kind === 'path' ? `${isolated(trace.model)} allows these steps; ${isolated(message)}` : finding === null ? gone : found,
+    sentence: kind === 'path' ? `${isolateDirection(trace.model)} allows these steps; ${isolateDirection(message)}` : finding === null ? gone : found,
     facts: [...modelFacts(bugs, constants), { name: 'steps', value: `${steps.length}${forEver}` }, ...source],
     command: null,
   }
@@ -77,9 +77,9 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
 
 /** Returns a finding's message as a suffix, unless it only repeats the property's description. */
 function reasonOf(general: string, message: string): string {
-  return message === '' || message === general ? '' : `; here, ${isolated(message)}`
+  return message === '' || message === general ? '' : `; here, ${isolateDirection(message)}`
 }
 
-function howFound({ trace: { strategy, seed } }: Pick<Replay, 'trace'>): Fact[] {
+function searchFacts({ trace: { strategy, seed } }: Pick<Replay, 'trace'>): Fact[] {
   return [{ name: 'strategy', value: strategyNames[strategy] }, ...(seed === null ? [] : [{ name: 'seed', value: String(seed) }])]
 }

@@ -12,7 +12,7 @@ import { type Drawable, drawable, selfContained } from '../../traces/drawing/dra
 import { writesOf } from '../../traces/drawing/execution.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import type { ChangeText } from '../../traces/drawing/phrases.ts'
-import { type DrawnMessage, isOutside, type StoryStep, type TraceStory, tellStory } from '../../traces/drawing/story.ts'
+import { type DrawnMessage, isEnvironmentStep, type TimelineStep, type TraceTimeline, buildTimeline } from '../../traces/drawing/story.ts'
 import { markOf, operationTexts, shortChanges, stepWords, textOf } from '../../traces/drawing/words.ts'
 import type { DrawnStep, Lane, Partition, PropertyStrip, TraceMessage, TraceView } from './document.ts'
 
@@ -28,9 +28,9 @@ export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawabl
 
 /** Builds the view of an execution, without properties or exports. */
 export function pathView(execution: Execution): Omit<TraceView, 'properties' | 'loop' | 'exports'> {
-  const story = tellStory(execution)
+  const story = buildTimeline(execution)
   const lanes = new Map(story.nodes.map((node, i) => [node, i]))
-  const environment = story.steps.some(isOutside) ? lanes.size : null
+  const environment = story.steps.some(isEnvironmentStep) ? lanes.size : null
   return {
     kind: 'trace',
     lanes: [
@@ -39,7 +39,7 @@ export function pathView(execution: Execution): Omit<TraceView, 'properties' | '
     ],
     steps: story.steps.map((step, i) => ({
       ...stepOf(execution, story, i),
-      lane: isOutside(step) ? environment : (lanes.get(step.lane ?? -1) ?? null),
+      lane: isEnvironmentStep(step) ? environment : (lanes.get(step.lane ?? -1) ?? null),
     })),
     messages: messagesOf(story, lanes),
     partitions: partitionsOf(story, lanes),
@@ -47,13 +47,13 @@ export function pathView(execution: Execution): Omit<TraceView, 'properties' | '
   }
 }
 
-function laneOf({ parties, slotsOf }: TraceStory, lane: number): Lane {
-  const [name, { role, number }] = [parties.nameOf(lane), parties.shortOf(lane)]
+function laneOf({ parties, slotsOf }: TraceTimeline, lane: number): Lane {
+  const [name, { role, number }] = [parties.nameOf(lane), parties.shortNameOf(lane)]
   return { name, short: role + number, kind: role === '' ? 'node' : 'party', slots: slotsOf(lane) }
 }
 
-function stepOf(execution: Execution, { steps, parties, slotsOf }: TraceStory, i: number): Omit<DrawnStep, 'lane'> {
-  const step = steps[i] as StoryStep
+function stepOf(execution: Execution, { steps, parties, slotsOf }: TraceTimeline, i: number): Omit<DrawnStep, 'lane'> {
+  const step = steps[i] as TimelineStep
   const { action, lane, changes, operations } = step
   return {
     action,
@@ -69,7 +69,7 @@ function stepOf(execution: Execution, { steps, parties, slotsOf }: TraceStory, i
   }
 }
 
-function textOfStep({ action, args, arrived, lost, copied }: StoryStep): string {
+function textOfStep({ action, args, arrived, lost, copied }: TimelineStep): string {
   const messages = [...arrived, ...lost, ...copied.map(({ original }) => original)]
   const texts = args.map((arg) => {
     const message = messages.find(({ element }) => typeof arg === 'object' && sameJson(element, arg))
@@ -78,26 +78,26 @@ function textOfStep({ action, args, arrived, lost, copied }: StoryStep): string 
   return `${action}(${texts.join(', ')})`
 }
 
-function messagesOf({ steps, inFlight }: TraceStory, lanes: ReadonlyMap<number, number>): TraceMessage[] {
+function messagesOf({ steps, inFlight }: TraceTimeline, lanes: ReadonlyMap<number, number>): TraceMessage[] {
   const sent = new Map<string, { message: DrawnMessage; at: number; copyOf: string | null }>()
   const calls = new Set(steps.flatMap(({ called }) => called.map(({ name }) => name)))
   const ended = new Map<string, { at: number; isLost: boolean }>()
-  const know = (message: DrawnMessage, at: number, copyOf: string | null = null): void => {
+  const recordSent = (message: DrawnMessage, at: number, copyOf: string | null = null): void => {
     if (!sent.has(message.name)) sent.set(message.name, { message, at, copyOf })
   }
   for (const [i, { arrived, lost, sent: out, called, copied }] of steps.entries()) {
     for (const call of called) {
-      know(call, i + 1)
+      recordSent(call, i + 1)
       ended.set(call.name, { at: i + 1, isLost: false })
     }
     // A message that was never sent must be in the initial state.
-    for (const message of [...arrived, ...lost]) know(message, 0)
+    for (const message of [...arrived, ...lost]) recordSent(message, 0)
     for (const message of arrived) ended.set(message.name, { at: i + 1, isLost: false })
     for (const message of lost) ended.set(message.name, { at: i + 1, isLost: true })
-    for (const message of out) know(message, i + 1)
-    for (const { original, copy } of copied) know(copy, i + 1, original.name)
+    for (const message of out) recordSent(message, i + 1)
+    for (const { original, copy } of copied) recordSent(copy, i + 1, original.name)
   }
-  for (const message of inFlight) know(message, 0)
+  for (const message of inFlight) recordSent(message, 0)
   return [...sent.values()].map(({ message: { name, from, to, content }, at, copyOf }) => ({
     name,
     from: from === null ? null : (lanes.get(from) ?? null),
@@ -112,7 +112,7 @@ function messagesOf({ steps, inFlight }: TraceStory, lanes: ReadonlyMap<number, 
   }))
 }
 
-function partitionsOf({ steps }: TraceStory, lanes: ReadonlyMap<number, number>): Partition[] {
+function partitionsOf({ steps }: TraceTimeline, lanes: ReadonlyMap<number, number>): Partition[] {
   const partitions: { lanes: readonly number[]; from: number; to: number | null }[] = []
   for (const [i, { cut }] of steps.entries()) {
     if (cut === undefined) continue
@@ -153,7 +153,7 @@ export function stripOf(sim: Simulation, states: readonly State[], name: string,
   })
   const first = found.findIndex((finding) => finding !== null)
   const firstFound = found[first]
-  const says = (i: number): boolean | null => {
+  const holdsAt = (i: number): boolean | null => {
     if (isLiveness(property) || (property.kind === 'step' && i === 0)) return null
     return property.kind === 'sometimes' ? found[i] !== null : found[i] === null
   }
@@ -161,7 +161,7 @@ export function stripOf(sim: Simulation, states: readonly State[], name: string,
     name,
     kind: property.kind,
     sentence: property.sentence,
-    holds: states.map((_, i) => says(i)),
+    holds: states.map((_, i) => holdsAt(i)),
     first: first < 0 ? null : first,
     message: firstFound === undefined || firstFound === null ? '' : visible(findingText(firstFound)),
   }

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTransactions } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 
@@ -51,9 +51,9 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
         }
       }
       await expect.poll(() => page.locator('.bar.core').count()).toBe(3)
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
     })
   })
 
@@ -122,13 +122,13 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
       await expect.poll(() => page.locator('.cycle .transaction').count()).toBe(7)
       await expect.poll(() => page.locator('.bar').count()).toBeLessThan(400)
       await expect.poll(() => page.getByText('Only what is in sight is drawn').count()).toBe(1)
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.getByRole('tab').nth(1).click()
       await expect.poll(() => page.locator('.cycle .transaction').count()).toBe(7)
       await page.getByRole('tab', { name: 'Findings' }).click()
       await expect.poll(() => page.locator('.findings p bdi').allTextContents()).toEqual([hostile, hostile])
       await page.emulateMedia({ colorScheme: 'dark' })
-      expect(await seriousFaults(page)).toEqual([])
+      expect(await accessibilityViolations(page)).toEqual([])
       await page.emulateMedia({ media: 'print' })
       await expect.poll(() => page.getByRole('tablist').isVisible()).toBe(false)
     })

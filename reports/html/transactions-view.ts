@@ -5,9 +5,9 @@ import type { TransactionsVerdict } from '../../histories/verdicts/verify-transa
 import { type LevelJudgement, type Story, storyOfLevel, type TransactionTable } from '../../properties/index.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../../properties/isolation/edge.ts'
 import { type DrawnEdge, drawnEdges } from '../../properties/isolation/evidence/draw-cycle-edges.ts'
-import { happenedIn } from '../../properties/isolation/evidence/explain-titles.ts'
+import { anomalySummary } from '../../properties/isolation/evidence/explain-titles.ts'
 import { keyText, stepText, wholeStepText } from '../../properties/isolation/evidence/explain-words.ts'
-import { Cast } from '../../properties/isolation/evidence/transaction-labels.ts'
+import { TransactionLabels } from '../../properties/isolation/evidence/transaction-labels.ts'
 import { aborted, committed, isRecorded } from '../../properties/isolation/table/transaction-table.ts'
 import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
 import { tones } from './history-view.ts'
@@ -20,15 +20,15 @@ export function transactionsView({ judgement }: TransactionsVerdict, level: Leve
   const story = storyOfLevel(level, judgement)
   const edges = story === null ? [] : drawnEdges(story)
   // Read the labels only now, because building the edges may label more transactions.
-  const cast = story?.cast ?? new Cast(table)
-  const shown = nearTo(table, cast.transactions)
+  const cast = story?.cast ?? new TransactionLabels(table)
+  const shown = selectTransactions(table, cast.transactions)
   const explanation = story === null ? [] : [...story.explanation.because, story.explanation.conclusion].filter((line) => line !== '')
   return {
     kind: 'transactions',
     level: level.level,
     tone: tones[level.verdict],
     verdict: verdictText(level).text,
-    happened: story && happenedIn(story.name),
+    happened: story && anomalySummary(story.name),
     sentence: story === null ? sentenceOf(level) : contradictionOf(story),
     explanation,
     transactions: barsOf(table, cast, shown, level.because.kind === 'anomaly' ? (level.because.anomaly.steps ?? []) : []),
@@ -39,16 +39,16 @@ export function transactionsView({ judgement }: TransactionsVerdict, level: Leve
 }
 
 /** Longer cycles are summarized by their length. */
-const toldMax = 4
+const maxListedCycle = 4
 
 /** Returns the anomaly's title and the ordering constraints that contradict each other. */
 function contradictionOf({ name, explanation: { title, conclusion }, cast, edges }: Story): string {
-  const isNamed = happenedIn(name) !== null
+  const isNamed = anomalySummary(name) !== null
   const isCycle = edges.length > 1 && edges.every(({ to }, i) => to === edges[(i + 1) % edges.length]?.from)
   const orders = edges.map(({ from, to }, i) => `${cast.name(from)} ${i === 0 ? 'must come ' : ''}before ${cast.name(to)}`)
   const why = !isCycle
     ? conclusion
-    : edges.length > toldMax
+    : edges.length > maxListedCycle
       ? `each of ${edges.length} transactions must come before the next, and the last before the first`
       : `${orders.slice(0, -1).join(', ')}, and ${orders.at(-1)}`
   return [...(isNamed || why === '' ? [title] : []), ...(why === '' ? [] : [why])].join('. ')
@@ -68,21 +68,21 @@ function sentenceOf({ because }: LevelJudgement): string {
 }
 
 /** Returns the transactions to show, by start time. If there are too many, selects those nearest to `mentioned`. */
-function nearTo(table: TransactionTable, spokenOf: readonly number[]): number[] {
-  const place = (transaction: number): number => (table.hasTimes ? (table.began[transaction] as number) : transaction)
-  const isSaid = (transaction: number): boolean => isRecorded(table, transaction) || spokenOf.includes(transaction)
-  const all = Array.from({ length: table.count }, (_, transaction) => transaction).filter(isSaid)
-  all.sort((a, b) => place(a) - place(b))
+function selectTransactions(table: TransactionTable, mentioned: readonly number[]): number[] {
+  const startOf = (transaction: number): number => (table.hasTimes ? (table.began[transaction] as number) : transaction)
+  const isIncluded = (transaction: number): boolean => isRecorded(table, transaction) || mentioned.includes(transaction)
+  const all = Array.from({ length: table.count }, (_, transaction) => transaction).filter(isIncluded)
+  all.sort((a, b) => startOf(a) - startOf(b))
   if (all.length <= transactionsMax) return all
   const rank = new Map(all.map((transaction, i) => [transaction, i]))
-  const centres = spokenOf.length === 0 ? [0] : spokenOf.map((transaction) => rank.get(transaction) as number)
+  const centres = mentioned.length === 0 ? [0] : mentioned.map((transaction) => rank.get(transaction) as number)
   const away = all.map((_, i) => Math.min(...centres.map((centre) => Math.abs(centre - i))))
   const nearest = [...all.keys()].sort((a, b) => (away[a] as number) - (away[b] as number)).slice(0, transactionsMax)
   return nearest.sort((a, b) => a - b).map((i) => all[i] as number)
 }
 
 /** @param wrong the steps that demonstrate the anomaly */
-function barsOf(table: TransactionTable, cast: Cast, shown: readonly number[], wrong: readonly number[]): TransactionBar[] {
+function barsOf(table: TransactionTable, cast: TransactionLabels, shown: readonly number[], wrong: readonly number[]): TransactionBar[] {
   const orders = new Map<number, number>()
   return shown.map((transaction) => {
     const session = table.session[transaction] as number
@@ -94,7 +94,7 @@ function barsOf(table: TransactionTable, cast: Cast, shown: readonly number[], w
 }
 
 /** @param order the transaction's index within its session */
-function barOf(table: TransactionTable, cast: Cast, transaction: number, order: number): TransactionBar {
+function barOf(table: TransactionTable, cast: TransactionLabels, transaction: number, order: number): TransactionBar {
   const session = table.session[transaction] as number
   const status = table.status[transaction]
   const [began, ended] = [table.began[transaction] as number, table.ended[transaction] as number]

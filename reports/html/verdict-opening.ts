@@ -2,12 +2,12 @@
 import { plural } from '../../core/text/quantities.ts'
 import type { verdictText } from '../../histories/drawing/picture-verdict.ts'
 import type { AnyVerdict } from '../../histories/verdicts/any-verdict.ts'
-import type { HistoryView, NextCommand, Opening, TransactionsView } from './document.ts'
+import type { HistoryView, NextCommand, ReportSummary, TransactionsView } from './document.ts'
 
-export type JudgedLevel = Parameters<typeof verdictText>[0]
+export type CheckedLevel = Parameters<typeof verdictText>[0]
 
-export interface JudgedLevels {
-  readonly levels: readonly JudgedLevel[]
+export interface CheckedLevels {
+  readonly levels: readonly CheckedLevel[]
   /** The first view of the report. */
   readonly shown: HistoryView | TransactionsView | undefined
   /** The amount checked, such as `all 5 operations`. */
@@ -16,9 +16,9 @@ export interface JudgedLevels {
   readonly summary?: string
 }
 
-type Lines = Pick<Opening, 'headline' | 'rule'>
+type Lines = Pick<ReportSummary, 'headline' | 'rule'>
 
-export function levelsOpening({ levels, shown, extent, summary }: JudgedLevels): Lines {
+export function levelsOpening({ levels, shown, extent, summary }: CheckedLevels): Lines {
   const { verdict = '', happened = null, sentence = '' } = shown ?? {}
   const isViolated = levels.some((level) => level.verdict === 'violated')
   if (levels.length > 1) {
@@ -35,8 +35,8 @@ export function levelsOpening({ levels, shown, extent, summary }: JudgedLevels):
 }
 
 /** Summarizes the verdicts of several levels by count. */
-export function levelsText(levels: readonly JudgedLevel[]): string {
-  const count = (verdict: JudgedLevel['verdict']): number => levels.filter((level) => level.verdict === verdict).length
+export function levelsText(levels: readonly CheckedLevel[]): string {
+  const count = (verdict: CheckedLevel['verdict']): number => levels.filter((level) => level.verdict === verdict).length
   const judged = levels.length - count('inapplicable')
   if (count('violated') > 0) return `${count('violated')} of ${judged} levels are violated`
   return count('unknown') > 0
@@ -44,7 +44,7 @@ export function levelsText(levels: readonly JudgedLevel[]): string {
     : `all ${judged} levels that apply hold`
 }
 
-export function namesOf(levels: readonly JudgedLevel[], verdict: JudgedLevel['verdict']): string {
+export function namesOf(levels: readonly CheckedLevel[], verdict: CheckedLevel['verdict']): string {
   return levels
     .filter((level) => level.verdict === verdict)
     .map(({ level }) => level)
@@ -52,7 +52,7 @@ export function namesOf(levels: readonly JudgedLevel[], verdict: JudgedLevel['ve
 }
 
 /** Returns a note on the parts of the input that were not checked, if any. */
-export function leftOut(found: AnyVerdict): readonly string[] {
+export function uncheckedNotes(found: AnyVerdict): readonly string[] {
   const { unknownReads = 0, unwrittenReads = 0 } = 'kind' in found ? {} : found
   const sentences: readonly (readonly [count: number, what: string, why: string])[] = [
     [found.setAside?.lines ?? 0, 'line', 'that are no events'],
@@ -68,7 +68,7 @@ export function leftOut(found: AnyVerdict): readonly string[] {
  *
  * @param command the command that repeats the check, or the empty string
  */
-export function nextOf(found: AnyVerdict, command: string): readonly NextCommand[] {
+export function followUpCommands(found: AnyVerdict, command: string): readonly NextCommand[] {
   if (command === '') return []
   // These options cannot be combined with --level all.
   const hasLevels = !('kind' in found && found.kind === 'workload') && !/ --(level|stream|algorithm)\b/.test(command)

@@ -7,7 +7,7 @@ import { verifyTransactionsFile } from '../../histories/verdicts/verify-transact
 import { verifyWorkloadFile } from '../../histories/verdicts/verify-workload.ts'
 import { isolationLevels, levelNames, queue, type Spec } from '../../properties/index.ts'
 import type { HistoryObject, HistoryView, ReportDocument, TransactionsView } from './document.ts'
-import { orderPlaces } from './order-places.ts'
+import { buildOrderEntries } from './order-places.ts'
 import { verdictReport } from './verdict-report.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'verdict-report-'))
@@ -203,7 +203,7 @@ describe('the report of a history', () => {
   it('has no states from the first operation that the specification rejects', () => {
     const events = [...done(0, 'write', '1'), ...done(0, 'write', '2'), ...done(1, 'read', 'nil', '1'), ...done(0, 'write', '3')]
     const { operations, spec } = verifyFile(file('order.edn', events))
-    expect(orderPlaces(operations ?? [], spec, null).map(({ after }) => after)).toEqual(['1', '2', null, null])
+    expect(buildOrderEntries(operations ?? [], spec, null).map(({ after }) => after)).toEqual(['1', '2', null, null])
   })
 })
 

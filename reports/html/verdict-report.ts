@@ -1,5 +1,5 @@
 import { basename } from 'node:path'
-import { counted, plural, shortTime } from '../../core/text/quantities.ts'
+import { formatCount, plural, formatShortDuration } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import { verdictText } from '../../histories/drawing/picture-verdict.ts'
 import { transactionsText } from '../../histories/drawing/show-isolation.ts'
@@ -9,11 +9,11 @@ import { worstVerdict } from '../../histories/verdicts/verdict-document.ts'
 import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
 import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
 import type { WorkloadVerdict } from '../../histories/verdicts/verify-workload.ts'
-import type { Fact, Opening, ReportDocument, ReportView } from './document.ts'
+import type { Fact, ReportSummary, ReportDocument, ReportView } from './document.ts'
 import { findingsView } from './findings-view.ts'
 import { historyView, tones } from './history-view.ts'
 import { transactionsView } from './transactions-view.ts'
-import { type JudgedLevel, leftOut, levelsOpening, levelsText, namesOf, nextOf } from './verdict-opening.ts'
+import { type CheckedLevel, uncheckedNotes, levelsOpening, levelsText, namesOf, followUpCommands } from './verdict-opening.ts'
 
 /** The maximum number of levels that get a tab. */
 const levelsMax = 4
@@ -31,7 +31,7 @@ export function verdictReport(found: AnyVerdict, command: string): ReportDocumen
   const { what, headline, rule, sentence, facts, views } = partsOf(found)
   const verdicts = levelVerdicts(found)
   const tone = tones[verdicts.length === 1 ? (verdicts[0] ?? 'unknown') : worstVerdict(verdicts)]
-  const opening = { what, bugs: [], headline, rule, about: leftOut(found), step: 0, next: nextOf(found, command) }
+  const opening = { what, bugs: [], headline, rule, about: uncheckedNotes(found), step: 0, next: followUpCommands(found, command) }
   return {
     header: {
       title: basename(found.file),
@@ -46,7 +46,7 @@ export function verdictReport(found: AnyVerdict, command: string): ReportDocumen
   }
 }
 
-interface Parts extends Pick<Opening, 'what' | 'headline' | 'rule'> {
+interface Parts extends Pick<ReportSummary, 'what' | 'headline' | 'rule'> {
   readonly sentence: string
   readonly facts: readonly Fact[]
   readonly views: readonly ReportView[]
@@ -60,8 +60,8 @@ function partsOf(found: AnyVerdict): Parts {
 function historyParts(found: FileVerdict): Parts {
   const { judgements, model, format, events } = found
   const { operations = 0, objects = 1 } = judgements[0] ?? {}
-  const told = toldOf(judgements)
-  const views = told.map((judgement) => historyView(found, judgement, Math.floor(operationsMax / told.length)))
+  const selected = selectLevels(judgements)
+  const views = selected.map((judgement) => historyView(found, judgement, Math.floor(operationsMax / selected.length)))
   const keys = objects > 1 ? ` on ${plural(objects, 'key')}` : ''
   return {
     what: `history of ${plural(operations, 'operation')}${keys}, checked as ${model}`,
@@ -69,9 +69,9 @@ function historyParts(found: FileVerdict): Parts {
     sentence: sentenceOf(judgements),
     facts: [
       { name: 'specification', value: model },
-      { name: 'operations', value: counted(operations) },
-      ...(objects > 1 ? [{ name: 'keys', value: counted(objects) }] : []),
-      { name: 'events', value: counted(events) },
+      { name: 'operations', value: formatCount(operations) },
+      ...(objects > 1 ? [{ name: 'keys', value: formatCount(objects) }] : []),
+      { name: 'events', value: formatCount(events) },
       { name: 'format', value: format },
       ...levelFacts(judgements, ['violated', 'holds', 'unknown', 'inapplicable']),
       ...timeFacts(judgements),
@@ -84,7 +84,7 @@ function transactionsParts(found: TransactionsVerdict): Parts {
   const { judgement, model, format, events } = found
   const { levels, transactions, anomalies, seconds, strongest, weakest } = judgement
   const names = [...new Set(anomalies.map(({ name }) => name))]
-  const views = toldOf(levels).map((level) => transactionsView(found, level))
+  const views = selectLevels(levels).map((level) => transactionsView(found, level))
   return {
     what: `history of ${transactionsText(judgement)}`,
     ...levelsOpening({
@@ -96,8 +96,8 @@ function transactionsParts(found: TransactionsVerdict): Parts {
     sentence: sentenceOf(levels),
     facts: [
       { name: 'model', value: model },
-      ...Object.entries(transactions).flatMap(([name, count]) => (count === 0 ? [] : [{ name, value: counted(count) }])),
-      { name: 'events', value: counted(events) },
+      ...Object.entries(transactions).flatMap(([name, count]) => (count === 0 ? [] : [{ name, value: formatCount(count) }])),
+      { name: 'events', value: formatCount(events) },
       { name: 'format', value: format },
       ...(levels.length === 1
         ? []
@@ -108,7 +108,7 @@ function transactionsParts(found: TransactionsVerdict): Parts {
           ]),
       ...(names.length === 0 ? [] : [{ name: 'anomalies', value: names.join(', ') }]),
       ...(levels.length === 1 && levels[0] !== undefined ? [{ name: 'by', value: levels[0].algorithm }] : []),
-      { name: 'time', value: shortTime(seconds) },
+      { name: 'time', value: formatShortDuration(seconds) },
     ],
     views,
   }
@@ -130,10 +130,10 @@ function workloadParts(found: WorkloadVerdict): Parts {
     sentence,
     facts: [
       { name: 'model', value: model },
-      { name: 'operations', value: counted(operations) },
-      { name: 'events', value: counted(history.length) },
+      { name: 'operations', value: formatCount(operations) },
+      { name: 'events', value: formatCount(history.length) },
       { name: 'format', value: format },
-      { name: 'time', value: shortTime(seconds) },
+      { name: 'time', value: formatShortDuration(seconds) },
     ],
     views: [findingsView(found)],
   }
@@ -145,7 +145,7 @@ function allOf(count: number, noun: string): string {
 }
 
 /** Selects the levels that get a tab: the directly violated ones, or else the first that holds, or else the first that is unknown. */
-function toldOf<L extends JudgedLevel & { readonly because?: { readonly kind: string } }>(levels: readonly L[]): readonly L[] {
+function selectLevels<L extends CheckedLevel & { readonly because?: { readonly kind: string } }>(levels: readonly L[]): readonly L[] {
   const violated = levels.filter(({ verdict }) => verdict === 'violated')
   const [first] = levels
   if (violated.length > 0) {
@@ -156,13 +156,13 @@ function toldOf<L extends JudgedLevel & { readonly because?: { readonly kind: st
   return one === undefined ? [] : [one]
 }
 
-function sentenceOf(levels: readonly JudgedLevel[]): string {
+function sentenceOf(levels: readonly CheckedLevel[]): string {
   const [first] = levels
   return first !== undefined && levels.length === 1 ? verdictText(first).text : levelsText(levels)
 }
 
 /** Lists the levels by verdict, if there are several. */
-function levelFacts(levels: readonly JudgedLevel[], verdicts: readonly JudgedLevel['verdict'][]): Fact[] {
+function levelFacts(levels: readonly CheckedLevel[], verdicts: readonly CheckedLevel['verdict'][]): Fact[] {
   if (levels.length === 1) return []
   return verdicts.flatMap((wanted) => {
     const value = namesOf(levels, wanted)
@@ -177,6 +177,6 @@ function timeFacts(judgements: FileVerdict['judgements']): Fact[] {
   const seconds = judgements.reduce((sum, one) => sum + one.seconds, 0)
   return [
     ...(only !== undefined && judgements.length === 1 ? [{ name: 'by', value: only.algorithm }] : []),
-    { name: 'time', value: shortTime(seconds) },
+    { name: 'time', value: formatShortDuration(seconds) },
   ]
 }

@@ -5,39 +5,39 @@ import { textOf } from '../values/value.ts'
 import type { Alternative } from './alternatives.ts'
 import type { Binding, Scope } from './scope.ts'
 
-interface Wording {
+interface SyntaxShape {
   readonly number: number
   readonly names: readonly string[]
 }
 
-export class Meanings {
+export class ActionInterner {
   readonly #texts: Interner<string> = new Interner((text) => text)
-  readonly #wordings: Map<object, Wording> = new Map()
+  readonly #shapes: Map<object, SyntaxShape> = new Map()
   /** IDs of the bindings that are compared by identity. */
-  readonly #others: Map<Binding, number> = new Map()
+  readonly #opaqueIds: Map<Binding, number> = new Map()
 
   /** Returns an ID for an action. Equal IDs imply equivalent actions, but equivalent actions may have different IDs. */
-  of({ body, scope, guards }: Alternative): number {
-    const met = new Map<Binding, number>()
-    const written = (tree: object, at: Scope): string => {
-      const { number, names } = this.#wordingOf(tree)
-      return `${number}(${names.map((name) => meant(at.get(name))).join()})`
+  idOf({ body, scope, guards }: Alternative): number {
+    const visited = new Map<Binding, number>()
+    const treeKey = (tree: object, at: Scope): string => {
+      const { number, names } = this.#shapeOf(tree)
+      return `${number}(${names.map((name) => bindingKey(at.get(name))).join()})`
     }
-    const meant = (binding: Binding | undefined): string => {
+    const bindingKey = (binding: Binding | undefined): string => {
       if (binding === undefined) return ''
       if (binding.kind === 'value') return `=${this.#texts.id(textOf(binding.value))}`
-      if (met.has(binding)) return `@${met.get(binding)}`
-      met.set(binding, met.size)
-      if (binding.kind === 'function') return written(binding.definition, binding.scope)
-      if (binding.kind === 'operator') return `${written(binding.parameters, binding.scope)}${written(binding.body, binding.scope)}`
-      if (binding.kind === 'late' || binding.kind === 'expression') return written(binding.body, binding.scope)
-      return `#${getOrMake(this.#others, binding, () => this.#others.size)}`
+      if (visited.has(binding)) return `@${visited.get(binding)}`
+      visited.set(binding, visited.size)
+      if (binding.kind === 'function') return treeKey(binding.definition, binding.scope)
+      if (binding.kind === 'operator') return `${treeKey(binding.parameters, binding.scope)}${treeKey(binding.body, binding.scope)}`
+      if (binding.kind === 'late' || binding.kind === 'expression') return treeKey(binding.body, binding.scope)
+      return `#${getOrMake(this.#opaqueIds, binding, () => this.#opaqueIds.size)}`
     }
-    return this.#texts.id([...guards, { body, scope }].map((one) => written(one.body, one.scope)).join(' '))
+    return this.#texts.id([...guards, { body, scope }].map((one) => treeKey(one.body, one.scope)).join(' '))
   }
 
-  #wordingOf(tree: object): Wording {
-    return getOrMake(this.#wordings, tree, () => {
+  #shapeOf(tree: object): SyntaxShape {
+    return getOrMake(this.#shapes, tree, () => {
       const names = new Set<string>()
       const text = JSON.stringify(tree, (key, value: unknown) => {
         if (key === 'name' && typeof value === 'string') names.add(value)

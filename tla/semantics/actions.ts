@@ -6,16 +6,16 @@
  * that returns.
  */
 import { type Expression, namesPart } from '../syntax/tree.ts'
-import { elementsOf, equal, isIn, listed } from '../values/operators.ts'
+import { elementsOf, equal, isIn, materialize } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
-import { enter } from './calls.ts'
-import { failure, type Go, placed, ReadTooEarly } from './code.ts'
+import { bindArguments } from './calls.ts'
+import { failure, type Continuation, withLocation, UnassignedReadError } from './code.ts'
 import type { Compiler } from './expressions.ts'
-import { afresh } from './locals.ts'
-import { same, type TlaMachine } from './machine.ts'
-import { patchOf, variableBehind } from './patches.ts'
-import { isUnrolling, unrolled } from './recursion.ts'
+import { withClearedSlots } from './locals.ts'
+import { unchangedMarker, type TlaMachine } from './machine.ts'
+import { compilePatch, aliasedVariable } from './patches.ts'
+import { isUnrolling, unrollCall } from './recursion.ts'
 import { lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
 
@@ -25,15 +25,15 @@ export class Choices {
   count = 0
   readonly made: TlaValue[] = []
 
-  take(value: TlaValue, go: Go): boolean {
+  take(value: TlaValue, go: Continuation): boolean {
     this.made.push(value)
-    const isEnough = go()
+    const shouldStop = go()
     this.made.pop()
-    return isEnough
+    return shouldStop
   }
 }
 
-export class Actions {
+export class ActionCompiler {
   readonly #compiler: Compiler
   readonly #machine: TlaMachine
   readonly choices: Choices = new Choices()
@@ -50,17 +50,17 @@ export class Actions {
    *
    * @param mode `next` for an initial predicate, in which unprimed variables are assigned
    */
-  search(e: Expression, scope: Scope, mode: Mode, then: Go): Go {
+  search(e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const compiler = this.#compiler
     const { place } = e
     switch (e.kind) {
       case 'and':
-        return e.parts.reduceRight<Go>((go, part) => this.search(part, scope, mode, go), then)
+        return e.parts.reduceRight<Continuation>((go, part) => this.search(part, scope, mode, go), then)
       case 'or': {
         if (this.#isPredicate(e, scope, mode)) return this.#test(e, scope, mode, then)
         this.choices.count++
-        const ways = e.parts.map((part) => this.search(part, scope, mode, then))
-        return () => ways.some((way) => way())
+        const branches = e.parts.map((part) => this.search(part, scope, mode, then))
+        return () => branches.some((way) => way())
       }
       case 'exists': {
         if (this.#isPredicate(e, scope, mode)) return this.#test(e, scope, mode, then)
@@ -70,11 +70,11 @@ export class Actions {
         const { locals } = this.#machine
         const chosen = e.bounds.flatMap(({ names }) => names.flat()).map((name) => binder.scope.get(name))
         const slots = chosen.flatMap((binding) => (binding?.kind === 'local' ? [binding.slot] : []))
-        const step = slots.reduceRight<Go>((go, slot) => () => this.choices.take(locals[slot] as TlaValue, go), inner)
-        return placed(place, binder.loop(step))
+        const step = slots.reduceRight<Continuation>((go, slot) => () => this.choices.take(locals[slot] as TlaValue, go), inner)
+        return withLocation(place, binder.loop(step))
       }
       case 'forall':
-        return this.#forEvery(e, scope, mode, then)
+        return this.#forall(e, scope, mode, then)
       case 'if': {
         const test = compiler.test(e.test, scope, mode)
         const [yes, no] = [this.search(e.then, scope, mode, then), this.search(e.else, scope, mode, then)]
@@ -86,12 +86,12 @@ export class Actions {
         return () => {
           for (const { test, go } of arms) if (test.run()) return go()
           if (other !== null) return other()
-          throw failure(place, compiler.noCase(e, scope, mode))
+          throw failure(place, compiler.noCaseMessage(e, scope, mode))
         }
       }
       case 'let': {
         const { scope: inner, fresh } = compiler.define(e.definitions, scope)
-        return afresh(this.#machine, fresh, this.search(e.body, inner, mode, then))
+        return withClearedSlots(this.#machine, fresh, this.search(e.body, inner, mode, then))
       }
       case 'unchanged':
         return this.#unchanged(e.body, scope, then)
@@ -117,7 +117,7 @@ export class Actions {
   }
 
   /** Compiles `\A` as a conjunction over its elements, so that its body can assign primed variables. */
-  #forEvery(e: Extract<Expression, { kind: 'exists' | 'forall' }>, scope: Scope, mode: Mode, then: Go): Go {
+  #forall(e: Extract<Expression, { kind: 'exists' | 'forall' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const test = this.#test(e, scope, mode, then)
     if (this.#isPredicate(e, scope, mode)) return test
     const { locals } = this.#machine
@@ -126,20 +126,20 @@ export class Actions {
     /** A snapshot of the locals for each element, and the index of the next element. */
     let [elements, next]: [readonly (readonly unknown[])[], number] = [[], 0]
     const onward = (): boolean => {
-      const kept = [...locals]
+      const savedLocals = [...locals]
       const element = elements[next++]
       if (element !== undefined) locals.splice(0, element.length, ...(element as typeof locals))
-      const isEnough = element === undefined ? then() : one()
+      const shouldStop = element === undefined ? then() : one()
       next--
-      locals.splice(0, kept.length, ...kept)
-      return isEnough
+      locals.splice(0, savedLocals.length, ...savedLocals)
+      return shouldStop
     }
     const one = this.search(e.body, binder.scope, mode, onward)
     if (this.#assignments === assigned) {
       this.choices.count = count
       return test
     }
-    return placed(e.place, () => {
+    return withLocation(e.place, () => {
       const outer = [elements, next] as const
       const found: (readonly unknown[])[] = []
       binder.loop(() => {
@@ -147,9 +147,9 @@ export class Actions {
         return false
       })()
       ;[elements, next] = [found, 0]
-      const isEnough = onward()
+      const shouldStop = onward()
       ;[elements, next] = outer
-      return isEnough
+      return shouldStop
     })
   }
 
@@ -158,28 +158,28 @@ export class Actions {
     return mode === 'now' && this.#compiler.code(e, scope, mode).level < 2
   }
 
-  #test(e: Expression, scope: Scope, mode: Mode, then: Go): Go {
+  #test(e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const { run } = this.#compiler.test(e, scope, mode)
     return () => run() && then()
   }
 
-  #name(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
+  #name(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const [left, right] = e.args
     if (left !== undefined && right !== undefined && (e.name === '=' || e.name === '\\in') && e.path.length === 0) {
-      const variable = this.#assigned(left, scope, mode)
+      const variable = this.#assignmentTarget(left, scope, mode)
       if (variable !== null)
-        return placed(
+        return withLocation(
           e.place,
           e.name === '=' ? this.#assign(variable, right, scope, mode, then) : this.#choose(variable, right, scope, mode, then),
         )
     }
     if (left !== undefined && right !== undefined && e.name === '=>' && e.path.length === 0)
-      return this.#implied(e, left, right, scope, mode, then)
-    if (namesPart(e.name)) return this.#uncounted(e, scope, mode, then, () => this.#meant(e, scope, mode, then))
-    return this.#meant(e, scope, mode, then)
+      return this.#implication(e, left, right, scope, mode, then)
+    if (namesPart(e.name)) return this.#uncounted(e, scope, mode, then, () => this.#resolvedName(e, scope, mode, then))
+    return this.#resolvedName(e, scope, mode, then)
   }
 
-  #meant(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
+  #resolvedName(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const [left, right] = e.args
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
@@ -191,7 +191,7 @@ export class Actions {
     return this.#test(e, scope, mode, then)
   }
 
-  #implied(e: Expression, condition: Expression, action: Expression, scope: Scope, mode: Mode, then: Go): Go {
+  #implication(e: Expression, condition: Expression, action: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     if (this.#isPredicate(action, scope, mode)) return this.#test(e, scope, mode, then)
     return this.#uncounted(e, scope, mode, then, () => {
       const { run: isSo } = this.#compiler.test(condition, scope, mode)
@@ -204,7 +204,7 @@ export class Actions {
    * Compiles a search without counting its choice points. Stored traces have no step argument for choices to the right of `=>` or inside a
    * subexpression such as `Guard!1`.
    */
-  #uncounted(e: Expression, scope: Scope, mode: Mode, then: Go, searching: () => Go): Go {
+  #uncounted(e: Expression, scope: Scope, mode: Mode, then: Continuation, searching: () => Continuation): Continuation {
     const [{ count }, assigned] = [this.choices, this.#assignments]
     const search = searching()
     this.choices.count = count
@@ -212,30 +212,30 @@ export class Actions {
     return testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
   }
 
-  #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
-    const { scope: inner, fresh } = enter(this.#compiler, operator, args, scope, place)
-    return afresh(this.#machine, fresh, this.search(operator.body, inner, mode, then))
+  #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
+    const { scope: inner, fresh } = bindArguments(this.#compiler, operator, args, scope, place)
+    return withClearedSlots(this.#machine, fresh, this.search(operator.body, inner, mode, then))
   }
 
   /**
    * Compiles a call of a recursive operator. It is evaluated as a test if possible, because a search would also explore the disjunct after
    * the base case and never terminate.
    */
-  #recursive(operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
+  #recursive(operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const { code, run: test } = this.#compiler.test(e, scope, mode)
     const isInner = isUnrolling()
     if (!isInner && code.level < 2) return () => test() && then()
     const [{ count }, assigned] = [this.choices, this.#assignments]
-    const call = unrolled(this.#compiler, operator, () => this.#call(operator, e, scope, mode, then))
+    const call = unrollCall(this.#compiler, operator, () => this.#call(operator, e, scope, mode, then))
     if (!isInner && this.#assignments === assigned) {
       this.choices.count = count
       return () => test() && then()
     }
-    return testOrSearch(test, placed(e.place, call), then)
+    return testOrSearch(test, withLocation(e.place, call), then)
   }
 
   /** Compiles the action composition `first \cdot second`. */
-  #compose(first: Expression, second: Expression, scope: Scope, then: Go): Go {
+  #compose(first: Expression, second: Expression, scope: Scope, then: Continuation): Continuation {
     const machine = this.#machine
     const { choices } = this
     let found: { readonly values: readonly TlaValue[]; readonly made: readonly TlaValue[] }[] = []
@@ -254,7 +254,7 @@ export class Actions {
       found = outer
       machine.next = given
       const known = machine.names.map((_, variable) => (given[variable] === undefined ? undefined : machine.nextOf(variable)))
-      const isEnough = all.some((one) => {
+      const shouldStop = all.some((one) => {
         if (known.some((value, variable) => value !== undefined && value !== one.values[variable])) return false
         machine.next = one.values.map((value) => ({ value }))
         choices.made.splice(0, choices.made.length, ...one.made)
@@ -262,49 +262,49 @@ export class Actions {
       })
       machine.next = given
       choices.made.splice(0, choices.made.length, ...made)
-      return isEnough
+      return shouldStop
     }
   }
 
   /** Returns the variable that `e` assigns (`x'`, or `x` in an initial predicate), or null. */
-  #assigned(e: Expression, scope: Scope, mode: Mode): number | null {
-    if (mode === 'next') return variableBehind(this.#compiler, e, scope)
-    if (e.kind === 'prime') return variableBehind(this.#compiler, e.body, scope)
+  #assignmentTarget(e: Expression, scope: Scope, mode: Mode): number | null {
+    if (mode === 'next') return aliasedVariable(this.#compiler, e, scope)
+    if (e.kind === 'prime') return aliasedVariable(this.#compiler, e.body, scope)
     // An operator argument may be a primed variable: Send(m, memory, memory').
     const binding = e.kind === 'name' && e.args.length === 0 && e.path.length === 0 ? scope.get(e.name) : undefined
-    return binding?.kind === 'expression' ? this.#assigned(binding.body, binding.scope, mode) : null
+    return binding?.kind === 'expression' ? this.#assignmentTarget(binding.body, binding.scope, mode) : null
   }
 
-  #assign(variable: number, e: Expression, scope: Scope, mode: Mode, then: Go): Go {
+  #assign(variable: number, e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const machine = this.#machine
     this.#assignments++
-    if (mode === 'now' && variableBehind(this.#compiler, e, scope) === variable) return this.#keep(variable, then)
-    const isKept = mode === 'now' && variable < machine.names.length
-    const patch = isKept ? patchOf(this.#compiler, variable, e, scope) : null
+    if (mode === 'now' && aliasedVariable(this.#compiler, e, scope) === variable) return this.#assignUnchanged(variable, then)
+    const isStored = mode === 'now' && variable < machine.names.length
+    const patch = isStored ? compilePatch(this.#compiler, variable, e, scope) : null
     const { run } = this.#compiler.code(e, scope, mode)
     return () => {
       if (machine.next[variable] !== undefined) return equal(machine.nextOf(variable), run()) && then()
-      machine.next[variable] = patch?.() ?? { value: listed(run()) }
-      const isEnough = then()
+      machine.next[variable] = patch?.() ?? { value: materialize(run()) }
+      const shouldStop = then()
       machine.next[variable] = undefined
-      return isEnough
+      return shouldStop
     }
   }
 
-  #keep(variable: number, then: Go): Go {
+  #assignUnchanged(variable: number, then: Continuation): Continuation {
     const machine = this.#machine
     this.#assignments++
     return () => {
       if (machine.next[variable] !== undefined)
-        return (machine.next[variable] === same || equal(machine.nextOf(variable), machine.now(variable))) && then()
-      machine.next[variable] = same
-      const isEnough = then()
+        return (machine.next[variable] === unchangedMarker || equal(machine.nextOf(variable), machine.now(variable))) && then()
+      machine.next[variable] = unchangedMarker
+      const shouldStop = then()
       machine.next[variable] = undefined
-      return isEnough
+      return shouldStop
     }
   }
 
-  #choose(variable: number, set: Expression, scope: Scope, mode: Mode, then: Go): Go {
+  #choose(variable: number, set: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const machine = this.#machine
     this.#assignments++
     this.choices.count++
@@ -313,19 +313,19 @@ export class Actions {
       if (machine.next[variable] !== undefined) return isIn(machine.nextOf(variable), run()) && then()
       for (const value of elementsOf(run())) {
         machine.next[variable] = { value }
-        const isEnough = this.choices.take(value, then)
+        const shouldStop = this.choices.take(value, then)
         machine.next[variable] = undefined
-        if (isEnough) return true
+        if (shouldStop) return true
       }
       return false
     }
   }
 
-  #unchanged(e: Expression, scope: Scope, then: Go): Go {
-    if (e.kind === 'tuple') return e.elements.reduceRight<Go>((go, element) => this.#unchanged(element, scope, go), then)
+  #unchanged(e: Expression, scope: Scope, then: Continuation): Continuation {
+    if (e.kind === 'tuple') return e.elements.reduceRight<Continuation>((go, element) => this.#unchanged(element, scope, go), then)
     if (e.kind === 'name') {
-      const variable = variableBehind(this.#compiler, e, scope)
-      if (variable !== null) return this.#keep(variable, then)
+      const variable = aliasedVariable(this.#compiler, e, scope)
+      if (variable !== null) return this.#assignUnchanged(variable, then)
       const { binding } = this.#compiler.resolve(e, scope)
       if (binding.kind === 'operator' && binding.parameters.length === 0) return this.#unchanged(binding.body, binding.scope, then)
       if (binding.kind === 'expression' || binding.kind === 'late') return this.#unchanged(binding.body, binding.scope, then)
@@ -335,12 +335,12 @@ export class Actions {
 }
 
 /** Runs `test`, and falls back to `search` if it reads a primed variable that has no value yet. */
-function testOrSearch(test: () => boolean, search: Go, then: Go): Go {
+function testOrSearch(test: () => boolean, search: Continuation, then: Continuation): Continuation {
   return () => {
     try {
       if (!test()) return false
     } catch (error) {
-      if (error instanceof ReadTooEarly) return search()
+      if (error instanceof UnassignedReadError) return search()
       throw error
     }
     return then()

@@ -1,10 +1,10 @@
 /** Splits the next-state action into its disjuncts, and expands `\E` over constant sets into one disjunct per element. */
 import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
-import { combinations, elementsOf, listed } from '../values/operators.ts'
+import { combinations, elementsOf, materialize } from '../values/operators.ts'
 import { type FunctionValue, type TlaValue, textOf } from '../values/value.ts'
-import { enter } from './calls.ts'
-import { candidatesOf, mentions, remainderOf, singles } from './candidates.ts'
-import { early, failure, none } from './code.ts'
+import { bindArguments } from './calls.ts'
+import { candidatesOf, mentions, remainderOf, flattenBounds } from './candidates.ts'
+import { tryEvaluate, failure, noLocals } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
 import type { Binding, Code, Formula, Scope } from './scope.ts'
@@ -41,24 +41,24 @@ export function alternativesOf(
   const quantified = e.kind === 'and' ? e.parts[at] : e
   if (quantified?.kind === 'exists') {
     // Move the sibling conjuncts inside the quantifier: P /\ \E x : Q becomes \E x : P /\ Q.
-    const { parts: beside, scope: outer } = unaffectedBy(quantified, e.kind === 'and' ? e.parts.toSpliced(at, 1) : [], scope)
+    const { parts: beside, scope: outer } = avoidCapture(quantified, e.kind === 'and' ? e.parts.toSpliced(at, 1) : [], scope)
     const around = (...inner: readonly Expression[]): Expression => {
       if (e.kind !== 'and') return inner.at(-1) as Expression
       return { ...e, parts: beside.toSpliced(at, 0, ...inner.flatMap((part) => (part.kind === 'and' ? part.parts : [part]))) }
     }
-    const constant = early(() => constantBounds(compiler, quantified, outer))
+    const constant = tryEvaluate(() => constantBounds(compiler, quantified, outer))
     if (constant !== null)
       return constant.flatMap(({ inner, texts }) => go(around(quantified.body), inner, [], { args: [...path.args, ...texts] }))
-    const some = early(() => eachOf(compiler, quantified, quantified.body, outer))
-    if (some !== null && some.each.length <= candidatesMax) {
-      const { within, body } = some
-      const found = some.each.flatMap(({ inner, text }) => {
+    const expanded = tryEvaluate(() => expandQuantifier(compiler, quantified, quantified.body, outer))
+    if (expanded !== null && expanded.each.length <= candidatesMax) {
+      const { within, body } = expanded
+      const found = expanded.each.flatMap(({ inner, text }) => {
         const guards = [...(path.guards ?? []), ...(e.kind === 'and' ? [] : [{ body: within, scope: inner, fresh: [] }])]
         return go(around(within, body), inner, [], { args: [...path.args, text], guards })
       })
       // Elements outside the expected range indicate a bug in the specification, but their steps must still be explored.
-      if (some.others === null) return found
-      const { beyond, inner, slot } = some.others
+      if (expanded.others === null) return found
+      const { beyond, inner, slot } = expanded.others
       const rest = leaf(
         { body: around(beyond), scope: inner, fresh: [...fresh, slot] },
         { ...path, name: found[0]?.name ?? path.name, args: [...path.args, 'others'] },
@@ -73,11 +73,11 @@ export function alternativesOf(
   if (e.kind === 'name' && e.name !== '=' && e.name !== '\\in') {
     const { binding } = compiler.resolve(e, scope)
     if (binding.kind === 'operator' && !binding.isRecursive) {
-      const inner = enter(compiler, binding, e.args, scope, e.place)
+      const inner = bindArguments(compiler, binding, e.args, scope, e.place)
       return go(binding.body, inner.scope, inner.fresh, {
         name: binding.name,
         parameters: binding.parameters.flatMap(({ name, arity }, i) => {
-          const value = arity > 0 ? null : early(() => constantOf(compiler, e.args[i] as Expression, scope))
+          const value = arity > 0 ? null : tryEvaluate(() => constantOf(compiler, e.args[i] as Expression, scope))
           return value === null ? [] : [[name, value] as const]
         }),
       })
@@ -92,7 +92,7 @@ function leaf(formula: Formula, { name, args, guards = [], parameters = [] }: Pa
 }
 
 /** Prepares conjuncts to move inside a quantifier without capturing its bound names. */
-function unaffectedBy(
+function avoidCapture(
   { bounds }: Extract<Expression, { kind: 'exists' | 'forall' }>,
   conjuncts: readonly Expression[],
   scope: Scope,
@@ -103,13 +103,13 @@ function unaffectedBy(
     if (!hidden.some((name) => mentions(body, name))) return body
     const name = `(conjunct ${inner.names.length})`
     inner.set(name, { kind: 'expression', body, scope })
-    return named(body.place, name)
+    return nameExpression(body.place, name)
   })
   return { parts, scope: inner }
 }
 
 /** A quantifier over a state-dependent set, expanded into one instance per candidate element. */
-export interface Each<E> {
+export interface ExpandedQuantifier<E> {
   readonly each: readonly { readonly inner: Scope; readonly text: string }[]
   /** The test that the candidate is in the set. */
   readonly within: Expression
@@ -127,47 +127,47 @@ export interface Each<E> {
  *
  * @param condition a predicate that every relevant element satisfies, used to drop candidates
  */
-export function eachOf<E extends Extract<Expression, { kind: 'exists' | 'forall' }>>(
+export function expandQuantifier<E extends Extract<Expression, { kind: 'exists' | 'forall' }>>(
   compiler: Compiler,
   e: E,
   condition: Expression | null,
   scope: Scope,
-): Each<E> | null {
+): ExpandedQuantifier<E> | null {
   const { place } = e
-  const bounds = singles(e.bounds)
+  const bounds = flattenBounds(e.bounds)
   for (const [i, { name, set }] of bounds.entries()) {
     const beside = bounds.toSpliced(i, 1)
-    const some = candidatesOf(compiler, { name, set }, beside, condition, scope)
-    const elements = some?.elements ?? remainderOf(compiler, { name, set }, beside, condition, scope)
+    const candidates = candidatesOf(compiler, { name, set }, beside, condition, scope)
+    const elements = candidates?.elements ?? remainderOf(compiler, { name, set }, beside, condition, scope)
     if (elements === null || typeof name !== 'string' || set === null) continue
     const body = beside.length === 0 ? e.body : { ...e, bounds: beside.map((other) => ({ names: [other.name], set: other.set })) }
     return {
       each: elements.map((value) => ({ inner: scope.with([[name, { kind: 'value', value }]]), text: textOf(value) })),
-      within: { place, kind: 'name', name: '\\in', args: [named(place, name), set], path: [] },
+      within: { place, kind: 'name', name: '\\in', args: [nameExpression(place, name), set], path: [] },
       body,
-      others: some && othersIn(compiler, { ...e, body, bounds: [{ names: [name], set }] }, some, scope),
+      others: candidates && quantifyOverOthers(compiler, { ...e, body, bounds: [{ names: [name], set }] }, candidates, scope),
     }
   }
   return null
 }
 
-function othersIn<E extends Extract<Expression, { kind: 'exists' | 'forall' }>>(
+function quantifyOverOthers<E extends Extract<Expression, { kind: 'exists' | 'forall' }>>(
   { machine }: Compiler,
   e: E,
-  some: Candidates,
+  candidates: Candidates,
   scope: Scope,
-): Each<E>['others'] {
+): ExpandedQuantifier<E>['others'] {
   const [{ names, set }] = e.bounds as [Bound]
   const slot = machine.newSlot()
-  const code: Code = { run: () => machine.others(some), level: 1, from: none }
+  const code: Code = { run: () => machine.others(candidates), level: 1, from: noLocals }
   return {
-    beyond: { ...e, bounds: [{ names, set: named(e.place, othersName) }] },
+    beyond: { ...e, bounds: [{ names, set: nameExpression(e.place, othersName) }] },
     inner: scope.with([[othersName, { kind: 'late', slot, code, body: set as Expression, scope }]]),
     slot,
   }
 }
 
-function named(place: SourcePlace, name: string): Expression {
+function nameExpression(place: SourcePlace, name: string): Expression {
   return { place, kind: 'name', name, args: [], path: [] }
 }
 
@@ -178,7 +178,7 @@ const othersName = '(others)'
 
 function constantOf(compiler: Compiler, e: Expression, scope: Scope): TlaValue | null {
   const code = compiler.code(e, scope, 'now')
-  return code.level === 0 && code.from === none ? listed(code.run()) : null
+  return code.level === 0 && code.from === noLocals ? materialize(code.run()) : null
 }
 
 /**
@@ -197,7 +197,7 @@ export function constantBounds(
   for (const { names: bound, set, place } of bounds) {
     if (set === null) throw failure(place, 'a quantifier without a set cannot be evaluated; add \\in and a set')
     const code = compiler.code(set, scope, 'now')
-    if (code.level > 0 || (code.from < none && !mayHaveLocals)) return null
+    if (code.level > 0 || (code.from < noLocals && !mayHaveLocals)) return null
     for (const name of bound) {
       names.push(name)
       sets.push(elementsOf(code.run()))

@@ -2,23 +2,23 @@
 import { isUserError, UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
-import { AssertProblem, NoValueYet, type Operand, TlaProblem } from '../values/value.ts'
+import { TlaAssertError, UnassignedVariableError, type Operand, TlaEvaluationError } from '../values/value.ts'
 import type { Code } from './scope.ts'
 
 /** The rest of a backtracking search. Returns true to stop the search. */
-export type Go = () => boolean
+export type Continuation = () => boolean
 
 /** The value of `Code.from` for code that reads no locals. */
-export const none: number = Number.POSITIVE_INFINITY
+export const noLocals: number = Number.POSITIVE_INFINITY
 
 export function constant(run: () => Operand): Code {
-  return { run, level: 0, from: none }
+  return { run, level: 0, from: noLocals }
 }
 
 /** Returns the highest level, and the lowest local slot read, among `codes`. */
-export function combined(codes: readonly Code[]): Pick<Code, 'level' | 'from'> {
+export function combineDependencies(codes: readonly Code[]): Pick<Code, 'level' | 'from'> {
   let level: Code['level'] = 0
-  let from = none
+  let from = noLocals
   for (const code of codes) {
     if (code.level > level) level = code.level
     if (code.from < from) from = code.from
@@ -27,24 +27,24 @@ export function combined(codes: readonly Code[]): Pick<Code, 'level' | 'from'> {
 }
 
 export function once(run: () => Operand): () => Operand {
-  let known: Operand | undefined
+  let cached: Operand | undefined
   return () => {
-    known ??= run()
-    return known
+    cached ??= run()
+    return cached
   }
 }
 
 /** Caches the value of state-level code until the state changes. Code that reads locals, or has another level, is returned as it is. */
 export function oncePerState(machine: { readonly stateEpoch: number }, code: Code): Code {
-  if (code.level !== 1 || code.from < none) return code
+  if (code.level !== 1 || code.from < noLocals) return code
   let stateEpoch = -1
-  let known: Operand
+  let cached: Operand
   const run = (): Operand => {
     if (stateEpoch !== machine.stateEpoch) {
-      known = code.run()
+      cached = code.run()
       stateEpoch = machine.stateEpoch
     }
-    return known
+    return cached
   }
   return { ...code, run }
 }
@@ -57,17 +57,17 @@ export function failure(place: SourcePlace | undefined, message: string): UserEr
  * Evaluates something at compile time, ahead of its guards. Returns null on an evaluation error, which then surfaces only in a state that
  * satisfies the guards.
  */
-export function early<T>(evaluate: () => T | null): T | null {
+export function tryEvaluate<T>(evaluate: () => T | null): T | null {
   try {
     return evaluate()
   } catch (error) {
-    if (isUserError(error) || error instanceof TlaProblem) return null
+    if (isUserError(error) || error instanceof TlaEvaluationError) return null
     throw error
   }
 }
 
 /** Thrown when a temporal formula is used as a value. */
-export class TemporalUse extends UserError {
+export class TemporalUseError extends UserError {
   constructor(place: SourcePlace, message: string) {
     super('bad-model', `${placeText(place)}: ${message}`)
   }
@@ -77,24 +77,24 @@ export class TemporalUse extends UserError {
 export class FailedAssert extends UserError {}
 
 /** Thrown, with a source location, when a variable is read before it is assigned. */
-export class ReadTooEarly extends UserError {}
+export class UnassignedReadError extends UserError {}
 
 /** Converts an evaluation error to a `UserError` at `place`. Other errors pass through, so the innermost location wins. */
-export function located(error: unknown, place: SourcePlace): unknown {
-  if (error instanceof AssertProblem) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
-  if (error instanceof NoValueYet) return new ReadTooEarly('bad-model', `${placeText(place)}: ${error.message}`)
+export function addLocation(error: unknown, place: SourcePlace): unknown {
+  if (error instanceof TlaAssertError) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
+  if (error instanceof UnassignedVariableError) return new UnassignedReadError('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof RangeError && error.message.includes('call stack'))
     return failure(place, 'the recursion here is too deep; see that it comes to an end')
-  return error instanceof TlaProblem ? failure(place, error.message) : error
+  return error instanceof TlaEvaluationError ? failure(place, error.message) : error
 }
 
 /** Wraps `run` to add a source location to its errors. Hot paths inline the try/catch instead, because calls dominate evaluation time. */
-export function placed<T>(place: SourcePlace, run: () => T): () => T {
+export function withLocation<T>(place: SourcePlace, run: () => T): () => T {
   return () => {
     try {
       return run()
     } catch (error) {
-      throw located(error, place)
+      throw addLocation(error, place)
     }
   }
 }

@@ -1,33 +1,33 @@
 /** The community modules Functions, FiniteSetsExt, Folds and SequencesExt. */
 import {
-  changed,
+  applyExcept,
   combinations,
   elementsOf,
   equal,
-  exact,
-  functionIn,
+  requireSafeInteger,
+  asFunction,
   functionsFrom,
   integer,
   isIn,
   isTrue,
-  joinedSequences,
-  listed,
+  concatSequences,
+  materialize,
   nonEmpty,
   permutations,
-  sequenceIn,
-  shortSequencesOver,
+  asSequence,
+  boundedSequences,
   subSequence,
   subsets,
   sumOf,
-  without,
+  setDifference,
 } from '../values/operators.ts'
-import { functionOf, type Operand, sequence, setInOrder, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
-import { applied } from './machine.ts'
+import { functionOf, type Operand, sequence, setInOrder, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { applyFunction } from './machine.ts'
 import { type Callable, type Native, plain } from './scope.ts'
 
-const restricted = (f: Operand, elements: readonly TlaValue[]): TlaValue => functionOf(elements.map((x) => [x, applied(functionIn(f), x)]))
-const isInjective = (f: Operand): boolean => new Set(functionIn(f).values).size === functionIn(f).values.length
-const isOnto = (f: Operand, set: Operand): boolean => elementsOf(set).every((element) => functionIn(f).values.includes(element))
+const restricted = (f: Operand, elements: readonly TlaValue[]): TlaValue => functionOf(elements.map((x) => [x, applyFunction(asFunction(f), x)]))
+const isInjective = (f: Operand): boolean => new Set(asFunction(f).values).size === asFunction(f).values.length
+const isOnto = (f: Operand, set: Operand): boolean => elementsOf(set).every((element) => asFunction(f).values.includes(element))
 const functionsThat = (from: Operand, to: Operand, test: (f: TlaValue) => boolean): TlaValue =>
   setInOrder(elementsOf(functionsFrom(from, to)).filter(test))
 const injections = (from: Operand, to: Operand): TlaValue => functionsThat(from, to, isInjective)
@@ -38,9 +38,9 @@ const bijections = (from: Operand, to: Operand): TlaValue => functionsThat(from,
 const inverse = (f: Operand, from: Operand, to: Operand): TlaValue =>
   functionOf(
     elementsOf(to).map((value) => {
-      const isReached = functionIn(f).values.includes(value)
-      const found = elementsOf(from).find((x) => !isReached || applied(functionIn(f), x) === value)
-      if (found === undefined) throw new TlaProblem('Inverse finds no such argument')
+      const isReached = asFunction(f).values.includes(value)
+      const found = elementsOf(from).find((x) => !isReached || applyFunction(asFunction(f), x) === value)
+      if (found === undefined) throw new TlaEvaluationError('Inverse finds no such argument')
       return [value, found]
     }),
   )
@@ -52,48 +52,48 @@ const foldLeft = (step: Callable, start: Operand, list: readonly TlaValue[]): Op
 const foldRight = (step: Callable, list: readonly TlaValue[], start: Operand): Operand =>
   list.reduceRight<Operand>((sum, value) => step(value, sum), start)
 /** Implements `SortSeq(s, before)` as an insertion sort. */
-export const sorted = (values: readonly TlaValue[], before: Callable): TlaValue =>
+export const sortSequence = (values: readonly TlaValue[], before: Callable): TlaValue =>
   sequence(
     values.reduce<TlaValue[]>((all, value) => all.toSpliced(all.findLastIndex((other) => !isTrue(before(value, other))) + 1, 0, value), []),
   )
-const indices = (s: Operand): readonly TlaValue[] => sequenceIn(s).map((_, i) => i + 1)
+const indices = (s: Operand): readonly TlaValue[] => asSequence(s).map((_, i) => i + 1)
 
-const best = (set: Operand, isBetter: (a: number, b: number) => boolean): TlaValue => {
+const extremum = (set: Operand, isBetter: (a: number, b: number) => boolean): TlaValue => {
   const [first, ...rest] = elementsOf(set)
-  if (first === undefined) throw new TlaProblem('the empty set has neither a minimum nor a maximum')
+  if (first === undefined) throw new TlaEvaluationError('the empty set has neither a minimum nor a maximum')
   return rest.reduce<number>((found, value) => (isBetter(integer(value), found) ? integer(value) : found), integer(first))
 }
 const sum = (set: Operand): number => sumOf(elementsOf(set))
-const product = (set: Operand): number => elementsOf(set).reduce<number>((all, value) => exact(all * integer(value)), 1)
+const product = (set: Operand): number => elementsOf(set).reduce<number>((all, value) => requireSafeInteger(all * integer(value)), 1)
 
-const prefixOf = (a: Operand, b: Operand): boolean =>
-  sequenceIn(a).length <= sequenceIn(b).length && sequenceIn(a).every((value, i) => equal(value, sequenceIn(b)[i] as TlaValue))
-const reversed = (s: Operand): TlaValue => sequence([...sequenceIn(s)].reverse())
-const prefixes = (s: Operand): TlaValue[] => [0, ...indices(s)].map((end) => sequence(sequenceIn(s).slice(0, end as number)))
+const isPrefix = (a: Operand, b: Operand): boolean =>
+  asSequence(a).length <= asSequence(b).length && asSequence(a).every((value, i) => equal(value, asSequence(b)[i] as TlaValue))
+const reversed = (s: Operand): TlaValue => sequence([...asSequence(s)].reverse())
+const prefixes = (s: Operand): TlaValue[] => [0, ...indices(s)].map((end) => sequence(asSequence(s).slice(0, end as number)))
 const longestCommonPrefix = (set: Operand): TlaValue => {
-  const [first, ...others] = elementsOf(set).map(sequenceIn)
-  if (first === undefined) throw new TlaProblem('LongestCommonPrefix of no sequence')
+  const [first, ...others] = elementsOf(set).map(asSequence)
+  if (first === undefined) throw new TlaEvaluationError('LongestCommonPrefix of no sequence')
   const end = first.findIndex((value, i) => others.some((other) => other[i] !== value))
   return sequence(end < 0 ? first : first.slice(0, end))
 }
 const removedAt = (s: Operand, at: number): Operand =>
-  joinedSequences(subSequence(s, 1, at - 1), subSequence(s, at + 1, sequenceIn(s).length))
+  concatSequences(subSequence(s, 1, at - 1), subSequence(s, at + 1, asSequence(s).length))
 const replacedAll = (s: Operand, old: Operand, by: Operand): TlaValue =>
-  sequence(sequenceIn(s).map((value) => (equal(value, old) ? listed(by) : value)))
+  sequence(asSequence(s).map((value) => (equal(value, old) ? materialize(by) : value)))
 
 const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   // Functions
-  Range: (f: Operand) => setOf(functionIn(f).values),
+  Range: (f: Operand) => setOf(asFunction(f).values),
   Restrict: (f: Operand, set: Operand) => restricted(f, elementsOf(set)),
   IsRestriction: (narrow: Operand, wide: Operand) => {
-    const shared = elementsOf(functionIn(narrow).domain)
+    const shared = elementsOf(asFunction(narrow).domain)
     return (
-      shared.every((x) => isIn(x, functionIn(wide).domain)) &&
-      shared.every((x) => equal(applied(functionIn(narrow), x), applied(functionIn(wide), x)))
+      shared.every((x) => isIn(x, asFunction(wide).domain)) &&
+      shared.every((x) => equal(applyFunction(asFunction(narrow), x), applyFunction(asFunction(wide), x)))
     )
   },
   Inverse: inverse,
-  AntiFunction: (f: Operand) => inverse(f, functionIn(f).domain, setOf(functionIn(f).values)),
+  AntiFunction: (f: Operand) => inverse(f, asFunction(f).domain, setOf(asFunction(f).values)),
   IsInjective: isInjective,
   Injection: injections,
   Surjection: surjections,
@@ -103,72 +103,72 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   ExistsSurjection: (from: Operand, to: Operand) =>
     elementsOf(to).length === 0 ? elementsOf(from).length === 0 : elementsOf(from).length >= elementsOf(to).length,
   ExistsBijection: (from: Operand, to: Operand) => elementsOf(from).length === elementsOf(to).length,
-  SumFunction: (f: Operand) => sumOf(functionIn(f).values),
-  SumFunctionOnSet: (f: Operand, set: Operand) => sumOf(elementsOf(set).map((x) => applied(functionIn(f), x))),
+  SumFunction: (f: Operand) => sumOf(asFunction(f).values),
+  SumFunctionOnSet: (f: Operand, set: Operand) => sumOf(elementsOf(set).map((x) => applyFunction(asFunction(f), x))),
   // FiniteSetsExt
-  Max: (set: Operand) => best(set, (a, b) => a > b),
-  Min: (set: Operand) => best(set, (a, b) => a < b),
+  Max: (set: Operand) => extremum(set, (a, b) => a > b),
+  Min: (set: Operand) => extremum(set, (a, b) => a < b),
   Sum: sum,
   SumSet: sum,
   Product: product,
   ProductSet: product,
   FlattenSet: (sets: Operand) => setOf(elementsOf(sets).flatMap(elementsOf)),
-  kSubset: (k: Operand, set: Operand) => setOf(selections(integer(k), elementsOf(set)).map(setInOrder)),
-  SymDiff: (a: Operand, b: Operand) => setOf([...elementsOf(without(a, b)), ...elementsOf(without(b, a))]),
+  kSubset: (k: Operand, set: Operand) => setOf(kCombinations(integer(k), elementsOf(set)).map(setInOrder)),
+  SymDiff: (a: Operand, b: Operand) => setOf([...elementsOf(setDifference(a, b)), ...elementsOf(setDifference(b, a))]),
   Choices: (sets: Operand) => setOf(combinations(elementsOf(sets).map(elementsOf)).map(setOf)),
   // SequencesExt
-  ToSet: (s: Operand) => setOf(sequenceIn(s)),
+  ToSet: (s: Operand) => setOf(asSequence(s)),
   SetToSeq: (set: Operand) => sequence(elementsOf(set)),
   SetToSeqs: (set: Operand) => setOf(permutations(elementsOf(set)).map(sequence)),
   SetToAllKPermutations: (set: Operand) => setOf(elementsOf(subsets(set)).flatMap((some) => permutations(elementsOf(some)).map(sequence))),
   TupleOf: (set: Operand, length: Operand) => functionsFrom(setOf(Array.from({ length: integer(length) }, (_, i) => i + 1)), set),
-  SeqOf: (set: Operand, length: Operand) => shortSequencesOver(set, integer(length)),
-  BoundedSeq: (set: Operand, length: Operand) => shortSequencesOver(set, integer(length)),
-  Contains: (s: Operand, value: Operand) => sequenceIn(s).some((one) => equal(one, value)),
+  SeqOf: (set: Operand, length: Operand) => boundedSequences(set, integer(length)),
+  BoundedSeq: (set: Operand, length: Operand) => boundedSequences(set, integer(length)),
+  Contains: (s: Operand, value: Operand) => asSequence(s).some((one) => equal(one, value)),
   Reverse: reversed,
-  Remove: (s: Operand, value: Operand) => sequence(sequenceIn(s).filter((one) => !equal(one, value))),
+  Remove: (s: Operand, value: Operand) => sequence(asSequence(s).filter((one) => !equal(one, value))),
   ReplaceAll: replacedAll,
   InsertAt: (s: Operand, at: Operand, value: Operand) =>
     sequence([
-      ...sequenceIn(subSequence(s, 1, integer(at) - 1)),
-      listed(value),
-      ...sequenceIn(subSequence(s, integer(at), sequenceIn(s).length)),
+      ...asSequence(subSequence(s, 1, integer(at) - 1)),
+      materialize(value),
+      ...asSequence(subSequence(s, integer(at), asSequence(s).length)),
     ]),
-  ReplaceAt: (s: Operand, at: Operand, value: Operand) => changed(s, [listed(at)], () => listed(value)),
+  ReplaceAt: (s: Operand, at: Operand, value: Operand) => applyExcept(s, [materialize(at)], () => materialize(value)),
   RemoveAt: (s: Operand, at: Operand) => removedAt(s, integer(at)),
-  RemoveFirst: (s: Operand, value: Operand) => removedAt(s, sequenceIn(s).findIndex((one) => equal(one, value)) + 1),
-  Cons: (value: Operand, s: Operand) => sequence([listed(value), ...sequenceIn(s)]),
-  Snoc: (value: Operand, s: Operand) => sequence([...sequenceIn(s), listed(value)]),
-  Front: (s: Operand) => sequence(sequenceIn(s).slice(0, -1)),
+  RemoveFirst: (s: Operand, value: Operand) => removedAt(s, asSequence(s).findIndex((one) => equal(one, value)) + 1),
+  Cons: (value: Operand, s: Operand) => sequence([materialize(value), ...asSequence(s)]),
+  Snoc: (value: Operand, s: Operand) => sequence([...asSequence(s), materialize(value)]),
+  Front: (s: Operand) => sequence(asSequence(s).slice(0, -1)),
   Last: (s: Operand) => nonEmpty(s, 'Last').at(-1) as TlaValue,
-  IsPrefix: prefixOf,
-  IsStrictPrefix: (a: Operand, b: Operand) => prefixOf(a, b) && a !== b,
-  IsSuffix: (a: Operand, b: Operand) => prefixOf(reversed(a), reversed(b)),
-  IsStrictSuffix: (a: Operand, b: Operand) => prefixOf(reversed(a), reversed(b)) && a !== b,
+  IsPrefix: isPrefix,
+  IsStrictPrefix: (a: Operand, b: Operand) => isPrefix(a, b) && a !== b,
+  IsSuffix: (a: Operand, b: Operand) => isPrefix(reversed(a), reversed(b)),
+  IsStrictSuffix: (a: Operand, b: Operand) => isPrefix(reversed(a), reversed(b)) && a !== b,
   Prefixes: (s: Operand) => setOf(prefixes(s)),
   CommonPrefixes: (set: Operand) => setOf(elementsOf(set).length === 0 ? [] : prefixes(longestCommonPrefix(set))),
   LongestCommonPrefix: longestCommonPrefix,
-  Suffixes: (s: Operand) => setOf([0, ...indices(s)].map((start) => sequence(sequenceIn(s).slice(start as number)))),
+  Suffixes: (s: Operand) => setOf([0, ...indices(s)].map((start) => sequence(asSequence(s).slice(start as number)))),
   SubSeqs: (s: Operand) => setOf(prefixes(s).flatMap((prefix) => prefixes(reversed(prefix)).map(reversed))),
   AllSubSeqs: (s: Operand) =>
-    setOf(elementsOf(subsets(setOf(indices(s)))).map((some) => sequence(elementsOf(some).map((i) => applied(functionIn(s), i))))),
+    setOf(elementsOf(subsets(setOf(indices(s)))).map((some) => sequence(elementsOf(some).map((i) => applyFunction(asFunction(s), i))))),
   FlattenSeq: (all: Operand) => {
-    const [first, ...rest] = sequenceIn(all)
-    return first === undefined ? sequence([]) : rest.reduce<Operand>(joinedSequences, first)
+    const [first, ...rest] = asSequence(all)
+    return first === undefined ? sequence([]) : rest.reduce<Operand>(concatSequences, first)
   },
   Zip: (a: Operand, b: Operand) => {
-    const [left, right] = [sequenceIn(a), sequenceIn(b)]
+    const [left, right] = [asSequence(a), asSequence(b)]
     return sequence(left.slice(0, right.length).map((value, i) => sequence([value, right[i] as TlaValue])))
   },
 }
 
-const withOperators: Readonly<Record<string, Native>> = {
+const higherOrderOperators: Readonly<Record<string, Native>> = {
   // Functions
   RestrictDomain: plain(
     (f: Operand, test: Callable) =>
       restricted(
         f,
-        functionIn(f).domain.elements.filter((x) => isTrue(test(x))),
+        asFunction(f).domain.elements.filter((x) => isTrue(test(x))),
       ),
     [0, 1],
   ),
@@ -176,22 +176,22 @@ const withOperators: Readonly<Record<string, Native>> = {
     (f: Operand, test: Callable) =>
       restricted(
         f,
-        functionIn(f).domain.elements.filter((_, i) => isTrue(test(functionIn(f).values[i] as TlaValue))),
+        asFunction(f).domain.elements.filter((_, i) => isTrue(test(asFunction(f).values[i] as TlaValue))),
       ),
     [0, 1],
   ),
   Pointwise: plain(
     (f: Operand, g: Operand, join: Callable) =>
-      functionOf(functionIn(f).domain.elements.map((x) => [x, listed(join(applied(functionIn(f), x), applied(functionIn(g), x)))])),
+      functionOf(asFunction(f).domain.elements.map((x) => [x, materialize(join(applyFunction(asFunction(f), x), applyFunction(asFunction(g), x)))])),
     [0, 0, 2],
   ),
-  FoldFunction: plain((step: Callable, start: Operand, f: Operand) => foldList(step, start, functionIn(f).values), [2, 0, 0]),
+  FoldFunction: plain((step: Callable, start: Operand, f: Operand) => foldList(step, start, asFunction(f).values), [2, 0, 0]),
   FoldFunctionOnSet: plain(
     (step: Callable, start: Operand, f: Operand, set: Operand) =>
       foldList(
         step,
         start,
-        elementsOf(set).map((x) => applied(functionIn(f), x)),
+        elementsOf(set).map((x) => applyFunction(asFunction(f), x)),
       ),
     [2, 0, 0, 0],
   ),
@@ -201,10 +201,10 @@ const withOperators: Readonly<Record<string, Native>> = {
   MapThenFoldSet: plain(
     (step: Callable, start: Operand, map: Callable, choose: Callable, set: Operand) => {
       const chosen: TlaValue[] = []
-      for (let rest = set; elementsOf(rest).length > 0; rest = without(rest, setOf(chosen.slice(-1)))) {
-        const next = listed(choose(rest))
+      for (let rest = set; elementsOf(rest).length > 0; rest = setDifference(rest, setOf(chosen.slice(-1)))) {
+        const next = materialize(choose(rest))
         if (!isIn(next, rest))
-          throw new TlaProblem(`MapThenFoldSet: ${textOf(next)} was chosen from ${textOf(rest)}, which does not have it`)
+          throw new TlaEvaluationError(`MapThenFoldSet: ${textOf(next)} was chosen from ${textOf(rest)}, which does not have it`)
         chosen.push(next)
       }
       // The first element chosen is folded in last.
@@ -217,34 +217,34 @@ const withOperators: Readonly<Record<string, Native>> = {
   ChooseUnique: plain(
     (set: Operand, test: Callable) => {
       const found = elementsOf(set).filter((value) => isTrue(test(value)))
-      if (found.length !== 1) throw new TlaProblem(`ChooseUnique finds ${found.length} such elements`)
+      if (found.length !== 1) throw new TlaEvaluationError(`ChooseUnique finds ${found.length} such elements`)
       return found[0] as TlaValue
     },
     [0, 1],
   ),
   // SequencesExt
-  SetToSortSeq: plain((set: Operand, before: Callable) => sorted(elementsOf(set), before), [0, 2]),
-  SelectInSeq: plain((s: Operand, test: Callable) => sequenceIn(s).findIndex((value) => isTrue(test(value))) + 1, [0, 1]),
-  SelectLastInSeq: plain((s: Operand, test: Callable) => sequenceIn(s).findLastIndex((value) => isTrue(test(value))) + 1, [0, 1]),
+  SetToSortSeq: plain((set: Operand, before: Callable) => sortSequence(elementsOf(set), before), [0, 2]),
+  SelectInSeq: plain((s: Operand, test: Callable) => asSequence(s).findIndex((value) => isTrue(test(value))) + 1, [0, 1]),
+  SelectLastInSeq: plain((s: Operand, test: Callable) => asSequence(s).findLastIndex((value) => isTrue(test(value))) + 1, [0, 1]),
   RemoveFirstMatch: plain(
-    (s: Operand, test: Callable) => removedAt(s, sequenceIn(s).findIndex((value) => isTrue(test(value))) + 1),
+    (s: Operand, test: Callable) => removedAt(s, asSequence(s).findIndex((value) => isTrue(test(value))) + 1),
     [0, 1],
   ),
-  FoldSeq: plain((step: Callable, start: Operand, s: Operand) => foldList(step, start, sequenceIn(s)), [2, 0, 0]),
-  FoldLeft: plain((step: Callable, start: Operand, s: Operand) => foldLeft(step, start, sequenceIn(s)), [2, 0, 0]),
-  FoldRight: plain((step: Callable, s: Operand, start: Operand) => foldRight(step, sequenceIn(s), start), [2, 0, 0]),
+  FoldSeq: plain((step: Callable, start: Operand, s: Operand) => foldList(step, start, asSequence(s)), [2, 0, 0]),
+  FoldLeft: plain((step: Callable, start: Operand, s: Operand) => foldLeft(step, start, asSequence(s)), [2, 0, 0]),
+  FoldRight: plain((step: Callable, s: Operand, start: Operand) => foldRight(step, asSequence(s), start), [2, 0, 0]),
   FoldLeftDomain: plain((step: Callable, start: Operand, s: Operand) => foldLeft(step, start, indices(s)), [2, 0, 0]),
   FoldRightDomain: plain((step: Callable, s: Operand, start: Operand) => foldRight(step, indices(s), start), [2, 0, 0]),
 }
 
 export const community: Readonly<Record<string, Native>> = {
   ...Object.fromEntries(Object.entries(operators).map(([name, run]) => [name, plain(run)])),
-  ...withOperators,
+  ...higherOrderOperators,
 }
 
 /** Returns all subsets of `count` elements, each in the original order. */
-function selections(count: number, elements: readonly TlaValue[]): (readonly TlaValue[])[] {
+function kCombinations(count: number, elements: readonly TlaValue[]): (readonly TlaValue[])[] {
   if (count <= 0) return count === 0 ? [[]] : []
   const firsts = elements.slice(0, Math.max(0, elements.length - count + 1))
-  return firsts.flatMap((first, i) => selections(count - 1, elements.slice(i + 1)).map((rest) => [first, ...rest]))
+  return firsts.flatMap((first, i) => kCombinations(count - 1, elements.slice(i + 1)).map((rest) => [first, ...rest]))
 }

@@ -7,9 +7,9 @@ import type { Mode, Scope } from './scope.ts'
 const textMax = 200
 
 /** Returns a suffix such as `, where x = 1` for the variables, arguments and bound names in `expressions`. Empty if there are none. */
-export function valuesIn(compiler: CompileContext, expressions: readonly Expression[], scope: Scope, mode: Mode): string {
+export function describeBindings(compiler: CompileContext, expressions: readonly Expression[], scope: Scope, mode: Mode): string {
   const texts = new Map<string, string>()
-  const look = (node: unknown): void => {
+  const visit = (node: unknown): void => {
     if (typeof node !== 'object' || node === null) return
     const e = node as Expression
     if (e.kind === 'name' && e.path.length === 0 && ['variable', 'local', 'late', 'value'].includes(scope.get(e.name)?.kind ?? '')) {
@@ -19,8 +19,8 @@ export function valuesIn(compiler: CompileContext, expressions: readonly Express
       } catch {
         // Omit a name that cannot be evaluated here.
       }
-    } else for (const part of Object.values(node)) look(part)
+    } else for (const part of Object.values(node)) visit(part)
   }
-  look(expressions)
+  visit(expressions)
   return texts.size === 0 ? '' : `, where ${[...texts.values()].join(', ')}`
 }

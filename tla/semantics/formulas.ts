@@ -1,8 +1,8 @@
 /** Decomposes temporal formulas into the forms that the checker supports: invariants, action properties and liveness properties. */
 import type { Expression } from '../syntax/tree.ts'
 import { constantBounds } from './alternatives.ts'
-import { enter, opened, standsForItself } from './calls.ts'
-import { early, failure } from './code.ts'
+import { bindArguments, expandDefinition, temporalInfixOperators } from './calls.ts'
+import { tryEvaluate, failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
@@ -52,7 +52,7 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
     case 'forall': {
       const bound = constantBounds(compiler, e, scope, true)
       if (bound !== null)
-        return bound.flatMap(({ inner, texts }) => saidOf(texts, claimsOf(compiler, { body: e.body, scope: inner, fresh })))
+        return bound.flatMap(({ inner, texts }) => withQuantifierValues(texts, claimsOf(compiler, { body: e.body, scope: inner, fresh })))
       break
     }
     case 'let': {
@@ -71,30 +71,30 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
     case 'always':
       return alwaysClaims(compiler, at(e.body))
     case 'eventually': {
-      const inner = opened(compiler, at(e.body))
-      if (inner.body.kind !== 'always') return [{ kind: 'eventually', ...plain(compiler, at(e.body)) }]
-      const steps = opened(compiler, { ...inner, body: inner.body.body })
-      return [steps.body.kind === 'box' ? { kind: 'last', ...steps } : { kind: 'stabilizes', ...plain(compiler, steps) }]
+      const inner = expandDefinition(compiler, at(e.body))
+      if (inner.body.kind !== 'always') return [{ kind: 'eventually', ...requireStatePredicate(compiler, at(e.body)) }]
+      const steps = expandDefinition(compiler, { ...inner, body: inner.body.body })
+      return [steps.body.kind === 'box' ? { kind: 'last', ...steps } : { kind: 'stabilizes', ...requireStatePredicate(compiler, steps) }]
     }
     case 'if': {
       const otherwise: Expression = { place: e.place, kind: 'name', name: '~', args: [e.test], path: [] }
-      return [...beginning(at(e.test), claimsOf(compiler, at(e.then))), ...beginning(at(otherwise), claimsOf(compiler, at(e.else)))]
+      return [...withInitialCondition(at(e.test), claimsOf(compiler, at(e.then))), ...withInitialCondition(at(otherwise), claimsOf(compiler, at(e.else)))]
     }
     case 'name': {
       const [from, to] = e.args
       if (e.name === '~' && from !== undefined) {
-        const { body, ...inside } = opened(compiler, at(from))
-        if (body.kind === 'always' || body.kind === 'eventually') return claimsOf(compiler, { ...inside, body: negated(body) })
+        const { body, ...inside } = expandDefinition(compiler, at(from))
+        if (body.kind === 'always' || body.kind === 'eventually') return claimsOf(compiler, { ...inside, body: negate(body) })
       }
       if (e.name === '=>' && from !== undefined && to !== undefined && !isTemporal(compiler, from, scope))
-        return beginning(at(from), claimsOf(compiler, at(to)))
+        return withInitialCondition(at(from), claimsOf(compiler, at(to)))
       if (e.name === '=>' && from !== undefined && to !== undefined) {
-        const escape = escaping(compiler, at(from), at(to))
+        const escape = rewriteImplication(compiler, at(from), at(to))
         if (escape !== null) return [{ kind: 'eventually', ...escape }]
       }
       if (e.name === '~>' && from !== undefined && to !== undefined)
-        return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, at(to)) }]
-      const inner = opened(compiler, formula)
+        return [{ kind: 'leadsTo', from: requireStatePredicate(compiler, at(from)), to: requireStatePredicate(compiler, at(to)) }]
+      const inner = expandDefinition(compiler, formula)
       if (inner.body !== e) return claimsOf(compiler, inner)
       break
     }
@@ -108,54 +108,54 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
 }
 
 /** Negates a formula, pushing the negation inwards: `~[]<>P` becomes `<>[]~P`. */
-function negated(e: Expression): Expression {
-  if (e.kind === 'always') return { ...e, kind: 'eventually', body: negated(e.body) }
-  if (e.kind === 'eventually') return { ...e, kind: 'always', body: negated(e.body) }
+function negate(e: Expression): Expression {
+  if (e.kind === 'always') return { ...e, kind: 'eventually', body: negate(e.body) }
+  if (e.kind === 'eventually') return { ...e, kind: 'always', body: negate(e.body) }
   return { place: e.place, kind: 'name', name: '~', args: [e], path: [] }
 }
 
 /** Rewrites `[]P => <>Q` as `<>(~P \/ Q)` and returns the inner predicate. Both sides must share a scope. Returns null for other forms. */
-function escaping(compiler: Compiler, from: Formula, to: Formula): Formula | null {
+function rewriteImplication(compiler: Compiler, from: Formula, to: Formula): Formula | null {
   if (from.body.kind !== 'always' || to.body.kind !== 'eventually') return null
   const [{ body: stays, place }, { body: goal }] = [from.body, to.body]
   const either: Expression = { place, kind: 'or', parts: [{ place, kind: 'name', name: '~', args: [stays], path: [] }, goal] }
-  return plain(compiler, { ...from, body: either })
+  return requireStatePredicate(compiler, { ...from, body: either })
 }
 
-function saidOf(texts: readonly string[], claims: readonly TemporalClaim[]): TemporalClaim[] {
+function withQuantifierValues(texts: readonly string[], claims: readonly TemporalClaim[]): TemporalClaim[] {
   return claims.map((claim) => ({ ...claim, of: [...texts, ...(claim.of ?? [])] }))
 }
 
-function beginning(condition: Formula, claims: readonly TemporalClaim[]): TemporalClaim[] {
+function withInitialCondition(condition: Formula, claims: readonly TemporalClaim[]): TemporalClaim[] {
   return claims.map((then) => ({ kind: 'from', condition, then }))
 }
 
 function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
-  const open = opened(compiler, formula)
+  const open = expandDefinition(compiler, formula)
   const { body, scope, fresh } = open
   const at = (inner: Expression): Formula => ({ body: inner, scope, fresh })
   if (body.kind === 'box') return [{ kind: 'steps', ...open }]
   if (body.kind === 'eventually') {
-    const inner = opened(compiler, at(body.body))
+    const inner = expandDefinition(compiler, at(body.body))
     return inner.body.kind === 'angle'
       ? [{ kind: 'takes', ...inner }]
-      : [{ kind: 'alwaysEventually', steps: null, ...plain(compiler, at(body.body)) }]
+      : [{ kind: 'alwaysEventually', steps: null, ...requireStatePredicate(compiler, at(body.body)) }]
   }
   if (!isTemporal(compiler, body, scope)) return [{ kind: 'always', ...open }]
   if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part)))
   if (body.kind === 'forall') {
     const bound = constantBounds(compiler, body, scope, true)
     if (bound !== null)
-      return bound.flatMap(({ inner, texts }) => saidOf(texts, alwaysClaims(compiler, { body: body.body, scope: inner, fresh })))
+      return bound.flatMap(({ inner, texts }) => withQuantifierValues(texts, alwaysClaims(compiler, { body: body.body, scope: inner, fresh })))
   }
   const [from, to] = body.kind === 'name' ? body.args : []
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
-    const then = opened(compiler, at(to))
+    const then = expandDefinition(compiler, at(to))
     // [](P => []P) is equivalent to the action property P => P'.
     if (then.body.kind === 'always' && !isTemporal(compiler, from, scope) && isSame(compiler, at(from), { ...then, body: then.body.body }))
       return [{ kind: 'steps', ...at({ ...body, args: [from, { place: body.place, kind: 'prime', body: from }] }) }]
     if (then.body.kind === 'eventually')
-      return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, { ...then, body: then.body.body }) }]
+      return [{ kind: 'leadsTo', from: requireStatePredicate(compiler, at(from)), to: requireStatePredicate(compiler, { ...then, body: then.body.body }) }]
   }
   // [](P ~> Q) is equivalent to P ~> Q, and [][]P to []P.
   if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open)
@@ -178,7 +178,7 @@ function shapeOf(e: Expression): string {
   return JSON.stringify(e, (key, value) => (key === 'place' || key === 'end' ? undefined : value))
 }
 
-function plain(compiler: Compiler, formula: Formula): Formula {
+function requireStatePredicate(compiler: Compiler, formula: Formula): Formula {
   if (!isTemporal(compiler, formula.body, formula.scope)) return formula
   throw failure(formula.body.place, 'temporal formulas inside one another are not supported here; P and Q must be predicates of a state')
 }
@@ -191,17 +191,17 @@ export function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boo
   if (e.kind === 'and' || e.kind === 'or') return e.parts.some((part) => is(part))
   if (e.kind === 'if') return is(e.then) || is(e.else)
   if (e.kind === 'forall' || e.kind === 'exists') {
-    const { bounds } = early(() => ({ bounds: constantBounds(compiler, e, scope, true) })) ?? { bounds: [] }
+    const { bounds } = tryEvaluate(() => ({ bounds: constantBounds(compiler, e, scope, true) })) ?? { bounds: [] }
     // If the set is empty or fails to evaluate, bind the names to a placeholder.
     const names = e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, { kind: 'value', value: false }] as const)
     return bounds !== null && is(e.body, bounds[0]?.inner ?? scope.with(names))
   }
   if (e.kind === 'let') return is(e.body, compiler.define(e.definitions, scope).scope)
   if (e.kind !== 'name') return false
-  if (standsForItself.has(e.name)) return true
+  if (temporalInfixOperators.has(e.name)) return true
   if (e.path.length === 0 && ['=>', '<=>', '~'].includes(e.name)) return e.args.some((arg) => is(arg))
   const { binding } = compiler.resolve(e, scope)
   if (binding.kind === 'expression') return is(binding.body, binding.scope)
   if (binding.kind !== 'operator' || binding.isRecursive) return false
-  return is(binding.body, enter(compiler, binding, e.args, scope, e.place).scope)
+  return is(binding.body, bindArguments(compiler, binding, e.args, scope, e.place).scope)
 }

@@ -1,9 +1,9 @@
 /** The community modules Graphs, UndirectedGraphs and SVG. Their names clash with others, so they are not in the global scope. */
-import { changed, elementsOf, functionIn, isIn, listed, sequencesOver } from '../values/operators.ts'
+import { applyExcept, elementsOf, asFunction, isIn, materialize, sequencesOver } from '../values/operators.ts'
 import { FunctionValue, functionOf, LazySet, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
-import { applied } from './machine.ts'
+import { applyFunction } from './machine.ts'
 import { type Binding, plain } from './scope.ts'
-import { refusing } from './standard.ts'
+import { createStubs } from './standard.ts'
 
 /** A graph record, indexed for traversal. */
 interface Graph {
@@ -20,13 +20,13 @@ const endsOf = (edge: TlaValue): readonly TlaValue[] => {
   return [a as TlaValue, b ?? (a as TlaValue)]
 }
 
-const known = new WeakMap<object, Graph>()
+const graphCache = new WeakMap<object, Graph>()
 
 function graphOf(value: Operand, isDirected: boolean): Graph {
-  const record = functionIn(value)
-  const found = known.get(record)
+  const record = asFunction(value)
+  const found = graphCache.get(record)
   if (found !== undefined) return found
-  const [edges, nodes] = ['edge', 'node'].map((field) => elementsOf(applied(record, field))) as [TlaValue[], TlaValue[]]
+  const [edges, nodes] = ['edge', 'node'].map((field) => elementsOf(applyFunction(record, field))) as [TlaValue[], TlaValue[]]
   const next = new Map(nodes.map((node) => [node, new Set<TlaValue>()]))
   for (const [from, to] of edges.map(endsOf) as [TlaValue, TlaValue][]) {
     if (!next.has(from) || !next.has(to)) continue
@@ -34,7 +34,7 @@ function graphOf(value: Operand, isDirected: boolean): Graph {
     if (!isDirected) next.get(to)?.add(from)
   }
   const made = { nodes, edges, next }
-  known.set(record, made)
+  graphCache.set(record, made)
   return made
 }
 
@@ -58,18 +58,18 @@ function paths(graph: Graph): LazySet {
   const all = sequencesOver(setOf(graph.nodes))
   const has = (value: TlaValue): boolean =>
     isIn(value, all) &&
-    functionIn(value).values.length > 0 &&
-    functionIn(value).values.every((node, i, nodes) => i === 0 || graph.next.get(nodes[i - 1] as TlaValue)?.has(node) === true)
+    asFunction(value).values.length > 0 &&
+    asFunction(value).values.every((node, i, nodes) => i === 0 || graph.next.get(nodes[i - 1] as TlaValue)?.has(node) === true)
   return new LazySet('Path(G)', has, null, () => Number.NaN)
 }
 
-function joined(isDirected: boolean): Record<string, Binding> {
+function pathOperators(isDirected: boolean): Record<string, Binding> {
   const of = (value: Operand): Graph => graphOf(value, isDirected)
   const isJoined = (from: TlaValue, to: TlaValue, graph: Graph): boolean => reachedFrom(from, graph).has(to)
   return {
     Path: plain((g: Operand) => paths(of(g))),
     SimplePath: plain((g: Operand) => setOf(simplePaths(of(g)))),
-    AreConnectedIn: plain((m: Operand, n: Operand, g: Operand) => isJoined(listed(m), listed(n), of(g))),
+    AreConnectedIn: plain((m: Operand, n: Operand, g: Operand) => isJoined(materialize(m), materialize(n), of(g))),
   }
 }
 
@@ -80,17 +80,17 @@ const isGraph = (g: Operand, isEdge: (edge: TlaValue, nodes: readonly TlaValue[]
 }
 const isPair = (edge: TlaValue, nodes: readonly TlaValue[]): boolean =>
   edge instanceof FunctionValue && edge.isSequence && edge.values.length === 2 && edge.values.every((node) => nodes.includes(node))
-const isBetween = (edge: TlaValue, nodes: readonly TlaValue[]): boolean =>
+const isUndirectedEdge = (edge: TlaValue, nodes: readonly TlaValue[]): boolean =>
   [1, 2].includes(elementsOf(edge).length) && elementsOf(edge).every((node) => nodes.includes(node))
-const turned = (edge: TlaValue): TlaValue => sequence([...endsOf(edge)].reverse())
+const reverseEdge = (edge: TlaValue): TlaValue => sequence([...endsOf(edge)].reverse())
 
 const directed: Readonly<Record<string, Binding>> = {
-  ...joined(true),
+  ...pathOperators(true),
   IsDirectedGraph: plain((g: Operand) => isGraph(g, isPair)),
   IsUndirectedGraph: plain(
-    (g: Operand) => isGraph(g, isPair) && graphOf(g, true).edges.every((edge) => graphOf(g, true).edges.includes(turned(edge))),
+    (g: Operand) => isGraph(g, isPair) && graphOf(g, true).edges.every((edge) => graphOf(g, true).edges.includes(reverseEdge(edge))),
   ),
-  Transpose: plain((g: Operand) => changed(g, ['edge'], (edges) => setOf(elementsOf(edges).map(turned)))),
+  Transpose: plain((g: Operand) => applyExcept(g, ['edge'], (edges) => setOf(elementsOf(edges).map(reverseEdge)))),
   ConnectionsIn: plain((g: Operand) => {
     const graph = graphOf(g, true)
     return functionOf(
@@ -108,7 +108,7 @@ const directed: Readonly<Record<string, Binding>> = {
     if (!isGraph(g, isPair)) return false
     const graph = graphOf(g, true)
     const starts = graph.edges.map((edge) => endsOf(edge)[0] as TlaValue)
-    const root = listed(r)
+    const root = materialize(r)
     return (
       !starts.includes(root) && new Set(starts).size === starts.length && graph.nodes.every((node) => reachedFrom(node, graph).has(root))
     )
@@ -121,27 +121,27 @@ function components(g: Operand): TlaValue[] {
 }
 
 const undirected: Readonly<Record<string, Binding>> = {
-  ...joined(false),
-  IsUndirectedGraph: plain((g: Operand) => isGraph(g, isBetween)),
-  IsLoopFreeUndirectedGraph: plain((g: Operand) => isGraph(g, (edge, nodes) => isBetween(edge, nodes) && elementsOf(edge).length === 2)),
+  ...pathOperators(false),
+  IsUndirectedGraph: plain((g: Operand) => isGraph(g, isUndirectedEdge)),
+  IsLoopFreeUndirectedGraph: plain((g: Operand) => isGraph(g, (edge, nodes) => isUndirectedEdge(edge, nodes) && elementsOf(edge).length === 2)),
   ConnectedComponents: plain((g: Operand) => setOf(components(g))),
   IsStronglyConnected: plain((g: Operand) => components(g).length === 1),
 }
 
-const drawn = 'show --html draws traces'
+const svgAdvice = 'show --html draws traces'
 /** Stubs, so that specifications that use SVG in an ALIAS can load. */
-const drawing = refusing({
-  Line: [5, drawn],
-  Circle: [4, drawn],
-  Rect: [5, drawn],
-  Text: [4, drawn],
-  Group: [2, drawn],
-  SVGElemToString: [1, drawn],
+const svgStubs = createStubs({
+  Line: [5, svgAdvice],
+  Circle: [4, svgAdvice],
+  Rect: [5, svgAdvice],
+  Text: [4, svgAdvice],
+  Group: [2, svgAdvice],
+  SVGElemToString: [1, svgAdvice],
 })
 
 /** Built-in modules whose operators are in scope only where the module is extended. */
 export const libraries: ReadonlyMap<string, Readonly<Record<string, Binding>>> = new Map([
   ['Graphs', directed],
   ['UndirectedGraphs', undirected],
-  ['SVG', drawing],
+  ['SVG', svgStubs],
 ])

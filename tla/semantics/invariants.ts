@@ -1,12 +1,12 @@
 /** Splits an invariant into conjuncts with small read sets, so that each cached result serves many states. */
 import { isUserError } from '../../core/errors.ts'
 import type { Expression } from '../syntax/tree.ts'
-import { isIn, listed } from '../values/operators.ts'
+import { isIn, materialize } from '../values/operators.ts'
 import { type TlaValue, textOf } from '../values/value.ts'
-import { constantBounds, eachOf } from './alternatives.ts'
+import { constantBounds, expandQuantifier } from './alternatives.ts'
 import { conditionOf } from './binders.ts'
-import { openedInvariant } from './calls.ts'
-import { early, none, placed } from './code.ts'
+import { expandInvariant } from './calls.ts'
+import { tryEvaluate, noLocals, withLocation } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { VariablePart } from './parts.ts'
 import type { Code, Formula } from './scope.ts'
@@ -19,7 +19,7 @@ const partsMax = 1000
  *
  * @param partsOf returns a variable's slot layout
  */
-export function partsOfInvariant(
+export function splitInvariant(
   compiler: Compiler,
   name: string,
   formula: Formula,
@@ -27,8 +27,8 @@ export function partsOfInvariant(
 ): ReadonlyMap<string, () => boolean> {
   const parts = new Map<string, () => boolean>()
   const put = (label: string, test: () => boolean): void => {
-    const known = [...parts.keys()].filter((part) => part === label || part.startsWith(`${label} #`)).length
-    parts.set(known === 0 ? label : `${label} #${known + 1}`, parts.size === 0 ? test : guarded(test))
+    const duplicates = [...parts.keys()].filter((part) => part === label || part.startsWith(`${label} #`)).length
+    parts.set(duplicates === 0 ? label : `${label} #${duplicates + 1}`, parts.size === 0 ? test : guarded(test))
   }
   let undivided: (() => boolean) | undefined
   /** A conjunct may fail to evaluate when an earlier one is false. That is a violation, not an error. */
@@ -42,7 +42,7 @@ export function partsOfInvariant(
     }
   }
   const add = (label: string, given: Formula): void => {
-    const open = openedInvariant(compiler, given)
+    const open = expandInvariant(compiler, given)
     const { body, scope, fresh } = open
     if (body.kind === 'and') for (const part of body.parts) add(label, { body: part, scope, fresh })
     else if (body.kind === 'forall') addEach(label, { body, scope, fresh })
@@ -52,7 +52,7 @@ export function partsOfInvariant(
     label: string,
     { body, scope, fresh }: Formula & { readonly body: Extract<Expression, { kind: 'exists' | 'forall' }> },
   ): void => {
-    const bound = early(() => constantBounds(compiler, body, scope))
+    const bound = tryEvaluate(() => constantBounds(compiler, body, scope))
     if (bound !== null && bound.length + parts.size <= partsMax) {
       for (const { inner, texts } of bound) add(`${label}[${texts.join(', ')}]`, { body: body.body, scope: inner, fresh })
       return
@@ -61,15 +61,15 @@ export function partsOfInvariant(
       for (const part of body.body.parts) addEach(label, { body: { ...body, body: part }, scope, fresh })
       return
     }
-    const some = early(() => eachOf(compiler, body, conditionOf(body), scope))
-    if (some === null || some.each.length + parts.size > partsMax) {
+    const expanded = tryEvaluate(() => expandQuantifier(compiler, body, conditionOf(body), scope))
+    if (expanded === null || expanded.each.length + parts.size > partsMax) {
       put(label, compiler.formula({ body, scope, fresh }))
       return
     }
-    const said: Expression = { place: body.place, kind: 'name', name: '=>', args: [some.within, some.body], path: [] }
-    for (const { inner, text } of some.each) put(`${label}[${text}]`, compiler.formula({ body: said, scope: inner, fresh }))
-    if (some.others === null) return
-    const { beyond, inner, slot } = some.others
+    const implication: Expression = { place: body.place, kind: 'name', name: '=>', args: [expanded.within, expanded.body], path: [] }
+    for (const { inner, text } of expanded.each) put(`${label}[${text}]`, compiler.formula({ body: implication, scope: inner, fresh }))
+    if (expanded.others === null) return
+    const { beyond, inner, slot } = expanded.others
     put(`${label}[others]`, compiler.formula({ body: beyond, scope: inner, fresh: [...fresh, slot] }))
   }
   /** Splits `f \in [D -> R]` into one membership test per stored part of `f`. Returns false for other formulas. */
@@ -78,14 +78,14 @@ export function partsOfInvariant(
     if (f?.kind !== 'name' || set === undefined || fresh.length > 0) return false
     const { binding } = compiler.resolve(f, scope)
     const whole = compiler.code(set, scope, 'now')
-    if (binding.kind !== 'variable' || whole.level > 0 || whole.from < none) return false
+    if (binding.kind !== 'variable' || whole.level > 0 || whole.from < noLocals) return false
     const { machine } = compiler
     const leaves = elementsWithin(compiler, partsOf(binding.index), { body: set, scope, fresh })
     if (leaves.length < 2) return false
     for (const { part, range } of leaves)
       put(
         `${label}${part.path.map((argument) => `[${textOf(argument)}]`).join('')}`,
-        placed(body.place, () => {
+        withLocation(body.place, () => {
           const value = machine.store?.part(part) ?? null
           return value === null ? isIn(machine.now(binding.index), whole.run()) : isIn(value, range.run())
         }),
@@ -102,11 +102,11 @@ function elementsWithin(
   part: VariablePart,
   set: Formula,
 ): readonly { readonly part: VariablePart; readonly range: Code }[] {
-  const { body, ...inside } = openedInvariant(compiler, set)
+  const { body, ...inside } = expandInvariant(compiler, set)
   const code = (e: Expression): Code => compiler.code(e, inside.scope, 'now')
   const into = (one: VariablePart, e: Expression) => elementsWithin(compiler, one, { ...inside, body: e })
   const { domain, parts } = part
-  if (body.kind === 'functions' && domain !== null && domain === early(() => listed(code(body.from).run())))
+  if (body.kind === 'functions' && domain !== null && domain === tryEvaluate(() => materialize(code(body.from).run())))
     return parts.flatMap((one) => into(one, body.to))
   const fields = body.kind === 'records' ? new Map<TlaValue, Expression>(body.fields) : null
   if (fields !== null && domain?.elements.length === fields.size && domain.elements.every((name) => fields.has(name)))

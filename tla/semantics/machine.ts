@@ -1,6 +1,6 @@
 /** The run-time environment of compiled expressions: locals, the current state and the partly assigned next state. */
 import { isIn } from '../values/operators.ts'
-import { FunctionValue, type ListedSet, NoValueYet, type Operand, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
+import { FunctionValue, type ListedSet, UnassignedVariableError, type Operand, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { type Changes, partAt, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
 
@@ -39,16 +39,16 @@ export interface SetPatch {
 }
 
 /** A set variable with a larger range is stored whole. */
-export const knownMax = 1024
+export const maxRangeSize = 1024
 
-export const same = 'same as before'
-type Next = { readonly value: TlaValue } | Patch | SetPatch | typeof same
+export const unchangedMarker = 'same as before'
+type Next = { readonly value: TlaValue } | Patch | SetPatch | typeof unchangedMarker
 
 /** A state by the values of its variables. */
-export function stateOf(values: readonly TlaValue[]): VariableStore {
+export function storeFromValues(values: readonly TlaValue[]): VariableStore {
   return {
     whole: (variable) => values[variable] as TlaValue,
-    at: (variable, path) => path.reduce(applied, values[variable] as TlaValue),
+    at: (variable, path) => path.reduce(applyFunction, values[variable] as TlaValue),
     part: () => null,
     partsOf: () => null,
     has: () => null,
@@ -94,9 +94,9 @@ export class TlaMachine {
   inNext(run: () => boolean, ofState: readonly number[]): boolean {
     const { store, next, after } = this
     const values = this.names.map((_, variable) => this.nextOf(variable))
-    const known = ofState.map((slot) => this.locals[slot])
+    const savedLocals = ofState.map((slot) => this.locals[slot])
     for (const slot of ofState) this.locals[slot] = undefined
-    this.store = stateOf(values)
+    this.store = storeFromValues(values)
     this.next = this.names.map(() => undefined)
     this.after = null
     try {
@@ -105,18 +105,18 @@ export class TlaMachine {
       this.store = store
       this.next = next
       this.after = after
-      for (const [i, slot] of ofState.entries()) this.locals[slot] = known[i]
+      for (const [i, slot] of ofState.entries()) this.locals[slot] = savedLocals[i]
     }
   }
 
   now(variable: number): TlaValue {
     if (variable >= this.names.length) return (this.mapped[variable - this.names.length] as () => TlaValue)()
-    if (this.store === null) throw new TlaProblem(`${this.names[variable]} is read where there is no state`)
+    if (this.store === null) throw new TlaEvaluationError(`${this.names[variable]} is read where there is no state`)
     return this.store.whole(variable)
   }
 
   nowAt(variable: number, path: readonly TlaValue[]): TlaValue {
-    if (this.store === null) throw new TlaProblem(`${this.names[variable]} is read where there is no state`)
+    if (this.store === null) throw new TlaEvaluationError(`${this.names[variable]} is read where there is no state`)
     return this.store.at(variable, path)
   }
 
@@ -124,15 +124,15 @@ export class TlaMachine {
    * Returns the candidates plus the accepted unexpected elements of the set. The caller must still test each for membership. Returns null
    * if the set must be read whole.
    */
-  asked({ variable, elements, accepts }: Candidates, mode: Mode): readonly TlaValue[] | null {
+  candidateElements({ variable, elements, accepts }: Candidates, mode: Mode): readonly TlaValue[] | null {
     const others = (mode === 'now' ? this.store : this.after)?.others(variable) ?? null
     return others === null || others.length === 0 ? others && elements : setOf([...elements, ...others.filter(accepts)]).elements
   }
 
   /** Returns the accepted elements of a set variable that are outside its expected range. */
   others({ variable, accepts }: Candidates): TlaValue {
-    const known = this.ranges.get(variable) as Operand
-    const others = this.store?.others(variable) ?? (this.now(variable) as ListedSet).elements.filter((element) => !isIn(element, known))
+    const range = this.ranges.get(variable) as Operand
+    const others = this.store?.others(variable) ?? (this.now(variable) as ListedSet).elements.filter((element) => !isIn(element, range))
     return setOf(others.filter(accepts))
   }
 
@@ -143,17 +143,17 @@ export class TlaMachine {
 
   /** Caches a primed expression until the state, or the assignment of a primed variable that it read, changes. */
   whileUnchanged(run: () => Operand): () => Operand {
-    let known: { readonly stateEpoch: number; readonly changes: readonly [number, Next | undefined][]; readonly value: Operand } | null =
+    let cached: { readonly stateEpoch: number; readonly changes: readonly [number, Next | undefined][]; readonly value: Operand } | null =
       null
     return () => {
       if (this.after !== null) return run()
-      if (known?.stateEpoch === this.stateEpoch && known.changes.every(([variable, change]) => this.changeOf(variable) === change))
-        return known.value
+      if (cached?.stateEpoch === this.stateEpoch && cached.changes.every(([variable, change]) => this.changeOf(variable) === change))
+        return cached.value
       const [outer, consulted] = [this.#consulted, new Set<number>()]
       this.#consulted = consulted
       try {
-        known = { value: run(), stateEpoch: this.stateEpoch, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
-        return known.value
+        cached = { value: run(), stateEpoch: this.stateEpoch, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
+        return cached.value
       } finally {
         this.#consulted = outer
         for (const variable of consulted) outer?.add(variable)
@@ -161,7 +161,7 @@ export class TlaMachine {
     }
   }
 
-  #tooEarly(name: string): string {
+  #unassignedMessage(name: string): string {
     if (this.store === null) return `${name} is read before it has a value; give it one further up`
     return this.next.length === 0
       ? `${name}' stands in a formula about one state; remove the prime, or write [][...]_vars as a PROPERTY`
@@ -171,12 +171,12 @@ export class TlaMachine {
   nextOf(variable: number): TlaValue {
     if (this.after !== null) return this.after.whole(variable)
     const next = this.changeOf(variable)
-    if (next === undefined) throw new NoValueYet(this.#tooEarly(this.names[variable] as string))
-    if (next === same) return this.now(variable)
+    if (next === undefined) throw new UnassignedVariableError(this.#unassignedMessage(this.names[variable] as string))
+    if (next === unchangedMarker) return this.now(variable)
     if ('value' in next) return next.value
     if ('added' in next) {
-      const kept = (this.now(variable) as ListedSet).elements.filter((element) => !next.removed.includes(element))
-      return setOf([...kept, ...next.added])
+      const remaining = (this.now(variable) as ListedSet).elements.filter((element) => !next.removed.includes(element))
+      return setOf([...remaining, ...next.added])
     }
     return withChanges(this.now(variable), next.changes)
   }
@@ -184,35 +184,35 @@ export class TlaMachine {
   nextAt(variable: number, path: readonly TlaValue[]): TlaValue {
     if (this.after !== null) return this.after.at(variable, path)
     const next = this.changeOf(variable)
-    if (next === same) return this.nowAt(variable, path)
-    if (next === undefined || !('changes' in next)) return path.reduce(applied, this.nextOf(variable))
+    if (next === unchangedMarker) return this.nowAt(variable, path)
+    if (next === undefined || !('changes' in next)) return path.reduce(applyFunction, this.nextOf(variable))
     for (const [{ path: changed }, value] of next.changes) {
       if (!changed.every((argument, i) => i >= path.length || argument === path[i])) continue
-      return changed.length > path.length ? path.reduce(applied, this.nextOf(variable)) : path.slice(changed.length).reduce(applied, value)
+      return changed.length > path.length ? path.reduce(applyFunction, this.nextOf(variable)) : path.slice(changed.length).reduce(applyFunction, value)
     }
     // If the path leaves the domain, build the next value, so that the error message shows it.
     return partAt(this.store?.partsOf(variable) as VariablePart, path) === null
-      ? path.reduce(applied, this.nextOf(variable))
+      ? path.reduce(applyFunction, this.nextOf(variable))
       : this.nowAt(variable, path)
   }
 }
 
 /** Tests whether a set variable, or its primed form, contains an element. */
-export function holds(machine: TlaMachine, variable: number, element: TlaValue, mode: Mode): boolean {
+export function setContains(machine: TlaMachine, variable: number, element: TlaValue, mode: Mode): boolean {
   const { store, after } = machine
   if (variable >= machine.names.length) return isIn(element, mode === 'now' ? machine.now(variable) : machine.nextOf(variable))
-  const change = mode === 'now' || after !== null ? same : machine.changeOf(variable)
+  const change = mode === 'now' || after !== null ? unchangedMarker : machine.changeOf(variable)
   if (typeof change === 'object' && 'added' in change) {
     if (change.added.includes(element)) return true
     if (change.removed.includes(element)) return false
-  } else if (change !== same) return isIn(element, machine.nextOf(variable))
+  } else if (change !== unchangedMarker) return isIn(element, machine.nextOf(variable))
   const at = mode === 'next' && after !== null ? after : store
   return at?.has(variable, element) ?? isIn(element, mode === 'now' ? machine.now(variable) : machine.nextOf(variable))
 }
 
-export function applied(value: TlaValue, argument: TlaValue): TlaValue {
-  if (!(value instanceof FunctionValue)) throw new TlaProblem(`${textOf(value)} is applied to ${textOf(argument)}, but is no function`)
-  const place = value.placeOf(argument)
-  if (place >= 0) return value.values[place] as TlaValue
-  throw new TlaProblem(`${textOf(value)} is applied to ${textOf(argument)}, which is outside its domain`)
+export function applyFunction(value: TlaValue, argument: TlaValue): TlaValue {
+  if (!(value instanceof FunctionValue)) throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, but is no function`)
+  const index = value.indexOf(argument)
+  if (index >= 0) return value.values[index] as TlaValue
+  throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, which is outside its domain`)
 }

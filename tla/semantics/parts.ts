@@ -1,6 +1,6 @@
 /** Splits function-valued variables recursively into one state slot per element. */
-import { changed } from '../values/operators.ts'
-import { FunctionValue, type ListedSet, placeIn, type TlaValue, textOf } from '../values/value.ts'
+import { applyExcept } from '../values/operators.ts'
+import { FunctionValue, type ListedSet, indexInDomain, type TlaValue, textOf } from '../values/value.ts'
 
 /** A node in a variable's slot layout: the variable itself or a nested element. */
 export interface VariablePart {
@@ -23,7 +23,7 @@ const slotsMax = 64
  *
  * @param values the part's values in the initial states
  */
-export function partOf(name: string, values: readonly TlaValue[], path: readonly TlaValue[] = []): VariablePart {
+export function buildLayout(name: string, values: readonly TlaValue[], path: readonly TlaValue[] = []): VariablePart {
   const whole: VariablePart = { name, path, domain: null, parts: [], slots: [name] }
   const [first] = values
   if (!(first instanceof FunctionValue)) return whole
@@ -32,7 +32,7 @@ export function partOf(name: string, values: readonly TlaValue[], path: readonly
   if (elements.length < 2 || elements.length > slotsMax) return whole
   if (!values.every((value) => value instanceof FunctionValue && value.domain === domain)) return whole
   const parts = elements.map((argument, i) =>
-    partOf(
+    buildLayout(
       `${name}${memberText(argument)}`,
       values.map((value) => (value as FunctionValue).values[i] as TlaValue),
       [...path, argument],
@@ -52,9 +52,9 @@ function memberText(argument: TlaValue): string {
 export function partAt(root: VariablePart, path: readonly TlaValue[]): VariablePart | null {
   let part = root
   while (part.domain !== null && part.path.length < path.length) {
-    const place = placeIn(part.domain, path[part.path.length] as TlaValue)
-    if (place < 0) return null
-    part = part.parts[place] as VariablePart
+    const index = indexInDomain(part.domain, path[part.path.length] as TlaValue)
+    if (index < 0) return null
+    part = part.parts[index] as VariablePart
   }
   return part
 }
@@ -63,5 +63,5 @@ export function partAt(root: VariablePart, path: readonly TlaValue[]): VariableP
 export type Changes = ReadonlyMap<VariablePart, TlaValue>
 
 export function withChanges(value: TlaValue, changes: Changes): TlaValue {
-  return [...changes].reduce((old, [{ path }, part]) => changed(old, path, () => part), value)
+  return [...changes].reduce((old, [{ path }, part]) => applyExcept(old, path, () => part), value)
 }

@@ -1,11 +1,11 @@
 /** Compiles assignments that change only some elements of a variable to patches, so that the step does not read the rest. */
 import { contains, type ExceptUpdate, type Expression, isBare } from '../syntax/tree.ts'
-import { elementsOf, isInfinite, listed } from '../values/operators.ts'
+import { elementsOf, isInfinite, materialize } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
-import { mentions, singles } from './candidates.ts'
+import { mentions, flattenBounds } from './candidates.ts'
 import type { Compiler } from './expressions.ts'
-import { updateOf } from './functions.ts'
-import { afresh, newLocals } from './locals.ts'
+import { compileUpdate } from './functions.ts'
+import { withClearedSlots, newLocals } from './locals.ts'
 import type { Patch, SetPatch } from './machine.ts'
 import { partAt, type VariablePart } from './parts.ts'
 import type { Binding, Scope } from './scope.ts'
@@ -14,28 +14,28 @@ import type { Binding, Scope } from './scope.ts'
  * Compiles `x' = e` to a patch, or returns null if `e` has no suitable form. The compiled function returns null in states in which the
  * patch does not apply.
  */
-export function patchOf(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | SetPatch | null) | null {
+export function compilePatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | SetPatch | null) | null {
   return exceptPatch(compiler, variable, e, scope) ?? setPatch(compiler, variable, e, scope) ?? elementPatch(compiler, variable, e, scope)
 }
 
 /** Returns the index of the variable that `e` is an alias for, or null. */
-export function variableBehind(compiler: Compiler, e: Expression, scope: Scope): number | null {
+export function aliasedVariable(compiler: Compiler, e: Expression, scope: Scope): number | null {
   if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
   const { binding } = compiler.resolve(e, scope)
   if (binding.kind === 'expression' && binding.mapped !== undefined)
     return compiler.isFree(binding.mapped)
       ? compiler.mappedVariable(binding, binding.mapped)
-      : variableBehind(compiler, binding.body, binding.scope)
+      : aliasedVariable(compiler, binding.body, binding.scope)
   if (binding.kind === 'late' || (binding.kind === 'operator' && binding.parameters.length === 0 && !binding.isRecursive))
-    return variableBehind(compiler, binding.body, binding.scope)
+    return aliasedVariable(compiler, binding.body, binding.scope)
   return binding.kind === 'variable' ? binding.index : null
 }
 
 /** Compiles `[x EXCEPT ![i] = ...]` to a patch. */
 function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
-  if (e.kind !== 'except' || variableBehind(compiler, e.function, scope) !== variable) return null
+  if (e.kind !== 'except' || aliasedVariable(compiler, e.function, scope) !== variable) return null
   const { machine } = compiler
-  const updates = e.updates.flatMap(inside).map((update) => updateOf(compiler, update, scope, 'now'))
+  const updates = e.updates.flatMap(flattenUpdate).map((update) => compileUpdate(compiler, update, scope, 'now'))
   return () => {
     const { store } = machine
     const root = store?.partsOf(variable) ?? null
@@ -60,10 +60,10 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
   if (e.kind === 'let') {
     const { scope: inner, fresh } = compiler.define(e.definitions, scope)
     const patch = elementPatch(compiler, variable, e.body, inner)
-    return patch && afresh(compiler.machine, fresh, patch)
+    return patch && withClearedSlots(compiler.machine, fresh, patch)
   }
   if (e.kind !== 'function') return null
-  const [{ name, set } = { name: [], set: null }, ...others] = singles(e.bounds)
+  const [{ name, set } = { name: [], set: null }, ...others] = flattenBounds(e.bounds)
   if (typeof name !== 'string' || set === null || others.length > 0) return null
   const names: [string, Binding][] = []
   const assign = newLocals(compiler, name, names)
@@ -73,7 +73,7 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
     isBare(part.argument) &&
     part.argument.name === name &&
     isBare(part.function) &&
-    variableBehind(compiler, part.function, inner) === variable
+    aliasedVariable(compiler, part.function, inner) === variable
   // A patch reads `x`, which is wasteful if the body does not.
   if (!contains(e.body, isElement)) return null
   /** Compiles an element's new value. The result is null for an unchanged element. */
@@ -85,7 +85,7 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
     }
     if (isElement(body)) return () => null
     const { run } = compiler.code(body, inner, 'now')
-    return () => listed(run())
+    return () => materialize(run())
   }
   const element = elementBy(e.body)
   const { run: domain } = compiler.code(set, scope, 'now')
@@ -93,16 +93,16 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
   return () => {
     const { store } = machine
     const root = store?.partsOf(variable) ?? null
-    if (store === null || root === null || root.domain === null || listed(domain()) !== root.domain) return null
+    if (store === null || root === null || root.domain === null || materialize(domain()) !== root.domain) return null
     const changes = new Map<VariablePart, TlaValue>()
     for (const part of root.parts) {
       assign(part.path.at(-1) as TlaValue)
       const value = element()
       if (value !== null) changes.set(part, value)
     }
-    const [known = root.parts[0] as VariablePart] = changes.keys()
+    const [firstPart = root.parts[0] as VariablePart] = changes.keys()
     // The function may have a different domain in this state.
-    return store.part(known) === null ? null : { changes }
+    return store.part(firstPart) === null ? null : { changes }
   }
 }
 
@@ -110,23 +110,23 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
 function setPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => SetPatch | null) | null {
   if (e.kind !== 'name' || e.path.length > 0 || !['\\cup', '\\'].includes(e.name)) return null
   const [left, right] = e.args as [Expression, Expression]
-  const isLeft = variableBehind(compiler, left, scope) === variable
-  if (!isLeft && (e.name === '\\' || variableBehind(compiler, right, scope) !== variable)) return null
+  const isLeft = aliasedVariable(compiler, left, scope) === variable
+  if (!isLeft && (e.name === '\\' || aliasedVariable(compiler, right, scope) !== variable)) return null
   const { machine } = compiler
   const { run } = compiler.code(isLeft ? right : left, scope, 'now')
   return () => {
     if ((machine.store?.has(variable, false) ?? null) === null) return null
-    const given = run()
-    if (isInfinite(given)) return null
-    const elements = elementsOf(given)
+    const operand = run()
+    if (isInfinite(operand)) return null
+    const elements = elementsOf(operand)
     return e.name === '\\' ? { added: [], removed: elements } : { added: elements, removed: [] }
   }
 }
 
 /** Flattens nested EXCEPTs: `![a] = [@ EXCEPT !.b = 1]` becomes `![a].b = 1`. */
-function inside(update: ExceptUpdate): ExceptUpdate[] {
+function flattenUpdate(update: ExceptUpdate): ExceptUpdate[] {
   const { path, value } = update
   if (value.kind !== 'except' || value.function.kind !== 'name' || value.function.name !== '@') return [update]
   if (value.updates.some((inner) => mentions(inner.path, '@'))) return [update]
-  return value.updates.flatMap((inner) => inside({ path: [...path, ...inner.path], value: inner.value }))
+  return value.updates.flatMap((inner) => flattenUpdate({ path: [...path, ...inner.path], value: inner.value }))
 }

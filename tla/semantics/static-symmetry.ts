@@ -4,14 +4,14 @@
  */
 import type { Bound, Expression } from '../syntax/tree.ts'
 import type { Operand } from '../values/value.ts'
-import { standsForItself } from './calls.ts'
-import { none } from './code.ts'
+import { temporalInfixOperators } from './calls.ts'
+import { noLocals } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Binding, Formula, Scope } from './scope.ts'
 import { standard } from './standard.ts'
 
 /** Built-in operators whose results may depend on the internal order or the names of values. */
-const orderly = [
+const asymmetricBuiltins = [
   'SetToSeq',
   'SetToSortSeq',
   'FoldSet',
@@ -25,22 +25,22 @@ const orderly = [
   'TLCGet',
   'IOEnv',
 ]
-const fair: ReadonlySet<Binding> = new Set([...standard].flatMap(([name, binding]) => (orderly.includes(name) ? [] : [binding])))
+const symmetricBuiltins: ReadonlySet<Binding> = new Set([...standard].flatMap(([name, binding]) => (asymmetricBuiltins.includes(name) ? [] : [binding])))
 
 /**
  * Returns true if the formulas are provably symmetric.
  *
  * @param isFixed returns true if every permutation maps the value to itself
  */
-export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], isFixed: (value: Operand) => boolean): boolean {
+export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly Formula[], isFixed: (value: Operand) => boolean): boolean {
   const seen = new Set<Binding>()
   /** Checks a definition once, which also ends recursion. */
   const once = (binding: Binding, body: Expression, scope: Scope): boolean => {
     if (seen.has(binding)) return true
     seen.add(binding)
-    return isAlike(body, scope)
+    return isSymmetric(body, scope)
   }
-  const isMeantAlike = (e: Extract<Expression, { kind: 'name' }>, scope: Scope): boolean => {
+  const isNameSymmetric = (e: Extract<Expression, { kind: 'name' }>, scope: Scope): boolean => {
     const { binding } = compiler.resolve(e, scope)
     switch (binding.kind) {
       case 'variable':
@@ -48,9 +48,9 @@ export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], is
       case 'callable':
         return true
       case 'value':
-        return isFixed(binding.value) || fair.has(binding)
+        return isFixed(binding.value) || symmetricBuiltins.has(binding)
       case 'native':
-        return fair.has(binding)
+        return symmetricBuiltins.has(binding)
       case 'late':
       case 'expression':
         return once(binding, binding.body, binding.scope)
@@ -59,7 +59,7 @@ export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], is
       case 'operator': {
         if (seen.has(binding)) return true
         if (binding.parameters.length === 0 && isFixedConstant(e, scope)) return true
-        return once(binding, binding.body, binding.scope.with(binding.parameters.map(({ name }) => [name, anything])))
+        return once(binding, binding.body, binding.scope.with(binding.parameters.map(({ name }) => [name, boundPlaceholder])))
       }
       default:
         return false
@@ -68,57 +68,57 @@ export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], is
   const isFixedConstant = (e: Expression, scope: Scope): boolean => {
     try {
       const { level, from, run } = compiler.code(e, scope, 'now')
-      return level === 0 && from === none && isFixed(run())
+      return level === 0 && from === noLocals && isFixed(run())
     } catch {
       // The definition is temporal or fails to evaluate, so its body is checked instead.
       return false
     }
   }
-  const areAlike = (node: unknown, scope: Scope): boolean => {
-    if (Array.isArray(node)) return node.every((one) => areAlike(one, scope))
+  const areSymmetric = (node: unknown, scope: Scope): boolean => {
+    if (Array.isArray(node)) return node.every((one) => areSymmetric(one, scope))
     if (typeof node !== 'object' || node === null) return true
-    return 'place' in node ? isAlike(node as Expression, scope) : Object.values(node).every((one) => areAlike(one, scope))
+    return 'place' in node ? isSymmetric(node as Expression, scope) : Object.values(node).every((one) => areSymmetric(one, scope))
   }
-  const isBinderAlike = (bounds: readonly Bound[], body: Expression, scope: Scope): boolean => {
+  const isBinderSymmetric = (bounds: readonly Bound[], body: Expression, scope: Scope): boolean => {
     const names = bounds.flatMap((bound) => bound.names.flat())
     return (
-      bounds.every(({ set }) => set !== null && isAlike(set, scope)) && isAlike(body, scope.with(names.map((name) => [name, anything])))
+      bounds.every(({ set }) => set !== null && isSymmetric(set, scope)) && isSymmetric(body, scope.with(names.map((name) => [name, boundPlaceholder])))
     )
   }
-  const isAlike = (e: Expression, scope: Scope): boolean => {
+  const isSymmetric = (e: Expression, scope: Scope): boolean => {
     switch (e.kind) {
       case 'name':
-        return areAlike([e.args, e.path.map(({ args }) => args)], scope) && (standsForItself.has(e.name) || isMeantAlike(e, scope))
+        return areSymmetric([e.args, e.path.map(({ args }) => args)], scope) && (temporalInfixOperators.has(e.name) || isNameSymmetric(e, scope))
       case 'choose':
       case 'hidden':
         return false
       case 'lambda':
-        return isAlike(e.body, scope.with(e.parameters.map(({ name }) => [name, anything])))
+        return isSymmetric(e.body, scope.with(e.parameters.map(({ name }) => [name, boundPlaceholder])))
       case 'let':
-        return isAlike(e.body, compiler.define(e.definitions, scope).scope)
+        return isSymmetric(e.body, compiler.define(e.definitions, scope).scope)
       case 'filter':
-        return isBinderAlike([e.bound], e.body, scope)
+        return isBinderSymmetric([e.bound], e.body, scope)
       case 'exists':
       case 'forall':
       case 'map':
       case 'function':
-        return isBinderAlike(e.bounds, e.body, scope)
+        return isBinderSymmetric(e.bounds, e.body, scope)
       case 'except':
         return (
-          areAlike([e.function, e.updates.map(({ path }) => path)], scope) &&
-          areAlike(
+          areSymmetric([e.function, e.updates.map(({ path }) => path)], scope) &&
+          areSymmetric(
             e.updates.map(({ value }) => value),
-            scope.with([['@', anything]]),
+            scope.with([['@', boundPlaceholder]]),
           )
         )
       default: {
         const { place: _, ...parts } = e
-        return areAlike(Object.values(parts), scope)
+        return areSymmetric(Object.values(parts), scope)
       }
     }
   }
-  return formulas.every(({ body, scope }) => isAlike(body, scope))
+  return formulas.every(({ body, scope }) => isSymmetric(body, scope))
 }
 
 /** A placeholder for bound names. Their sets are checked at the binder. */
-const anything: Binding = { kind: 'local', slot: 0 }
+const boundPlaceholder: Binding = { kind: 'local', slot: 0 }

@@ -12,80 +12,80 @@ import type { Slot } from '../../checker/index.ts'
 import type { JoinedSlots } from '../../checker/language/model.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
 import { badModel } from '../../core/errors.ts'
-import { listed, sizeOf } from '../values/operators.ts'
+import { materialize, sizeOf } from '../values/operators.ts'
 import { storedText, storedValue } from '../values/stored.ts'
-import { FunctionValue, functionOn, ListedSet, type Operand, placeIn, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
-import { applied, knownMax, type Patch, type SetPatch, same, type TlaMachine, type VariableStore } from './machine.ts'
-import { partOf, type VariablePart, withChanges } from './parts.ts'
+import { FunctionValue, functionOn, ListedSet, type Operand, indexInDomain, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { applyFunction, maxRangeSize, type Patch, type SetPatch, unchangedMarker, type TlaMachine, type VariableStore } from './machine.ts'
+import { buildLayout, type VariablePart, withChanges } from './parts.ts'
 
 export type Stored = number | boolean | string | readonly string[]
 export type Cells = Record<string, unknown>
 type SetView = SetDraft<Stored>
 
-interface Place {
+interface VariableLayout {
   readonly name: string
   readonly part: VariablePart
   /** True if the variable is a set slot, which supports reading single elements. */
   readonly isSet: boolean
   /** True if the set's expected range is small enough to enumerate. */
-  readonly isAsked: boolean
+  readonly hasSmallRange: boolean
 }
 
 interface Leaf {
-  readonly place: Place
+  readonly place: VariableLayout
   readonly part: VariablePart
 }
 
 /** One read of a state. Queries are interned, so equal queries are the same function. */
-type Question = (s: Cells) => unknown
+type StateQuery = (s: Cells) => unknown
 
 /** The read set of an evaluation: its queries in order, and their results. */
 export interface StoreReads {
-  readonly questions: Question[]
+  readonly questions: StateQuery[]
   readonly answers: unknown[]
 }
 
 /** The slot layout of a specification's variables, with the operations that read and write them. */
 export class Storage {
   readonly slots: Record<string, Slot<unknown, unknown>>
-  readonly #places: readonly Place[]
+  readonly #layouts: readonly VariableLayout[]
   /** The variable part that each slot holds, by slot index. */
   readonly #leaves: readonly Leaf[]
   /** True if every combination of the slots' initial values is an initial state. */
-  readonly beginsInAll: boolean
+  readonly initialStatesAreProduct: boolean
   /** A trie of the initial states, with one level per slot. */
-  readonly #starts: Starts
-  readonly #questions = new Map<string, Question>()
+  readonly #initialTrie: InitialTrie
+  readonly #queries = new Map<string, StateQuery>()
   /** Interned membership queries, by variable and element. */
-  readonly #members: readonly Map<TlaValue, Question>[]
+  readonly #members: readonly Map<TlaValue, StateQuery>[]
   readonly #sets = new Map<string, ListedSet>()
 
   /** @param ranges the expected range of elements of each set variable */
   constructor(names: readonly string[], initial: readonly (readonly TlaValue[])[], ranges: ReadonlyMap<number, Operand>) {
-    this.#places = names.map((name, variable) =>
-      placeOf(
+    this.#layouts = names.map((name, variable) =>
+      chooseLayout(
         name,
         initial.map((state) => state[variable] as TlaValue),
         ranges.get(variable) ?? null,
       ),
     )
-    this.#members = names.map(() => new Map<TlaValue, Question>())
-    const states = initial.map((state) => state.flatMap((value, variable) => this.#split(this.#places[variable] as Place, value)))
-    const slots = this.#places.flatMap(({ part }) => part.slots)
+    this.#members = names.map(() => new Map<TlaValue, StateQuery>())
+    const states = initial.map((state) => state.flatMap((value, variable) => this.#split(this.#layouts[variable] as VariableLayout, value)))
+    const slots = this.#layouts.flatMap(({ part }) => part.slots)
     const alternatives = slots.map((_, i) => [...new Set(states.map((state) => state[i] as Stored))])
     this.slots = Object.fromEntries(slots.map((slot, i) => [slot, cell<unknown>(anyOf(alternatives[i] as Stored[]))]))
-    for (const [variable, { isSet: isKept, isAsked, name }] of this.#places.entries())
+    for (const [variable, { isSet: isKept, hasSmallRange: isAsked, name }] of this.#layouts.entries())
       if (isKept) {
         const elements = this.#elements(initial[0]?.[variable] as TlaValue)
-        this.slots[name] = isAsked ? setAmong(elements, this.#elements(listed(ranges.get(variable) as Operand))) : set(elements)
+        this.slots[name] = isAsked ? setAmong(elements, this.#elements(materialize(ranges.get(variable) as Operand))) : set(elements)
       }
-    this.#leaves = this.#places.flatMap((place) => leavesOf(place.part).map((part) => ({ place, part })))
-    this.beginsInAll = alternatives.reduce((count, { length }) => count * length, 1) === states.length
-    this.#starts = startsOf(states, slots)
+    this.#leaves = this.#layouts.flatMap((place) => leavesOf(place.part).map((part) => ({ place, part })))
+    this.initialStatesAreProduct = alternatives.reduce((count, { length }) => count * length, 1) === states.length
+    this.#initialTrie = buildInitialTrie(states, slots)
   }
 
   isInitial(s: Cells): boolean {
-    let node = this.#starts
+    let node = this.#initialTrie
     while (node.slot !== '') {
       const held = s[node.slot]
       const next = node.values.get(isSetView(held) ? keyOfSet([...held]) : (held as Stored))
@@ -108,7 +108,7 @@ export class Storage {
    *
    * @throws UserError `bad-model` if the layout has no such slot
    */
-  slotAfter(slot: number, after: (value: TlaValue) => TlaValue, remedy: string): number {
+  permutedSlot(slot: number, after: (value: TlaValue) => TlaValue, remedy: string): number {
     const { place, part } = this.#leaves[slot] as Leaf
     const path = part.path.map(after)
     const there = this.#leaves.findIndex((leaf) => leaf.place === place && isSamePath(leaf.part.path, path))
@@ -117,10 +117,10 @@ export class Storage {
   }
 
   /** Applies a permutation of model values to a stored value. */
-  exchanged(held: Stored, after: (value: TlaValue) => TlaValue): Stored {
-    if (!Array.isArray(held)) return encoded(after(decoded(held)))
+  permute(held: Stored, after: (value: TlaValue) => TlaValue): Stored {
+    if (!Array.isArray(held)) return encodeValue(after(decodeValue(held)))
     const [whole, ...signs] = held as readonly string[]
-    return [storedText(after(decoded(whole as string))), ...signs]
+    return [storedText(after(decodeValue(whole as string))), ...signs]
   }
 
   /** Returns the outermost split functions that are stored whole in any of `states`, with their value in each state. */
@@ -128,58 +128,58 @@ export class Storage {
     const within = (part: VariablePart): readonly JoinedSlots[] => {
       const { name, slots, parts } = part
       if (!states.some((s) => isWhole(s[slots[0] as string] as Stored, part))) return parts.flatMap(within)
-      return [{ name, slots, values: states.map((s) => encoded(this.of(s).part(part) as TlaValue)) }]
+      return [{ name, slots, values: states.map((s) => encodeValue(this.of(s).part(part) as TlaValue)) }]
     }
-    return this.#places.flatMap(({ part }) => within(part))
+    return this.#layouts.flatMap(({ part }) => within(part))
   }
 
   partsOf(variable: number): VariablePart {
-    return this.placeOf(variable).part
+    return this.layoutOf(variable).part
   }
 
-  placeOf(variable: number): Place {
-    return this.#places[variable] as Place
+  layoutOf(variable: number): VariableLayout {
+    return this.#layouts[variable] as VariableLayout
   }
 
   /** Returns the query for a slot's value. */
-  read(slot: string): Question {
-    return this.#questions.get(slot) ?? this.#asking(slot, (at) => at[slot])
+  read(slot: string): StateQuery {
+    return this.#queries.get(slot) ?? this.#internQuery(slot, (at) => at[slot])
   }
 
   /** Returns the query for membership in a set variable. */
-  has(variable: number, element: TlaValue): Question {
-    const members = this.#members[variable] as Map<TlaValue, Question>
-    const known = members.get(element)
-    if (known !== undefined) return known
-    const { name } = this.placeOf(variable)
-    const stored = encoded(element)
-    const made: Question = (at) => (at[name] as SetView).has(stored)
+  has(variable: number, element: TlaValue): StateQuery {
+    const members = this.#members[variable] as Map<TlaValue, StateQuery>
+    const cached = members.get(element)
+    if (cached !== undefined) return cached
+    const { name } = this.layoutOf(variable)
+    const stored = encodeValue(element)
+    const made: StateQuery = (at) => (at[name] as SetView).has(stored)
     members.set(element, made)
     return made
   }
 
   /** Returns the query for all elements of a set variable. Its result is a key for `setOf`. */
-  elementsOf({ name }: Place): Question {
+  elementsOf({ name }: VariableLayout): StateQuery {
     const what = `${name} *`
-    return this.#questions.get(what) ?? this.#asking(what, (at) => keyOfSet([...(at[name] as SetView)]))
+    return this.#queries.get(what) ?? this.#internQuery(what, (at) => keyOfSet([...(at[name] as SetView)]))
   }
 
   /** Like `elementsOf`, for the elements outside the expected range. */
-  othersOf({ name }: Place): Question {
+  othersOf({ name }: VariableLayout): StateQuery {
     const what = `${name} others`
-    return this.#questions.get(what) ?? this.#asking(what, (at) => keyOfSet((at[name] as KnownSet<Stored>).others))
+    return this.#queries.get(what) ?? this.#internQuery(what, (at) => keyOfSet((at[name] as KnownSet<Stored>).others))
   }
 
-  #asking(what: string, question: Question): Question {
-    this.#questions.set(what, question)
+  #internQuery(what: string, question: StateQuery): StateQuery {
+    this.#queries.set(what, question)
     return question
   }
 
   /** Decodes a set from its key. */
   setOf(key: string): ListedSet {
-    const known = this.#sets.get(key)
-    if (known !== undefined) return known
-    const made = setOf((JSON.parse(`[${key}]`) as Stored[]).map(decoded))
+    const cached = this.#sets.get(key)
+    if (cached !== undefined) return cached
+    const made = setOf((JSON.parse(`[${key}]`) as Stored[]).map(decodeValue))
     this.#sets.set(key, made)
     return made
   }
@@ -188,8 +188,8 @@ export class Storage {
   write(s: Cells, next: TlaMachine['next']): void {
     for (let variable = 0; variable < next.length; variable++) {
       const change = next[variable]
-      const place = this.#places[variable] as Place
-      if (change === same || change === undefined) continue
+      const place = this.#layouts[variable] as VariableLayout
+      if (change === unchangedMarker || change === undefined) continue
       if (place.isSet) this.#writeSet(s, place.name, change)
       else if ('added' in change) continue
       else if ('value' in change) this.#put(s, place.part, change.value)
@@ -200,8 +200,8 @@ export class Storage {
   #writeSet(s: Cells, name: string, change: { readonly value: TlaValue } | SetPatch | Patch): void {
     const slot = s[name] as SetView
     if ('added' in change) {
-      for (const element of change.removed.map(encoded)) slot.delete(element)
-      for (const element of change.added.map(encoded)) slot.add(element)
+      for (const element of change.removed.map(encodeValue)) slot.delete(element)
+      for (const element of change.added.map(encodeValue)) slot.add(element)
       return
     }
     const after = new Set('value' in change ? this.#elements(change.value) : [])
@@ -211,8 +211,8 @@ export class Storage {
   }
 
   #elements(value: TlaValue): readonly Stored[] {
-    if (value instanceof ListedSet) return value.elements.map(encoded)
-    throw new TlaProblem(`an invariant says that this is a set, but it is ${textOf(value)}`)
+    if (value instanceof ListedSet) return value.elements.map(encodeValue)
+    throw new TlaEvaluationError(`an invariant says that this is a set, but it is ${textOf(value)}`)
   }
 
   #patch(s: Cells, variable: number, { changes }: Patch): void {
@@ -223,7 +223,7 @@ export class Storage {
 
   /** Writes a value to a part's slots. The file comment describes the encoding used when its domain has changed. */
   #put(s: Cells, { domain, parts, path, slots }: VariablePart, value: TlaValue): void {
-    if (domain === null) s[slots[0] as string] = encoded(value)
+    if (domain === null) s[slots[0] as string] = encodeValue(value)
     else if (value instanceof FunctionValue && value.domain === domain)
       for (let i = 0; i < parts.length; i++) this.#put(s, parts[i] as VariablePart, value.values[i] as TlaValue)
     else {
@@ -232,7 +232,7 @@ export class Storage {
     }
   }
 
-  #split({ part, isSet }: Place, value: TlaValue): readonly Stored[] {
+  #split({ part, isSet }: VariableLayout, value: TlaValue): readonly Stored[] {
     if (isSet) return [keyOfSet(this.#elements(value))]
     const held: Cells = Object.create(null) as Cells
     this.#put(held, part, value)
@@ -240,11 +240,11 @@ export class Storage {
   }
 }
 
-function encoded(value: TlaValue): number | boolean | string {
+function encodeValue(value: TlaValue): number | boolean | string {
   return typeof value === 'number' || typeof value === 'boolean' ? value : storedText(value)
 }
 
-function decoded(stored: Stored): TlaValue {
+function decodeValue(stored: Stored): TlaValue {
   return typeof stored === 'string' ? storedValue(stored) : (stored as number | boolean)
 }
 
@@ -252,7 +252,7 @@ function decoded(stored: Stored): TlaValue {
 export class StoredState implements VariableStore {
   readonly reads: StoreReads = { questions: [], answers: [] }
   /** Cached query results and part values. */
-  readonly #known: Map<Question | VariablePart, unknown> = new Map()
+  readonly #cache: Map<StateQuery | VariablePart, unknown> = new Map()
   readonly #storage: Storage
   readonly #cells: Cells
 
@@ -262,8 +262,8 @@ export class StoredState implements VariableStore {
   }
 
   whole(variable: number): TlaValue {
-    const place = this.#storage.placeOf(variable)
-    if (place.isSet) return this.#storage.setOf(this.#ask(this.#storage.elementsOf(place)) as string)
+    const place = this.#storage.layoutOf(variable)
+    if (place.isSet) return this.#storage.setOf(this.#query(this.#storage.elementsOf(place)) as string)
     return this.part(place.part) as TlaValue
   }
 
@@ -276,19 +276,19 @@ export class StoredState implements VariableStore {
   }
 
   part(part: VariablePart): TlaValue | null {
-    const known = this.#known.get(part)
-    if (known !== undefined) return known as TlaValue | null
+    const cached = this.#cache.get(part)
+    if (cached !== undefined) return cached as TlaValue | null
     const value = this.#read(part)
-    this.#known.set(part, value)
+    this.#cache.set(part, value)
     return value
   }
 
   #read(part: VariablePart): TlaValue | null {
     const { domain, parts, slots } = part
-    const stored = this.#ask(this.#storage.read(slots[0] as string)) as Stored
+    const stored = this.#query(this.#storage.read(slots[0] as string)) as Stored
     if (!isWithin(stored, part)) return null
-    if (isWhole(stored, part)) return decoded(stored[0] as string)
-    if (domain === null) return decoded(stored)
+    if (isWhole(stored, part)) return decodeValue(stored[0] as string)
+    if (domain === null) return decodeValue(stored)
     return functionOn(
       domain,
       parts.map((one) => this.part(one) as TlaValue),
@@ -296,30 +296,30 @@ export class StoredState implements VariableStore {
   }
 
   has(variable: number, element: TlaValue): boolean | null {
-    return this.#storage.placeOf(variable).isSet ? (this.#ask(this.#storage.has(variable, element)) as boolean) : null
+    return this.#storage.layoutOf(variable).isSet ? (this.#query(this.#storage.has(variable, element)) as boolean) : null
   }
 
   others(variable: number): readonly TlaValue[] | null {
-    const place = this.#storage.placeOf(variable)
-    return place.isAsked ? this.#storage.setOf(this.#ask(this.#storage.othersOf(place)) as string).elements : null
+    const place = this.#storage.layoutOf(variable)
+    return place.hasSmallRange ? this.#storage.setOf(this.#query(this.#storage.othersOf(place)) as string).elements : null
   }
 
   #at(part: VariablePart, path: readonly TlaValue[]): TlaValue | null {
     const { domain, parts, path: here } = part
-    const place = domain === null || here.length === path.length ? -1 : placeIn(domain, path[here.length] as TlaValue)
+    const place = domain === null || here.length === path.length ? -1 : indexInDomain(domain, path[here.length] as TlaValue)
     const inner = place < 0 ? null : this.#at(parts[place] as VariablePart, path)
     if (inner !== null) return inner
     let value = this.part(part)
     if (value === null) return null
-    for (let at = here.length; at < path.length; at++) value = applied(value, path[at] as TlaValue)
+    for (let at = here.length; at < path.length; at++) value = applyFunction(value, path[at] as TlaValue)
     return value
   }
 
-  #ask(question: Question): unknown {
-    const known = this.#known.get(question)
-    if (known !== undefined) return known
+  #query(question: StateQuery): unknown {
+    const cached = this.#cache.get(question)
+    if (cached !== undefined) return cached
     const answer = question(this.#cells)
-    this.#known.set(question, answer)
+    this.#cache.set(question, answer)
     this.reads.questions.push(question)
     this.reads.answers.push(answer)
     return answer
@@ -327,8 +327,8 @@ export class StoredState implements VariableStore {
 }
 
 /** Returns true if replaying a read set on `s` gives the same results. Array results never match. */
-export function answers(s: Cells, reads: StoreReads): boolean {
-  return reads.answers.every((answer, i) => !Array.isArray(answer) && (reads.questions[i] as Question)(s) === answer)
+export function matchesReads(s: Cells, reads: StoreReads): boolean {
+  return reads.answers.every((answer, i) => !Array.isArray(answer) && (reads.questions[i] as StateQuery)(s) === answer)
 }
 
 function leavesOf(part: VariablePart): readonly VariablePart[] {
@@ -339,21 +339,21 @@ function isSamePath(one: readonly TlaValue[], other: readonly TlaValue[]): boole
   return one.length === other.length && one.every((argument, i) => argument === other[i])
 }
 
-interface Starts {
+interface InitialTrie {
   /** The slot to compare next, or the empty string at a leaf. */
   readonly slot: string
-  readonly values: Map<Stored, Starts>
+  readonly values: Map<Stored, InitialTrie>
 }
 
-const end: Starts = { slot: '', values: new Map() }
+const end: InitialTrie = { slot: '', values: new Map() }
 
-function startsOf(states: readonly (readonly Stored[])[], slots: readonly string[]): Starts {
-  const root: Starts = { slot: slots[0] ?? '', values: new Map() }
+function buildInitialTrie(states: readonly (readonly Stored[])[], slots: readonly string[]): InitialTrie {
+  const root: InitialTrie = { slot: slots[0] ?? '', values: new Map() }
   for (const state of states) {
     let node = root
     for (const [at, value] of state.entries()) {
       const slot = slots[at + 1]
-      const next = node.values.get(value) ?? (slot === undefined ? end : { slot, values: new Map<Stored, Starts>() })
+      const next = node.values.get(value) ?? (slot === undefined ? end : { slot, values: new Map<Stored, InitialTrie>() })
       node.values.set(value, next)
       node = next
     }
@@ -383,10 +383,10 @@ function isWhole(stored: Stored, { path }: VariablePart): stored is readonly str
   return Array.isArray(stored) && stored.length === path.length + 1
 }
 
-function placeOf(name: string, initial: readonly TlaValue[], range: Operand | null): Place {
+function chooseLayout(name: string, initial: readonly TlaValue[], range: Operand | null): VariableLayout {
   const [first] = initial
   // A set slot can have only one initial value.
   const isSet = range !== null && first instanceof ListedSet && initial.every((value) => value === first)
-  const isAsked = isSet && sizeOf(range) <= knownMax
-  return { name, part: isSet ? { name, path: [], domain: null, parts: [], slots: [name] } : partOf(name, initial), isSet, isAsked }
+  const isAsked = isSet && sizeOf(range) <= maxRangeSize
+  return { name, part: isSet ? { name, path: [], domain: null, parts: [], slots: [name] } : buildLayout(name, initial), isSet, hasSmallRange: isAsked }
 }

@@ -6,7 +6,7 @@ import { FunctionValue, functionOf, LazySet, ListedSet, ModelValue, type Operand
 import type { Storage, Stored } from './store.ts'
 
 /** Returns the sets S if `set` is a union of `Permutations(S)` for disjoint sets of model values. Otherwise returns null. */
-export function permutedIn(set: Operand): readonly (readonly ModelValue[])[] | null {
+export function symmetrySetsOf(set: Operand): readonly (readonly ModelValue[])[] | null {
   const all = set instanceof ListedSet ? set.elements : null
   if (!all?.every((one) => one instanceof FunctionValue && setOf(one.values) === one.domain)) return null
   const byDomain = Object.values(groupBy(all as readonly FunctionValue[], ({ domain }) => domain.id))
@@ -40,24 +40,24 @@ export function symmetryOf(
   const exchange = (to: Renaming): ((value: TlaValue) => TlaValue) => {
     const after = memoize((value: TlaValue): TlaValue => {
       const number = numbers.get(value)
-      return number === undefined ? withParts(value, after) : valueAt(to(number))
+      return number === undefined ? mapComponents(value, after) : valueAt(to(number))
     })
     return after
   }
-  const neighbours = sets.flatMap((values) =>
+  const transpositions = sets.flatMap((values) =>
     values.slice(1).map((value, i) => {
       const [one, other] = [numberOf(values[i] as ModelValue), numberOf(value)]
       return exchange((number) => (number === one ? other : number === other ? one : number))
     }),
   )
-  const isFixed = (value: Operand): boolean => !(value instanceof LazySet) && neighbours.every((after) => after(value) === value)
-  const renamed = (_: number, held: Json, to: Renaming): Json => storage.exchanged(held as Stored, exchange(to))
+  const isFixed = (value: Operand): boolean => !(value instanceof LazySet) && transpositions.every((after) => after(value) === value)
+  const renamed = (_: number, held: Json, to: Renaming): Json => storage.permute(held as Stored, exchange(to))
   return {
     ids: sets.map((values) => values.map(numberOf)),
     nameOf: (number) => valueAt(number).name,
     remedy,
     isCertain: isCertain(isFixed),
-    slot: (slot, to) => storage.slotAfter(slot, exchange(to), remedy),
+    slot: (slot, to) => storage.permutedSlot(slot, exchange(to), remedy),
     value: renamed,
     element: renamed,
     collection: (slot) => (storage.isSet(slot) ? 'unordered' : null),
@@ -65,7 +65,7 @@ export function symmetryOf(
 }
 
 /** Applies a function to the direct components of a set or function. */
-function withParts(value: TlaValue, after: (part: TlaValue) => TlaValue): TlaValue {
+function mapComponents(value: TlaValue, after: (part: TlaValue) => TlaValue): TlaValue {
   if (value instanceof ListedSet) return setOf(value.elements.map(after))
   if (!(value instanceof FunctionValue)) return value
   if (value.isSequence) return sequence(value.values.map(after))

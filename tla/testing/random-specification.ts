@@ -2,7 +2,7 @@
  * Generates random well-typed specifications for differential tests. Every expression evaluates without error, within a small finite type.
  */
 import type { Random } from '../../core/random.ts'
-import type { Promised } from './reference.ts'
+import type { ReferenceFairness } from './reference.ts'
 
 type Type = 'number' | 'truth' | 'set' | 'name' | 'function' | 'record' | 'nested' | 'mail'
 
@@ -30,7 +30,7 @@ interface Operator extends Named {
 export interface RandomSpecification {
   readonly text: string
   readonly variables: readonly string[]
-  readonly promises: readonly Promised[]
+  readonly promises: readonly ReferenceFairness[]
 }
 
 /** @returns a module with Init, Next, Spec, the set `States`, and the predicates Typed, Holds, Other and Steps */

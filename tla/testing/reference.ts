@@ -3,23 +3,23 @@
  * of states.
  */
 
-import { applied } from '../semantics/machine.ts'
+import { applyFunction } from '../semantics/machine.ts'
 import { standard } from '../semantics/standard.ts'
 import { parseModule } from '../syntax/parser.ts'
 import type { Bound, Definition, Expression, Parameter } from '../syntax/tree.ts'
-import { changed, elementsOf, equal, functionsFrom, isTrue, listed, productOf, recordsOf } from '../values/operators.ts'
+import { applyExcept, elementsOf, equal, functionsFrom, isTrue, materialize, productOf, recordsOf } from '../values/operators.ts'
 import { type FunctionValue, functionOf, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
 
-type Meaning = { readonly value: Operand } | { readonly parameters: readonly Parameter[]; readonly body: Expression; readonly names: Names }
+type NameBinding = { readonly value: Operand } | { readonly parameters: readonly Parameter[]; readonly body: Expression; readonly names: Environment }
 
-class Names {
-  readonly #own: Map<string, Meaning>
-  readonly #outer: Names | null
-  constructor(outer: Names | null, own: Iterable<readonly [string, Meaning]> = []) {
+class Environment {
+  readonly #own: Map<string, NameBinding>
+  readonly #outer: Environment | null
+  constructor(outer: Environment | null, own: Iterable<readonly [string, NameBinding]> = []) {
     this.#outer = outer
     this.#own = new Map(own)
   }
-  get(name: string): Meaning | undefined {
+  get(name: string): NameBinding | undefined {
     return this.#own.get(name) ?? this.#outer?.get(name)
   }
   define(definitions: readonly Definition[]): this {
@@ -34,7 +34,7 @@ class Names {
 type State = FunctionValue
 
 /** A weak or strong fairness condition on the action named by `steps`. */
-export interface Promised {
+export interface ReferenceFairness {
   readonly isStrong: boolean
   readonly steps: string
 }
@@ -42,7 +42,7 @@ export interface Promised {
 export class Reference {
   /** The elements of `States`. */
   readonly states: readonly State[]
-  readonly #names = new Names(null)
+  readonly #names = new Environment(null)
 
   constructor(text: string) {
     this.#names.define(parseModule(text, 'Test.tla').units as readonly Definition[])
@@ -75,15 +75,15 @@ export class Reference {
   }
 
   /** Returns true if a fair behaviour can stay within `among` forever while visiting a state that satisfies `some` infinitely often. */
-  canStay(among: readonly State[], some: (state: State) => boolean, promises: readonly Promised[]): boolean {
+  canStay(among: readonly State[], some: (state: State) => boolean, promises: readonly ReferenceFairness[]): boolean {
     const reached = new Map(among.map((state) => [state, this.#reachedFrom(state, new Set(among))]))
     return among.some((state) => {
       const loop = [...(reached.get(state) as ReadonlySet<State>)].filter((other) => reached.get(other)?.has(state))
       // Check each strongly connected component once, from its first state.
       if (loop.some((other) => among.indexOf(other) < among.indexOf(state)) || !loop.some(some)) return false
-      const isTaken = ({ steps }: Promised): boolean =>
+      const isTaken = ({ steps }: ReferenceFairness): boolean =>
         loop.some((from) => (this.#next.get(from) ?? []).some((to) => loop.includes(to) && this.holds(steps, from, to)))
-      const isPossible = ({ steps }: Promised, from: State): boolean => this.states.some((to) => this.holds(steps, from, to))
+      const isPossible = ({ steps }: ReferenceFairness, from: State): boolean => this.states.some((to) => this.holds(steps, from, to))
       for (const promise of promises) {
         if (isTaken(promise)) continue
         const others = loop.filter((from) => !isPossible(promise, from))
@@ -95,7 +95,7 @@ export class Reference {
   }
 
   /** Returns true if `from ~> to` holds in every fair behaviour. */
-  leads(all: readonly State[], from: (state: State) => boolean, to: (state: State) => boolean, promises: readonly Promised[]): boolean {
+  leads(all: readonly State[], from: (state: State) => boolean, to: (state: State) => boolean, promises: readonly ReferenceFairness[]): boolean {
     const without = new Set(all.filter((state) => !to(state)))
     return ![...without].some((state) => from(state) && this.canStay([...this.#reachedFrom(state, without)], () => true, promises))
   }
@@ -111,22 +111,22 @@ export class Reference {
     return this.#value({ place, kind: 'name', name, args: [], path: [] }, this.#names, now, next)
   }
 
-  #value(e: Expression, names: Names, now: State | null, next: State | null): Operand {
-    const of = (one: Expression, at = names): TlaValue => listed(this.#value(one, at, now, next))
+  #value(e: Expression, names: Environment, now: State | null, next: State | null): Operand {
+    const of = (one: Expression, at = names): TlaValue => materialize(this.#value(one, at, now, next))
     const is = (one: Expression, at = names): boolean => isTrue(of(one, at))
-    const within = (bounds: readonly Bound[]): Names[] =>
-      bounds.reduce<Names[]>(
+    const within = (bounds: readonly Bound[]): Environment[] =>
+      bounds.reduce<Environment[]>(
         (all, { names: bound, set }) =>
-          bound.reduce<Names[]>(
+          bound.reduce<Environment[]>(
             (some, name) =>
               some.flatMap((at) =>
-                elementsOf(this.#value(set as Expression, names, now, next)).map((value) => new Names(at, boundTo(name, value))),
+                elementsOf(this.#value(set as Expression, names, now, next)).map((value) => new Environment(at, boundTo(name, value))),
               ),
             all,
           ),
         [names],
       )
-    const tuple = (bounds: readonly Bound[], at: Names): TlaValue => {
+    const tuple = (bounds: readonly Bound[], at: Environment): TlaValue => {
       const values = bounds.flatMap((bound) => bound.names.map((name) => valueOf(name, at)))
       return values.length === 1 ? (values[0] as TlaValue) : sequence(values)
     }
@@ -144,13 +144,13 @@ export class Reference {
       case 'case':
         return of((e.arms.find(([test]) => is(test))?.[1] ?? e.other) as Expression)
       case 'let':
-        return of(e.body, new Names(names).define(e.definitions))
+        return of(e.body, new Environment(names).define(e.definitions))
       case 'exists':
         return within(e.bounds).some((at) => is(e.body, at))
       case 'forall':
         return within(e.bounds).every((at) => is(e.body, at))
       case 'choose':
-        return tuple([e.bound], within([e.bound]).find((at) => is(e.body, at)) as Names)
+        return tuple([e.bound], within([e.bound]).find((at) => is(e.body, at)) as Environment)
       case 'filter':
         return setOf(
           within([e.bound])
@@ -174,14 +174,14 @@ export class Reference {
       case 'functions':
         return functionsFrom(of(e.from), of(e.to))
       case 'apply':
-        return applied(of(e.function), of(e.argument))
+        return applyFunction(of(e.function), of(e.argument))
       case 'except':
         return e.updates.reduce(
           (whole, { path, value }) =>
-            changed(
+            applyExcept(
               whole,
               path.map((key) => of(key)),
-              (old) => of(value, new Names(names, [['@', { value: old }]])),
+              (old) => of(value, new Environment(names, [['@', { value: old }]])),
             ),
           of(e.function),
         )
@@ -200,11 +200,11 @@ export class Reference {
     }
   }
 
-  #named({ name, args }: Extract<Expression, { kind: 'name' }>, names: Names, now: State | null, next: State | null): Operand {
+  #named({ name, args }: Extract<Expression, { kind: 'name' }>, names: Environment, now: State | null, next: State | null): Operand {
     const meaning = names.get(name)
     const value = (one: Expression): Operand => this.#value(one, names, now, next)
     if (meaning === undefined) {
-      const place = now?.placeOf(name) ?? -1
+      const place = now?.indexOf(name) ?? -1
       if (place >= 0) return now?.values[place] as TlaValue
       if (name === '~') return !isTrue(value(args[0] as Expression))
       if (name === '=>') return !isTrue(value(args[0] as Expression)) || isTrue(value(args[1] as Expression))
@@ -221,24 +221,24 @@ export class Reference {
       return name === '<=>' ? operands[0] === operands[1] : (known.run as (...all: readonly Operand[]) => Operand)(...operands)
     }
     if ('value' in meaning) return meaning.value
-    const given = meaning.parameters.map((parameter, i): [string, Meaning] => [parameter.name, argumentOf(args[i] as Expression, names)])
-    return this.#value(meaning.body, new Names(meaning.names, given), now, next)
+    const given = meaning.parameters.map((parameter, i): [string, NameBinding] => [parameter.name, argumentOf(args[i] as Expression, names)])
+    return this.#value(meaning.body, new Environment(meaning.names, given), now, next)
   }
 }
 
 /** Binds an operator argument by name, capturing the caller's scope. */
-function argumentOf(e: Expression, names: Names): Meaning {
+function argumentOf(e: Expression, names: Environment): NameBinding {
   if (e.kind === 'lambda') return { parameters: e.parameters, body: e.body, names }
   const meaning = e.kind === 'name' && e.args.length === 0 ? names.get(e.name) : undefined
   return meaning ?? { parameters: [], body: e, names }
 }
 
-function boundTo(name: string | readonly string[], value: TlaValue): [string, Meaning][] {
+function boundTo(name: string | readonly string[], value: TlaValue): [string, NameBinding][] {
   if (typeof name === 'string') return [[name, { value }]]
   return name.map((one, i) => [one, { value: (value as FunctionValue).values[i] as TlaValue }])
 }
 
-function valueOf(name: string | readonly string[], names: Names): TlaValue {
+function valueOf(name: string | readonly string[], names: Environment): TlaValue {
   if (typeof name !== 'string') return sequence(name.map((one) => valueOf(one, names)))
   return (names.get(name) as { readonly value: TlaValue }).value
 }

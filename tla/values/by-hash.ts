@@ -2,7 +2,7 @@
  * An open-addressing multimap from hashes to values, used for interning. A `Map` probes its newest entries first, so each lookup of an
  * early constant would touch some of the millions of values created after it.
  */
-export class ByHash<T> {
+export class ValueHashIndex<T> {
   readonly #values: T[] = []
   /** Pairs of a hash and a 1-based index into `#values` (0 if empty). The load factor is at most one half. */
   #index: Int32Array = new Int32Array(2 ** 10)
@@ -30,13 +30,13 @@ export class ByHash<T> {
     const old = this.#index
     if (4 * this.#values.length >= old.length) {
       this.#index = new Int32Array(2 * old.length)
-      for (let at = 0; at < old.length; at += 2) if (old[at + 1] !== 0) this.#enter(old[at] as number, old[at + 1] as number)
+      for (let at = 0; at < old.length; at += 2) if (old[at + 1] !== 0) this.#insert(old[at] as number, old[at + 1] as number)
     }
-    this.#enter(hash, this.#values.push(value))
+    this.#insert(hash, this.#values.push(value))
     return value
   }
 
-  #enter(hash: number, number: number): void {
+  #insert(hash: number, number: number): void {
     const index = this.#index
     const mask = index.length - 2
     let at = (hash << 1) & mask

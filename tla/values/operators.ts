@@ -11,70 +11,70 @@ import {
   sequence,
   setInOrder,
   setOf,
-  TlaProblem,
+  TlaEvaluationError,
   type TlaValue,
   textOf,
 } from './value.ts'
 
 /** Enumerates a lazy set. Other values are returned as they are. */
-export function listed(value: Operand): TlaValue {
+export function materialize(value: Operand): TlaValue {
   return value instanceof LazySet ? value.listed : value
 }
 
 export function elementsOf(set: Operand): readonly TlaValue[] {
   if (set instanceof ListedSet) return set.elements
   if (set instanceof LazySet) return set.listed.elements
-  throw new TlaProblem(`expected a set, found ${textOf(set)}`)
+  throw new TlaEvaluationError(`expected a set, found ${textOf(set)}`)
 }
 
 export function isTrue(value: Operand): boolean {
   if (typeof value === 'boolean') return value
-  throw new TlaProblem(`expected TRUE or FALSE, found ${textOf(value)}`)
+  throw new TlaEvaluationError(`expected TRUE or FALSE, found ${textOf(value)}`)
 }
 
 export function integer(value: Operand): number {
   if (typeof value === 'number') return value
-  throw new TlaProblem(`expected a number, found ${textOf(value)}`)
+  throw new TlaEvaluationError(`expected a number, found ${textOf(value)}`)
 }
 
 /** Returns `result`, or throws if it is not a safe integer. */
-export function exact(result: number): number {
+export function requireSafeInteger(result: number): number {
   if (Number.isSafeInteger(result)) return result
-  throw new TlaProblem(`the result, about ${result}, is no whole number between -2^53 and 2^53`)
+  throw new TlaEvaluationError(`the result, about ${result}, is no whole number between -2^53 and 2^53`)
 }
 
 export function sumOf(numbers: readonly Operand[]): number {
-  return numbers.reduce<number>((sum, number) => exact(sum + integer(number)), 0)
+  return numbers.reduce<number>((sum, number) => requireSafeInteger(sum + integer(number)), 0)
 }
 
-export function functionIn(value: Operand): FunctionValue {
+export function asFunction(value: Operand): FunctionValue {
   if (value instanceof FunctionValue) return value
-  throw new TlaProblem(`expected a function, found ${textOf(value)}`)
+  throw new TlaEvaluationError(`expected a function, found ${textOf(value)}`)
 }
 
-export function sequenceIn(value: Operand): readonly TlaValue[] {
+export function asSequence(value: Operand): readonly TlaValue[] {
   if (value instanceof FunctionValue && value.isSequence) return value.values
-  throw new TlaProblem(`expected a sequence, found ${textOf(value)}`)
+  throw new TlaEvaluationError(`expected a sequence, found ${textOf(value)}`)
 }
 
 export function nonEmpty(s: Operand, what: string): readonly TlaValue[] {
-  const values = sequenceIn(s)
-  if (values.length === 0) throw new TlaProblem(`${what} of the empty sequence`)
+  const values = asSequence(s)
+  if (values.length === 0) throw new TlaEvaluationError(`${what} of the empty sequence`)
   return values
 }
 
 /** `SubSeq(s, first, last)` for a sequence or string. */
 export function subSequence(s: Operand, first: number, last: number): TlaValue {
-  const values = typeof s === 'string' ? s : sequenceIn(s)
+  const values = typeof s === 'string' ? s : asSequence(s)
   if (first <= last && (first < 1 || last > values.length))
-    throw new TlaProblem(`SubSeq(${textOf(s)}, ${first}, ${last}) reaches beyond the sequence`)
+    throw new TlaEvaluationError(`SubSeq(${textOf(s)}, ${first}, ${last}) reaches beyond the sequence`)
   const part = first > last ? values.slice(0, 0) : values.slice(first - 1, last)
   return typeof part === 'string' ? part : sequence(part)
 }
 
 /** `a \o b` for sequences or strings. */
-export function joinedSequences(a: Operand, b: Operand): TlaValue {
-  return typeof a === 'string' && typeof b === 'string' ? a + b : sequence([...sequenceIn(a), ...sequenceIn(b)])
+export function concatSequences(a: Operand, b: Operand): TlaValue {
+  return typeof a === 'string' && typeof b === 'string' ? a + b : sequence([...asSequence(a), ...asSequence(b)])
 }
 
 function kindOf(value: Operand): string {
@@ -82,27 +82,27 @@ function kindOf(value: Operand): string {
   return value instanceof ModelValue ? 'model value' : value instanceof FunctionValue ? 'function' : 'set'
 }
 
-function requireLike(a: Operand, b: Operand): void {
+function requireComparable(a: Operand, b: Operand): void {
   const left = kindOf(a)
   const right = kindOf(b)
   if (left !== right && left !== 'model value' && right !== 'model value')
-    throw new TlaProblem(`${textOf(a)} (${left}) cannot be compared with ${textOf(b)} (${right})`)
+    throw new TlaEvaluationError(`${textOf(a)} (${left}) cannot be compared with ${textOf(b)} (${right})`)
 }
 
 export function equal(a: Operand, b: Operand): boolean {
   if (a === b) return true
   if ((typeof a !== 'object' && typeof a === typeof b) || a instanceof ModelValue || b instanceof ModelValue) return false
-  requireLike(a, b)
-  return (a instanceof LazySet || b instanceof LazySet) && listed(a) === listed(b)
+  requireComparable(a, b)
+  return (a instanceof LazySet || b instanceof LazySet) && materialize(a) === materialize(b)
 }
 
 export function isIn(value: Operand, set: Operand): boolean {
-  if (set instanceof LazySet) return set.has(listed(value))
-  if (!(set instanceof ListedSet)) throw new TlaProblem(`expected a set behind \\in, found ${textOf(set)}`)
-  const element = listed(value)
+  if (set instanceof LazySet) return set.has(materialize(value))
+  if (!(set instanceof ListedSet)) throw new TlaEvaluationError(`expected a set behind \\in, found ${textOf(set)}`)
+  const element = materialize(value)
   if (set.has(element)) return true
   const [first] = set.elements
-  if (first !== undefined) requireLike(element, first)
+  if (first !== undefined) requireComparable(element, first)
   return false
 }
 
@@ -117,11 +117,11 @@ const functionsBetween = new WeakMap<object, WeakMap<object, LazySet>>()
 
 export function interval(from: number, to: number): Operand {
   const key = `${from}..${to}`
-  const known = intervals.get(key)
-  if (known !== undefined) return known
+  const cached = intervals.get(key)
+  if (cached !== undefined) return cached
   const has = (value: TlaValue): boolean => {
     if (typeof value === 'number') return value >= from && value <= to
-    requireLike(value, from)
+    requireComparable(value, from)
     return false
   }
   const size = Math.max(0, to - from + 1)
@@ -142,8 +142,8 @@ export function permutations(elements: readonly TlaValue[]): TlaValue[][] {
 }
 
 export function subsets(set: Operand): LazySet {
-  const known = subsetsOf.get(set as object)
-  if (known !== undefined) return known
+  const cached = subsetsOf.get(set as object)
+  if (cached !== undefined) return cached
   const all = (): TlaValue[] => {
     const elements = elementsOf(set)
     let some: TlaValue[][] = [[]]
@@ -163,14 +163,14 @@ export function isInfinite(set: Operand): boolean {
 /** `IsFiniteSet(set)`. A set that cannot be enumerated may still be finite, such as `{} \X Nat`. */
 export function isFinite(set: Operand): boolean {
   const size = sizeOf(set)
-  if (Number.isNaN(size)) throw new TlaProblem(`whether ${textOf(set)} is finite cannot be told from its definition`)
+  if (Number.isNaN(size)) throw new TlaEvaluationError(`whether ${textOf(set)} is finite cannot be told from its definition`)
   return !isInfinite(set) || size < Number.POSITIVE_INFINITY
 }
 
 export function functionsFrom(from: Operand, to: Operand): LazySet {
-  const known = functionsBetween.get(from as object)?.get(to as object)
-  if (known !== undefined) return known
-  const domain = (): ListedSet => listed(from) as ListedSet
+  const cached = functionsBetween.get(from as object)?.get(to as object)
+  if (cached !== undefined) return cached
+  const domain = (): ListedSet => materialize(from) as ListedSet
   const all = (): TlaValue[] => combinations(domain().elements.map(() => elementsOf(to))).map((values) => functionOn(domain(), values))
   const has = (value: TlaValue): boolean =>
     value instanceof FunctionValue && value.domain === domain() && value.values.every((one) => isIn(one, to))
@@ -223,7 +223,7 @@ export function sequencesOver(set: Operand): LazySet {
 }
 
 /** Returns the set of sequences over `set` with at most `length` elements. */
-export function shortSequencesOver(set: Operand, length: number): LazySet {
+export function boundedSequences(set: Operand, length: number): LazySet {
   const all = sequencesOver(set)
   const lengths = Array.from({ length: length + 1 }, (_, n) => n)
   return new LazySet(
@@ -234,8 +234,8 @@ export function shortSequencesOver(set: Operand, length: number): LazySet {
   )
 }
 
-export function united(a: Operand, b: Operand): Operand {
-  if (a instanceof ListedSet && b instanceof ListedSet) return a.elements.length < b.elements.length ? joined(b, a) : joined(a, b)
+export function setUnion(a: Operand, b: Operand): Operand {
+  if (a instanceof ListedSet && b instanceof ListedSet) return a.elements.length < b.elements.length ? mergeSets(b, a) : mergeSets(a, b)
   if (!isInfinite(a) && !isInfinite(b) && (a instanceof ListedSet || b instanceof ListedSet))
     return setOf([...elementsOf(a), ...elementsOf(b)])
   const all = isInfinite(a) || isInfinite(b) ? null : (): TlaValue[] => [...elementsOf(a), ...elementsOf(b)]
@@ -248,7 +248,7 @@ export function united(a: Operand, b: Operand): Operand {
 }
 
 /** Returns the union of two enumerated sets. A single new element is inserted by binary search. */
-function joined(large: ListedSet, small: ListedSet): ListedSet {
+function mergeSets(large: ListedSet, small: ListedSet): ListedSet {
   const more = small.elements.filter((element) => !large.has(element))
   if (more.length === 0) return large
   const [only] = more
@@ -263,12 +263,12 @@ function joined(large: ListedSet, small: ListedSet): ListedSet {
   return setInOrder(elements.toSpliced(from, 0, only))
 }
 
-export function common(a: Operand, b: Operand): Operand {
+export function setIntersection(a: Operand, b: Operand): Operand {
   const [some, all] = isInfinite(a) ? [b, a] : [a, b]
   return setInOrder(elementsOf(some).filter((element) => isIn(element, all)))
 }
 
-export function without(a: Operand, b: Operand): Operand {
+export function setDifference(a: Operand, b: Operand): Operand {
   if (isInfinite(a))
     return new LazySet(
       `${textOf(a)} \\ ${textOf(b)}`,
@@ -280,19 +280,19 @@ export function without(a: Operand, b: Operand): Operand {
 }
 
 /** `f @@ g`: the union of two functions, in which `f` takes precedence. */
-export function merged(a: Operand, b: Operand): TlaValue {
-  const [f, g] = [functionIn(a), functionIn(b)]
+export function mergeFunctions(a: Operand, b: Operand): TlaValue {
+  const [f, g] = [asFunction(a), asFunction(b)]
   const entries = (h: FunctionValue): (readonly [TlaValue, TlaValue])[] =>
     h.domain.elements.map((argument, i) => [argument, h.values[i] as TlaValue])
-  return functionOf([...entries(f), ...entries(g).filter(([argument]) => f.placeOf(argument) < 0)])
+  return functionOf([...entries(f), ...entries(g).filter(([argument]) => f.indexOf(argument) < 0)])
 }
 
 /** `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged. */
-export function changed(value: Operand, path: readonly TlaValue[], change: (old: TlaValue) => TlaValue, from = 0): TlaValue {
+export function applyExcept(value: Operand, path: readonly TlaValue[], change: (old: TlaValue) => TlaValue, from = 0): TlaValue {
   const argument = path[from]
-  if (argument === undefined) return change(listed(value))
-  const f = functionIn(value)
-  const place = f.placeOf(argument)
-  if (place < 0) return f
-  return functionOn(f.domain, f.values.with(place, changed(f.values[place] as TlaValue, path, change, from + 1)))
+  if (argument === undefined) return change(materialize(value))
+  const f = asFunction(value)
+  const index = f.indexOf(argument)
+  if (index < 0) return f
+  return functionOn(f.domain, f.values.with(index, applyExcept(f.values[index] as TlaValue, path, change, from + 1)))
 }

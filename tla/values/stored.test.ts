@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { valueIn } from './stored.ts'
+import { parseValueText } from './stored.ts'
 import { functionOf, modelValue, sequence, setOf, type TlaValue, textOf } from './value.ts'
 
 const names = fc.constantFrom('r1', '1a', 'true', '_').map(modelValue)
@@ -26,7 +26,7 @@ const { value } = fc.letrec<{ value: TlaValue }>((tie) => {
 it('round-trips every value through its text', () => {
   fc.assert(
     fc.property(value, (one) => {
-      expect(valueIn(textOf(one))).toBe(one)
+      expect(parseValueText(textOf(one))).toBe(one)
     }),
     { seed: 1, numRuns: 2000 },
   )

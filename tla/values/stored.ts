@@ -15,10 +15,10 @@ export function storedText(value: TlaValue): string {
 }
 
 export function storedValue(text: string): TlaValue {
-  const known = byText.get(text)
-  if (known !== undefined) return known
+  const cached = byText.get(text)
+  if (cached !== undefined) return cached
   // The value was stored by another process, as happens in a resumed search.
-  const value = valueIn(text)
+  const value = parseValueText(text)
   byText.set(text, value)
   return value
 }
@@ -26,7 +26,7 @@ export function storedValue(text: string): TlaValue {
 const token = /"(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|[[\]{}(),]|[^\s[\]{}(),>]+/g
 
 /** Parses the output of `textOf`. */
-export function valueIn(text: string): TlaValue {
+export function parseValueText(text: string): TlaValue {
   const tokens = text.match(token) ?? []
   let at = 0
   const next = (): string => {

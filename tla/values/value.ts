@@ -1,12 +1,12 @@
 /** TLA+ values. They are interned (hash-consed), so equality is `===` regardless of size. */
-import { ByHash } from './by-hash.ts'
+import { ValueHashIndex } from './by-hash.ts'
 
 /** An evaluation error without a source location. The compiled expression that catches it adds one. */
-export class TlaProblem extends Error {}
+export class TlaEvaluationError extends Error {}
 /** An `Assert` failed. */
-export class AssertProblem extends TlaProblem {}
+export class TlaAssertError extends TlaEvaluationError {}
 /** A variable was read before it was assigned. */
-export class NoValueYet extends TlaProblem {}
+export class UnassignedVariableError extends TlaEvaluationError {}
 
 /** A TLC model value, such as `r1` in a configuration. It equals only itself. */
 export class ModelValue {
@@ -54,9 +54,9 @@ export class FunctionValue {
     this.id = id
   }
   /** Returns the index of an argument in the domain, or -1. */
-  placeOf(argument: TlaValue): number {
+  indexOf(argument: TlaValue): number {
     if (this.isSequence) return typeof argument === 'number' && argument >= 1 && argument <= this.values.length ? argument - 1 : -1
-    return placeIn(this.domain, argument)
+    return indexInDomain(this.domain, argument)
   }
 }
 
@@ -77,9 +77,9 @@ export class LazySet {
   }
   get listed(): ListedSet {
     if (this.#listed !== null) return this.#listed
-    if (this.list === null) throw new TlaProblem(`${this.about} is infinite, so its elements cannot be listed`)
+    if (this.list === null) throw new TlaEvaluationError(`${this.about} is infinite, so its elements cannot be listed`)
     const count = this.count()
-    if (count > listedMax) throw new TlaProblem(`${this.about} has ${count} elements; at most ${listedMax} can be listed`)
+    if (count > listedMax) throw new TlaEvaluationError(`${this.about} has ${count} elements; at most ${listedMax} can be listed`)
     this.#listed = setOf(this.list())
     return this.#listed
   }
@@ -93,15 +93,15 @@ export type Operand = TlaValue | LazySet
 
 const strings = new Map<string, number>()
 type Composite = ListedSet | FunctionValue
-const composites = new ByHash<Composite>()
+const composites = new ValueHashIndex<Composite>()
 const domains: ListedSet[] = []
 const modelValues = new Map<string, ModelValue>()
 let nextId = 0
-const places = new WeakMap<ListedSet, ReadonlyMap<TlaValue, number>>()
+const domainIndexes = new WeakMap<ListedSet, ReadonlyMap<TlaValue, number>>()
 
 export function modelValue(name: string): ModelValue {
-  const known = modelValues.get(name)
-  if (known !== undefined) return known
+  const existing = modelValues.get(name)
+  if (existing !== undefined) return existing
   const made = new ModelValue(name, nextId++)
   modelValues.set(name, made)
   return made
@@ -117,31 +117,31 @@ export function setOf(elements: readonly TlaValue[]): ListedSet {
 /** Interns a set whose elements are already sorted and distinct. */
 export function setInOrder(elements: readonly TlaValue[]): ListedSet {
   const hash = hashOf(elements, 1)
-  for (let known = composites.first(hash); known !== null; known = composites.next(hash))
-    if (known instanceof ListedSet && areSame(known.elements, elements)) return known
+  for (let existing = composites.first(hash); existing !== null; existing = composites.next(hash))
+    if (existing instanceof ListedSet && areSame(existing.elements, elements)) return existing
   // Copying drops the spare capacity of an array that was grown.
   return composites.add(hash, new ListedSet(elements.slice(), nextId++))
 }
 
 export function sequence(values: readonly TlaValue[]): FunctionValue {
-  return functionWith(firstNumbers(values.length), values, true)
+  return functionWith(oneTo(values.length), values, true)
 }
 
 /** @param values in the order of the domain */
 export function functionOn(domain: ListedSet, values: readonly TlaValue[]): FunctionValue {
   const { elements } = domain
-  return functionWith(domain, values, elements.length === 0 || (elements[0] === 1 && domain === firstNumbers(elements.length)))
+  return functionWith(domain, values, elements.length === 0 || (elements[0] === 1 && domain === oneTo(elements.length)))
 }
 
 function functionWith(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean): FunctionValue {
   const hash = hashOf(values, domain.id + 2)
-  for (let known = composites.first(hash); known !== null; known = composites.next(hash))
-    if (known instanceof FunctionValue && known.domain === domain && areSame(known.values, values)) return known
+  for (let existing = composites.first(hash); existing !== null; existing = composites.next(hash))
+    if (existing instanceof FunctionValue && existing.domain === domain && areSame(existing.values, values)) return existing
   return composites.add(hash, new FunctionValue(domain, values.slice(), isSequence, nextId++))
 }
 
 /** Returns the set 1..count. */
-function firstNumbers(count: number): ListedSet {
+function oneTo(count: number): ListedSet {
   domains[count] ??= setInOrder(Array.from({ length: count }, (_, i) => i + 1))
   return domains[count]
 }
@@ -176,19 +176,19 @@ export function functionOf(entries: readonly (readonly [argument: TlaValue, valu
   )
 }
 
-export function placeIn(domain: ListedSet, argument: TlaValue): number {
+export function indexInDomain(domain: ListedSet, argument: TlaValue): number {
   const { elements } = domain
   if (elements.length < 9) {
     // For short arrays, a loop is faster than calling `indexOf`.
     for (let at = 0; at < elements.length; at++) if (elements[at] === argument) return at
     return -1
   }
-  let known = places.get(domain)
-  if (known === undefined) {
-    known = new Map(elements.map((element, i) => [element, i]))
-    places.set(domain, known)
+  let existing = domainIndexes.get(domain)
+  if (existing === undefined) {
+    existing = new Map(elements.map((element, i) => [element, i]))
+    domainIndexes.set(domain, existing)
   }
-  return known.get(argument) ?? -1
+  return existing.get(argument) ?? -1
 }
 
 /** Returns a string that uniquely identifies a list of values. */
@@ -231,7 +231,7 @@ export function compare(a: TlaValue, b: TlaValue, areParts = false): number {
   if (left !== right) {
     // Only a model value may be compared with a value of another kind.
     if (!areParts && left !== 3 && right !== 3)
-      throw new TlaProblem(`${textOf(a)} and ${textOf(b)} are of different kinds and cannot be compared`)
+      throw new TlaEvaluationError(`${textOf(a)} and ${textOf(b)} are of different kinds and cannot be compared`)
     return left - right
   }
   if (left < 2) return Number(a) - Number(b)

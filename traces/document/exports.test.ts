@@ -31,7 +31,7 @@ describe('traceMermaid', () => {
 })
 
 /** Replays the one step of a model that stores `value`. */
-function storing(value: Json): Replay {
+function replayStoring(value: Json): Replay {
   const model = defineModel({
     name: 'store',
     about: 'Stores one value',
@@ -54,7 +54,7 @@ it.each([
   ['$$x$$', '#36;#36;x#36;#36;'],
   ['<b>;', '#60;b#62;#59;'],
 ])('Mermaid output escapes %s', (text, expected) => {
-  expect(traceMermaid(storing(text))).toContain(expected)
+  expect(traceMermaid(replayStoring(text))).toContain(expected)
 })
 
 describe('traceItf', () => {
@@ -63,7 +63,7 @@ describe('traceItf', () => {
     [1e22, { '#bigint': '10000000000000000000000' }],
     [0.5, { '#unserializable': '0.5' }],
   ])('writes the number %d in a form that ITF allows', (number, expected) => {
-    expect(JSON.parse(traceItf(storing(number))).states[1].slot).toEqual({ '#map': [[{ '#bigint': '0' }, expected]] })
+    expect(JSON.parse(traceItf(replayStoring(number))).states[1].slot).toEqual({ '#map': [[{ '#bigint': '0' }, expected]] })
   })
 
   it('writes every state with its action, encoding families as maps and integers as bigints', () => {

@@ -13,7 +13,7 @@ const trace = pathOf(election, { property: 'oneLeader' }, [
 ])
 
 /** Returns the error message from reading `text`, and asserts that it is a single line. */
-function refusal(text: string): string {
+function readError(text: string): string {
   try {
     readTrace(text, 'trace.json')
   } catch (error) {
@@ -93,38 +93,38 @@ describe('a trace document', () => {
 
 describe('readTrace', () => {
   it('rejects invalid JSON and reports the position', () => {
-    expect(refusal('{"schema": 1,\n  "model": }')).toMatch(/^trace\.json: .*not valid JSON \(.*\); write the trace again/)
-    expect(refusal(writeTrace(trace).slice(0, 300))).toMatch(/^trace\.json: .*not valid JSON/)
-    expect(refusal('{"a": 1,\n x}')).toContain('line 2, column 2: not valid JSON')
-    expect(refusal('')).toContain('not valid JSON')
+    expect(readError('{"schema": 1,\n  "model": }')).toMatch(/^trace\.json: .*not valid JSON \(.*\); write the trace again/)
+    expect(readError(writeTrace(trace).slice(0, 300))).toMatch(/^trace\.json: .*not valid JSON/)
+    expect(readError('{"a": 1,\n x}')).toContain('line 2, column 2: not valid JSON')
+    expect(readError('')).toContain('not valid JSON')
   })
 
   it.each(['[]', 'null', '3', '"text"', '{}', '{"#meta": {}, "vars": [], "states": []}'])(
     'rejects JSON that is not a trace: %s',
     (text) => {
-      expect(refusal(text)).toBe('trace.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check --out')
+      expect(readError(text)).toBe('trace.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check --out')
     },
   )
 
   it('rejects an unsupported schema version', () => {
-    expect(refusal(withField('schema', 3))).toBe(
+    expect(readError(withField('schema', 3))).toBe(
       'trace.json: schema: expected 1 or 2, found 3; read it with the Counterpoint version that wrote it, or check the model again',
     )
-    expect(refusal(withField('schema', 'itf'))).toContain('schema: expected 1 or 2, found "itf"')
+    expect(readError(withField('schema', 'itf'))).toContain('schema: expected 1 or 2, found "itf"')
   })
 
   it('reports the path of a missing or invalid field', () => {
     const remedy = '; write the trace again with counterpoint check --out'
-    expect(refusal(withField('model', undefined))).toBe(`trace.json: model: missing (expected string)${remedy}`)
-    expect(refusal(withField('constants', { nodes: [3] }))).toContain('trace.json: constants.nodes: ')
-    expect(refusal(withField('kind', 'never'))).toBe(
+    expect(readError(withField('model', undefined))).toBe(`trace.json: model: missing (expected string)${remedy}`)
+    expect(readError(withField('constants', { nodes: [3] }))).toContain('trace.json: constants.nodes: ')
+    expect(readError(withField('kind', 'never'))).toBe(
       `trace.json: kind: expected one of "always"|"sometimes"|"step"|"deadlock"|"path"|"eventually"|"leadsTo"|"alwaysEventually"|"stabilizes"|"remains"${remedy}`,
     )
     const steps = [...trace.steps.slice(1), { action: 'timeout', args: [1], process: 'one' }]
-    expect(refusal(withField('steps', steps))).toBe(`trace.json: steps[1].process: expected number, received string${remedy}`)
-    expect(refusal(withField('steps', [{ action: 'timeout', process: 1 }]))).toBe(
+    expect(readError(withField('steps', steps))).toBe(`trace.json: steps[1].process: expected number, received string${remedy}`)
+    expect(readError(withField('steps', [{ action: 'timeout', process: 1 }]))).toBe(
       `trace.json: steps[0].args: missing (expected array)${remedy}`,
     )
-    expect(refusal(withField('steps', [null]))).toContain('steps[0]: expected object, received null')
+    expect(readError(withField('steps', [null]))).toContain('steps[0]: expected object, received null')
   })
 })

@@ -5,16 +5,16 @@
  */
 import type { Json, State } from '../../checker/index.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
-import { shownArguments } from '../drawing/execution.ts'
+import { displayArguments } from '../drawing/execution.ts'
 import { type Replay, stepText } from './replay.ts'
 
 /** Serializes a trace as an ITF document. */
 export function traceItf(replayed: Replay | Drawable): string {
   const { trace, execution } = drawable(replayed)
   const { slots, states } = execution
-  const own =
+  const customEncoding =
     'simulation' in replayed && replayed.program.itf !== null ? { of: replayed.program.itf, view: replayed.simulation.view } : null
-  const variables = own === null ? [...new Set(slots.map(({ family }) => family))] : Object.keys(own.of(own.view(states[0] as State)))
+  const variables = customEncoding === null ? [...new Set(slots.map(({ family }) => family))] : Object.keys(customEncoding.of(customEncoding.view(states[0] as State)))
   let actionName = 'action'
   while (variables.includes(actionName)) actionName += '_'
   const stateOf = (state: State, i: number): object => {
@@ -23,17 +23,17 @@ export function traceItf(replayed: Replay | Drawable): string {
       variables.map((variable) => {
         const members = slots.flatMap(({ family, index, type }, at) => {
           if (family !== variable) return []
-          return [{ index, value: type === 'set' ? { '#set': elements(state[at] as Json) } : itfValue(state[at] as Json) }]
+          return [{ index, value: type === 'set' ? { '#set': itfElements(state[at] as Json) } : itfValue(state[at] as Json) }]
         })
         const [only] = members
         const isFamily = members.length > 1 || only?.index !== null
         return [variable, isFamily ? { '#map': members.map(({ index, value }) => [itfValue(index), value]) } : only?.value]
       })
-    const values = own === null ? Object.fromEntries(slotValues()) : own.of(own.view(state))
+    const values = customEncoding === null ? Object.fromEntries(slotValues()) : customEncoding.of(customEncoding.view(state))
     return {
       '#meta': { index: i },
       [actionName]:
-        step === undefined ? 'init' : stepText({ ...step, args: shownArguments(execution, step.args) }, Number.POSITIVE_INFINITY),
+        step === undefined ? 'init' : stepText({ ...step, args: displayArguments(execution, step.args) }, Number.POSITIVE_INFINITY),
       ...values,
     }
   }
@@ -51,7 +51,7 @@ export function traceItf(replayed: Replay | Drawable): string {
   return `${JSON.stringify(document, null, 1)}\n`
 }
 
-function elements(value: Json): unknown[] {
+function itfElements(value: Json): unknown[] {
   return (value as readonly Json[]).map(itfValue)
 }
 

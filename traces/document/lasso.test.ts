@@ -13,7 +13,7 @@ function lasso(model: Model, property: string, options: CheckOptions): TraceDocu
 
 const politeness = lasso(peterson, 'process0GetsIn', { bugs: ['after-you'] })
 
-function refusal(trace: TraceDocument): string {
+function replayError(trace: TraceDocument): string {
   try {
     replay(peterson, trace)
   } catch (error) {
@@ -64,10 +64,10 @@ describe('a lasso', () => {
 
   it('is rejected if its loop is missing, out of range or attached to a safety property', () => {
     const { loop: _, ...endless } = politeness
-    expect(refusal(endless)).toBe('the trace has no loop, which a property of kind leadsTo needs')
-    expect(refusal({ ...politeness, loop: 7 })).toContain('loop: 7 is greater than the 6 steps of the trace')
+    expect(replayError(endless)).toBe('the trace has no loop, which a property of kind leadsTo needs')
+    expect(replayError({ ...politeness, loop: 7 })).toContain('loop: 7 is greater than the 6 steps of the trace')
     const { violations } = check(peterson, { bugs: ['turn-before-flag'], properties: ['mutualExclusion'] })
-    expect(refusal({ ...(violations[0]?.trace as TraceDocument), loop: 0 })).toBe(
+    expect(replayError({ ...(violations[0]?.trace as TraceDocument), loop: 0 })).toBe(
       'the trace has a loop, but its property is of kind always',
     )
   })

@@ -1,8 +1,8 @@
 /** Exports a trace as a Mermaid sequence diagram, for embedding in Markdown. */
-import { visible } from '../../core/text/characters.ts'
+import { escapeInvisible } from '../../core/text/characters.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { literal } from '../drawing/literal.ts'
-import { type DrawnMessage, type SlotChange, tellStory } from '../drawing/story.ts'
+import { type DrawnMessage, type SlotChange, buildTimeline } from '../drawing/story.ts'
 import { type Replay, stepText } from './replay.ts'
 
 /**
@@ -11,27 +11,27 @@ import { type Replay, stepText } from './replay.ts'
  */
 export function traceMermaid(replayed: Replay | Drawable): string {
   const { trace, execution } = drawable(replayed)
-  const { nodes, parties, steps, inFlight } = tellStory(execution)
+  const { nodes, parties, steps, inFlight } = buildTimeline(execution)
   const { loop } = trace
   const [first, last] = [nodes[0], nodes.at(-1)]
   const over = (lane: number | null): string =>
     lane !== null && nodes.includes(lane) ? `n${lane}` : first === last ? `n${first ?? 0}` : `n${first},n${last}`
   const arrow = ({ from, to, content }: DrawnMessage, line: string, suffix = ''): string =>
-    `n${from ?? to}${line}n${to}: ${escaped(`${literal(content, 80)}${suffix}`)}`
-  const told = steps.flatMap(({ lane, arrived, lost, called, operations, ...step }, i) => [
+    `n${from ?? to}${line}n${to}: ${escapeMermaid(`${literal(content, 80)}${suffix}`)}`
+  const stepLines = steps.flatMap(({ lane, arrived, lost, called, operations, ...step }, i) => [
     ...(loop === i ? ['loop forever'] : []),
     ...arrived.map((message) => arrow(message, '->>')),
     ...lost.map((message) => arrow(message, '-x', ' (lost)')),
-    `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}`, ...operations.flatMap(contentText)].map(escaped).join('<br/>')}`,
-    ...called.map((call) => (call.content === null ? `n${call.from}->>n${call.to}: ${escaped(step.action)}` : arrow(call, '->>'))),
+    `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}`, ...operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')}`,
+    ...called.map((call) => (call.content === null ? `n${call.from}->>n${call.to}: ${escapeMermaid(step.action)}` : arrow(call, '->>'))),
   ])
   const end = loop === undefined ? [] : loop === steps.length ? [`Note over ${over(null)}: then stuttering forever`] : ['end']
   return `${[
     'sequenceDiagram',
     ...(nodes.length === 0
       ? ['participant n0 as environment']
-      : nodes.map((node) => `participant n${node} as ${escaped(parties.nameOf(node))}`)),
-    ...told,
+      : nodes.map((node) => `participant n${node} as ${escapeMermaid(parties.nameOf(node))}`)),
+    ...stepLines,
     ...end,
     ...inFlight.map((message) => arrow(message, '--)', ' (in flight)')),
   ].join('\n  ')}\n`
@@ -46,6 +46,6 @@ function contentText({ slot, sign, argument }: SlotChange): string[] {
  * Escapes statement separators, entities, markup and `$$` formulas. Mermaid also looks for `style...:...#...;` before it parses, and for a
  * leading `wrap:`. Other colons are left alone, so that `{term: 1}` stays readable in the source.
  */
-function escaped(text: string): string {
-  return visible(text).replace(/[#;<>%"&$]|:(?! )|(?<=wrap):/gi, (sign) => `#${sign.codePointAt(0)};`)
+function escapeMermaid(text: string): string {
+  return escapeInvisible(text).replace(/[#;<>%"&$]|:(?! )|(?<=wrap):/gi, (sign) => `#${sign.codePointAt(0)};`)
 }

@@ -10,7 +10,7 @@ import { minimize, minimizing, minimizingResult } from './minimize.ts'
 import { replay } from './replay.ts'
 
 /** Tests by plain replay whether a trace runs and establishes its claim. */
-function shows(model: Model, trace: TraceDocument): boolean {
+function establishesClaim(model: Model, trace: TraceDocument): boolean {
   try {
     return replay(model, trace).finding !== null
   } catch {
@@ -19,13 +19,13 @@ function shows(model: Model, trace: TraceDocument): boolean {
 }
 
 function expectMinimal(model: Model, trace: TraceDocument): void {
-  expect(shows(model, trace)).toBe(true)
+  expect(establishesClaim(model, trace)).toBe(true)
   for (const i of trace.steps.keys())
-    expect(shows(model, { ...trace, steps: trace.steps.toSpliced(i, 1) }), `step ${i + 1} can go`).toBe(false)
+    expect(establishesClaim(model, { ...trace, steps: trace.steps.toSpliced(i, 1) }), `step ${i + 1} can go`).toBe(false)
 }
 
 /** Minimizes random walks that end in a violation, and asserts that each result is 1-minimal. */
-function minimizesWalks(model: Model, options: ProgramOptions & { readonly property: string }, numRuns: number): void {
+function expectWalksMinimized(model: Model, options: ProgramOptions & { readonly property: string }, numRuns: number): void {
   let minimized = 0
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 1e6 }), (seed) => {
@@ -53,13 +53,13 @@ function minimizesWalks(model: Model, options: ProgramOptions & { readonly prope
 describe('a minimized counterexample', () => {
   it('is 1-minimal in a model with network faults', () => {
     const faults = { drops: 3, duplicates: 10, partitions: 3 }
-    minimizesWalks(election, { constants: { ...faults, nodes: 3 }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
-    minimizesWalks(election, { constants: { ...faults, order: 'fifo' }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
+    expectWalksMinimized(election, { constants: { ...faults, nodes: 3 }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
+    expectWalksMinimized(election, { constants: { ...faults, order: 'fifo' }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
   })
 
   it('is 1-minimal for properties with parts and for step properties', () => {
-    minimizesWalks(counters, { property: 'goals' }, 25)
-    minimizesWalks(counters, { property: 'slowly' }, 25)
+    expectWalksMinimized(counters, { property: 'goals' }, 25)
+    expectWalksMinimized(counters, { property: 'slowly' }, 25)
   })
 
   it('is 1-minimal in random models', () => {
@@ -126,7 +126,7 @@ describe('minimization', () => {
     const run = minimizing(election, trace)
     run.next()
     const stopped = run.next('stop')
-    expect(stopped.done && shows(election, stopped.value)).toBe(true)
+    expect(stopped.done && establishesClaim(election, stopped.value)).toBe(true)
   })
 
   it('minimizes every counterexample of a check result and updates its property results', () => {

@@ -16,13 +16,13 @@ import {
   UserError,
   type Violation,
 } from '../../checker/index.ts'
-import { foundBy } from '../../checker/search/result.ts'
+import { reportedFindings } from '../../checker/search/result.ts'
 import { uniqBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { finish } from '../../core/in-slices.ts'
 import { invariant } from '../../core/invariant.ts'
 import { canonicalKey } from '../../core/json.ts'
-import { type Run, runsToLeaveOut } from '../../core/shrink.ts'
+import { type RemovalRange, removalCandidates } from '../../core/shrink.ts'
 import type { TraceDocument } from './format.ts'
 import { type Claim, findClaim, findingText, replay } from './replay.ts'
 
@@ -43,25 +43,25 @@ export function minimize(model: Model, trace: TraceDocument): TraceDocument {
  * result is still a valid counterexample, but may not be 1-minimal.
  */
 export function* minimizing(model: Model, trace: TraceDocument): Generator<number, TraceDocument, 'stop' | undefined> {
-  const whole = replay(model, trace)
+  const original = replay(model, trace)
   // A lasso's stem is already shortest and its loop is short.
-  if (trace.loop !== undefined && whole.finding !== null) return trace
-  if (whole.finding === null)
+  if (trace.loop !== undefined && original.finding !== null) return trace
+  if (original.finding === null)
     throw new UserError('bad-trace', `the trace does not show its property, ${trace.property}; there is nothing to minimize`)
-  const search = new Search(whole.simulation, { property: trace.property, part: whole.finding.part })
-  let path = search.truncate(whole.states, trace.steps)
-  const runs = runsToLeaveOut(path.steps.length)
+  const search = new Minimizer(original.simulation, { property: trace.property, part: original.finding.part })
+  let path = search.truncate(original.states, trace.steps)
+  const runs = removalCandidates(path.steps.length)
   for (let run = runs.next(); !run.done; run = runs.next(path.steps.length)) {
     path = search.without(path, run.value) ?? path
     if ((yield path.steps.length) === 'stop') break
   }
-  return documentOf(model, { ...trace, part: whole.finding.part }, path)
+  return documentOf(model, { ...trace, part: original.finding.part }, path)
 }
 
 /** Minimizes every counterexample (or the witness) in a check result. Yields progress like `minimizing`. */
 export function* minimizingResult(model: Model, result: CheckResult): Generator<number, CheckResult, 'stop' | undefined> {
   const violations: Violation[] = []
-  for (const violation of foundBy(result)) {
+  for (const violation of reportedFindings(result)) {
     const trace = yield* minimizing(model, { ...violation.trace, part: violation.part })
     violations.push({ ...violation, trace, depth: trace.steps.length + 1, message: trace.message })
   }
@@ -82,7 +82,7 @@ export function* minimizingResult(model: Model, result: CheckResult): Generator<
 
 interface Path {
   /** Has one more entry than `steps`. The claim first holds at the last state. */
-  readonly states: readonly Known[]
+  readonly states: readonly CachedState[]
   readonly steps: readonly TraceStep[]
 }
 
@@ -90,19 +90,19 @@ interface Path {
  * An interned state with its cached transitions, keyed by action and arguments. A null entry marks a step that is disabled or leaves the
  * boundary.
  */
-interface Known {
+interface CachedState {
   readonly state: State
-  readonly next: Map<string, { readonly to: Known; readonly claimed: boolean } | null>
+  readonly next: Map<string, { readonly to: CachedState; readonly claimed: boolean } | null>
 }
 
 // The cache is cleared at this size to bound memory. Clearing it affects only speed.
-const knownMax = 100_000
+const maxCachedStates = 100_000
 
 /** Executes and caches candidate paths for one claim. */
-class Search {
+class Minimizer {
   readonly #sim: Simulation
   readonly #claim: Claim
-  readonly #known = new Map<string, Known>()
+  readonly #cache = new Map<string, CachedState>()
   readonly #keys = new WeakMap<TraceStep, string>()
 
   constructor(sim: Simulation, claim: Claim) {
@@ -112,7 +112,7 @@ class Search {
 
   /** Returns the shortest prefix of the path that establishes the claim. */
   truncate(states: readonly State[], steps: readonly TraceStep[]): Path {
-    const first = states.findIndex((state, i) => this.#claimed(states[i - 1] ?? null, state))
+    const first = states.findIndex((state, i) => this.#establishesClaim(states[i - 1] ?? null, state))
     invariant(first >= 0, 'the replay found the claim in the last state')
     return { states: states.slice(0, first + 1).map((state) => this.#intern(state)), steps: steps.slice(0, first) }
   }
@@ -120,10 +120,10 @@ class Search {
   /**
    * Removes the steps in `[from, to)` and any later steps that become disabled. Returns null if the result does not establish the claim.
    */
-  without(path: Path, { from, to }: Run): Path | null {
-    const states: Known[] = []
+  without(path: Path, { from, to }: RemovalRange): Path | null {
+    const states: CachedState[] = []
     const steps: TraceStep[] = []
-    let at = path.states[from] as Known
+    let at = path.states[from] as CachedState
     const joined = (k: number): Path => ({
       states: [...path.states.slice(0, from + 1), ...states, ...path.states.slice(k + 1)],
       steps: [...path.steps.slice(0, from), ...steps, ...path.steps.slice(k)],
@@ -142,21 +142,21 @@ class Search {
     return null
   }
 
-  #take(at: Known, step: TraceStep): { readonly to: Known; readonly claimed: boolean } | null {
+  #take(at: CachedState, step: TraceStep): { readonly to: CachedState; readonly claimed: boolean } | null {
     return getOrMake(at.next, this.#keyOf(step), () => {
       const taken = this.#sim.take(at.state, step)
       const fits = !('refused' in taken) && this.#sim.inside(taken.after)
-      return fits ? { to: this.#intern(taken.after), claimed: this.#claimed(at.state, taken.after) } : null
+      return fits ? { to: this.#intern(taken.after), claimed: this.#establishesClaim(at.state, taken.after) } : null
     })
   }
 
-  #claimed(before: State | null, after: State): boolean {
+  #establishesClaim(before: State | null, after: State): boolean {
     return findClaim(this.#sim, this.#claim, before, after) !== null
   }
 
-  #intern(state: State): Known {
-    return getOrMake(this.#known, canonicalKey(state), () => {
-      if (this.#known.size >= knownMax) this.#known.clear()
+  #intern(state: State): CachedState {
+    return getOrMake(this.#cache, canonicalKey(state), () => {
+      if (this.#cache.size >= maxCachedStates) this.#cache.clear()
       return { state, next: new Map() }
     })
   }

@@ -13,7 +13,7 @@ function counterexample(strategy: Strategy, property = 'oneLeader'): TraceDocume
   return violations[0]?.trace as TraceDocument
 }
 
-function refusal(model: Model, trace: TraceDocument): string {
+function replayError(model: Model, trace: TraceDocument): string {
   try {
     replay(model, trace)
   } catch (error) {
@@ -82,16 +82,16 @@ describe('replay of a trace that no longer fits the model', () => {
 
   it('rejects a step with an unknown action', () => {
     const steps = trace.steps.map((step, i) => (i === 1 ? { ...step, action: 'elect' } : step))
-    expect(refusal(election, { ...trace, steps })).toBe(`${unfit}step 2, elect(1), is not possible: unknown action elect${again}`)
+    expect(replayError(election, { ...trace, steps })).toBe(`${unfit}step 2, elect(1), is not possible: unknown action elect${again}`)
   })
 
   it('rejects a step that is not enabled', () => {
     const steps = [...trace.steps, ...trace.steps]
-    expect(refusal(election, { ...trace, steps })).toMatch(
+    expect(replayError(election, { ...trace, steps })).toMatch(
       /: step 4, timeout\(0\), is not possible: action timeout is not enabled with these arguments; run counterpoint check/,
     )
     const odd = [{ action: 'timeout', args: [7], process: 7 }]
-    expect(refusal(election, { ...trace, steps: odd })).toContain(
+    expect(replayError(election, { ...trace, steps: odd })).toContain(
       'step 1, timeout(7), is not possible: action timeout is not enabled with these arguments',
     )
   })
@@ -101,33 +101,33 @@ describe('replay of a trace that no longer fits the model', () => {
       ...election,
       spec: { ...election.spec, boundary: (s) => (s['server'] as { role: string }[])[1]?.role === 'follower' },
     }
-    expect(refusal(bounded, trace)).toContain('step 2, timeout(1), is not possible: it leaves the boundary')
+    expect(replayError(bounded, trace)).toContain('step 2, timeout(1), is not possible: it leaves the boundary')
   })
 
   it('rejects an unknown or invalid constant, bug or property', () => {
-    expect(refusal(election, { ...trace, constants: { ...trace.constants, node: 3 } })).toBe(
+    expect(replayError(election, { ...trace, constants: { ...trace.constants, node: 3 } })).toBe(
       `${unfit}model election: unknown constant "node"; did you mean "nodes"?${again}`,
     )
-    expect(refusal(election, { ...trace, constants: { ...trace.constants, nodes: 99 } })).toContain(
+    expect(replayError(election, { ...trace, constants: { ...trace.constants, nodes: 99 } })).toContain(
       'model election no longer allows this trace: model election: nodes must be 1 to 9, got 99',
     )
-    expect(refusal(election, { ...trace, bugs: ['votes-thrice'] })).toContain('unknown bug "votes-thrice"')
-    expect(refusal(election, { ...trace, property: 'oneLeaders' })).toContain('unknown property "oneLeaders"')
-    expect(refusal(election, { ...trace, kind: 'step' })).toContain('property oneLeader is now of kind always, but step in the trace')
+    expect(replayError(election, { ...trace, bugs: ['votes-thrice'] })).toContain('unknown bug "votes-thrice"')
+    expect(replayError(election, { ...trace, property: 'oneLeaders' })).toContain('unknown property "oneLeaders"')
+    expect(replayError(election, { ...trace, kind: 'step' })).toContain('property oneLeader is now of kind always, but step in the trace')
   })
 
   it('rejects a changed initial state and names the slot', () => {
     const started = { ...trace.initial, 'server[1]': { role: 'leader' } }
-    expect(refusal(election, { ...trace, initial: started })).toBe(
+    expect(replayError(election, { ...trace, initial: started })).toBe(
       `${unfit}its initial state is not one of the model's: server[1] is {role: leader} in the trace, now {role: follower, term: 0, votedFor: null, votes: []}${again}`,
     )
     const { 'server[2]': _, ...fewer } = trace.initial
-    expect(refusal(election, { ...trace, initial: fewer })).toContain('the trace has no slot server[2]')
-    expect(refusal(election, { ...trace, initial: { ...trace.initial, clock: 0 } })).toContain('the model has no slot clock')
+    expect(replayError(election, { ...trace, initial: fewer })).toContain('the trace has no slot server[2]')
+    expect(replayError(election, { ...trace, initial: { ...trace.initial, clock: 0 } })).toContain('the model has no slot clock')
   })
 
   it('rejects a trace of another model', () => {
-    expect(refusal(counters, trace)).toBe('the trace is of model election, not of model counters')
+    expect(replayError(counters, trace)).toBe('the trace is of model election, not of model counters')
   })
 
   it('propagates an exception thrown by the model', () => {

@@ -61,23 +61,23 @@ export function replay(model: Model, trace: TraceDocument): Replay {
   const property = instance.properties.get(trace.property)
   for (const [i, step] of trace.steps.entries()) {
     const taken = sim.take(states[i] as State, step)
-    if ('refused' in taken) throw refuse(trace, `step ${i + 1}, ${stepText(step)}, is not possible: ${taken.refused}`)
+    if ('refused' in taken) throw mismatchError(trace, `step ${i + 1}, ${stepText(step)}, is not possible: ${taken.refused}`)
     // The boundary exists only to keep searches finite. It does not apply to paths, which may describe real runs, or to the last step if
     // the property also covers steps that leave the boundary.
-    const isJudged = i === trace.steps.length - 1 && property?.kind === 'step' && property.isOfExits === true
-    if (trace.kind !== 'path' && !isJudged && !sim.inside(taken.after))
-      throw refuse(trace, `step ${i + 1}, ${stepText(step)}, is not possible: it leaves the boundary`)
+    const mayLeaveBoundary = i === trace.steps.length - 1 && property?.kind === 'step' && property.isOfExits === true
+    if (trace.kind !== 'path' && !mayLeaveBoundary && !sim.inside(taken.after))
+      throw mismatchError(trace, `step ${i + 1}, ${stepText(step)}, is not possible: it leaves the boundary`)
     transitions.push(taken)
     states.push(taken.after)
   }
   if (trace.kind === 'path') {
     if (trace.loop !== undefined && !sameJson(states[trace.loop] as State, states.at(-1) as State))
-      throw refuse(trace, `its last state differs from the state after step ${trace.loop}`)
+      throw mismatchError(trace, `its last state differs from the state after step ${trace.loop}`)
     return { trace, program: instance, simulation: sim, states, transitions, finding: null }
   }
   if (trace.loop !== undefined) {
-    const judged = judgeLasso(sim, trace.property, { states, steps: trace.steps, loop: trace.loop })
-    const outcome = 'refused' in judged ? { finding: null, refused: judged.refused } : { finding: judged }
+    const lassoResult = judgeLasso(sim, trace.property, { states, steps: trace.steps, loop: trace.loop })
+    const outcome = 'refused' in lassoResult ? { finding: null, refused: lassoResult.refused } : { finding: lassoResult }
     return { trace, program: instance, simulation: sim, states, transitions, ...outcome }
   }
   const { part = null } = trace
@@ -112,12 +112,12 @@ export function stepText({ action, args }: Pick<TraceStep, 'action' | 'args'>, m
 function programOf(model: Model, trace: TraceDocument): Program {
   if (trace.model !== model.name) throw new UserError('bad-trace', `the trace is of model ${trace.model}, not of model ${model.name}`)
   const { constants, bugs, property, kind, fairness = true, loop, steps } = trace
-  const instance = fitting(trace, () => program(model, { constants, bugs, properties: propertiesOf(trace), fairness }))
-  const now = instance.properties.get(property)?.kind ?? (property === deadlockProperty ? 'deadlock' : kind)
-  if (now !== kind) throw refuse(trace, `property ${property} is now of kind ${now}, but ${kind} in the trace`)
-  const forEver = (livenessKinds as readonly string[]).includes(kind)
-  if (forEver && loop === undefined) throw new UserError('bad-trace', `the trace has no loop, which a property of kind ${kind} needs`)
-  if (!forEver && kind !== 'path' && loop !== undefined)
+  const instance = withMismatchError(trace, () => program(model, { constants, bugs, properties: propertiesOf(trace), fairness }))
+  const currentKind = instance.properties.get(property)?.kind ?? (property === deadlockProperty ? 'deadlock' : kind)
+  if (currentKind !== kind) throw mismatchError(trace, `property ${property} is now of kind ${currentKind}, but ${kind} in the trace`)
+  const isLiveness = (livenessKinds as readonly string[]).includes(kind)
+  if (isLiveness && loop === undefined) throw new UserError('bad-trace', `the trace has no loop, which a property of kind ${kind} needs`)
+  if (!isLiveness && kind !== 'path' && loop !== undefined)
     throw new UserError('bad-trace', `the trace has a loop, but its property is of kind ${kind}`)
   if (loop !== undefined && loop > steps.length)
     throw new UserError(
@@ -128,20 +128,20 @@ function programOf(model: Model, trace: TraceDocument): Program {
 }
 
 /** Calls `f`, and reports user errors that are not faults of the model itself as a mismatch between trace and model. */
-function fitting<T>(trace: TraceDocument, f: () => T): T {
+function withMismatchError<T>(trace: TraceDocument, f: () => T): T {
   try {
     return f()
   } catch (error) {
     if (!isUserError(error) || error.code === 'model-threw' || error.code === 'bad-model') throw error
-    throw refuse(trace, error.message)
+    throw mismatchError(trace, error.message)
   }
 }
 
 function initialState(sim: Simulation, trace: TraceDocument): State {
   const match = initialStateOf(sim, trace.initial)
   if (match === null)
-    throw refuse(trace, `its initial state is not one of the model's${difference(sim, sim.initialStates(), trace.initial)}`)
-  if (trace.kind !== 'path' && !sim.inside(match)) throw refuse(trace, 'its initial state is outside the boundary')
+    throw mismatchError(trace, `its initial state is not one of the model's${describeMismatch(sim, sim.initialStates(), trace.initial)}`)
+  if (trace.kind !== 'path' && !sim.inside(match)) throw mismatchError(trace, 'its initial state is outside the boundary')
   return match
 }
 
@@ -149,7 +149,7 @@ function initialState(sim: Simulation, trace: TraceDocument): State {
  * Describes the first slot in which the trace's initial state differs from all of the model's initial states. Returns '' if no single slot
  * does.
  */
-function difference(sim: Simulation, states: readonly State[], initial: Readonly<Record<string, Json>>): string {
+function describeMismatch(sim: Simulation, states: readonly State[], initial: Readonly<Record<string, Json>>): string {
   const names = sim.program.shape.slots.map(({ name }) => name)
   const gone = Object.keys(initial).find((name) => !names.includes(name))
   if (gone !== undefined) return `: the model has no slot ${gone}`
@@ -163,7 +163,7 @@ function difference(sim: Simulation, states: readonly State[], initial: Readonly
   return ''
 }
 
-function refuse(trace: TraceDocument, what: string): UserError {
+function mismatchError(trace: TraceDocument, what: string): UserError {
   return new UserError(
     'bad-trace',
     `model ${trace.model} no longer allows this trace: ${what}; run counterpoint check --out to write a new one`,

@@ -13,13 +13,13 @@ import type { Replay } from './replay.ts'
  */
 export function traceTlc(replayed: Replay | Drawable): string {
   const { trace } = replayed
-  const words = 'simulation' in replayed ? replayed.program.tlc : null
-  if (!('simulation' in replayed) || words === null)
+  const encoding = 'simulation' in replayed ? replayed.program.tlc : null
+  if (!('simulation' in replayed) || encoding === null)
     throw new UserError(
       'bad-option',
       `a trace for TLC needs the TLA+ specification that it is of, as it was; write this one of ${trace.model} with --itf`,
     )
-  const { variables, action } = words
+  const { variables, action } = encoding
   const { steps, loop } = trace
   const isStuttering = loop === steps.length
   // Omit the last state of a loop, which repeats its first state.
@@ -30,13 +30,13 @@ export function traceTlc(replayed: Replay | Drawable): string {
   const taken = steps.map((step, i): Json => [numbered(i), action(step), numbered(i + 1)])
   // TLC represents final stuttering by repeating the last action.
   const last = steps.at(-1)
-  if (isStuttering) taken.push([numbered(loop), last === undefined ? unnamed : action(last), numbered(loop)])
+  if (isStuttering) taken.push([numbered(loop), last === undefined ? unnamedAction : action(last), numbered(loop)])
   const [first] = states as [readonly [number, object]]
   return `${JSON.stringify({ counterexample: { action: taken, state: states }, vars: Object.keys(first[1]) })}\n`
 }
 
 /** The placeholder action that TLC uses for an initial state. */
-const unnamed: Json = {
+const unnamedAction: Json = {
   name: 'UnnamedAction',
   location: { beginLine: 0, beginColumn: 0, endLine: 0, endColumn: 0, module: '--TLA+ BUILTINS--' },
 }

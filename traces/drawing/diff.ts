@@ -5,26 +5,26 @@ import { visible } from '../../core/text/text.ts'
 import { literal, tagOf } from './literal.ts'
 
 /** A change at a path inside a value. `before` is absent for an addition and `after` for a removal. */
-export interface Change {
+export interface ValueChange {
   readonly path: string
   readonly before?: Json
   readonly after?: Json
 }
 
 /** Returns the changes from `before` to `after` in key order, with paths prefixed by `path`. */
-export function diff(before: Json, after: Json, path: string): Change[] {
+export function diff(before: Json, after: Json, path: string): ValueChange[] {
   if (sameJson(before, after)) return []
-  if (Array.isArray(before) && Array.isArray(after)) return arrays(before, after, path)
-  if (isRecord(before) && isRecord(after)) return records(before, after, path)
+  if (Array.isArray(before) && Array.isArray(after)) return diffArrays(before, after, path)
+  if (isRecord(before) && isRecord(after)) return diffRecords(before, after, path)
   return [{ path, before, after }]
 }
 
 // Arrays up to this width are easier to read whole than element by element.
-const wholeMax = 24
+const maxWholeArrayWidth = 24
 
-function arrays(before: readonly Json[], after: readonly Json[], path: string): Change[] {
+function diffArrays(before: readonly Json[], after: readonly Json[], path: string): ValueChange[] {
   const whole = { path, before, after }
-  if (literal(before).length <= wholeMax && literal(after).length <= wholeMax) return [whole]
+  if (literal(before).length <= maxWholeArrayWidth && literal(after).length <= maxWholeArrayWidth) return [whole]
   const shared = Math.min(before.length, after.length)
   const changed = Array.from({ length: shared }, (_, i) => i).filter((i) => !sameJson(before[i], after[i]))
   if (before.length !== after.length && changed.length > 0) return [whole]
@@ -38,13 +38,13 @@ function arrays(before: readonly Json[], after: readonly Json[], path: string): 
 
 type JsonRecord = Readonly<Record<string, Json>>
 
-function records(before: JsonRecord, after: JsonRecord, path: string): Change[] {
+function diffRecords(before: JsonRecord, after: JsonRecord, path: string): ValueChange[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   const shared = names.filter((name) => Object.hasOwn(before, name) && Object.hasOwn(after, name))
   const tag = tagOf(after)
   // A change of variant is reported as a replacement of the whole value.
   if (shared.length === 0 || (tag !== undefined && before[tag] !== after[tag] && names.length > 1)) return [{ path, before, after }]
-  return names.flatMap((name): Change[] => {
+  return names.flatMap((name): ValueChange[] => {
     const inside = /^[\p{L}_$][\p{L}\p{N}_$]*$/u.test(name) ? `${path}.${name}` : `${path}[${visible(JSON.stringify(name))}]`
     if (!Object.hasOwn(after, name)) return [{ path: inside, before: before[name] as Json }]
     if (!Object.hasOwn(before, name)) return [{ path: inside, after: after[name] as Json }]

@@ -33,19 +33,19 @@ function stored(trace: TraceDocument): Drawable {
 
 describe('a self-contained trace', () => {
   it.each(readdirSync(folder))('renders identically with and without its model: %s', (name) => {
-    const known = replayed(name)
-    const alone = stored(selfContained(known))
-    const text = showReplay(alone, { width: 2000 })
+    const withModel = replayed(name)
+    const withoutModel = stored(selfContained(withModel))
+    const text = showReplay(withoutModel, { width: 2000 })
     expect(text).toContain(`drawn from the trace itself, because ${outdated}\n`)
-    expect(text.replace(/\n.*drawn from the trace itself.*/, '')).toBe(showReplay(known, { width: 2000 }))
-    expect(traceMermaid(alone)).toBe(traceMermaid(known))
-    expect(traceItf(alone)).toBe(traceItf(known))
-    const { properties, ...view } = traceView(alone)
-    const { properties: judged, ...same } = traceView(known)
+    expect(text.replace(/\n.*drawn from the trace itself.*/, '')).toBe(showReplay(withModel, { width: 2000 }))
+    expect(traceMermaid(withoutModel)).toBe(traceMermaid(withModel))
+    expect(traceItf(withoutModel)).toBe(traceItf(withModel))
+    const { properties, ...view } = traceView(withoutModel)
+    const { properties: modelProperties, ...same } = traceView(withModel)
     expect(view).toEqual(same)
     // Without the model, properties cannot be evaluated in intermediate states.
     expect(properties.map(({ name, sentence, message }) => ({ name, sentence, message }))).toEqual(
-      judged.slice(0, 1).map(({ name, sentence, message }) => ({ name, sentence, message })),
+      modelProperties.slice(0, 1).map(({ name, sentence, message }) => ({ name, sentence, message })),
     )
   })
 

@@ -9,14 +9,14 @@ export interface Headline {
   readonly rule: { readonly name: string | null; readonly text: string } | null
 }
 
-export function answerOf({ trace, sentence }: Pick<Drawable, 'trace' | 'sentence'>, finding: NonNullable<Drawable['finding']>): Headline {
+export function buildHeadline({ trace, sentence }: Pick<Drawable, 'trace' | 'sentence'>, finding: NonNullable<Drawable['finding']>): Headline {
   const { property, kind, loop, steps } = trace
   const name = visible(property)
   const rule = visible(sentence)
   const verb = kind === 'sometimes' ? 'is witnessed' : 'is violated'
   // A property without a specific message reports its description instead, which should not be printed twice.
-  const isNews = kind === 'sometimes' || (finding.message !== '' && !(sentence !== '' && finding.message.endsWith(sentence)))
-  if (!isNews || (finding.message === '' && rule === ''))
+  const hasSpecificMessage = kind === 'sometimes' || (finding.message !== '' && !(sentence !== '' && finding.message.endsWith(sentence)))
+  if (!hasSpecificMessage || (finding.message === '' && rule === ''))
     return {
       headline: `${name} ${verb}${finding.part ? `: ${visible(finding.part)}` : ''}`,
       rule: rule === '' ? null : { name: null, text: rule },

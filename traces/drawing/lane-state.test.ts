@@ -41,11 +41,11 @@ describe('lane state', () => {
       ['leader', 'candidate'],
       ['follower', 'candidate'],
     ]
-    const told = laneWords(
+    const statuses = laneWords(
       servers,
       roles.map((of) => state(of)),
     ).map((runs) => runs.map(({ word, from, to, rank }) => `${word} ${from}-${to} ${rank}`))
-    expect(told).toEqual([
+    expect(statuses).toEqual([
       ['follower 0-0 0', 'candidate 1-1 1', 'leader 2-3 2', 'follower 4-4 0'],
       ['follower 0-2 0', 'candidate 3-4 1'],
     ])

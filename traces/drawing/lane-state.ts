@@ -40,12 +40,12 @@ export interface LaneField {
  * @param states The states to collect fields from.
  */
 export function laneTables(lanes: readonly OwningLane[], states: readonly StateRecord[]): readonly LaneTable[] {
-  const alike = new Map<string, number[]>()
+  const lanesByFamilies = new Map<string, number[]>()
   for (const [lane, { slots }] of lanes.entries()) {
     const key = JSON.stringify(slots.map(familyOf))
-    if (slots.length > 0) alike.set(key, [...(alike.get(key) ?? []), lane])
+    if (slots.length > 0) lanesByFamilies.set(key, [...(lanesByFamilies.get(key) ?? []), lane])
   }
-  return [...alike.values()].map((members) => ({
+  return [...lanesByFamilies.values()].map((members) => ({
     lanes: members,
     fields: fieldsOf(
       members.map((lane) => lanes[lane]?.slots ?? []),
@@ -102,9 +102,9 @@ export interface WordRun {
 export function laneWords(lanes: readonly OwningLane[], states: readonly StateRecord[]): readonly (readonly WordRun[])[] {
   const runs: WordRun[][] = lanes.map(() => [])
   for (const { lanes: members, fields } of laneTables(lanes, states.slice(0, 1))) {
-    const field = fields.find((one) => {
-      const isWord = states.every((state) => one.slots.every((_, column) => wordOf(fieldValue(state, one, column)) !== null))
-      return isWord && states.some((state) => !isSameField(one, states[0], state))
+    const field = fields.find((candidate) => {
+      const isWord = states.every((state) => candidate.slots.every((_, column) => wordOf(fieldValue(state, candidate, column)) !== null))
+      return isWord && states.some((state) => !isSameField(candidate, states[0], state))
     })
     if (field === undefined) continue
     const initial = new Set(members.map((_, column) => wordOf(fieldValue(states[0], field, column)) ?? ''))
@@ -113,10 +113,10 @@ export function laneWords(lanes: readonly OwningLane[], states: readonly StateRe
       for (const [column, lane] of members.entries()) {
         const word = wordOf(fieldValue(state, field, column)) ?? ''
         if (!initial.has(word) && !later.includes(word)) later.push(word)
-        const own = runs[lane] as WordRun[]
-        const last = own.at(-1)
-        if (last?.word === word) own[own.length - 1] = { ...last, to: at }
-        else own.push({ word, from: at, to: at, rank: later.indexOf(word) + 1 })
+        const laneRuns = runs[lane] as WordRun[]
+        const last = laneRuns.at(-1)
+        if (last?.word === word) laneRuns[laneRuns.length - 1] = { ...last, to: at }
+        else laneRuns.push({ word, from: at, to: at, rank: later.indexOf(word) + 1 })
       }
   }
   return runs

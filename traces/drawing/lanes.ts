@@ -32,7 +32,7 @@ export const laneLines: readonly [string, string, string] = ['│', '┇', '┃'
 export class Lanes {
   readonly #nodes: readonly number[]
   readonly #gap: number
-  #cutOff: ReadonlySet<number> = new Set()
+  #partitioned: ReadonlySet<number> = new Set()
   readonly #ranks = new Map<number, number>()
 
   /** @param gap The distance between lanes in columns, at least 2. */
@@ -50,12 +50,12 @@ export class Lanes {
   }
 
   /** Sets the partitioned nodes, which are drawn with double lines from the next row on. */
-  cutOff(nodes: readonly number[]): void {
-    this.#cutOff = new Set(nodes)
+  setPartitioned(nodes: readonly number[]): void {
+    this.#partitioned = new Set(nodes)
   }
 
   /** Sets a node's status rank (see `WordRun.rank`) from the next row on. */
-  become(node: number, rank: number): void {
+  setRank(node: number, rank: number): void {
     this.#ranks.set(node, rank)
   }
 
@@ -75,11 +75,11 @@ export class Lanes {
       cells[i * this.#gap] = span(this.#lane(node, cut), (this.#ranks.get(node) ?? 0) > 0 ? 'cyan' : 'dim')
     if (arrow !== undefined) this.#draw(cells, arrow)
     if (acting !== null && this.has(acting)) cells[this.#column(acting)] = span(sign, ['bold', 'cyan'])
-    return joined(cells)
+    return mergeSpans(cells)
   }
 
   #lane(node: number, cut: RowOptions['cut']): string {
-    if (!this.#cutOff.has(node)) return laneLines[Math.min(this.#ranks.get(node) ?? 0, 2)] ?? ''
+    if (!this.#partitioned.has(node)) return laneLines[Math.min(this.#ranks.get(node) ?? 0, 2)] ?? ''
     return cut === 'begins' ? '╥' : cut === 'ends' ? '╨' : '║'
   }
 
@@ -91,9 +91,9 @@ export class Lanes {
     const { line, style } = arrowStyle[kind]
     for (let at = first; at <= last; at++) {
       const node = at % this.#gap === 0 ? this.#nodes[at / this.#gap] : undefined
-      if (at === start) cells[at] = span(corner(at > first, at < last, this.#cutOff.has(from)), style)
+      if (at === start) cells[at] = span(corner(at > first, at < last, this.#partitioned.has(from)), style)
       else if (node === undefined) cells[at] = span(line, style)
-      else if (!stops.includes(at)) cells[at] = span(this.#cutOff.has(node) ? '╫' : '┼', style)
+      else if (!stops.includes(at)) cells[at] = span(this.#partitioned.has(node) ? '╫' : '┼', style)
     }
     for (const stop of stops) {
       const [before, head] = stop > start ? [stop - 1, kind === 'lost' ? '╳' : '►'] : [stop + 1, kind === 'lost' ? '╳' : '◄']
@@ -118,7 +118,7 @@ function corner(left: boolean, right: boolean, doubled: boolean): string {
 }
 
 /** Merges adjacent spans that have the same style. */
-function joined(cells: readonly Span[]): StyledText {
+function mergeSpans(cells: readonly Span[]): StyledText {
   const spans: Span[] = []
   for (const cell of cells) {
     const last = spans.at(-1)

@@ -1,6 +1,6 @@
 /** Formats JSON values compactly, such as `requestVote{term: 1, log: [{term: 1}]}`. The output is for display and cannot be parsed back. */
 import type { Json } from '../../core/json.ts'
-import { clip, visible } from '../../core/text/characters.ts'
+import { clip, escapeInvisible } from '../../core/text/characters.ts'
 
 /**
  * Formats a value on one line. Single words are not quoted, and an object's tag (see `tagOf`) precedes its braces.
@@ -8,7 +8,7 @@ import { clip, visible } from '../../core/text/characters.ts'
  * @param max The width at which the text is truncated with an ellipsis.
  */
 export function literal(value: Json, max: number = Number.POSITIVE_INFINITY): string {
-  return clip(text(value), max)
+  return clip(formatValue(value), max)
 }
 
 /** Returns the name of an object's discriminant field: the first of `kind`, `type` and `is` whose value is a single word. */
@@ -30,28 +30,28 @@ export function kindOf(content: Json): string {
   return wordOf(content) ?? literal(content, 40)
 }
 
-const word = /^[\p{L}_][\p{L}\p{N}_-]*$/u
+const wordPattern = /^[\p{L}_][\p{L}\p{N}_-]*$/u
 // Strings that must be quoted so that they are not mistaken for other values.
 const reserved = new Set(['true', 'false', 'null'])
 
 /** Matches TLA+ values, which are stored as strings in TLA+ notation: `"idle"`, `<<1, 2>>`, `{a, b}`, `[x |-> 1]`, `(a :> 1)`. */
-const notation = /^(?:"[^"\\]*"|<<.*>>|\{.*\}|\[.* \|-> .*\]|\(.* :> .*\))$/su
+const tlaValuePattern = /^(?:"[^"\\]*"|<<.*>>|\{.*\}|\[.* \|-> .*\]|\(.* :> .*\))$/su
 
-function text(value: Json): string {
-  if (typeof value === 'string') return isWord(value) ? value : visible(notation.test(value) ? value : JSON.stringify(value))
+function formatValue(value: Json): string {
+  if (typeof value === 'string') return isWord(value) ? value : escapeInvisible(tlaValuePattern.test(value) ? value : JSON.stringify(value))
   if (typeof value !== 'object' || value === null) return String(value)
-  if (Array.isArray(value)) return `[${value.map(text).join(', ')}]`
-  return record(value as Readonly<Record<string, Json>>)
+  if (Array.isArray(value)) return `[${value.map(formatValue).join(', ')}]`
+  return formatRecord(value as Readonly<Record<string, Json>>)
 }
 
-function record(value: Readonly<Record<string, Json>>): string {
+function formatRecord(value: Readonly<Record<string, Json>>): string {
   const tag = tagOf(value)
   const members = Object.entries(value).filter(([name]) => name !== tag)
-  const inside = members.map(([name, member]) => `${word.test(name) ? name : visible(JSON.stringify(name))}: ${text(member)}`).join(', ')
+  const inside = members.map(([name, member]) => `${wordPattern.test(name) ? name : escapeInvisible(JSON.stringify(name))}: ${formatValue(member)}`).join(', ')
   if (tag === undefined) return `{${inside}}`
   return members.length === 0 ? String(value[tag]) : `${value[tag]}{${inside}}`
 }
 
 function isWord(value: Json | undefined): value is string {
-  return typeof value === 'string' && word.test(value) && !reserved.has(value)
+  return typeof value === 'string' && wordPattern.test(value) && !reserved.has(value)
 }

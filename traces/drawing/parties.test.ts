@@ -27,16 +27,16 @@ import { election } from '../testing/models.ts'
 import { type NamedStep, pathOf } from '../testing/paths.ts'
 import { executionOf } from './execution.ts'
 import { showTrace } from './show.ts'
-import { type TraceStory, tellStory } from './story.ts'
+import { type TraceTimeline, buildTimeline } from './story.ts'
 
-interface Given {
+interface PartyConfig {
   readonly roles?: () => Roles
   readonly calls?: (before: unknown, after: unknown, step: StepTaken) => readonly Call[]
   readonly by?: string
 }
 
 /** Roles and calls for `store`: a client calls a node directly, and its letter to the witness stays in flight for a step. */
-const named: Given = {
+const named: PartyConfig = {
   by: 'client',
   roles: () => ({ node: 2, client: 2, witness: null }),
   calls: (_, __, { action, args: [client, node], process }) => {
@@ -48,7 +48,7 @@ const named: Given = {
   },
 }
 
-function store({ roles, calls, by }: Given): Model {
+function store({ roles, calls, by }: PartyConfig): Model {
   const whose = by === undefined ? {} : { by }
   return defineModel({
     name: 'store',
@@ -111,11 +111,11 @@ const steps: NamedStep[] = [
   ['arrive', 0],
 ]
 const traceOf = (model: Model): TraceDocument => pathOf(model, { property: 'quiet' }, steps)
-const storyOf = (model: Model): TraceStory => tellStory(executionOf(replay(model, traceOf(model))))
+const timelineOf = (model: Model): TraceTimeline => buildTimeline(executionOf(replay(model, traceOf(model))))
 
 describe('parties', () => {
   it('get separate lanes when clients and nodes have the same numbers', () => {
-    const { nodes, parties, steps: told } = storyOf(store(named))
+    const { nodes, parties, steps: told } = timelineOf(store(named))
     expect(nodes.map((lane) => parties.nameOf(lane))).toEqual(['node 0', 'node 1', 'client 0', 'client 1', 'witness'])
     const name = (lane: number | null): string => (lane === null ? 'nobody' : parties.nameOf(lane))
     expect(told.map(({ lane }) => name(lane))).toEqual(['client 0', 'nobody', 'nobody', 'node 0', 'node 0', 'client 0', 'witness'])
@@ -217,7 +217,7 @@ describe('parties', () => {
     expect(told.violations[0]?.trace?.steps).toEqual(plain.violations[0]?.trace?.steps)
   })
 
-  it.each<[string, Given, RegExp]>([
+  it.each<[string, PartyConfig, RegExp]>([
     [
       'a role that is not declared',
       { ...named, by: 'cleint' },
@@ -249,8 +249,8 @@ describe('parties', () => {
       { ...named, calls: () => [{ from: ['client', 0], to: ['nobody', 0] }] },
       /calls of model store: unknown role "nobody"; expected one of node, client, witness$/,
     ],
-  ])('raise an error for %s', (_, given, message) => {
-    expect(() => storyOf(store(given))).toThrow(message)
+  ])('raise an error for %s', (_, config, message) => {
+    expect(() => timelineOf(store(config))).toThrow(message)
   })
 })
 
@@ -282,7 +282,7 @@ describe('a family of collections', () => {
     const model = till(of)
     const trace = pathOf(model, { property: 'open' }, [['sort', 0]])
     const replayed = replay(model, trace)
-    const { steps: told, inFlight } = tellStory(executionOf(replayed))
+    const { steps: told, inFlight } = buildTimeline(executionOf(replayed))
     expect(inFlight).toEqual([])
     expect(told[0]).toMatchObject({ sent: [], operations: [{ slot: 'box[1]', sign: '+', argument: 'receipt of 0' }] })
     const text = showTrace(model, trace)
@@ -313,7 +313,7 @@ describe('an action without `by`', () => {
       }),
       properties: (on) => ({ open: on.always('the shop is open', () => true) }),
     })
-    return tellStory(executionOf(replay(model, pathOf(model, { property: 'open' }, [['serve', 1]])))).steps[0]?.lane
+    return buildTimeline(executionOf(replay(model, pathOf(model, { property: 'open' }, [['serve', 1]])))).steps[0]?.lane
   }
 
   it('is assigned to the lane of its process number', () => {
@@ -331,10 +331,10 @@ describe('an action without `by`', () => {
 })
 
 describe('lanes of the built-in models', () => {
-  const lanesOf = ({ nodes, parties }: TraceStory): string => nodes.map((lane) => parties.nameOf(lane)).join(', ')
+  const lanesOf = ({ nodes, parties }: TraceTimeline): string => nodes.map((lane) => parties.nameOf(lane)).join(', ')
   const nameOf = ({ name }: Model): string => name
   /** Builds the timeline of a deterministic walk of up to 30 steps, choosing transitions with stride `every`. */
-  const walked = (model: Model, every: number): TraceStory => {
+  const walked = (model: Model, every: number): TraceTimeline => {
     const instance = program(model)
     const sim = simulation(instance)
     const states = sim.initialStates().slice(0, 1)
@@ -346,7 +346,7 @@ describe('lanes of the built-in models', () => {
       transitions.push(next)
       states.push(next.after)
     }
-    return tellStory(executionOf({ program: instance, states, transitions }))
+    return buildTimeline(executionOf({ program: instance, states, transitions }))
   }
 
   it('are named after the roles of each model', () => {
@@ -409,7 +409,7 @@ describe('lanes of the built-in models', () => {
 
   it('distinguish client 0 from node 0 in dynamo', () => {
     const [violation] = check(dynamo, { bugs: ['last-message-wins'] }).violations
-    const { steps: taken, parties } = tellStory(executionOf(replay(dynamo, violation?.trace as TraceDocument)))
+    const { steps: taken, parties } = buildTimeline(executionOf(replay(dynamo, violation?.trace as TraceDocument)))
     const [first] = taken
     expect(first?.lane === null || first === undefined ? '' : parties.nameOf(first.lane)).toBe('client 0')
     expect(first?.called.map(({ from, to }) => [from ?? -1, to].map((lane) => parties.nameOf(lane)))).toEqual([

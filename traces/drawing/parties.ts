@@ -17,26 +17,26 @@ export class Parties {
 
   /** Returns a name such as `client 0`. An unnumbered role has no number, and a lane without a role has only its number. */
   nameOf(lane: number): string {
-    const place = this.#placeOf(lane)
-    return place === null ? String(lane) : place.isNumbered ? `${place.role} ${place.number}` : place.role
+    const member = this.#memberOf(lane)
+    return member === null ? String(lane) : member.isNumbered ? `${member.role} ${member.number}` : member.role
   }
 
   /** Like `nameOf`, but returns `node 3` for a lane without a role. */
   titleOf(lane: number): string {
-    return this.#placeOf(lane) === null ? `node ${lane}` : this.nameOf(lane)
+    return this.#memberOf(lane) === null ? `node ${lane}` : this.nameOf(lane)
   }
 
   /** Returns a lane's name for use next to `other`: only its number if both have the same role. */
-  besideOf(lane: number, other: number | null): string {
-    const [place, near] = [this.#placeOf(lane), other === null ? null : this.#placeOf(other)]
-    return place?.isNumbered && place.role === near?.role ? String(place.number) : this.nameOf(lane)
+  relativeNameOf(lane: number, other: number | null): string {
+    const [member, near] = [this.#memberOf(lane), other === null ? null : this.#memberOf(other)]
+    return member?.isNumbered && member.role === near?.role ? String(member.number) : this.nameOf(lane)
   }
 
   /** Returns an abbreviation such as `c0`: the shortest unique prefix of the role, and the number. */
-  shortOf(lane: number): LaneName {
-    const place = this.#placeOf(lane)
-    if (place === null) return { role: '', number: String(lane) }
-    return { role: this.#shortRole(place.role), number: place.isNumbered ? String(place.number) : '' }
+  shortNameOf(lane: number): LaneName {
+    const member = this.#memberOf(lane)
+    if (member === null) return { role: '', number: String(lane) }
+    return { role: this.#shortRole(member.role), number: member.isNumbered ? String(member.number) : '' }
   }
 
   /** Returns each abbreviated role together with its full name. */
@@ -46,7 +46,7 @@ export class Parties {
     )
   }
 
-  #placeOf(lane: number): { readonly role: string; readonly number: number; readonly isNumbered: boolean } | null {
+  #memberOf(lane: number): { readonly role: string; readonly number: number; readonly isNumbered: boolean } | null {
     let first = 0
     for (const { name, count, isNumbered } of this.#roles) {
       if (lane < first + count) return { role: name, number: lane - first, isNumbered }

@@ -6,19 +6,19 @@
 import type { Model, State } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
-import { packed, printed, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { packLines, renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import { showRun } from '../replay/show-run.ts'
 import { type Drawable, drawable } from './drawable.ts'
-import { answerOf } from './headline.ts'
+import { buildHeadline } from './headline.ts'
 import { laneWords, type WordRun } from './lane-state.ts'
 import { Lanes, laneLines } from './lanes.ts'
 import { kindOf, literal } from './literal.ts'
 import type { Parties } from './parties.ts'
-import { describeState, lastState, stateRecord } from './show-state.ts'
+import { describeState, renderLastState, stateRecord } from './show-state.ts'
 import { stepRows, type TextRow } from './show-step.ts'
-import { type DrawnMessage, isOutside, type TraceStory, tellStory } from './story.ts'
+import { type DrawnMessage, isEnvironmentStep, type TraceTimeline, buildTimeline } from './story.ts'
 import { strategyNames } from './strategies.ts'
 
 export interface ShowOptions {
@@ -47,42 +47,42 @@ export function showTrace(model: Model, trace: TraceDocument, options: ShowOptio
 /** Like `showTrace`, for a trace that has already been replayed. */
 export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {}): string {
   requireOptions('showReplay', options, showOptionNames)
-  const { width: asked = 80, colour = false, states = true } = options
-  const width = Math.max(asked, widthMin)
+  const { width: requestedWidth = 80, colour = false, states = true } = options
+  const width = Math.max(requestedWidth, widthMin)
   const drawn = drawable(replayed)
   const { trace, execution } = drawn
-  const story = tellStory(execution)
-  const { rows, symbols } = picture(drawn, story, width)
+  const story = buildTimeline(execution)
+  const { rows, symbols } = renderDiagram(drawn, story, width)
   const isEmpty = execution.steps.length === 0 && trace.loop === undefined
   const lines: StyledText[] = [
-    ...title(drawn, width),
+    ...renderTitle(drawn, width),
     [],
-    ...(states ? labelled('initially', describeState(execution, story, 0), width) : []),
+    ...(states ? withLabel('initially', describeState(execution, story, 0), width) : []),
     [],
     ...(isEmpty ? [] : rows),
-    ...verdict(drawn).flatMap((text) => wrap(text, { width, indent: 2 })),
+    ...renderVerdict(drawn).flatMap((text) => wrap(text, { width, indent: 2 })),
     [],
-    ...(isEmpty || !states ? [] : finalState(drawn, story, width)),
-    ...('simulation' in replayed ? aliased(replayed, width) : []),
+    ...(isEmpty || !states ? [] : renderFinalState(drawn, story, width)),
+    ...('simulation' in replayed ? renderAlias(replayed, width) : []),
   ]
-  lines.push(...labelled('in flight', story.inFlight.flatMap(inFlight(story.parties)), width, 1))
+  lines.push(...withLabel('in flight', story.inFlight.flatMap(inFlightFormatter(story.parties)), width, 1))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
   const legend = [...(rows.length > 0 && seen.length > 0 ? story.parties.legend() : []), ...seen]
   const meanings = legend.map(([symbol, meaning]) => [span(`${symbol} ${meaning}`, 'dim')])
-  lines.push([], ...packed(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
+  lines.push([], ...packLines(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
   const { real } = trace
   const run = real === undefined ? '' : `\n${showRun(real, { width, colours: colour })}`
-  return `${printed(lines, colour).replace(/\n{3,}/g, '\n\n')}${run}`
+  return `${renderLines(lines, colour).replace(/\n{3,}/g, '\n\n')}${run}`
 }
 
-function finalState(drawn: Drawable, story: TraceStory, width: number): StyledText[] {
-  const { tables, others } = lastState(drawn.execution, story, endLabel(drawn), width)
-  if (tables.length === 0) return labelled(endLabel(drawn), others, width)
+function renderFinalState(drawn: Drawable, story: TraceTimeline, width: number): StyledText[] {
+  const { tables, others } = renderLastState(drawn.execution, story, endLabel(drawn), width)
+  if (tables.length === 0) return withLabel(endLabel(drawn), others, width)
   return [...tables, ...others.flatMap((text) => wrap(text, { width, indent: 2, linesMax })), []]
 }
 
 /** Renders the value of a TLA+ specification's ALIAS in each state. Returns no lines if there is no ALIAS. */
-function aliased({ program: { tlc }, simulation, states }: Replay, width: number): StyledText[] {
+function renderAlias({ program: { tlc }, simulation, states }: Replay, width: number): StyledText[] {
   if (tlc === null || tlc.alias === null) return []
   const { name, of } = tlc.alias
   const textAt = (i: number): string => {
@@ -92,7 +92,7 @@ function aliased({ program: { tlc }, simulation, states }: Replay, width: number
       return `cannot be evaluated: ${thrownText(error)}`
     }
   }
-  const lines = [...states.keys()].flatMap((i) => labelled(i === 0 ? 'initially' : `step ${i}`, [[span(visible(textAt(i)))]], width))
+  const lines = [...states.keys()].flatMap((i) => withLabel(i === 0 ? 'initially' : `step ${i}`, [[span(visible(textAt(i)))]], width))
   return [[], [span(`ALIAS ${visible(name)}`, 'bold')], ...lines, []]
 }
 
@@ -113,7 +113,7 @@ const symbolsOfLanes: Readonly<Record<string, string>> = {
   '║': 'partitioned',
 }
 
-function title({ trace, outdated }: Drawable, width: number): StyledText[] {
+function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[] {
   const constants = Object.entries(trace.constants)
     .map(([name, value]) => `${name}=${value}`)
     .join(' ')
@@ -134,12 +134,12 @@ function title({ trace, outdated }: Drawable, width: number): StyledText[] {
 
 /** Describes the trace's length, giving stem and loop separately for a lasso. */
 function lengthText({ steps, loop }: TraceDocument): string {
-  if (loop === undefined) return counted(steps.length)
-  const stem = loop === 0 ? '' : `${counted(loop)}, then `
-  return `${stem}${loop === steps.length ? 'stuttering' : `${counted(steps.length - loop)} repeated`} forever,`
+  if (loop === undefined) return formatStepCount(steps.length)
+  const stem = loop === 0 ? '' : `${formatStepCount(loop)}, then `
+  return `${stem}${loop === steps.length ? 'stuttering' : `${formatStepCount(steps.length - loop)} repeated`} forever,`
 }
 
-function counted(steps: number): string {
+function formatStepCount(steps: number): string {
   return `${steps} ${steps === 1 ? 'step' : 'steps'}`
 }
 
@@ -148,7 +148,7 @@ function endLabel({ trace: { loop, steps } }: Drawable): string {
 }
 
 /** Wraps `texts` and puts `label` in the left margin of the first line. */
-function labelled(label: string, texts: readonly StyledText[], width: number, most = linesMax): StyledText[] {
+function withLabel(label: string, texts: readonly StyledText[], width: number, most = linesMax): StyledText[] {
   const margin = 11
   const lines = texts.flatMap((text) => wrap(text, { width: width - margin, indent: 2, linesMax: most }))
   return lines.map((line, i) => [span((i === 0 ? label : '').padEnd(margin), 'dim'), ...line])
@@ -158,22 +158,22 @@ function labelled(label: string, texts: readonly StyledText[], width: number, mo
  * Returns a `flatMap` callback that lists undelivered messages. Content is shown in full only for messages in the initial state, which have
  * no sending step.
  */
-function inFlight(parties: Parties): (message: DrawnMessage, i: number, all: readonly DrawnMessage[]) => StyledText[] {
+function inFlightFormatter(parties: Parties): (message: DrawnMessage, i: number, all: readonly DrawnMessage[]) => StyledText[] {
   return ({ from, to, content, sent }, i, all) => {
     if (i >= inFlightMax && all.length > inFlightMax + 1) return i === inFlightMax ? [[span(`and ${all.length - inFlightMax} more`)]] : []
-    const way = `${from === null ? '' : ` from ${parties.nameOf(from)}`} to ${parties.besideOf(to, from)}`
+    const way = `${from === null ? '' : ` from ${parties.nameOf(from)}`} to ${parties.relativeNameOf(to, from)}`
     const what = sent === 0 ? literal(content) : kindOf(content)
     return [[span(what, 'cyan'), span(`${way}${sent === 0 ? '' : `, sent in step ${sent}`}`)]]
   }
 }
 
-function picture(
+function renderDiagram(
   { trace, isFair, execution }: Drawable,
-  story: TraceStory,
+  story: TraceTimeline,
   width: number,
 ): { rows: StyledText[]; symbols: Readonly<Record<string, string>> } {
   const { loop = null } = trace
-  const outside = story.steps.some(isOutside)
+  const outside = story.steps.some(isEnvironmentStep)
   const nodes = [...story.nodes, ...(outside ? [environment] : [])]
   const margin = Math.max(4, String(story.steps.length).length + 1)
   const gap = laneGap(nodes.length, width - margin - 2)
@@ -193,24 +193,24 @@ function picture(
   const ranks = words.map((runs) => runs.flatMap(({ from, to, rank }) => Array.from({ length: to - from + 1 }, () => rank)))
   const start = lanes.row()
   const rows = story.steps.flatMap((step, i) => {
-    const acting = step.lane ?? (isOutside(step) ? environment : null)
+    const acting = step.lane ?? (isEnvironmentStep(step) ? environment : null)
     const become = (): void => {
-      for (const [lane, node] of story.nodes.entries()) lanes.become(node, ranks[lane]?.[i + 1] ?? 0)
+      for (const [lane, node] of story.nodes.entries()) lanes.setRank(node, ranks[lane]?.[i + 1] ?? 0)
     }
-    const own = step.lane === null ? [] : story.slotsOf(step.lane)
+    const ownedSlots = step.lane === null ? [] : story.slotsOf(step.lane)
     const bracket = (line: number): string => (loop === null || i < loop ? '' : i === loop && line === 0 ? '╭' : '│')
-    return stepRows(step, lanes, { at: i + 1, acting, width: textWidthMax, parties: story.parties, own, become }).flatMap((row, line) =>
+    return stepRows(step, lanes, { at: i + 1, acting, width: textWidthMax, parties: story.parties, own: ownedSlots, updateLanes: become }).flatMap((row, line) =>
       put(line === 0 ? String(i + 1) : '', row, bracket(line)),
     )
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, story.steps.length, isFair), 'bold')], { width, indent: 6 }))
   if (lanes.width === 0) return { rows, symbols: {} }
-  const names = lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : story.parties.shortOf(lane)))
+  const names = lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : story.parties.shortNameOf(lane)))
   const word = story.parties.count === 0 ? 'node' : ''
   const header = names.map((line, i): StyledText => [span(`${(i === 0 ? word : '').padStart(margin)}  `, 'dim'), ...line])
   return {
     rows: [...header, [span(' '.repeat(margin + 2)), ...start], ...rows],
-    symbols: { ...symbolsOfLanes, ...wordsOfLines(words) },
+    symbols: { ...symbolsOfLanes, ...statusLegend(words) },
   }
 }
 
@@ -227,7 +227,7 @@ function laneGap(nodes: number, width: number): number | null {
 }
 
 /** Returns legend entries that map each line style to its statuses, such as `candidate` or `leader`. */
-function wordsOfLines(words: readonly (readonly WordRun[])[]): Readonly<Record<string, string>> {
+function statusLegend(words: readonly (readonly WordRun[])[]): Readonly<Record<string, string>> {
   const runs = words.flat()
   return Object.fromEntries(
     laneLines.slice(1).map((line, i) => {
@@ -238,8 +238,8 @@ function wordsOfLines(words: readonly (readonly WordRun[])[]): Readonly<Record<s
 }
 
 /** Renders the verdict printed below the last step. */
-function verdict({ trace, finding, execution: { steps }, refused, sentence }: Drawable): StyledText[] {
-  const place =
+function renderVerdict({ trace, finding, execution: { steps }, refused, sentence }: Drawable): StyledText[] {
+  const when =
     trace.loop !== undefined
       ? 'forever'
       : steps.length === 0
@@ -250,7 +250,7 @@ function verdict({ trace, finding, execution: { steps }, refused, sentence }: Dr
   if (trace.kind === 'path')
     return [
       trace.real === undefined
-        ? [span(`${place}: `, 'bold'), span(visible(trace.message))]
+        ? [span(`${when}: `, 'bold'), span(visible(trace.message))]
         : [span('≠ diverged: ', ['bold', 'yellow']), span(visible(trace.message), 'bold')],
     ]
   if (finding === null) {
@@ -259,13 +259,13 @@ function verdict({ trace, finding, execution: { steps }, refused, sentence }: Dr
       [
         span(`? ${trace.property}`, ['bold', 'yellow']),
         span(
-          ` ${gone} ${place} any more${refused === undefined ? '' : `, because ${visible(refused)}`}; the trace claimed: ${visible(trace.message)}`,
+          ` ${gone} ${when} any more${refused === undefined ? '' : `, because ${visible(refused)}`}; the trace claimed: ${visible(trace.message)}`,
         ),
       ],
     ]
   }
   const [mark, style]: [string, Style] = trace.kind === 'sometimes' ? ['✓', ['bold', 'green']] : ['✗', ['bold', 'red']]
-  const { headline, rule } = answerOf({ trace, sentence }, finding)
+  const { headline, rule } = buildHeadline({ trace, sentence }, finding)
   const general: StyledText =
     rule === null ? [] : [span('  '), ...(rule.name === null ? [] : [span(rule.name, 'bold'), span(' ')]), span(rule.text)]
   return [[span(`${mark} `, style), span(headline, 'bold')], ...(rule === null ? [] : [general])]

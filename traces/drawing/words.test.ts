@@ -3,17 +3,17 @@ import { check, type Model, program, simulation } from '../../checker/index.ts'
 import { chubby, raft, transactions, twoPhaseCommit } from '../../models/index.ts'
 import { replay } from '../document/replay.ts'
 import { executionOf } from './execution.ts'
-import { type TraceStory, tellStory } from './story.ts'
+import { type TraceTimeline, buildTimeline } from './story.ts'
 import { shortChanges, stepWords } from './words.ts'
 
-function storyOf(model: Model, bug: string): TraceStory {
+function timelineOf(model: Model, bug: string): TraceTimeline {
   const [violation] = check(model, { bugs: [bug] }).violations
   if (violation === undefined) throw new Error('the bug is not found')
-  return tellStory(executionOf(replay(model, violation.trace)))
+  return buildTimeline(executionOf(replay(model, violation.trace)))
 }
 
 describe('a step', () => {
-  const { steps, parties, slotsOf } = storyOf(raft, 'vote-not-persisted')
+  const { steps, parties, slotsOf } = timelineOf(raft, 'vote-not-persisted')
   const wordsOf = (i: number): string =>
     steps[i] === undefined
       ? ''
@@ -44,7 +44,7 @@ describe('slot ownership', () => {
   const ownersIn = (model: Model): Readonly<Record<string, readonly string[]>> => {
     const instance = program(model)
     const execution = executionOf({ program: instance, states: simulation(instance).initialStates().slice(0, 1), transitions: [] })
-    const { nodes, parties, slotsOf } = tellStory(execution)
+    const { nodes, parties, slotsOf } = buildTimeline(execution)
     return Object.fromEntries(nodes.map((lane) => [parties.nameOf(lane), slotsOf(lane)]))
   }
 

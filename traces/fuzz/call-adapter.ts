@@ -65,8 +65,8 @@ export class CallAdapter implements Adapter {
     return {
       kind: 'ok',
       value: {
-        ...(call.isCompared && { returned: plainOf(returned, `${this.name}: what ${operation} returned`) }),
-        ...(see !== undefined && { seen: plainOf(await see(system), `${this.name}: what see.real returned`) }),
+        ...(call.isCompared && { returned: toPlainJson(returned, `${this.name}: what ${operation} returned`) }),
+        ...(see !== undefined && { seen: toPlainJson(await see(system), `${this.name}: what see.real returned`) }),
       },
     }
   }
@@ -79,12 +79,12 @@ export class CallAdapter implements Adapter {
  * @param what Describes the value's source, for the error message.
  * @throws UserError `not-plain-data` if the value cannot be represented as JSON
  */
-export function plainOf(value: unknown, what: string): Json {
-  return plain(copied(value ?? null), what)
+export function toPlainJson(value: unknown, what: string): Json {
+  return plain(deepCopy(value ?? null), what)
 }
 
-function copied(value: unknown): unknown {
+function deepCopy(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (Array.prototype.isPrototypeOf.call(Array.prototype, value)) return Array.from(value as ArrayLike<unknown>, copied)
-  return isPlainContainer(value) ? Object.fromEntries(Object.entries(value).map(([name, member]) => [name, copied(member)])) : value
+  if (Array.prototype.isPrototypeOf.call(Array.prototype, value)) return Array.from(value as ArrayLike<unknown>, deepCopy)
+  return isPlainContainer(value) ? Object.fromEntries(Object.entries(value).map(([name, member]) => [name, deepCopy(member)])) : value
 }

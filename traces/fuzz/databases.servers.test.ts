@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { transactions } from '../../models/index.ts'
 import { postgresPrograms, postgresRemedy, startPostgres } from '../replay/postgres/postgres-server.ts'
 import { ServerSandbox } from '../replay/servers/server-sandbox.ts'
-import { required } from '../replay/target.ts'
+import { requireInstalled } from '../replay/target.ts'
 import { targetNamed } from '../replay/targets.ts'
 import { repeats } from '../replay/testing/repeats.ts'
 import { type FuzzOptions, type FuzzResult, fuzz } from './fuzz.ts'
@@ -20,7 +20,7 @@ describe.skipIf(skipped('postgres') !== '')(`walks of transactions on PostgreSQL
   const sandbox = new ServerSandbox('fuzz')
   let url = ''
   beforeAll(async () => {
-    const { port } = await startPostgres(sandbox, required(postgresPrograms(), postgresRemedy))
+    const { port } = await startPostgres(sandbox, requireInstalled(postgresPrograms(), postgresRemedy))
     url = `postgres://postgres@127.0.0.1:${port}/postgres`
   })
   afterAll(() => sandbox.close())

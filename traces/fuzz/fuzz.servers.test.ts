@@ -6,11 +6,11 @@ import { replay } from '../document/replay.ts'
 import { replayOn } from '../replay/replayer.ts'
 import { scenarioOf, type Target } from '../replay/target.ts'
 import { type FuzzResult, fuzz } from './fuzz.ts'
-import { beginning, continuations, initialPaths, type StatePath, shorter } from './path.ts'
+import { pathPrefix, continuations, initialPaths, type StatePath, shrinkPath } from './path.ts'
 import { lease, leases, type PlantedBug } from './testing/leases.ts'
-import { WalkedTarget } from './walked-target.ts'
+import { WalkRunner } from './walked-target.ts'
 
-const mistakes: readonly PlantedBug[] = ['takes-what-is-held', 'never-expires', 'release-keeps-the-clock', 'third-time-unlucky']
+const plantedBugs: readonly PlantedBug[] = ['takes-what-is-held', 'never-expires', 'release-keeps-the-clock', 'third-time-unlucky']
 const sim = simulation(program(leases))
 const untimed = ({ seconds: _, divergence, ...rest }: FuzzResult): object => ({
   ...rest,
@@ -31,26 +31,26 @@ describe('fuzz', () => {
     expect(Object.keys(result.actions)).toEqual(['acquire', 'release', 'tick'])
   })
 
-  it.each(mistakes)('shrinks the divergence of %s to the length found by exhaustive search', async (mistake) => {
-    const shortest = await shortestDivergence(lease(mistake), sim)
+  it.each(plantedBugs)('shrinks the divergence of %s to the length found by exhaustive search', async (bug) => {
+    const shortest = await shortestDivergence(lease(bug), sim)
     for (const seed of [1, 100, 200, 300, 400]) {
-      const { divergence } = await fuzz(leases, lease(mistake), { seed, runs: 100 })
+      const { divergence } = await fuzz(leases, lease(bug), { seed, runs: 100 })
       expect(divergence?.trace.steps).toHaveLength(shortest)
       expect(divergence).toMatchObject({ isRepeatable: true, trace: { real: { verdict: 'diverged', at: shortest } } })
       expect(divergence?.stepsBefore).toBeGreaterThanOrEqual(shortest)
     }
   })
 
-  it.each(mistakes)('returns a replayable trace for %s that cannot be shrunk further', async (mistake) => {
-    const target = lease(mistake)
+  it.each(plantedBugs)('returns a replayable trace for %s that cannot be shrunk further', async (bug) => {
+    const target = lease(bug)
     const { divergence } = await fuzz(leases, target, { runs: 100 })
     const trace = divergence?.trace
     if (trace === undefined) throw new Error('nothing was found')
     const replayed = replay(leases, readTrace(writeTrace(trace), 'it'))
     const { adapter } = await target.open({}, scenarioOf(target, replayed), replayed)
     expect(await replayOn(adapter, scenarioOf(target, replayed))).toMatchObject({ verdict: 'diverged', at: trace.steps.length - 1 })
-    const walked = new WalkedTarget(target, {}, sim)
-    for (const candidate of shorter(sim, replayed, true)) expect(await walked.walk(candidate)).toMatchObject({ verdict: 'conforms' })
+    const walked = new WalkRunner(target, {}, sim)
+    for (const candidate of shrinkPath(sim, replayed, true)) expect(await walked.walk(candidate)).toMatchObject({ verdict: 'conforms' })
   })
 
   it('is deterministic for a seed, and reproduces a divergence from its seed', async () => {
@@ -70,10 +70,10 @@ describe('fuzz', () => {
 
 /** Returns the length of the shortest diverging walk, found by exhaustive search. */
 async function shortestDivergence(target: Target, model: Simulation): Promise<number> {
-  const walked = new WalkedTarget(target, {}, model)
+  const walked = new WalkRunner(target, {}, model)
   let paths: readonly StatePath[] = initialPaths(model)
   for (let length = 1; ; length++) {
     paths = paths.flatMap((path) => continuations(model, path))
-    for (const path of paths) if ((await walked.walk(path)).verdict === 'diverged') return beginning(path, length).transitions.length
+    for (const path of paths) if ((await walked.walk(path)).verdict === 'diverged') return pathPrefix(path, length).transitions.length
   }
 }

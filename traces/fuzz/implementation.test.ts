@@ -15,13 +15,13 @@ import {
 } from '../../checker/index.ts'
 import { noProperty, pathDocument } from '../document/path-document.ts'
 import { type Replay, replay } from '../document/replay.ts'
-import { ReadyTarget } from '../replay/ready-target.ts'
+import { ReusableTarget } from '../replay/ready-target.ts'
 import { replayOn } from '../replay/replayer.ts'
 import { scenarioOf } from '../replay/target.ts'
 import { fuzz } from './fuzz.ts'
 import { type ImplementationSpec, implementation } from './implementation.ts'
 import { Lease, lease, leases } from './testing/leases.ts'
-import { walkOn } from './walked-target.ts'
+import { replayWalk } from './walked-target.ts'
 
 /** A pool of numbers in which `take` may remove any element. */
 const pool: Model = defineModel({
@@ -189,8 +189,8 @@ it('a saved walk conforms if the implementation takes another allowed branch', a
     steps as never,
   )
   const walk = replay(pool, document)
-  const ready = await new ReadyTarget(lifo, {}).ready(scenarioOf(lifo, walk), walk)
-  expect(await walkOn(lifo, ready, walk)).toMatchObject({ verdict: 'conforms', steps: { length: 3 } })
+  const ready = await new ReusableTarget(lifo, {}).ready(scenarioOf(lifo, walk), walk)
+  expect(await replayWalk(lifo, ready, walk)).toMatchObject({ verdict: 'conforms', steps: { length: 3 } })
 })
 
 /** Returns the lease implementation with parts of its specification overridden. */

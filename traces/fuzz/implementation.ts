@@ -10,7 +10,7 @@ import { literal } from '../drawing/literal.ts'
 import { correctStates } from '../replay/correct-model.ts'
 import type { HistoryFinding, PlannedStep, Scenario } from '../replay/scenario.ts'
 import { openInProcess, type Target } from '../replay/target.ts'
-import { CallAdapter, type CalledSystem, plainOf } from './call-adapter.ts'
+import { CallAdapter, type CalledSystem, toPlainJson } from './call-adapter.ts'
 
 /** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
 export interface StepSeen<State> {
@@ -82,7 +82,7 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     requireOptions(`${name}: see`, spec.see, { real: true, model: true })
     requireFunctions(`${name}: see`, { real: spec.see.real, model: spec.see.model })
   }
-  const actions = new Map(Object.entries(spec.actions).map(([action, given]) => [action, resolved(spec as Erased, action, given)]))
+  const actions = new Map(Object.entries(spec.actions).map(([action, given]) => [action, resolveAction(spec as UntypedSpec, action, given)]))
   return {
     name,
     about: `an implementation of ${model.name}`,
@@ -91,10 +91,10 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     isInProcess: true,
     isSilent: spec.see === undefined && [...actions.values()].every(({ returns }) => returns === null),
     missing: () => null,
-    plan: (replay) => planOf(spec as Erased, actions, replay),
+    plan: (replay) => planOf(spec as UntypedSpec, actions, replay),
     open: async (options, _, { trace }) => ({
       ...openInProcess(name, options, () => {
-        const { see, isRefusal, stop } = spec as Erased
+        const { see, isRefusal, stop } = spec as UntypedSpec
         return new CallAdapter(name, { start: () => spec.start(trace.constants), calls: callsOf(actions), see: see?.real, isRefusal, stop })
       }),
       warnings: options.level === undefined ? [] : [`--level has no effect: ${name} has no levels.`],
@@ -110,26 +110,26 @@ export function isTarget(value: unknown): value is Target {
   return typeof name === 'string' && Array.isArray(models) && typeof plan === 'function' && typeof open === 'function'
 }
 
-type Erased = ImplementationSpec<unknown, unknown>
+type UntypedSpec = ImplementationSpec<unknown, unknown>
 
 /** A normalized entry of `actions`. `call` is the name of the action whose function is called. */
-interface Resolved {
+interface ResolvedAction {
   readonly call: string
   readonly do: StepCall<unknown> | null
   readonly returns: ((step: StepSeen<unknown>) => unknown) | null
   readonly with: ((...args: readonly never[]) => readonly Json[]) | null
 }
 
-function resolved({ name, actions }: Erased, action: string, given: unknown): Resolved {
-  if (given === null) return { call: action, do: null, returns: null, with: null }
-  if (typeof given === 'function') return { call: action, do: given as StepCall<unknown>, returns: null, with: null }
+function resolveAction({ name, actions }: UntypedSpec, action: string, entry: unknown): ResolvedAction {
+  if (entry === null) return { call: action, do: null, returns: null, with: null }
+  if (typeof entry === 'function') return { call: action, do: entry as StepCall<unknown>, returns: null, with: null }
   const where = `${name}: action ${action}`
-  requireOptions(where, given as object, { do: true, of: true, returns: true, with: true })
-  const { do: own, of, returns = null, with: args = null } = given as Partial<CallSpec<unknown, unknown> & OutcomeSpec<unknown>>
-  const { of: _, ...functions } = given as object & { readonly of?: string }
+  requireOptions(where, entry as object, { do: true, of: true, returns: true, with: true })
+  const { do: perform, of, returns = null, with: args = null } = entry as Partial<CallSpec<unknown, unknown> & OutcomeSpec<unknown>>
+  const { of: _, ...functions } = entry as object & { readonly of?: string }
   requireFunctions(where, functions)
   if (of === undefined) {
-    if (own !== undefined) return { call: action, do: own, returns, with: args }
+    if (perform !== undefined) return { call: action, do: perform, returns, with: args }
     throw new UserError('bad-option', `${name}: action ${action} has neither do nor of; add one of them`)
   }
   const called = actions[of]
@@ -142,8 +142,8 @@ function resolved({ name, actions }: Erased, action: string, given: unknown): Re
 }
 
 /** Throws unless every value is a function. Only the options in `optional` may be undefined. */
-function requireFunctions(where: string, given: Readonly<Record<string, unknown>>): void {
-  const wrong = Object.entries(given).find(
+function requireFunctions(where: string, values: Readonly<Record<string, unknown>>): void {
+  const wrong = Object.entries(values).find(
     ([name, value]) => typeof value !== 'function' && !(optional.includes(name) && value === undefined),
   )
   if (wrong !== undefined) throw new UserError('bad-option', `${where}: ${wrong[0]} is no function`)
@@ -151,47 +151,47 @@ function requireFunctions(where: string, given: Readonly<Record<string, unknown>
 
 const optional = ['isRefusal', 'stop']
 
-function callsOf(actions: ReadonlyMap<string, Resolved>): CalledSystem['calls'] {
+function callsOf(actions: ReadonlyMap<string, ResolvedAction>): CalledSystem['calls'] {
   const called = [...actions].filter(([action, { call }]) => call === action)
-  return new Map(called.map(([action, { do: own, returns }]) => [action, { do: own, isCompared: returns !== null }]))
+  return new Map(called.map(([action, { do: perform, returns }]) => [action, { do: perform, isCompared: returns !== null }]))
 }
 
-function planOf(spec: Erased, actions: ReadonlyMap<string, Resolved>, replayed: Replay): Scenario {
+function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>, replayed: Replay): Scenario {
   const { trace, simulation: sim, states, transitions } = replayed
   const correct = trace.kind === 'path' || trace.bugs.length === 0 ? [] : correctStates(spec.model, replayed)
   let differs = trace.bugs.length === 0
   return {
     name: `${trace.property} of ${trace.model}`,
     steps: transitions.map(({ action, args, process }, i): PlannedStep => {
-      const one = actions.get(action)
-      if (one === undefined)
+      const resolvedAction = actions.get(action)
+      if (resolvedAction === undefined)
         throw new UserError(
           'bad-option',
           `${spec.name}: action ${action} of ${trace.model} is missing; add it to actions, as null if it does nothing`,
         )
       const step = { before: viewAt(sim, states[i]), after: viewAt(sim, states[i + 1]), args }
-      const value = expected(spec, one, step)
+      const value = expectedValue(spec, resolvedAction, step)
       // Compute what a correct implementation could return, both after running the whole prefix without the bugs and from the trace's
       // current state.
       const [alone, fromHere] = correct[i] ?? []
       const refusals = [
         ...(alone === undefined ? [] : [{ ...step, before: viewAt(sim, correct[i - 1]?.[0] ?? states[0]), after: viewAt(sim, alone) }]),
         ...(fromHere === undefined ? [] : [{ ...step, after: viewAt(sim, fromHere) }]),
-      ].flatMap((other) => expectedOrNone(spec, one, other))
+      ].flatMap((other) => tryExpectedValue(spec, resolvedAction, other))
       differs ||= refusals.some((other) => !sameJson(other, value))
-      const given = plainOf(one.with?.(...(args as readonly never[])) ?? args, `${spec.name}: with of ${action}`)
+      const argumentList = toPlainJson(resolvedAction.with?.(...(args as readonly never[])) ?? args, `${spec.name}: with of ${action}`)
       return {
-        step: { kind: 'operation', actor: process === null ? 'environment' : String(process), operation: one.call, argument: given },
+        step: { kind: 'operation', actor: process === null ? 'environment' : String(process), operation: resolvedAction.call, argument: argumentList },
         text: stepText({ action, args }),
         of: i + 1,
         allowed: [{ kind: 'ok', value }],
         refusals: refusals.map((other) => ({ kind: 'ok', value: other })),
-        show: shown,
+        show: formatObservation,
       }
     }),
     history: () => [],
     // A witness trace has no violation to confirm.
-    judge: trace.kind === 'sometimes' ? null : () => judgementOf(trace, differs),
+    judge: trace.kind === 'sometimes' ? null : () => assessMatchingRun(trace, differs),
   }
 }
 
@@ -200,7 +200,7 @@ function planOf(spec: Erased, actions: ReadonlyMap<string, Resolved>, replayed: 
  *
  * @param differs Whether any step's expected outcome differs from that of the model without bugs.
  */
-function judgementOf({ loop, bugs, property, message }: TraceDocument, differs: boolean): HistoryFinding {
+function assessMatchingRun({ loop, bugs, property, message }: TraceDocument, differs: boolean): HistoryFinding {
   const open = (text: string): HistoryFinding => ({ violated: false, isOpen: true, text: `every step matched the model, but ${text}` })
   if (loop !== undefined) return open('nobody can see whether it goes on so for ever')
   if (!differs) return open(`what can be seen is the same without ${bugs.join(' and ')}; add more to see`)
@@ -211,9 +211,9 @@ function judgementOf({ loop, bugs, property, message }: TraceDocument, differs: 
  * Returns the expected value as a list, which is empty if the user's functions throw. They need not be defined for steps that the model
  * never takes.
  */
-function expectedOrNone(spec: Erased, one: Resolved, step: StepSeen<unknown>): Json[] {
+function tryExpectedValue(spec: UntypedSpec, resolvedAction: ResolvedAction, step: StepSeen<unknown>): Json[] {
   try {
-    return [expected(spec, one, step)]
+    return [expectedValue(spec, resolvedAction, step)]
   } catch {
     return []
   }
@@ -224,10 +224,10 @@ function viewAt(sim: Simulation, state: State | undefined): unknown {
 }
 
 /** Computes the expected result of a step from the user's `returns` and `see.model` functions. */
-function expected({ name, see }: Erased, { call, returns }: Resolved, step: StepSeen<unknown>): Json {
+function expectedValue({ name, see }: UntypedSpec, { call, returns }: ResolvedAction, step: StepSeen<unknown>): Json {
   return {
-    ...(returns !== null && { returned: answerOf(`${name}: returns of ${call}`, () => returns(step)) }),
-    ...(see !== undefined && { seen: answerOf(`${name}: see.model`, () => see.model(step.after)) }),
+    ...(returns !== null && { returned: callUserFunction(`${name}: returns of ${call}`, () => returns(step)) }),
+    ...(see !== undefined && { seen: callUserFunction(`${name}: see.model`, () => see.model(step.after)) }),
   }
 }
 
@@ -236,15 +236,15 @@ function expected({ name, see }: Erased, { call, returns }: Resolved, step: Step
  *
  * @throws UserError naming `where` if the function throws
  */
-function answerOf(where: string, ask: () => unknown): Json {
+function callUserFunction(where: string, callback: () => unknown): Json {
   try {
-    return plainOf(ask(), where)
+    return toPlainJson(callback(), where)
   } catch (error) {
     throw blameModel(error, where)
   }
 }
 
-function shown(value: unknown): string {
+function formatObservation(value: unknown): string {
   const { returned, seen } = value as { readonly returned?: Json; readonly seen?: Json }
   const parts = [...(returned === undefined ? [] : [literal(returned)]), ...(seen === undefined ? [] : [`shows ${literal(seen)}`])]
   return parts.join(', ') || 'ok'

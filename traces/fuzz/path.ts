@@ -18,22 +18,22 @@ export function initialPaths(sim: Simulation): readonly StatePath[] {
 /** Returns all one-step extensions of a path that stay within the boundary. */
 export function continuations(sim: Simulation, path: StatePath): readonly StatePath[] {
   return sim
-    .transitions(endOf(path))
+    .transitions(lastStateOf(path))
     .filter(({ after }) => sim.inside(after))
-    .map((transition) => extended(path, transition))
+    .map((transition) => appendStep(path, transition))
 }
 
-export function beginning(path: StatePath, steps: number): StatePath {
+export function pathPrefix(path: StatePath, steps: number): StatePath {
   return { states: path.states.slice(0, steps + 1), transitions: path.transitions.slice(0, steps) }
 }
 
 /** Extends a path with `steps`, skipping any that are disabled or leave the boundary. */
-function along(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
+function applySteps(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
   return follow(sim, path, steps, () => null)
 }
 
 /** Like `applySteps`, but replaces an impossible step with another of the same action and process if there is one. */
-export function alongSimilar(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
+export function applySimilarSteps(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
   return follow(sim, path, steps, (before, { action, process }) => {
     const similar = continuations(sim, before).find(({ transitions }) => {
       const last = transitions.at(-1)
@@ -47,12 +47,12 @@ function follow(
   sim: Simulation,
   path: StatePath,
   steps: readonly Transition[],
-  otherwise: (before: StatePath, step: Transition) => StatePath | null,
+  fallback: (before: StatePath, step: Transition) => StatePath | null,
 ): StatePath {
   return steps.reduce((before, step) => {
-    const taken = sim.take(endOf(before), step)
+    const taken = sim.take(lastStateOf(before), step)
     const isPossible = !('refused' in taken) && sim.inside(taken.after)
-    return isPossible ? extended(before, taken) : (otherwise(before, step) ?? before)
+    return isPossible ? appendStep(before, taken) : (fallback(before, step) ?? before)
   }, path)
 }
 
@@ -67,7 +67,7 @@ export function pathKey({ states, transitions }: StatePath): string {
  *
  * @param isThorough Also replace three or four steps with two, which yields many candidates.
  */
-export function* shorter(sim: Simulation, path: StatePath, isThorough: boolean): Generator<StatePath, void, undefined> {
+export function* shrinkPath(sim: Simulation, path: StatePath, isThorough: boolean): Generator<StatePath, void, undefined> {
   const { transitions } = path
   const count = transitions.length
   const seen = new Set([pathKey(path)])
@@ -78,30 +78,30 @@ export function* shorter(sim: Simulation, path: StatePath, isThorough: boolean):
   for (let size = count; size >= 1; size = Math.floor(size / 2))
     for (let end = count; end > 0; end -= size) {
       const from = Math.max(0, end - size)
-      for (const way of [along, alongSimilar]) {
-        const candidate = way(sim, beginning(path, from), transitions.slice(end))
+      for (const apply of [applySteps, applySimilarSteps]) {
+        const candidate = apply(sim, pathPrefix(path, from), transitions.slice(end))
         if (isNew(candidate)) yield candidate
       }
     }
   for (let at = 0; at + 2 <= count; at++)
-    for (const other of continuations(sim, beginning(path, at))) {
-      const candidate = along(sim, other, transitions.slice(at + 2))
+    for (const other of continuations(sim, pathPrefix(path, at))) {
+      const candidate = applySteps(sim, other, transitions.slice(at + 2))
       if (isNew(candidate)) yield candidate
     }
   if (!isThorough) return
   for (let at = 0; at + 3 <= count; at++)
-    for (const one of continuations(sim, beginning(path, at)))
+    for (const one of continuations(sim, pathPrefix(path, at)))
       for (const other of continuations(sim, one))
         for (const size of [4, 3]) {
-          const candidate = along(sim, other, transitions.slice(at + size))
+          const candidate = applySteps(sim, other, transitions.slice(at + size))
           if (candidate.transitions.length === count - size + 2 && isNew(candidate)) yield candidate
         }
 }
 
-export function endOf({ states }: StatePath): State {
+export function lastStateOf({ states }: StatePath): State {
   return states.at(-1) as State
 }
 
-function extended({ states, transitions }: StatePath, transition: Transition): StatePath {
+function appendStep({ states, transitions }: StatePath, transition: Transition): StatePath {
   return { states: [...states, transition.after], transitions: [...transitions, transition] }
 }

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { OperationResult } from '../replay/adapter.ts'
-import type { TakenWalk } from './take-walk.ts'
-import { changed, walksOn, walksOnAll, withAdapter } from './testing/walks.ts'
-import { WalkedTarget } from './walked-target.ts'
+import type { WalkResult } from './take-walk.ts'
+import { overrideAdapter, walksOn, walksOnAll, withAdapter } from './testing/walks.ts'
+import { WalkRunner } from './walked-target.ts'
 
 describe.concurrent('resetting a target', () => {
   for (const { title, target, missing, sim, paths } of walksOnAll) {
@@ -14,20 +14,20 @@ describe.concurrent('resetting a target', () => {
         openings += 1
         return adapter
       })
-      const again = new WalkedTarget(counting, {}, sim)
+      const again = new WalkRunner(counting, {}, sim)
       const alone: object[] = []
       for (const [i, path] of paths.entries()) {
         // The shared runner is still fresh for the first path.
-        const anew = i === 0 ? again : new WalkedTarget(target, {}, sim)
-        alone.push(told(await answered(() => anew.walk(path))))
-        if (anew !== again) await anew.close()
+        const fresh = i === 0 ? again : new WalkRunner(target, {}, sim)
+        alone.push(normalizeWalk(await retryOnTimeout(() => fresh.walk(path))))
+        if (fresh !== again) await fresh.close()
       }
       // Servers are slow, so use a fixed order in which each of two walks follows both itself and the other.
       const inTurn = [0, 1, 1, 0].filter((number) => number < paths.length)
       const order = target.isInProcess ? fc.array(fc.nat(paths.length - 1), { minLength: 2, maxLength: 4 }) : fc.constant(inTurn)
       await fc.assert(
         fc.asyncProperty(order, async (numbers) => {
-          for (const number of numbers) expect(told(await answered(() => again.walk(paths[number] ?? never())))).toEqual(alone[number])
+          for (const number of numbers) expect(normalizeWalk(await retryOnTimeout(() => again.walk(paths[number] ?? never())))).toEqual(alone[number])
         }),
         { numRuns: target.isInProcess ? 20 : 1, seed: 1 },
       )
@@ -42,9 +42,9 @@ describe.concurrent('resetting a target', () => {
       let openings = 0
       const target = withAdapter(walks.target, (adapter) => {
         openings += 1
-        return changed(adapter, { reset })
+        return overrideAdapter(adapter, { reset })
       })
-      const walked = new WalkedTarget(target, {}, walks.sim)
+      const walked = new WalkRunner(target, {}, walks.sim)
       for (const path of walks.paths) expect((await walked.walk(path)).verdict).toBe('conforms')
       await walked.close()
       expect(openings).toBe(walks.paths.length)
@@ -53,8 +53,8 @@ describe.concurrent('resetting a target', () => {
 
   it('causes divergences if the reset leaves state behind', async () => {
     const walks = walksOn('yjs')
-    const forgetful = withAdapter(walks.target, (adapter) => changed(adapter, { reset: async () => true }))
-    const walked = new WalkedTarget(forgetful, {}, walks.sim)
+    const forgetful = withAdapter(walks.target, (adapter) => overrideAdapter(adapter, { reset: async () => true }))
+    const walked = new WalkRunner(forgetful, {}, walks.sim)
     const verdicts: string[] = []
     for (const path of walks.paths) verdicts.push((await walked.walk(path)).verdict)
     expect(verdicts).toEqual(['conforms', 'diverged', 'diverged'])
@@ -62,14 +62,14 @@ describe.concurrent('resetting a target', () => {
 })
 
 /** Retries a walk up to five times if a request timed out, which can happen on a busy machine. */
-async function answered(take: () => Promise<TakenWalk>): Promise<TakenWalk> {
+async function retryOnTimeout(take: () => Promise<WalkResult>): Promise<WalkResult> {
   let walk = await take()
   for (let again = 0; again < 5 && walk.reason.endsWith('no answer'); again++) walk = await take()
   return walk
 }
 
 /** Strips the details that vary between servers, such as process IDs and revisions in messages. */
-function told({ verdict, steps }: TakenWalk): object {
+function normalizeWalk({ verdict, steps }: WalkResult): object {
   const plain = (outcome: OperationResult): object =>
     outcome.kind === 'ok' ? outcome : { kind: outcome.kind, code: outcome.kind === 'error' ? outcome.code : null }
   return {

@@ -1,7 +1,7 @@
 /** Formats the result of `fuzz` for a terminal. */
 import { requireOptions } from '../../core/history-options.ts'
-import { counted } from '../../core/text/quantities.ts'
-import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { formatCount } from '../../core/text/quantities.ts'
+import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { showRun } from '../replay/show-run.ts'
 import type { FuzzResult } from './fuzz.ts'
 
@@ -18,12 +18,12 @@ export function showFuzz(result: FuzzResult, options: FuzzTextOptions = {}): str
   requireOptions('showFuzz', options, { width: true, colours: true })
   const { width = 80, colours = false } = options
   const { divergence } = result
-  const summary = [...lines(result), ...verdict(result)].flatMap((line) => wrap(line, { width, indent: 14 }))
+  const summary = [...summaryLines(result), ...verdictLines(result)].flatMap((line) => wrap(line, { width, indent: 14 }))
   const picture = divergence === null ? '' : `${showRun(divergence.trace.real, { width, colours })}\n`
-  return `${picture}${printed(summary, colours)}`
+  return `${picture}${renderLines(summary, colours)}`
 }
 
-function lines({
+function summaryLines({
   model,
   target,
   constants,
@@ -38,16 +38,16 @@ function lines({
 }: FuzzResult): StyledText[] {
   const settings = [...Object.entries(constants).map(([name, value]) => `${name}=${value}`), ...bugs.map((bug) => `bug ${bug}`)]
   const never = Object.entries(actions).flatMap(([name, count]) => (count === 0 ? [name] : []))
-  const taken = Object.entries(actions).flatMap(([name, count]) => (count === 0 ? [] : [`${name} ${counted(count)}`]))
-  const branched = branches === 0 ? '' : `, ${counted(branches)} on another branch that the model allows`
+  const taken = Object.entries(actions).flatMap(([name, count]) => (count === 0 ? [] : [`${name} ${formatCount(count)}`]))
+  const branched = branches === 0 ? '' : `, ${formatCount(branches)} on another branch that the model allows`
   const row = (name: string, text: string): StyledText[] => (text === '' ? [] : [[span(name.padEnd(14), 'dim'), span(visible(text))]])
   return [
     ...row('model', [model, ...settings].join(' ')),
     ...row('on', target),
     ...row('runs', runsText(runs)),
-    ...row('prevented', reasons(prevented)),
-    ...row('not compared', reasons(notComparable)),
-    ...row('steps', `${counted(steps)}${branched}`),
+    ...row('prevented', formatReasons(prevented)),
+    ...row('not compared', formatReasons(notComparable)),
+    ...row('steps', `${formatCount(steps)}${branched}`),
     ...row('actions', `${taken.join(', ')}${never.length > 0 ? `; never: ${never.join(', ')}` : ''}`),
     ...(divergence === null ? [] : row('smallest', sizeText(divergence))),
     [],
@@ -61,7 +61,7 @@ function runsText({ taken, conforming, prevented, notComparable, diverged }: Fuz
     [notComparable, 'not fully compared'],
     [diverged, 'diverged'],
   ]
-  return `${counted(taken)}: ${parts.flatMap(([count, word]) => (count === 0 ? [] : [`${counted(count)} ${word}`])).join(', ') || 'none'}`
+  return `${formatCount(taken)}: ${parts.flatMap(([count, word]) => (count === 0 ? [] : [`${formatCount(count)} ${word}`])).join(', ') || 'none'}`
 }
 
 function sizeText({ trace, stepsBefore, shrinks, isRepeatable }: NonNullable<FuzzResult['divergence']>): string {
@@ -70,13 +70,13 @@ function sizeText({ trace, stepsBefore, shrinks, isRepeatable }: NonNullable<Fuz
   return [`${trace.steps.length} of ${stepsBefore} steps`, ...times, ...(isRepeatable === null ? [] : [once])].join('; ')
 }
 
-function verdict({ verdict: word, reason, seconds }: FuzzResult): StyledText[] {
+function verdictLines({ verdict: word, reason, seconds }: FuzzResult): StyledText[] {
   const [mark, style] = marks[word]
   return [[span(`${mark} ${word}`, ['bold', style]), span(`: ${visible(reason)} (${seconds.toFixed(1)} s)`)]]
 }
 
-function reasons(counts: Readonly<Record<string, number>>): string {
+function formatReasons(counts: Readonly<Record<string, number>>): string {
   return Object.entries(counts)
-    .map(([reason, count]) => `${counted(count)}: ${reason}`)
+    .map(([reason, count]) => `${formatCount(count)}: ${reason}`)
     .join('; ')
 }

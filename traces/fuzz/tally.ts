@@ -1,8 +1,8 @@
 /** Aggregates statistics over fuzzing walks. */
 import type { Program } from '../../checker/index.ts'
-import type { TakenWalk } from './take-walk.ts'
+import type { WalkResult } from './take-walk.ts'
 
-export interface Counted {
+export interface FuzzCounts {
   readonly runs: RunCounts
   /** The total number of model steps executed. */
   readonly steps: number
@@ -26,7 +26,7 @@ export interface RunCounts {
 }
 
 export class Tally {
-  readonly #walks: Record<TakenWalk['verdict'], number> = { conforms: 0, diverged: 0, prevented: 0, 'not-comparable': 0, stopped: 0 }
+  readonly #walks: Record<WalkResult['verdict'], number> = { conforms: 0, diverged: 0, prevented: 0, 'not-comparable': 0, stopped: 0 }
   readonly #actions: Map<string, number>
   readonly #prevented = new Map<string, number>()
   readonly #notComparable = new Map<string, number>()
@@ -37,7 +37,7 @@ export class Tally {
     this.#actions = new Map(actions.map(({ name }) => [name, 0]))
   }
 
-  add(walk: TakenWalk): void {
+  add(walk: WalkResult): void {
     const { verdict, reason, path, branches } = walk
     this.#walks[verdict] += 1
     this.#steps += path.transitions.length
@@ -47,7 +47,7 @@ export class Tally {
     if (verdict === 'not-comparable') increment(this.#notComparable, reason)
   }
 
-  get counted(): Counted {
+  get counts(): FuzzCounts {
     const { conforms: conforming, diverged, prevented, 'not-comparable': notComparable } = this.#walks
     return {
       runs: { taken: conforming + diverged + prevented + notComparable, conforming, prevented, notComparable, diverged },
@@ -61,7 +61,7 @@ export class Tally {
 }
 
 /** Classifies why a walk was prevented. Uses the error code instead of the message so that similar refusals are counted together. */
-function refusalOf({ steps }: TakenWalk): string {
+function refusalOf({ steps }: WalkResult): string {
   const last = steps.at(-1)
   const refused = last?.isAllowed ? last.completed.find(({ outcome }) => outcome.kind === 'error')?.outcome : last?.outcome
   if (refused?.kind === 'error') return `error ${refused.code}`

@@ -15,11 +15,11 @@ import type { Replay } from '../document/replay.ts'
 export function correctStates(model: Model, { trace, states }: Replay): readonly (readonly State[])[] {
   const { constants, steps } = trace
   const correct = simulation(program(model, { constants, bugs: [], properties: propertiesOf(trace) }))
-  let alone = states[0] ?? []
+  let independent = states[0] ?? []
   return steps.map((step, i) => {
     const fromHere = take(correct, states[i] ?? [], step)
-    alone = take(correct, alone, step) ?? takeSimilar(correct, alone, step) ?? alone
-    return fromHere === null ? [alone] : [alone, fromHere]
+    independent = take(correct, independent, step) ?? takeSimilar(correct, independent, step) ?? independent
+    return fromHere === null ? [independent] : [independent, fromHere]
   })
 }
 
@@ -30,12 +30,12 @@ function take(correct: Simulation, before: State, step: TraceStep): State | null
 }
 
 function takeSimilar(correct: Simulation, before: State, { action, args }: TraceStep): State | null {
-  const similar = correct.transitions(before).find((one) => one.action === action && sameJson(sender(one.args), sender(args)))
+  const similar = correct.transitions(before).find((one) => one.action === action && sameJson(deliveryKey(one.args), deliveryKey(args)))
   return similar?.after ?? null
 }
 
 /** Returns a delivery's receiver, sender and message kind. */
-function sender([to = null, envelope]: readonly Json[]): Json {
+function deliveryKey([to = null, envelope]: readonly Json[]): Json {
   const { from = null, message } = (envelope ?? {}) as { from?: Json; message?: { kind?: Json } }
   return [to, from, message?.kind ?? null]
 }

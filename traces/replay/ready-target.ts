@@ -9,7 +9,7 @@ import type { Adapter } from './adapter.ts'
 import type { Scenario } from './scenario.ts'
 import { type OpenTarget, type Target, type TargetOptions, targetOptionNames } from './target.ts'
 
-interface Opened extends OpenTarget {
+interface CachedTarget extends OpenTarget {
   /** A key for the constants, bugs, node count and initial state. The target is reused only for runs with the same key. */
   readonly opening: string
   isSetUp: boolean
@@ -22,12 +22,12 @@ export interface ReadyAdapter {
 }
 
 /** Opens a target on demand and keeps it open until `close`. */
-export class ReadyTarget {
+export class ReusableTarget {
   /** The target's name in error messages. */
   readonly called: string
   readonly #target: Target
   readonly #options: TargetOptions
-  #open: Opened | null = null
+  #open: CachedTarget | null = null
   readonly #warnings = new Set<string>()
   #openings = 0
 
@@ -64,7 +64,7 @@ export class ReadyTarget {
     const open = this.#open
     if (open?.opening === opening && open.isSetUp && (await open.adapter.reset?.())) return { adapter: open.adapter, begin: async () => {} }
     await this.close()
-    const opened: Opened = { ...(await this.#opened(scenario, replayed)), opening, isSetUp: false }
+    const opened: CachedTarget = { ...(await this.#openTarget(scenario, replayed)), opening, isSetUp: false }
     this.#open = opened
     this.#openings += 1
     for (const warning of opened.warnings ?? []) this.#warnings.add(this.#redact(warning))
@@ -75,7 +75,7 @@ export class ReadyTarget {
     return { adapter: opened.adapter, begin }
   }
 
-  async #opened(scenario: Scenario, replayed: Replay): Promise<OpenTarget> {
+  async #openTarget(scenario: Scenario, replayed: Replay): Promise<OpenTarget> {
     try {
       return await this.#target.open(this.#options, scenario, replayed)
     } catch (error) {

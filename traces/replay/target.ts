@@ -52,13 +52,13 @@ export interface Target {
 }
 
 /** The reason for the inconclusive verdict on a silent target. */
-export const nothingShown = 'no step has failed, but nothing else was compared; add see to the implementation, or returns to an action'
+export const silentTargetReason = 'no step has failed, but nothing else was compared; add see to the implementation, or returns to an action'
 
 /** Plans a trace on a target. A `path` trace has no violation, so only conformance is checked. A silent target is always inconclusive. */
 export function scenarioOf(target: Target, replayed: Replay): Scenario {
   const planned = target.plan(replayed)
   const scenario = replayed.trace.kind === 'path' ? { ...planned, name: `conformance of ${replayed.trace.model}`, judge: null } : planned
-  return target.isSilent ? { ...scenario, judge: () => ({ violated: false, isOpen: true, text: nothingShown }) } : scenario
+  return target.isSilent ? { ...scenario, judge: () => ({ violated: false, isOpen: true, text: silentTargetReason }) } : scenario
 }
 
 /**
@@ -67,8 +67,8 @@ export function scenarioOf(target: Target, replayed: Replay): Scenario {
  * @throws UserError `bad-option` if `url` or `keep` is set
  */
 export function openInProcess(name: string, { url, keep }: TargetOptions, make: () => Adapter): OpenTarget {
-  const given = url !== undefined ? '--target' : keep ? '--keep' : null
-  if (given !== null) throw new UserError('bad-option', `${name} runs in this process; remove ${given}`)
+  const flag = url !== undefined ? '--target' : keep ? '--keep' : null
+  if (flag !== null) throw new UserError('bad-option', `${name} runs in this process; remove ${flag}`)
   return { adapter: make(), where: 'this process', close: async () => {} }
 }
 
@@ -82,12 +82,12 @@ export function requirePrivate({ url }: TargetOptions, why: string): void {
  *
  * @throws UserError `bad-option` if `keep` is set without `url`
  */
-export function refuseToKeep(name: string, { url, keep }: TargetOptions): void {
+export function rejectKeepOption(name: string, { url, keep }: TargetOptions): void {
   if (keep && url === undefined)
     throw new UserError('bad-option', `the data of private ${name} servers is deleted when they stop; remove --keep`)
 }
 
-export type Opened = Omit<OpenTarget, 'close'>
+export type TargetSetup = Omit<OpenTarget, 'close'>
 
 /** The resources that `openInSandbox` provides for building an adapter. */
 export interface TargetResources {
@@ -106,7 +106,7 @@ export interface TargetResources {
 export async function openInSandbox(
   name: string,
   { keep = false }: TargetOptions,
-  make: (making: TargetResources) => Promise<Opened>,
+  make: (making: TargetResources) => Promise<TargetSetup>,
 ): Promise<OpenTarget> {
   const sandboxes: ServerSandbox[] = []
   const sandbox = (): ServerSandbox => {
@@ -149,7 +149,7 @@ export function levelFor<Level extends string>(model: string, levels: readonly [
  *
  * @throws UserError `bad-option` with installation instructions if `programs` is null
  */
-export function required<T>(programs: T | null, remedy: string): T {
+export function requireInstalled<T>(programs: T | null, remedy: string): T {
   if (programs === null) throw new UserError('bad-option', `the server is not installed; ${remedy}`)
   return programs
 }

@@ -5,14 +5,14 @@ import { seeded } from '../../core/random.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { pathDocument } from '../document/path-document.ts'
 
-export interface PathOptions extends ProgramOptions {
+export interface TestTraceOptions extends ProgramOptions {
   readonly property: string
 }
 
 export type NamedStep = readonly [action: string, ...args: Json[]]
 
 /** Builds a trace from steps such as `['receive', 1, {...}]`. Its message is that of the finding at its end, if there is one. */
-export function pathOf(model: Model, options: PathOptions, steps: readonly NamedStep[]): TraceDocument {
+export function pathOf(model: Model, options: TestTraceOptions, steps: readonly NamedStep[]): TraceDocument {
   const instance = program(model, { ...pick(options, ['constants', 'bugs', 'fairness']), properties: [options.property] })
   const sim = simulation(instance)
   let state = sim.initialStates()[0] ?? []
@@ -33,7 +33,7 @@ export function pathOf(model: Model, options: PathOptions, steps: readonly Named
 }
 
 /** Returns a seeded random walk that ends at the first violation of the property, or null if it finds none. */
-export function walkTo(model: Model, options: PathOptions, seed: number, stepsMax = 400): TraceDocument | null {
+export function walkTo(model: Model, options: TestTraceOptions, seed: number, stepsMax = 400): TraceDocument | null {
   const { steps, found } = walk(model, options, seed, stepsMax)
   return found ? { ...pathOf(model, options, steps), strategy: 'random', seed } : null
 }
@@ -41,7 +41,7 @@ export function walkTo(model: Model, options: PathOptions, seed: number, stepsMa
 /** Returns the steps of a seeded random walk, which stops at the first violation of the property. */
 export function walk(
   model: Model,
-  options: PathOptions,
+  options: TestTraceOptions,
   seed: number,
   stepsMax: number,
 ): { readonly steps: NamedStep[]; readonly found: boolean } {

@@ -8,7 +8,7 @@ import { validate } from './validate.ts'
 const event = '{"action":"timeout","args":[0]}'
 
 /** Returns the message of the error thrown by `run`, and asserts that it is a single line. */
-function refusal(run: () => unknown, code = 'bad-log'): string {
+function errorOf(run: () => unknown, code = 'bad-log'): string {
   try {
     run()
   } catch (error) {
@@ -19,12 +19,12 @@ function refusal(run: () => unknown, code = 'bad-log'): string {
   throw new Error('was accepted')
 }
 
-const refused = (...lines: readonly string[]): string => refusal(() => readLog(lines.join('\n'), 'log.jsonl'))
+const readError = (...lines: readonly string[]): string => errorOf(() => readLog(lines.join('\n'), 'log.jsonl'))
 
 describe('readLog', () => {
   it('rejects a JSON array of events', () => {
     for (const text of ['[\n  {"action":"timeout"}\n]', '[{"action":"timeout"},\n{"action":"timeout"}]'])
-      expect(refused(text)).toMatch(/^log\.jsonl:1: found the beginning of a list; write one event a line/)
+      expect(readError(text)).toMatch(/^log\.jsonl:1: found the beginning of a list; write one event a line/)
   })
 
   it('parses the header and one event per line, skipping comments and blank lines', () => {
@@ -65,13 +65,13 @@ describe('readLog', () => {
     [['{"model":"raft"}', '{"model":"raft"}'], /^log\.jsonl:2: a header can only be the first line/],
     [['{"model":"raft"}', '# nothing'], /^log\.jsonl: no events; write one per line/],
   ])('rejects an invalid log: %j', (lines, message) => {
-    expect(refused(...lines)).toMatch(message)
+    expect(readError(...lines)).toMatch(message)
   })
 })
 
 describe('validate with invalid input', () => {
   const against = (line: string): string =>
-    refusal(() => validate(election, readLog(`${event}\n${line}`, 'log.jsonl').events, { where: 'log.jsonl' }))
+    errorOf(() => validate(election, readLog(`${event}\n${line}`, 'log.jsonl').events, { where: 'log.jsonl' }))
 
   it.each([
     ['{"action":"timout"}', 'model election: unknown action "timout"; did you mean "timeout"?'],
@@ -101,28 +101,28 @@ describe('validate with invalid input', () => {
   })
 
   it('reports the event number if there is no line number', () => {
-    expect(refusal(() => validate(election, [{ action: 'timeout' }, { action: 'crash' }]))).toBe(
+    expect(errorOf(() => validate(election, [{ action: 'timeout' }, { action: 'crash' }]))).toBe(
       'log: event 2: model election: unknown action "crash"; expected one of timeout, receive',
     )
     expect(
-      refusal(() => validate(election, [{ action: 'timeout', state: { 'server[0]': { at: new Date() as unknown as Json } } }])),
+      errorOf(() => validate(election, [{ action: 'timeout', state: { 'server[0]': { at: new Date() as unknown as Json } } }])),
     ).toMatch(/^log: event 1: .*Date/)
-    expect(refusal(() => validate(election, [{ process: 1, state: { 'server[0]': {} } }]))).toMatch(
+    expect(errorOf(() => validate(election, [{ process: 1, state: { 'server[0]': {} } }]))).toMatch(
       /^log: event 1: "args" and "process" need an "action"/,
     )
-    expect(refusal(() => validate(election, [{}]))).toMatch(/^log: event 1: empty event/)
+    expect(errorOf(() => validate(election, [{}]))).toMatch(/^log: event 1: empty event/)
   })
 
   it('rejects an unknown hidden action, an invalid maxHidden and an unknown constant', () => {
-    expect(refusal(() => validate(election, [{ action: 'timeout' }], { hidden: ['recieve'] }), 'unknown-action')).toBe(
+    expect(errorOf(() => validate(election, [{ action: 'timeout' }], { hidden: ['recieve'] }), 'unknown-action')).toBe(
       'log: hidden: model election: unknown action "recieve"; did you mean "receive"?',
     )
-    expect(refusal(() => validate(election, [{ action: 'timeout' }], { maxHidden: 1.5 }), 'bad-option')).toMatch(/^maxHidden must be/)
-    expect(refusal(() => validate(election, [{ action: 'timeout' }], { constants: { node: 3 } }), 'unknown-constant')).toMatch(/node/)
+    expect(errorOf(() => validate(election, [{ action: 'timeout' }], { maxHidden: 1.5 }), 'bad-option')).toMatch(/^maxHidden must be/)
+    expect(errorOf(() => validate(election, [{ action: 'timeout' }], { constants: { node: 3 } }), 'unknown-constant')).toMatch(/node/)
   })
 
   it('rejects an action that has no instances with the given constants', () => {
-    expect(refusal(() => validate(raft, [{ action: 'retry', args: [[0, 1]] }]))).toBe(
+    expect(errorOf(() => validate(raft, [{ action: 'retry', args: [[0, 1]] }]))).toBe(
       'log: event 1: action retry cannot occur with these constants; change them',
     )
     expect(validate(raft, [{ action: 'retry', args: [[0, 1]] }], { constants: { drops: 1 } }).verdict).toBe('impossible')

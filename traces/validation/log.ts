@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { type Json, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { plainText } from '../../io/text-file.ts'
+import { normalizeText } from '../../io/text-file.ts'
 
 /** A partial observation of one step of a real run. */
 export interface LogEvent {
@@ -50,13 +50,13 @@ export interface Log {
 export function readLog(text: string, where: string): Log {
   let header: LogHeader | null = null
   const events: LogEvent[] = []
-  for (const [i, content] of plainText(text).split('\n').entries()) {
+  for (const [i, content] of normalizeText(text).split('\n').entries()) {
     if (/^\s*(#|$)/.test(content)) continue
-    const place = `${where}:${i + 1}`
-    const data = parse(content, place)
-    if (!isHeader(data)) events.push({ ...conform(eventSchema, data, place, eventKeys), line: i + 1 })
-    else if (header === null && events.length === 0) header = conform(headerSchema, data, place, Object.keys(headerSchema.shape))
-    else throw refuse(place, 'a header can only be the first line; remove it, or validate each run separately')
+    const location = `${where}:${i + 1}`
+    const data = parseLine(content, location)
+    if (!isHeader(data)) events.push({ ...parseWithSchema(eventSchema, data, location, eventKeys), line: i + 1 })
+    else if (header === null && events.length === 0) header = parseWithSchema(headerSchema, data, location, Object.keys(headerSchema.shape))
+    else throw badLogError(location, 'a header can only be the first line; remove it, or validate each run separately')
   }
   requireEvents(events, where)
   return { header: header ?? {}, events }
@@ -64,13 +64,13 @@ export function readLog(text: string, where: string): Log {
 
 /** @throws UserError `bad-log` if there are no events */
 export function requireEvents(events: readonly LogEvent[], where: string): void {
-  if (events.length === 0) throw refuse(where, 'no events; write one per line, such as {"action": "timeout", "args": [0]}')
+  if (events.length === 0) throw badLogError(where, 'no events; write one per line, such as {"action": "timeout", "args": [0]}')
 }
 
 /** @throws UserError `bad-log` if the event has an unknown field */
-export function requireFields(event: object, place: string): void {
+export function requireFields(event: object, location: string): void {
   const unknown = Object.keys(event).find((key) => key !== 'line' && !eventKeys.includes(key))
-  if (unknown !== undefined) throw refuse(place, unknownText(unknown, eventKeys))
+  if (unknown !== undefined) throw badLogError(location, unknownText(unknown, eventKeys))
 }
 
 function unknownText(key: string, keys: readonly string[]): string {
@@ -108,40 +108,40 @@ function isHeader(data: object): boolean {
   )
 }
 
-function parse(content: string, place: string): object {
+function parseLine(content: string, location: string): object {
   if (/^\s*\[\s*(?:\{|$)/.test(content))
-    throw refuse(place, 'found the beginning of a list; write one event a line, without brackets and commas around them')
+    throw badLogError(location, 'found the beginning of a list; write one event a line, without brackets and commas around them')
   let data: unknown
   try {
     data = JSON.parse(content)
   } catch (error) {
     const why = thrownText(error).replace(/\s+/g, ' ')
-    throw refuse(place, `not valid JSON (${why}); if the log is truncated here, remove the line`)
+    throw badLogError(location, `not valid JSON (${why}); if the log is truncated here, remove the line`)
   }
   if (typeof data === 'object' && data !== null && !Array.isArray(data)) return data
-  throw refuse(place, 'not an event; write an object such as {"action": "timeout", "args": [0]}')
+  throw badLogError(location, 'not an event; write an object such as {"action": "timeout", "args": [0]}')
 }
 
-function conform<T>(schema: z.ZodType<T>, data: object, place: string, keys: readonly string[]): T {
+function parseWithSchema<T>(schema: z.ZodType<T>, data: object, location: string, keys: readonly string[]): T {
   const result = schema.safeParse(data)
   if (result.success) {
     if (keys === eventKeys && !Object.hasOwn(data, 'action') && !Object.hasOwn(data, 'state'))
-      throw refuse(place, 'empty event; give it an "action", a "state" or both')
+      throw badLogError(location, 'empty event; give it an "action", a "state" or both')
     return result.data
   }
   const [issue] = result.error.issues
   if (issue?.code === 'unrecognized_keys' && issue.path.length === 0) {
     const [key = ''] = issue.keys
-    throw refuse(place, unknownText(key, keys))
+    throw badLogError(location, unknownText(key, keys))
   }
-  if (issue?.path[0] === 'args') throw refuse(place, 'args: expected a list, as in a trace, or an object with "each", "over" or both')
+  if (issue?.path[0] === 'args') throw badLogError(location, 'args: expected a list, as in a trace, or an object with "each", "over" or both')
   const at = issue?.path.map(String).join('.') ?? ''
-  throw refuse(
-    place,
+  throw badLogError(
+    location,
     `${at === '' ? '' : `${at}: `}${issue?.message.replace(/^Invalid input: /, '').replace(/\s+/g, ' ') ?? 'is not as expected'}`,
   )
 }
 
-function refuse(place: string, what: string): UserError {
-  return new UserError('bad-log', `${place}: ${what}`)
+function badLogError(location: string, what: string): UserError {
+  return new UserError('bad-log', `${location}: ${what}`)
 }

@@ -15,36 +15,36 @@ export interface Mismatch {
 }
 
 /** Returns the first difference between a pattern and a value, or null if they match. */
-export function mismatch(pattern: Json, value: Json | undefined, path = ''): Mismatch | null {
+export function findMismatch(pattern: Json, value: Json | undefined, path = ''): Mismatch | null {
   if (value === undefined) return { path, logged: pattern }
   if (Array.isArray(pattern)) {
     if (!Array.isArray(value) || value.length !== pattern.length) return { path, logged: pattern, model: value }
-    return firstOf(pattern, (item, i) => mismatch(item, value[i] as Json, `${path}[${i}]`))
+    return firstOf(pattern, (item, i) => findMismatch(item, value[i] as Json, `${path}[${i}]`))
   }
   if (isRecord(pattern)) {
     if (!isRecord(value)) return { path, logged: pattern, model: value }
     return firstOf(Object.entries(pattern), ([name, member]) =>
-      mismatch(member, Object.hasOwn(value, name) ? value[name] : undefined, `${path}.${name}`),
+      findMismatch(member, Object.hasOwn(value, name) ? value[name] : undefined, `${path}.${name}`),
     )
   }
   return sameJson(pattern, value) ? null : { path, logged: pattern, model: value }
 }
 
 /** Like `findMismatch`, for a set or bag whose elements may be logged in any order. */
-export function mismatchInAnyOrder(pattern: Json, value: Json | undefined, path: string): Mismatch | null {
-  const found = mismatch(pattern, value, path)
-  return found !== null && Array.isArray(pattern) && Array.isArray(value) && canPair(pattern, value) ? null : found
+export function findUnorderedMismatch(pattern: Json, value: Json | undefined, path: string): Mismatch | null {
+  const found = findMismatch(pattern, value, path)
+  return found !== null && Array.isArray(pattern) && Array.isArray(value) && hasPerfectMatching(pattern, value) ? null : found
 }
 
 /**
  * Tests for a perfect matching between patterns and elements, using augmenting paths. A greedy assignment would not suffice, because a
  * partial pattern can match several elements.
  */
-function canPair(patterns: readonly Json[], elements: readonly Json[]): boolean {
+function hasPerfectMatching(patterns: readonly Json[], elements: readonly Json[]): boolean {
   const patternOf = new Map<number, number>()
   const pair = (pattern: number, tried: Set<number>): boolean =>
     elements.some((element, i) => {
-      if (tried.has(i) || mismatch(patterns[pattern] as Json, element) !== null) return false
+      if (tried.has(i) || findMismatch(patterns[pattern] as Json, element) !== null) return false
       tried.add(i)
       const other = patternOf.get(i)
       if (other !== undefined && !pair(other, tried)) return false

@@ -6,7 +6,7 @@ import { canonicalKey } from '../../core/json.ts'
 import { replay } from '../document/replay.ts'
 import { actionNames, randomActions } from '../testing/random-model.ts'
 import type { LogEvent } from './log.ts'
-import { byDefinition, isSeen, isStep, type Seen } from './testing/by-definition.ts'
+import { validateByDefinition, matchesState, matchesStep, type ReferenceEvent } from './testing/by-definition.ts'
 import { type ValidateOptions, type Validation, validate } from './validate.ts'
 
 /** The source of all random choices in a test case. It shrinks towards zeros. */
@@ -21,11 +21,11 @@ function chooser(numbers: readonly number[]): (count: number) => number {
 }
 
 /** Returns the log of a random walk, randomly omitting steps of hidden actions. */
-function logOfWalk(model: Model, choose: (count: number) => number, hidden: readonly string[]): Seen[] {
+function logOfWalk(model: Model, choose: (count: number) => number, hidden: readonly string[]): ReferenceEvent[] {
   const sim = simulation(program(model))
   const initial = sim.initialStates()
   let state = initial[choose(initial.length)] ?? []
-  const events: Seen[] = []
+  const events: ReferenceEvent[] = []
   for (let length = 2 + choose(7); length > 0; length--) {
     const transitions = sim.transitions(state)
     const taken = transitions[choose(Math.max(1, transitions.length))]
@@ -44,10 +44,10 @@ function logOfWalk(model: Model, choose: (count: number) => number, hidden: read
 }
 
 /** Returns the log with one event removed, duplicated or altered. */
-function mutated(events: readonly Seen[], rules: readonly number[], choose: (count: number) => number): Seen[] {
+function mutateLog(events: readonly ReferenceEvent[], rules: readonly number[], choose: (count: number) => number): ReferenceEvent[] {
   const at = choose(events.length)
-  const event = events[at] as Seen
-  const put = (changed: Seen): Seen[] => events.map((one, i) => (i === at ? changed : one))
+  const event = events[at] as ReferenceEvent
+  const put = (changed: ReferenceEvent): ReferenceEvent[] => events.map((one, i) => (i === at ? changed : one))
   switch (choose(4)) {
     case 0:
       return events.filter((_, i) => i !== at)
@@ -63,7 +63,7 @@ function mutated(events: readonly Seen[], rules: readonly number[], choose: (cou
 }
 
 /** Encodes an event in a randomly chosen equivalent form. */
-function written({ step, state }: Seen, choose: (count: number) => number): LogEvent {
+function encodeEvent({ step, state }: ReferenceEvent, choose: (count: number) => number): LogEvent {
   const seen = (): Record<string, Json> =>
     choose(2) === 0
       ? { n: Object.fromEntries(state.map(([counter, value]) => [String(counter), value])) }
@@ -75,27 +75,27 @@ function written({ step, state }: Seen, choose: (count: number) => number): LogE
 /** Asserts that the returned trace is a path of the model and that each step matches its event or is hidden. */
 function requireExplanation(
   model: Model,
-  events: readonly Seen[],
+  events: readonly ReferenceEvent[],
   { trace, stepEvents, explained }: Validation,
   options: ValidateOptions,
 ): void {
   const { states, transitions } = replay(model, trace)
-  const told = new Set<number>()
+  const matchedEvents = new Set<number>()
   let run = 0
   expect(stepEvents).toHaveLength(transitions.length)
   for (const [i, transition] of transitions.entries()) {
     const event = stepEvents[i] ?? null
     if (event === null) expect(options.hidden).toContain(transition.action)
     else {
-      expect(isStep(events[event] as Seen, transition)).toBe(true)
-      expect(isSeen(events[event] as Seen, states[i + 1] ?? [])).toBe(true)
-      told.add(event)
+      expect(matchesStep(events[event] as ReferenceEvent, transition)).toBe(true)
+      expect(matchesState(events[event] as ReferenceEvent, states[i + 1] ?? [])).toBe(true)
+      matchedEvents.add(event)
     }
     run = event === null ? run + 1 : 0
     // State-only events reset the count of hidden steps but do not appear in the path, so skip logs that have them.
     if (events.every(({ step }) => step !== null)) expect(run).toBeLessThanOrEqual(options.maxHidden ?? Number.POSITIVE_INFINITY)
   }
-  expect([...told]).toEqual([...events.keys()].filter((event) => event < explained && events[event]?.step !== null))
+  expect([...matchedEvents]).toEqual([...events.keys()].filter((event) => event < explained && events[event]?.step !== null))
 }
 
 describe('the validation search', () => {
@@ -107,7 +107,7 @@ describe('the validation search', () => {
         fc.pre(events.length > 0)
         const found = validate(
           model,
-          events.map((event) => written(event, choose)),
+          events.map((event) => encodeEvent(event, choose)),
           { hidden },
         )
         expect(found).toMatchObject({ verdict: 'explained', explained: events.length, failure: null, limit: null })
@@ -124,10 +124,10 @@ describe('the validation search', () => {
         const choose = chooser(numbers)
         const rules = program(model).actions.flatMap(({ each }) => each as number[])
         let events = logOfWalk(model, choose, hidden)
-        for (let mutations = 1 + choose(2); mutations > 0 && events.length > 0; mutations--) events = mutated(events, rules, choose)
+        for (let mutations = 1 + choose(2); mutations > 0 && events.length > 0; mutations--) events = mutateLog(events, rules, choose)
         fc.pre(events.length > 0)
-        const log = events.map((event) => written(event, choose))
-        const expected = byDefinition(model, events, hidden)
+        const log = events.map((event) => encodeEvent(event, choose))
+        const expected = validateByDefinition(model, events, hidden)
         for (const order of ['deepest', 'shallowest'] as const) {
           const found = validate(model, log, { hidden, order })
           verdicts[found.verdict] = (verdicts[found.verdict] ?? 0) + 1
@@ -151,16 +151,16 @@ describe('the validation search', () => {
       fc.property(randomActions, choices, hiddenSets, fc.nat(3), (model, numbers, hidden, maxHidden) => {
         const choose = chooser(numbers)
         const rules = program(model).actions.flatMap(({ each }) => each as number[])
-        let events: readonly Seen[] = logOfWalk(model, choose, hidden)
-        if (events.length > 0 && choose(2) === 0) events = mutated(events, rules, choose)
+        let events: readonly ReferenceEvent[] = logOfWalk(model, choose, hidden)
+        if (events.length > 0 && choose(2) === 0) events = mutateLog(events, rules, choose)
         fc.pre(events.length > 0)
         const found = validate(
           model,
-          events.map((event) => written(event, choose)),
+          events.map((event) => encodeEvent(event, choose)),
           { hidden, maxHidden },
         )
         verdicts.add(found.verdict)
-        const [within, without] = [byDefinition(model, events, hidden, maxHidden), byDefinition(model, events, hidden)]
+        const [within, without] = [validateByDefinition(model, events, hidden, maxHidden), validateByDefinition(model, events, hidden)]
         expect(found.verdict === 'explained').toBe(within.explained === events.length)
         expect(found.explained).toBe(within.explained)
         if (found.verdict === 'impossible') expect(without.explained).toBeLessThan(events.length)
@@ -178,16 +178,16 @@ describe('the validation search', () => {
       fc.property(randomActions, choices, hiddenSets, fc.integer({ min: 1, max: 30 }), (model, numbers, hidden, maxStates) => {
         const choose = chooser(numbers)
         const rules = program(model).actions.flatMap(({ each }) => each as number[])
-        let events: readonly Seen[] = logOfWalk(model, choose, hidden)
-        if (events.length > 0) events = mutated(events, rules, choose)
+        let events: readonly ReferenceEvent[] = logOfWalk(model, choose, hidden)
+        if (events.length > 0) events = mutateLog(events, rules, choose)
         fc.pre(events.length > 0)
         const found = validate(
           model,
-          events.map((event) => written(event, choose)),
+          events.map((event) => encodeEvent(event, choose)),
           { hidden, maxStates },
         )
         verdicts.add(found.verdict)
-        const { explained } = byDefinition(model, events, hidden)
+        const { explained } = validateByDefinition(model, events, hidden)
         if (found.verdict === 'inconclusive') expect(found.limit).toBe('states')
         else expect(found.verdict).toBe(explained === events.length ? 'explained' : 'impossible')
         expect(found.explained).toBeLessThanOrEqual(explained)

@@ -4,7 +4,7 @@ import type { Json, TraceStep } from '../../checker/index.ts'
 import { countBy } from '../../core/collections.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { clip, printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { clip, renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { stepText } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
 import type { Difference, Failure } from './failure.ts'
@@ -25,8 +25,8 @@ export function showValidation(validation: Validation, options: ValidationTextOp
   requireOptions('showValidation', options, { where: true, width: true, colour: true })
   const { where = 'log', width = 80, colour = false } = options
   const { failure } = validation
-  const lines = [...head(validation, where), ...(failure === null ? [] : [[], ...told(validation, failure)])]
-  return printed(
+  const lines = [...summaryLines(validation, where), ...(failure === null ? [] : [[], ...failureLines(validation, failure)])]
+  return renderLines(
     lines.flatMap((line) => wrap(line, { width, indent: indentOf(line), linesMax: 6 })),
     colour,
   )
@@ -35,30 +35,30 @@ export function showValidation(validation: Validation, options: ValidationTextOp
 const shownMax = 12
 const valueWidthMax = 60
 
-function head(validation: Validation, where: string): StyledText[] {
+function summaryLines(validation: Validation, where: string): StyledText[] {
   const { verdict, model, explained, events, failure } = validation
   const [mark, colour] = match<Validation['verdict'], [string, 'green' | 'red' | 'yellow']>(verdict)
     .with('explained', () => ['✓', 'green'])
     .with('impossible', () => ['✗', 'red'])
     .with('inconclusive', () => ['?', 'yellow'])
     .exhaustive()
-  const place = failure === null ? where : failure.line === null ? `${where}, event ${explained + 1}` : `${where}:${failure.line}`
-  const title: StyledText = [span(`${mark} ${verdict}`, ['bold', colour]), span(`: ${visible(place)}`)]
+  const location = failure === null ? where : failure.line === null ? `${where}, event ${explained + 1}` : `${where}:${failure.line}`
+  const title: StyledText = [span(`${mark} ${verdict}`, ['bold', colour]), span(`: ${visible(location)}`)]
   const constants = Object.entries(validation.constants).map(([name, value]) => `${name}=${value}`)
-  const about = [model, ...validation.bugs.map((bug) => `bug ${bug}`), constants.join(' '), effort(validation)]
+  const about = [model, ...validation.bugs.map((bug) => `bug ${bug}`), constants.join(' '), formatEffort(validation)]
   return [
     failure === null ? title : [...title, span(` ${visible(eventText(failure.event))}`)],
     [span(`  ${visible(about.filter((text) => text !== '').join(' · '))}`, 'dim')],
     [],
-    [span(explanation(validation, explained === events ? plural(events, 'event') : `the ${plural(explained, 'event')} before it`))],
+    [span(describeExplanation(validation, explained === events ? plural(events, 'event') : `the ${plural(explained, 'event')} before it`))],
   ]
 }
 
-function effort({ pairs, seconds }: Validation): string {
+function formatEffort({ pairs, seconds }: Validation): string {
   return `${plural(pairs, 'pair')} of event and state in ${seconds.toFixed(2)} s`
 }
 
-function explanation({ trace, stepEvents, explained }: Validation, events: string): string {
+function describeExplanation({ trace, stepEvents, explained }: Validation, events: string): string {
   if (explained === 0) return 'it is the first event'
   const hidden = trace.steps.filter((_, i) => stepEvents[i] === null)
   const kinds = Object.entries(countBy(hidden, ({ action }) => action)).map(([action, count]) =>
@@ -68,7 +68,7 @@ function explanation({ trace, stepEvents, explained }: Validation, events: strin
   return `${events} ${explained === 1 ? 'is' : 'are'} explained by ${plural(trace.steps.length, 'step')} of the model${unlogged}`
 }
 
-function told(validation: Validation, failure: Failure): StyledText[] {
+function failureLines(validation: Validation, failure: Failure): StyledText[] {
   const { verdict, limit, trace } = validation
   const lines: StyledText[] = []
   if (verdict === 'inconclusive') {

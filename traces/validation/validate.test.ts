@@ -20,7 +20,7 @@ const elected: readonly LogEvent[] = [
 ]
 
 const untimed = (text: string): string => text.replace(/\d+\.\d+ s/, '? s')
-const shown = (validation: Validation): string => untimed(showValidation(validation, { where: 'log.jsonl', width: 100 }))
+const render = (validation: Validation): string => untimed(showValidation(validation, { where: 'log.jsonl', width: 100 }))
 
 describe('a log that the model explains', () => {
   it('yields a trace that can be saved and drawn', () => {
@@ -39,7 +39,7 @@ describe('a log that the model explains', () => {
     expect(validate(election, [first, last]).verdict).toBe('impossible')
     const found = validate(election, [first, last], { hidden: ['receive'] })
     expect(found).toMatchObject({ verdict: 'explained', stepEvents: [0, null, 1] })
-    expect(shown(found)).toMatchInlineSnapshot(`
+    expect(render(found)).toMatchInlineSnapshot(`
       "✓ explained: log.jsonl
         election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 7 pairs of event
           and state in ? s
@@ -164,7 +164,7 @@ describe('a log that the model explains', () => {
 
 describe('a log that the model does not explain', () => {
   it('lists the enabled steps if the logged action is disabled', () => {
-    expect(shown(validate(election, [...elected.slice(0, 2), { action: 'timeout', args: [1], line: 3 }]))).toMatchInlineSnapshot(`
+    expect(render(validate(election, [...elected.slice(0, 2), { action: 'timeout', args: [1], line: 3 }]))).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl:3 timeout(1)
         election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 3 pairs of event
           and state in ? s
@@ -189,7 +189,7 @@ describe('a log that the model does not explain', () => {
       elected[0] as LogEvent,
       { action: 'receive', args: [1, { message: { kind: 'ask', trm: 2 } }], line: 2 },
     ])
-    expect(shown(found)).toMatchInlineSnapshot(`
+    expect(render(found)).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl:2 receive(1, {message: ask{trm: 2}})
         election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 2 pairs of event
           and state in ? s
@@ -216,7 +216,7 @@ describe('a log that the model does not explain', () => {
     expect(found.failure?.differences).toEqual([
       { step: expect.objectContaining({ action: 'receive', process: 1 }), of: 'state', path: 'server[1].votedFor', logged: 2, model: 0 },
     ])
-    expect(shown(found)).toMatchInlineSnapshot(`
+    expect(render(found)).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl, event 2 receive(1) → {"server[1].votedFor": 2}
         election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 2 pairs of event
           and state in ? s
@@ -271,7 +271,7 @@ const endless: Model = defineModel({
 describe('a search with limits', () => {
   const inconclusive = (options: ValidateOptions): unknown => {
     const found = validate(endless, [{ action: 'never' }], { hidden: ['tick'], ...options })
-    expect(shown(found)).toMatch(/^\? inconclusive: log\.jsonl, event 1 never\n/)
+    expect(render(found)).toMatch(/^\? inconclusive: log\.jsonl, event 1 never\n/)
     return [found.verdict, found.limit]
   }
 

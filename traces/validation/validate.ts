@@ -10,7 +10,7 @@ import type { Limit } from '../../checker/index.ts'
 import { type Model, type ProgramOptions, program, type TraceStep, UserError } from '../../checker/index.ts'
 import type { StateShape } from '../../checker/language/state.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
-import { findInitial } from '../../checker/search/search.ts'
+import { enumerateInitialStates } from '../../checker/search/search.ts'
 import { limits } from '../../checker/strategies/limits.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { finish } from '../../core/in-slices.ts'
@@ -113,7 +113,7 @@ export function* validating(
     { checkPurity: true, memoize: true },
   )
   const initial = machine.initialStates(bounds.reserve)
-  const limit = yield* findInitial(instance, initial, bounds, () => ({ explained: 0, pairs: 0, seconds: bounds.seconds() }))
+  const limit = yield* enumerateInitialStates(instance, initial, bounds, () => ({ explained: 0, pairs: 0, seconds: bounds.seconds() }))
   const space = new Space(machine, bounds.reserve)
   const search = new ExplanationSearch(space, { constraints, hidden, maxHidden, limits: bounds, order: options.order ?? 'deepest' })
   search.limit = limit

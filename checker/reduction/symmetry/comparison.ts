@@ -1,11 +1,11 @@
 import { Trie, wholeSlots } from '../../memo/trie.ts'
-import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
+import { type Transposition, type Transpositions, requireSmallOrbit } from './transpositions.ts'
 
 /** The result of evaluating a part of the model in a state, as a canonical string. */
-export interface ComparedText {
+export interface PartResult {
   readonly text: string
   /** Returns the result that symmetry requires in the transposed state. */
-  after(exchange: Exchange): string
+  after(transposition: Transposition): string
 }
 
 /** A part of the model, such as a property or the steps of one process, whose symmetry is checked as a unit. */
@@ -22,15 +22,15 @@ export abstract class ComparedPart {
   }
 
   /** Evaluates the part, and appends the slots that the result depends on to `reads`. */
-  abstract ask(state: Int32Array, reads: number[]): ComparedText
+  abstract evaluate(state: Int32Array, reads: number[]): PartResult
   /** Returns this part's counterpart under a transposition, which is often the part itself. */
-  abstract after(exchange: Exchange): ComparedPart
+  abstract after(transposition: Transposition): ComparedPart
 }
 
-interface Asked {
+interface Evaluation {
   readonly part: ComparedPart
   readonly state: Int32Array
-  readonly answer: ComparedText
+  readonly answer: PartResult
 }
 
 /**
@@ -41,13 +41,13 @@ interface Asked {
  * When a part reads a new slot, the affected tries are reset and the comparison restarts.
  */
 export class ImageComparison {
-  readonly #exchanges: Exchanges
+  readonly #transpositions: Transpositions
   readonly #trie: Trie = new Trie()
   /** The number of recorded evaluations. The tries store each one's sequence number. */
   #count = 0
 
-  constructor(exchanges: Exchanges) {
-    this.#exchanges = exchanges
+  constructor(transpositions: Transpositions) {
+    this.#transpositions = transpositions
   }
 
   get bytes(): number {
@@ -55,60 +55,60 @@ export class ImageComparison {
   }
 
   /** Returns a transposition that breaks the symmetry somewhere in the orbit of `state`, or `null` if there is none. */
-  difference(part: ComparedPart, state: Int32Array): Exchange | null {
+  findAsymmetry(part: ComparedPart, state: Int32Array): Transposition | null {
     if (part.root !== 0 && this.#trie.find(part.root, state) >= 0) return null
     let found = this.#compareAll(part, state)
     while (found === 'again') found = this.#compareAll(part, state)
     return found
   }
 
-  #compareAll(part: ComparedPart, state: Int32Array): Exchange | null | 'again' {
+  #compareAll(part: ComparedPart, state: Int32Array): Transposition | null | 'again' {
     const first = this.#count
-    const all = [this.#ask(part, state.slice())]
+    const evaluations = [this.#evaluate(part, state.slice())]
     const after = new Int32Array(state.length)
-    for (const one of all) {
-      if (one === null) return 'again'
-      for (const exchange of this.#exchanges.neighbours) {
-        const other = one.part.after(exchange)
+    for (const current of evaluations) {
+      if (current === null) return 'again'
+      for (const transposition of this.#transpositions.neighbours) {
+        const other = current.part.after(transposition)
         // Transposing only the slots in the read set is enough for the lookup.
-        this.#exchanges.applyTo(one.part.slots, exchange, one.state, after)
-        const place = other.root === 0 ? -1 : this.#trie.find(other.root, after)
-        let asked = place < 0 ? null : all[place - first]
-        if (!asked) {
+        this.#transpositions.applyToSlots(current.part.slots, transposition, current.state, after)
+        const sequence = other.root === 0 ? -1 : this.#trie.find(other.root, after)
+        let evaluation = sequence < 0 ? null : evaluations[sequence - first]
+        if (!evaluation) {
           const whole = new Int32Array(state.length)
-          this.#exchanges.apply(exchange, one.state, whole)
-          asked = this.#ask(other, whole)
-          if (asked === null) return 'again'
-          all.push(asked)
-          requireFew(all.length)
+          this.#transpositions.apply(transposition, current.state, whole)
+          evaluation = this.#evaluate(other, whole)
+          if (evaluation === null) return 'again'
+          evaluations.push(evaluation)
+          requireSmallOrbit(evaluations.length)
         }
-        if (asked.answer.text !== one.answer.after(exchange)) return exchange
+        if (evaluation.answer.text !== current.answer.after(transposition)) return transposition
       }
     }
     return null
   }
 
   /** Evaluates a part and records the state. Returns `null` if its read set grew, in which case the comparison must restart. */
-  #ask(part: ComparedPart, state: Int32Array): Asked | null {
+  #evaluate(part: ComparedPart, state: Int32Array): Evaluation | null {
     const reads: number[] = []
-    const answer = part.ask(state, reads)
-    if (this.#extend(part, reads)) return null
+    const answer = part.evaluate(state, reads)
+    if (this.#extendReadSet(part, reads)) return null
     if (part.root === 0) part.root = this.#trie.root()
     this.#trie.record(part.root, part.slots, wholeSlots, state, this.#count++)
     return { part, state, answer }
   }
 
   /** Adds slots to a part's read set, and their images to those of its counterparts. Returns whether any was new. */
-  #extend(part: ComparedPart, reads: readonly number[]): boolean {
+  #extendReadSet(part: ComparedPart, reads: readonly number[]): boolean {
     if (reads.every((slot) => part.slots.includes(slot))) return false
     const found = reads.map((slot) => ({ part, slot }))
-    for (const one of found) {
-      if (one.part.slots.includes(one.slot)) continue
-      one.part.slots.push(one.slot)
+    for (const current of found) {
+      if (current.part.slots.includes(current.slot)) continue
+      current.part.slots.push(current.slot)
       // Entries keyed by fewer slots would give false hits.
-      one.part.root = 0
-      for (const exchange of this.#exchanges.neighbours)
-        found.push({ part: one.part.after(exchange), slot: exchange.slots[one.slot] as number })
+      current.part.root = 0
+      for (const transposition of this.#transpositions.neighbours)
+        found.push({ part: current.part.after(transposition), slot: transposition.slots[current.slot] as number })
     }
     return true
   }

@@ -9,15 +9,15 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
-import { KeptFormTable } from '../../store/disk-canonical-set.ts'
-import { byIndex, checkInParts, foundIn } from '../../testing/kept-search.ts'
+import { DiskCanonicalSet } from '../../store/disk-canonical-set.ts'
+import { forceFingerprintIndex, checkWithResumes, comparableResult } from '../../testing/kept-search.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
-import { KeptStates } from '../../wasm/external-set.ts'
+import { WasmExternalSet } from '../../wasm/external-set.ts'
 import { tuning } from '../../wasm/tuning.ts'
 
-const usual = { ...tuning }
+const defaults = { ...tuning }
 afterEach(() => {
-  Object.assign(tuning, usual)
+  Object.assign(tuning, defaults)
   vi.restoreAllMocks()
 })
 
@@ -26,10 +26,10 @@ const always = { from: 1, statesPerList: 0 }
 const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
 
 /** Omits the counts of slot values, which include permuted images that occur in no state. */
-const same = (result: CheckResult): object => omit(foundIn(result), 'slots', 'growing')
+const comparable = (result: CheckResult): object => omit(comparableResult(result), 'slots', 'growing')
 
-function tuned<T>(setting: Partial<typeof tuning>, run: () => T): T {
-  Object.assign(tuning, usual, setting)
+function withTuning<T>(setting: Partial<typeof tuning>, run: () => T): T {
+  Object.assign(tuning, defaults, setting)
   return run()
 }
 
@@ -39,11 +39,11 @@ it.each([
   { ...always, roundStates: 256, hasSleepSets: false },
   { ...always, from: 10, roundStates: 7 },
 ])('matches JavaScript on random models: from $from states, $roundStates per round', (setting) => {
-  const expanded = vi.spyOn(KeptStates.prototype, 'reach')
+  const expanded = vi.spyOn(WasmExternalSet.prototype, 'reach')
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
-      const found = tuned(setting, () => check(model, options))
-      expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(model, options))))
+      const found = withTuning(setting, () => check(model, options))
+      expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, options))))
     }),
     { numRuns: effort(15) },
   )
@@ -52,7 +52,7 @@ it.each([
 
 it.each([
   ['in the compiled loop', { ...always, from: 5, windowStates: 2 }, true],
-  ['with forms that are known by an index', { ...always, ...byIndex, from: 5 }, true],
+  ['with forms that are known by an index', { ...always, ...forceFingerprintIndex, from: 5 }, true],
   ['in JavaScript', inJavaScript, true],
   ['in JavaScript, with states that stay in the journal', { ...inJavaScript, windowStates: 1 }, true],
   ['with states that are there before the loop takes over', { ...always, from: 20, windowStates: 1 }, true],
@@ -60,8 +60,8 @@ it.each([
 ])('a resumed symmetric search matches an uninterrupted one: %s', (_, setting, hasStore) => {
   fc.assert(
     fc.property(randomSymmetricModel(false), fc.array(fc.integer({ min: 1, max: 100 }), { maxLength: 3 }), ({ model }, ends) => {
-      const found = tuned(setting, () => checkInParts(model, options, ends, hasStore))
-      expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(model, options))))
+      const found = withTuning(setting, () => checkWithResumes(model, options, ends, hasStore))
+      expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, options))))
     }),
     { numRuns: effort(15) },
   )
@@ -88,18 +88,18 @@ const clocks = defineModel({
 })
 
 it('moves the orbits back to JavaScript when the states become too wide for WebAssembly', () => {
-  const handedBack = vi.spyOn(KeptStates.prototype, 'plain')
-  const found = tuned(always, () => check(clocks, { symmetry: true }))
+  const handedBack = vi.spyOn(WasmExternalSet.prototype, 'plain')
+  const found = withTuning(always, () => check(clocks, { symmetry: true }))
   expect(handedBack).toHaveBeenCalledOnce()
   expect(found.symmetry?.states).toBe(check(clocks).distinct)
-  expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
+  expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(clocks, { symmetry: true }))))
 })
 
 it('keeps the orbits in the journal after the states become too wide for WebAssembly', () => {
-  const flushed = vi.spyOn(KeptFormTable.prototype, 'flush')
-  const found = tuned({ ...always, windowStates: 1 }, () => checkInParts(clocks, { symmetry: true }, [], true))
+  const flushed = vi.spyOn(DiskCanonicalSet.prototype, 'flush')
+  const found = withTuning({ ...always, windowStates: 1 }, () => checkWithResumes(clocks, { symmetry: true }, [], true))
   expect(flushed).toHaveBeenCalled()
-  expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
+  expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(clocks, { symmetry: true }))))
 })
 
 it.each(['action take', 'boundary'])('detects that %s is asymmetric when that shows only after WebAssembly has taken over', (what) => {
@@ -126,7 +126,7 @@ it.each(['action take', 'boundary'])('detects that %s is asymmetric when that sh
     }),
     properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
   })
-  const checked = vi.spyOn(KeptStates.prototype, 'checkSymmetry')
-  expect(() => tuned(always, () => check(model, { symmetry: true }))).toThrow(`${what} is not the same after 0 and 1 have been exchanged`)
+  const checked = vi.spyOn(WasmExternalSet.prototype, 'checkSymmetry')
+  expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(`${what} is not the same after 0 and 1 have been exchanged`)
   expect(checked.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -1,39 +1,39 @@
 import type { SlotValues } from '../../engine/slot-values.ts'
-import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
+import { type Transposition, type Transpositions, tuning } from './transpositions.ts'
 
 /** A slot and the ID of its value. */
-export type PlacedValue = readonly [slot: number, value: number]
+export type SlotImage = readonly [slot: number, value: number]
 
 /** Computes the images of slot values under every permutation of the processes, for the WebAssembly search, which tries them all. */
-export class Images {
+export class PermutationImages {
   /** The number of permutations. */
   readonly count: number
-  readonly #exchanges: Exchanges
+  readonly #transpositions: Transpositions
   readonly #values: SlotValues
   /** For each process, its transpositions with later processes. Each permutation is a product of at most one from each list. */
-  readonly #choices: readonly (readonly Exchange[])[]
+  readonly #choices: readonly (readonly Transposition[])[]
   /** For each family, one of its slots and the number of its values whose images have been interned. */
-  readonly #numbered: readonly { readonly slot: number; count: number }[]
+  readonly #closedFamilies: readonly { readonly slot: number; count: number }[]
 
-  private constructor(exchanges: Exchanges, values: SlotValues, count: number) {
+  private constructor(transpositions: Transpositions, values: SlotValues, count: number) {
     this.count = count
-    this.#exchanges = exchanges
+    this.#transpositions = transpositions
     this.#values = values
-    this.#choices = exchanges.symmetry.ids.flatMap((ids) => ids.map((id, at) => ids.slice(at + 1).map((other) => exchanges.of(id, other))))
-    this.#numbered = values.families.map((_, family) => ({ slot: values.familyOf.indexOf(family), count: 0 }))
+    this.#choices = transpositions.symmetry.ids.flatMap((ids) => ids.map((id, at) => ids.slice(at + 1).map((other) => transpositions.of(id, other))))
+    this.#closedFamilies = values.families.map((_, family) => ({ slot: values.familyOf.indexOf(family), count: 0 }))
   }
 
   /** Returns `null` if there are more than `tuning.imagesMax` permutations. */
-  static of(exchanges: Exchanges, values: SlotValues): Images | null {
-    const count = exchanges.symmetry.ids.flatMap((ids) => [...ids.keys()]).reduce((product, at) => product * (at + 1), 1)
-    return count <= tuning.imagesMax ? new Images(exchanges, values, count) : null
+  static of(transpositions: Transpositions, values: SlotValues): PermutationImages | null {
+    const count = transpositions.symmetry.ids.flatMap((ids) => [...ids.keys()]).reduce((product, at) => product * (at + 1), 1)
+    return count <= tuning.imagesMax ? new PermutationImages(transpositions, values, count) : null
   }
 
   /** Returns the image of a slot's value under each permutation. The order is the same for all values, and starts with the identity. */
-  of(slot: number, value: number): readonly PlacedValue[] {
-    let images: readonly PlacedValue[] = [[slot, value]]
+  of(slot: number, value: number): readonly SlotImage[] {
+    let images: readonly SlotImage[] = [[slot, value]]
     for (const choice of this.#choices)
-      images = images.flatMap((image) => [image, ...choice.map((exchange) => this.#exchanged(exchange, image))])
+      images = images.flatMap((image) => [image, ...choice.map((transposition) => this.#transposeValue(transposition, image))])
     return images
   }
 
@@ -41,9 +41,9 @@ export class Images {
   sizes(): readonly number[] {
     for (let isGrowing = true; isGrowing; ) {
       isGrowing = false
-      for (const family of this.#numbered) {
+      for (const family of this.#closedFamilies) {
         for (; family.count < this.#values.sizeOf(family.slot); family.count++) {
-          for (const exchange of this.#exchanges.neighbours) this.#exchanged(exchange, [family.slot, family.count])
+          for (const transposition of this.#transpositions.neighbours) this.#transposeValue(transposition, [family.slot, family.count])
           isGrowing = true
         }
       }
@@ -51,7 +51,7 @@ export class Images {
     return this.#values.sizes()
   }
 
-  #exchanged(exchange: Exchange, [slot, value]: PlacedValue): PlacedValue {
-    return [exchange.slots[slot] as number, this.#exchanges.valueOf(exchange, slot, value)]
+  #transposeValue(transposition: Transposition, [slot, value]: SlotImage): SlotImage {
+    return [transposition.slots[slot] as number, this.#transpositions.valueOf(transposition, slot, value)]
   }
 }

@@ -8,44 +8,44 @@
  */
 
 import type { SlotValues } from '../../engine/slot-values.ts'
-import type { Forms } from '../../store/canonical-set.ts'
+import type { Canonicalizer } from '../../store/canonical-set.ts'
 import type { StateLayout } from '../../store/layout.ts'
-import { Keys } from './keys.ts'
-import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
+import { ProcessKeys } from './keys.ts'
+import { type Transposition, type Transpositions, requireSmallOrbit } from './transpositions.ts'
 
 /** One level of the backtracking search: position `at` in a list of interchangeable processes, with its scratch buffers. */
-interface Place {
+interface Position {
   readonly ids: readonly number[]
   readonly at: number
   /** `[i][j]` swaps the processes at positions i and j for i < j, and is `null` otherwise. */
-  readonly exchanges: readonly (readonly (Exchange | null)[])[]
+  readonly exchanges: readonly (readonly (Transposition | null)[])[]
   /** The state after a process has been swapped into this position. */
   readonly state: Int32Array
   /** The key of the process at each position. */
   readonly keys: Int32Array
   /** Per candidate, the number of equivalent candidates that it represents, itself included. 0 if it need not be tried. */
-  readonly alike: Int32Array
+  readonly multiplicity: Int32Array
 }
 
-export class Orbits implements Forms {
+export class OrbitCanonicalizer implements Canonicalizer {
   /** The orbit size of the state that was canonicalized last. */
   size = 0
   readonly layout: StateLayout
-  readonly #exchanges: Exchanges
-  readonly #keys: Keys
-  readonly #places: readonly Place[]
+  readonly #exchanges: Transpositions
+  readonly #keys: ProcessKeys
+  readonly #positions: readonly Position[]
   readonly #permutations: number
   readonly #least: Int32Array
   /** The number of permutations that yield the least state so far. */
-  #same = 0
+  #leastCount = 0
   #tried = 0
 
-  constructor(exchanges: Exchanges, values: SlotValues, layout: StateLayout) {
+  constructor(exchanges: Transpositions, values: SlotValues, layout: StateLayout) {
     this.layout = layout
     this.#exchanges = exchanges
-    this.#keys = new Keys(exchanges, values)
+    this.#keys = new ProcessKeys(exchanges, values)
     const slots = values.familyOf.length
-    this.#places = exchanges.symmetry.ids.flatMap((ids) => {
+    this.#positions = exchanges.symmetry.ids.flatMap((ids) => {
       const among = ids.map((one, i) => ids.map((other, j) => (i < j ? exchanges.of(one, other) : null)))
       return ids.map((_, at) => ({
         ids,
@@ -53,18 +53,18 @@ export class Orbits implements Forms {
         exchanges: among,
         state: new Int32Array(slots),
         keys: new Int32Array(ids.length),
-        alike: new Int32Array(ids.length),
+        multiplicity: new Int32Array(ids.length),
       }))
     })
-    this.#permutations = this.#places.reduce((product, { at }) => product * (at + 1), 1)
+    this.#permutations = this.#positions.reduce((product, { at }) => product * (at + 1), 1)
     this.#least = new Int32Array(slots)
   }
 
-  formOf(state: Int32Array): Int32Array {
-    this.#same = 0
+  canonicalize(state: Int32Array): Int32Array {
+    this.#leastCount = 0
     this.#tried = 0
-    this.#settle(state, 0, 1)
-    this.size = this.#permutations / this.#same
+    this.#fillPosition(state, 0, 1)
+    this.size = this.#permutations / this.#leastCount
     return this.#least
   }
 
@@ -72,14 +72,14 @@ export class Orbits implements Forms {
    * Tries each process with the least key at position `from`, and recurses.
    * @param ways the number of permutations that this branch represents
    */
-  #settle(state: Int32Array, from: number, ways: number): void {
-    const place = this.#places[from]
-    if (place === undefined) {
-      this.#try(state, ways)
+  #fillPosition(state: Int32Array, from: number, ways: number): void {
+    const position = this.#positions[from]
+    if (position === undefined) {
+      this.#considerCandidate(state, ways)
       return
     }
-    const { ids, at, keys, alike } = place
-    const before = this.#places[from - 1]?.keys
+    const { ids, at, keys, multiplicity: alike } = position
+    const before = this.#positions[from - 1]?.keys
     for (let i = 0; i < ids.length; i++) keys[i] = at === 0 || !before ? this.#keys.of(ids[i] as number, state) : (before[i] as number)
     let least = keys[at] as number
     for (let i = at + 1; i < ids.length; i++) least = Math.min(least, keys[i] as number)
@@ -88,44 +88,44 @@ export class Orbits implements Forms {
       if (keys[i] !== least) continue
       // If swapping two processes leaves the state unchanged, both branches yield the same states.
       let first = at
-      while (first < i && !((alike[first] as number) > 0 && this.#areAlike(place, first, i, state))) first++
+      while (first < i && !((alike[first] as number) > 0 && this.#areInterchangeable(position, first, i, state))) first++
       alike[first] = (alike[first] as number) + 1
     }
-    for (let i = at; i < ids.length; i++) if ((alike[i] as number) > 0) this.#take(place, i, state, from, ways * (alike[i] as number))
+    for (let i = at; i < ids.length; i++) if ((alike[i] as number) > 0) this.#swapInto(position, i, state, from, ways * (alike[i] as number))
   }
 
-  #take({ at, exchanges, state: next, keys }: Place, i: number, state: Int32Array, from: number, ways: number): void {
+  #swapInto({ at, exchanges, state: next, keys }: Position, i: number, state: Int32Array, from: number, ways: number): void {
     const exchange = exchanges[at]?.[i] ?? null
     if (exchange === null) {
-      this.#settle(state, from + 1, ways)
+      this.#fillPosition(state, from + 1, ways)
       return
     }
     this.#exchanges.apply(exchange, state, next)
     const [here, there] = [keys[at] as number, keys[i] as number]
     keys[at] = there
     keys[i] = here
-    this.#settle(next, from + 1, ways)
+    this.#fillPosition(next, from + 1, ways)
     keys[at] = here
     keys[i] = there
   }
 
-  #areAlike({ exchanges }: Place, one: number, other: number, state: Int32Array): boolean {
-    return this.#exchanges.keeps(exchanges[one]?.[other] as Exchange, state)
+  #areInterchangeable({ exchanges }: Position, one: number, other: number, state: Int32Array): boolean {
+    return this.#exchanges.fixes(exchanges[one]?.[other] as Transposition, state)
   }
 
-  #try(state: Int32Array, ways: number): void {
-    requireFew(++this.#tried)
-    const order = this.#same === 0 ? -1 : compared(state, this.#least)
+  #considerCandidate(state: Int32Array, ways: number): void {
+    requireSmallOrbit(++this.#tried)
+    const order = this.#leastCount === 0 ? -1 : compareStates(state, this.#least)
     if (order > 0) return
     if (order < 0) {
       for (let slot = 0; slot < state.length; slot++) this.#least[slot] = state[slot] as number
-      this.#same = 0
+      this.#leastCount = 0
     }
-    this.#same += ways
+    this.#leastCount += ways
   }
 }
 
-function compared(one: Int32Array, other: Int32Array): number {
+function compareStates(one: Int32Array, other: Int32Array): number {
   for (let slot = 0; slot < one.length; slot++) {
     const difference = (one[slot] as number) - (other[slot] as number)
     if (difference !== 0) return difference

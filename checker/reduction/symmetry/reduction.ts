@@ -3,38 +3,38 @@
 import { badModel } from '../../../core/errors.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { Space } from '../../engine/space.ts'
-import { FormTable } from '../../store/canonical-set.ts'
-import { KeptFormTable } from '../../store/disk-canonical-set.ts'
-import type { StateStore } from '../../store/disk-set.ts'
-import type { KeptIndex } from '../../store/fingerprint-index.ts'
+import { CanonicalSet } from '../../store/canonical-set.ts'
+import { DiskCanonicalSet } from '../../store/disk-canonical-set.ts'
+import type { ExternalStateLog } from '../../store/disk-set.ts'
+import type { FingerprintIndex } from '../../store/fingerprint-index.ts'
 import type { StateLayout } from '../../store/layout.ts'
 import type { VisitedSet } from '../../store/visited-set.ts'
-import { Images } from './images.ts'
-import { Orbits } from './orbits.ts'
+import { PermutationImages } from './images.ts'
+import { OrbitCanonicalizer } from './orbits.ts'
 import { SymmetryCheck } from './symmetry-check.ts'
-import { Exchanges } from './transpositions.ts'
+import { Transpositions } from './transpositions.ts'
 
-export class Reduction {
+export class SymmetryReduction {
   readonly #space: Space
-  readonly #exchanges: Exchanges
+  readonly #exchanges: Transpositions
   /** `null` if the model is symmetric by construction. */
   readonly #check: SymmetryCheck | null
   readonly #reserve: (bytes: number) => void
   /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate. */
-  readonly orbits: KeptOrbits | null
+  readonly orbits: CompiledSymmetry | null
 
   constructor(space: Space, reserve: (bytes: number) => void) {
     // The machine's program, unlike the planned one, covers inferred network symmetry and the slots of set elements.
     const { symmetry } = space.machine.program
     invariant(symmetry !== null, 'symmetry reduction is planned only for models that declare a symmetry')
-    const exchanges = new Exchanges(symmetry(), space.machine.values)
+    const exchanges = new Transpositions(symmetry(), space.machine.values)
     this.#space = space
     this.#exchanges = exchanges
     this.#reserve = reserve
     this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
     if (this.#check !== null) space.beyond = []
-    const images = Images.of(exchanges, space.machine.values)
-    this.orbits = images && { images, check: this.#check, table: (...args) => this.table(...args) }
+    const images = PermutationImages.of(exchanges, space.machine.values)
+    this.orbits = images && { images, check: this.#check, createVisitedSet: (...args) => this.createVisitedSet(...args) }
   }
 
   /** Memory used by the run-time symmetry check. */
@@ -74,27 +74,27 @@ export class Reduction {
   }
 
   /** Checks symmetry for the successors that the boundary pruned in the last expansion. */
-  checkCut(): void {
-    for (const state of this.#space.beyond ?? []) this.#check?.checkCut(state)
+  checkPruned(): void {
+    for (const state of this.#space.beyond ?? []) this.#check?.checkPruned(state)
   }
 
   /**
    * Creates a JavaScript visited set of orbits. It starts with the states of `store`, or empty and in memory if there is no store.
    * @param recycled an index whose memory is reused
    */
-  table(layout: StateLayout, store: StateStore | null = null, before: KeptIndex | null = null): FormTable {
-    const forms = new Orbits(this.#exchanges, this.#space.machine.values, layout.wider())
+  createVisitedSet(layout: StateLayout, store: ExternalStateLog | null = null, recycled: FingerprintIndex | null = null): CanonicalSet {
+    const forms = new OrbitCanonicalizer(this.#exchanges, this.#space.machine.values, layout.wider())
     return store === null
-      ? FormTable.inMemory(forms, layout, this.#reserve)
-      : new KeptFormTable(forms, layout, store, this.#reserve, before)
+      ? CanonicalSet.inMemory(forms, layout, this.#reserve)
+      : new DiskCanonicalSet(forms, layout, store, this.#reserve, recycled)
   }
 }
 
 /** The parts of a symmetry reduction that an external WebAssembly set needs. */
-export interface KeptOrbits {
-  readonly images: Images
+export interface CompiledSymmetry {
+  readonly images: PermutationImages
   /** `null` if the model is symmetric by construction. */
   readonly check: SymmetryCheck | null
   /** Creates the equivalent JavaScript set, as a fallback. */
-  table(layout: StateLayout, store: StateStore | null, before: KeptIndex | null): VisitedSet
+  createVisitedSet(layout: StateLayout, store: ExternalStateLog | null, recycled: FingerprintIndex | null): VisitedSet
 }

@@ -1,8 +1,8 @@
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { transpose } from '../../language/symmetry.ts'
-import { ComparedPart, type ComparedText, type ImageComparison } from './comparison.ts'
-import type { Exchange, Exchanges } from './transpositions.ts'
+import { ComparedPart, type PartResult, type ImageComparison } from './comparison.ts'
+import type { Transposition, Transpositions } from './transpositions.ts'
 
 interface Member {
   readonly member: number
@@ -20,38 +20,38 @@ interface Change {
 }
 
 /** The collection element that a step takes as its argument. */
-type Taken = { readonly slot: number; readonly element: number }
+type TakenElement = { readonly slot: number; readonly element: number }
 
 /**
  * Checks that an action is symmetric. Its steps are divided into parts with small read sets: one per process, and one per element taken
  * from a collection. A transposition must map each part's steps to its counterpart's. If that fails, as when the `each` arguments are not
  * process IDs, the action is compared as a whole instead.
  */
-export class SymmetricSteps {
+export class ActionSymmetry {
   readonly #machine: Machine
-  readonly #exchanges: Exchanges
+  readonly #transpositions: Transpositions
   readonly #members: readonly Member[]
   /** The parts, keyed by process and taken element. */
   readonly #parts: Map<string, StepsPart> = new Map()
   #fixed: readonly StepsPart[] = []
-  #taking: readonly { readonly member: Member; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
+  #sourceMembers: readonly { readonly member: Member; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
 
   /**
    * @param index the action's index in the program
    * @param state any state
    */
-  constructor(machine: Machine, exchanges: Exchanges, index: number, state: Int32Array) {
+  constructor(machine: Machine, transpositions: Transpositions, index: number, state: Int32Array) {
     this.#machine = machine
-    this.#exchanges = exchanges
+    this.#transpositions = transpositions
     const { actions, program, successors } = machine
     const action = program.actions[index] as (typeof program.actions)[number]
     this.#members = actions
       .membersOf(index)
       .map((member, i) => ({ member, process: action.process(action.each[i]), source: actions.sourceOf(member, state) }))
     this.#fixed = [...new Set(this.#members.flatMap(({ process, source }) => (source === null ? [this.partOf(process, null)] : [])))]
-    this.#taking = this.#members.flatMap((member) => (member.source === null ? [] : [{ member, source: member.source, byValue: [] }]))
+    this.#sourceMembers = this.#members.flatMap((member) => (member.source === null ? [] : [{ member, source: member.source, byValue: [] }]))
     // Action properties depend on everything that a step changes, so they require comparing the whole action.
-    if (successors.entries.wholeSteps.areAsked || !this.#hasMemberForEach()) this.#countWhole()
+    if (successors.entries.actionProperties.hasProperties || !this.#areMembersClosed()) this.#compareAsWhole()
   }
 
   /** The parts that exist in every state: one per process, or one for the whole action. */
@@ -60,41 +60,41 @@ export class SymmetricSteps {
   }
 
   /** Returns a transposition under which the action is asymmetric somewhere in the orbit of `state`, or `null`. */
-  difference(comparison: ImageComparison, state: Int32Array): Exchange | null {
-    if (this.#fixed.every((part) => comparison.difference(part, state) === null) && this.areTakenAlike(comparison, state)) return null
-    this.#countWhole()
-    return comparison.difference(this.#fixed[0] as ComparedPart, state)
+  findAsymmetry(comparison: ImageComparison, state: Int32Array): Transposition | null {
+    if (this.#fixed.every((part) => comparison.findAsymmetry(part, state) === null) && this.areElementStepsSymmetric(comparison, state)) return null
+    this.#compareAsWhole()
+    return comparison.findAsymmetry(this.#fixed[0] as ComparedPart, state)
   }
 
   /** Returns whether the parts for the collection elements present in `state` are all symmetric. */
-  areTakenAlike(comparison: ImageComparison, state: Int32Array): boolean {
-    for (const { member, source, byValue } of this.#taking) {
+  areElementStepsSymmetric(comparison: ImageComparison, state: Int32Array): boolean {
+    for (const { member, source, byValue } of this.#sourceMembers) {
       const value = state[source.slot] as number
       byValue[value] ??= this.#machine.values
         .membersOf(source.slot, source.query, value)
         .map((element) => this.partOf(member.process, { slot: source.slot, element }))
-      for (const part of byValue[value]) if (comparison.difference(part, state) !== null) return false
+      for (const part of byValue[value]) if (comparison.findAsymmetry(part, state) !== null) return false
     }
     return true
   }
 
-  partOf(process: number | null, taken: Taken | null): StepsPart {
+  partOf(process: number | null, taken: TakenElement | null): StepsPart {
     const key = `${process} ${taken?.slot} ${taken?.element}`
-    const known = this.#parts.get(key)
-    if (known !== undefined) return known
-    const made = new StepsPart(this, process, taken, false)
-    this.#parts.set(key, made)
-    return made
+    const cached = this.#parts.get(key)
+    if (cached !== undefined) return cached
+    const created = new StepsPart(this, process, taken, false)
+    this.#parts.set(key, created)
+    return created
   }
 
-  after(part: StepsPart, exchange: Exchange): StepsPart {
+  after(part: StepsPart, transposition: Transposition): StepsPart {
     const { process, taken } = part
     if (part.isWhole) return part
-    const element = taken && this.#exchanges.elementOf(exchange, taken.slot, taken.element)
-    return this.partOf(processAfter(process, exchange), taken && { slot: exchange.slots[taken.slot] as number, element: element as number })
+    const element = taken && this.#transpositions.elementOf(transposition, taken.slot, taken.element)
+    return this.partOf(processAfter(process, transposition), taken && { slot: transposition.slots[taken.slot] as number, element: element as number })
   }
 
-  ask({ process, taken, isWhole }: StepsPart, state: Int32Array, reads: number[]): ComparedText {
+  evaluate({ process, taken, isWhole }: StepsPart, state: Int32Array, reads: number[]): PartResult {
     const { actions, memo } = this.#machine
     const members = isWhole
       ? this.#members
@@ -116,23 +116,23 @@ export class SymmetricSteps {
       actions.eachOutcome(instance, state, probes, (chosen, done) => changes.push(this.#change(chosen, done, state, reads, isWhole)))
     }
     for (const slot of memo.probes.slotsOf(probes)) reads.push(slot)
-    return { text: this.#textOf(changes, null), after: (exchange) => this.#textOf(changes, exchange) }
+    return { text: this.#serialize(changes, null), after: (transposition) => this.#serialize(changes, transposition) }
   }
 
   /** Returns whether every transposition maps each member to another member, with the corresponding process and source. */
-  #hasMemberForEach(): boolean {
+  #areMembersClosed(): boolean {
     const keyOf = (process: number | null, slot: number | null, query = ''): string => `${process} ${slot} ${query}`
     const all = new Set(this.#members.map(({ process, source }) => keyOf(process, source?.slot ?? null, source?.query)))
-    return this.#exchanges.neighbours.every((exchange) =>
+    return this.#transpositions.neighbours.every((transposition) =>
       this.#members.every(({ process, source }) =>
-        all.has(keyOf(processAfter(process, exchange), source && (exchange.slots[source.slot] as number), source?.query)),
+        all.has(keyOf(processAfter(process, transposition), source && (transposition.slots[source.slot] as number), source?.query)),
       ),
     )
   }
 
-  #countWhole(): void {
+  #compareAsWhole(): void {
     this.#fixed = [new StepsPart(this, null, null, true)]
-    this.#taking = []
+    this.#sourceMembers = []
   }
 
   #change(
@@ -144,46 +144,46 @@ export class SymmetricSteps {
   ): Change {
     const { actions, successors, values } = this.#machine
     const after = new Map(writes)
-    const blind: Change['operations'][number][] = []
+    const unapplied: Change['operations'][number][] = []
     for (const [slot, operation] of operations) {
       const { name, argument } = values.operationAt(operation)
-      if (!isWhole && this.#exchanges.symmetry.collection(slot) !== null) blind.push({ slot, name, argument })
+      if (!isWhole && this.#transpositions.symmetry.collection(slot) !== null) unapplied.push({ slot, name, argument })
       else after.set(slot, actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
     }
     for (const [slot, value] of after) {
       reads.push(slot)
       if (value === state[slot]) after.delete(slot)
     }
-    const { steps, wholeSteps } = successors.entries
+    const { steps, actionProperties: wholeSteps } = successors.entries
     const changes = [...after]
-    const whole = isWhole && wholeSteps.areAsked && changes.length > 0 ? wholeSteps.judge(state, changes, reads) : []
+    const whole = isWhole && wholeSteps.hasProperties && changes.length > 0 ? wholeSteps.check(state, changes, reads) : []
     // The probes can be dropped, because every changed slot is already in `reads`.
-    const failed = steps.failures[steps.judge(changes, state, whole, [])] ?? []
-    return { writes: after, operations: blind, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
+    const failed = steps.failures[steps.check(changes, state, whole, [])] ?? []
+    return { writes: after, operations: unapplied, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
   }
 
   /** Serializes a set of changes canonically, after applying `transposition` if there is one. */
-  #textOf(changes: readonly Change[], exchange: Exchange | null): string {
+  #serialize(changes: readonly Change[], transposition: Transposition | null): string {
     const texts = changes.map(({ writes, operations, violated }) => {
       const written = [...writes].map(([slot, value]) =>
-        exchange === null ? `${slot}=${value}` : `${exchange.slots[slot]}=${this.#exchanges.valueOf(exchange, slot, value)}`,
+        transposition === null ? `${slot}=${value}` : `${transposition.slots[slot]}=${this.#transpositions.valueOf(transposition, slot, value)}`,
       )
       const bySlot = new Map<number, { readonly name: string; readonly argument: number }[]>()
       for (const { slot, name, argument } of operations) {
-        const there = exchange === null ? slot : (exchange.slots[slot] as number)
-        const element = exchange === null ? argument : this.#exchanges.elementOf(exchange, slot, argument)
-        bySlot.set(there, [...(bySlot.get(there) ?? []), { name, argument: element }])
+        const targetSlot = transposition === null ? slot : (transposition.slots[slot] as number)
+        const element = transposition === null ? argument : this.#transpositions.elementOf(transposition, slot, argument)
+        bySlot.set(targetSlot, [...(bySlot.get(targetSlot) ?? []), { name, argument: element }])
       }
-      const operated = [...bySlot].map(([slot, done]) => `${slot}:${this.#inAnyOrder(slot, done)}`)
+      const operated = [...bySlot].map(([slot, done]) => `${slot}:${this.#serializeOperations(slot, done)}`)
       return `${[...written, ...operated].sort().join()} ${violated}`
     })
     return [...new Set(texts)].sort().join(';')
   }
 
   /** Serializes the operations on one slot. Each run of the same operation is sorted, unless the collection is ordered. */
-  #inAnyOrder(slot: number, done: readonly { readonly name: string; readonly argument: number }[]): string {
+  #serializeOperations(slot: number, done: readonly { readonly name: string; readonly argument: number }[]): string {
     const texts = done.map(({ name, argument }) => `${name} ${argument}`)
-    if (this.#exchanges.symmetry.collection(slot) === 'ordered') return texts.join('+')
+    if (this.#transpositions.symmetry.collection(slot) === 'ordered') return texts.join('+')
     const runs: string[][] = []
     for (const [i, { name }] of done.entries()) {
       if (i === 0 || done[i - 1]?.name !== name) runs.push([])
@@ -193,30 +193,30 @@ export class SymmetricSteps {
   }
 }
 
-function processAfter(process: number | null, exchange: Exchange): number | null {
-  return process === null ? null : transpose(exchange, process)
+function processAfter(process: number | null, transposition: Transposition): number | null {
+  return process === null ? null : transpose(transposition, process)
 }
 
 type Pairs = readonly (readonly [slot: number, id: number])[]
 
 class StepsPart extends ComparedPart {
-  readonly #steps: SymmetricSteps
-  readonly taken: Taken | null
+  readonly #steps: ActionSymmetry
+  readonly taken: TakenElement | null
   /** Whether the part covers all steps of the action. */
   readonly isWhole: boolean
 
-  constructor(steps: SymmetricSteps, process: number | null, taken: Taken | null, isWhole: boolean) {
+  constructor(steps: ActionSymmetry, process: number | null, taken: TakenElement | null, isWhole: boolean) {
     super(process)
     this.#steps = steps
     this.taken = taken
     this.isWhole = isWhole
   }
 
-  ask(state: Int32Array, reads: number[]): ComparedText {
-    return this.#steps.ask(this, state, reads)
+  evaluate(state: Int32Array, reads: number[]): PartResult {
+    return this.#steps.evaluate(this, state, reads)
   }
 
-  after(exchange: Exchange): ComparedPart {
-    return this.#steps.after(this, exchange)
+  after(transposition: Transposition): ComparedPart {
+    return this.#steps.after(this, transposition)
   }
 }

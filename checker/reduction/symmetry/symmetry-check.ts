@@ -3,9 +3,9 @@ import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { isLiveness, requireJudgement } from '../../language/properties.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
-import { ComparedPart, type ComparedText, ImageComparison } from './comparison.ts'
-import { SymmetricSteps } from './steps.ts'
-import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
+import { ComparedPart, type PartResult, ImageComparison } from './comparison.ts'
+import { ActionSymmetry } from './steps.ts'
+import { type Transposition, type Transpositions, tuning } from './transpositions.ts'
 
 /**
  * Verifies a model's declared symmetry during the search. For every explored state s and permutation p:
@@ -19,28 +19,28 @@ import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
  */
 export class SymmetryCheck {
   readonly #machine: Machine
-  readonly #exchanges: Exchanges
+  readonly #transpositions: Transpositions
   readonly #comparison: ImageComparison
-  readonly #claims: readonly Claim[]
-  #steps: readonly SymmetricSteps[] | null = null
+  readonly #predicates: readonly SymmetricPredicate[]
+  #steps: readonly ActionSymmetry[] | null = null
   /** The merged parts, or an empty array while parts are checked one by one. */
-  #together: readonly ComparedPart[] = []
-  #alone = 0
+  #merged: readonly ComparedPart[] = []
+  #unmergedStates = 0
 
-  constructor(machine: Machine, exchanges: Exchanges) {
+  constructor(machine: Machine, transpositions: Transpositions) {
     this.#machine = machine
-    this.#exchanges = exchanges
-    this.#comparison = new ImageComparison(exchanges)
+    this.#transpositions = transpositions
+    this.#comparison = new ImageComparison(transpositions)
     const { properties, done, boundary } = machine.program
     const { view } = machine
-    this.#claims = [
+    this.#predicates = [
       ...[...properties].flatMap(([name, property]) => {
         if (property.kind === 'step' || isLiveness(property)) return []
         const parts = Object.values(property.parts)
-        return [new Claim(machine, `property ${name}`, () => parts.every((part) => requireJudgement(part(view), property.kind) === true))]
+        return [new SymmetricPredicate(machine, `property ${name}`, () => parts.every((part) => requireJudgement(part(view), property.kind) === true))]
       }),
-      ...(done === null ? [] : [new Claim(machine, 'done', () => done(view))]),
-      ...(boundary === null ? [] : [new Claim(machine, 'boundary', () => boundary(view))]),
+      ...(done === null ? [] : [new SymmetricPredicate(machine, 'done', () => done(view))]),
+      ...(boundary === null ? [] : [new SymmetricPredicate(machine, 'boundary', () => boundary(view))]),
     ]
   }
 
@@ -54,44 +54,44 @@ export class SymmetryCheck {
    */
   check(state: Int32Array): void {
     const comparison = this.#comparison
-    this.#steps ??= this.#machine.program.actions.map((_, action) => new SymmetricSteps(this.#machine, this.#exchanges, action, state))
-    if (this.#together.length > 0) {
-      const isAlike =
-        this.#together.every((part) => comparison.difference(part, state) === null) &&
-        this.#steps.every((steps) => steps.areTakenAlike(comparison, state))
-      if (isAlike) return
-      this.#together = []
-      this.#alone = 0
+    this.#steps ??= this.#machine.program.actions.map((_, action) => new ActionSymmetry(this.#machine, this.#transpositions, action, state))
+    if (this.#merged.length > 0) {
+      const isSymmetric =
+        this.#merged.every((part) => comparison.findAsymmetry(part, state) === null) &&
+        this.#steps.every((steps) => steps.areElementStepsSymmetric(comparison, state))
+      if (isSymmetric) return
+      this.#merged = []
+      this.#unmergedStates = 0
     }
-    for (const claim of this.#claims) this.#require(claim.name, comparison.difference(claim, state))
+    for (const predicate of this.#predicates) this.#requireSymmetric(predicate.name, comparison.findAsymmetry(predicate, state))
     for (const [i, steps] of this.#steps.entries())
-      this.#require(`action ${this.#machine.program.actions[i]?.name}`, steps.difference(comparison, state))
-    if (++this.#alone < tuning.statesAlone) return
-    const all = [...this.#claims, ...this.#steps.flatMap(({ fixed }) => fixed)]
-    const family: Together[] = []
-    this.#together = Object.values(groupBy(all, ({ process, slots }) => `${process} ${slots.toSorted().join()}`)).map((parts) =>
-      Together.of(parts, family),
+      this.#requireSymmetric(`action ${this.#machine.program.actions[i]?.name}`, steps.findAsymmetry(comparison, state))
+    if (++this.#unmergedStates < tuning.statesAlone) return
+    const all = [...this.#predicates, ...this.#steps.flatMap(({ fixed }) => fixed)]
+    const registry: MergedPart[] = []
+    this.#merged = Object.values(groupBy(all, ({ process, slots }) => `${process} ${slots.toSorted().join()}`)).map((parts) =>
+      MergedPart.of(parts, registry),
     )
   }
 
   /** Verifies that the whole orbit of a pruned state is outside the boundary. */
-  checkCut(state: Int32Array): void {
-    const boundary = this.#claims.find(({ name }) => name === 'boundary')
-    if (boundary !== undefined) this.#require(boundary.name, this.#comparison.difference(boundary, state))
+  checkPruned(state: Int32Array): void {
+    const boundary = this.#predicates.find(({ name }) => name === 'boundary')
+    if (boundary !== undefined) this.#requireSymmetric(boundary.name, this.#comparison.findAsymmetry(boundary, state))
   }
 
-  #require(what: string, difference: Exchange | null): void {
+  #requireSymmetric(label: string, difference: Transposition | null): void {
     if (difference === null) return
     throw badModel(
-      `symmetry of model ${this.#machine.program.model.name}: ${what} is not the same after ${this.#exchanges.namesOf(difference)} have been exchanged; ${this.#exchanges.symmetry.remedy}`,
+      `symmetry of model ${this.#machine.program.model.name}: ${label} is not the same after ${this.#transpositions.namesOf(difference)} have been exchanged; ${this.#transpositions.symmetry.remedy}`,
     )
   }
 }
 
 /** A state predicate that must be invariant under permutations. */
-class Claim extends ComparedPart {
+class SymmetricPredicate extends ComparedPart {
   readonly name: string
-  readonly #asked: MemoizedFunction<boolean>
+  readonly #memoized: MemoizedFunction<boolean>
 
   constructor({ memo, program }: Machine, name: string, test: () => boolean) {
     super(null)
@@ -102,13 +102,13 @@ class Claim extends ComparedPart {
       memo.runs++
       return test()
     }
-    this.#asked = new MemoizedFunction(memo, always, `${name} of model ${program.model.name}`, counted, Object.is)
+    this.#memoized = new MemoizedFunction(memo, always, `${name} of model ${program.model.name}`, counted, Object.is)
   }
 
-  ask(state: Int32Array, reads: number[]): ComparedText {
-    const text = String(this.#asked.ask(state))
+  evaluate(state: Int32Array, reads: number[]): PartResult {
+    const text = String(this.#memoized.ask(state))
     // Report every slot read in any state so far, which is a safe superset.
-    for (const slot of this.#asked.slots) reads.push(slot)
+    for (const slot of this.#memoized.slots) reads.push(slot)
     return { text, after: () => text }
   }
 
@@ -118,40 +118,40 @@ class Claim extends ComparedPart {
 }
 
 /** Several parts that are evaluated as one. */
-class Together extends ComparedPart {
+class MergedPart extends ComparedPart {
   readonly #parts: readonly ComparedPart[]
   /** All merged parts created so far, so that equal ones are shared. */
-  readonly #family: Together[]
-  readonly #after: Map<Exchange, Together> = new Map()
+  readonly #registry: MergedPart[]
+  readonly #after: Map<Transposition, MergedPart> = new Map()
 
-  private constructor(parts: readonly ComparedPart[], family: Together[]) {
+  private constructor(parts: readonly ComparedPart[], registry: MergedPart[]) {
     super(parts[0]?.process ?? null)
     this.#parts = parts
-    this.#family = family
-    family.push(this)
+    this.#registry = registry
+    registry.push(this)
   }
 
-  static of(parts: readonly ComparedPart[], family: Together[]): Together {
+  static of(parts: readonly ComparedPart[], registry: MergedPart[]): MergedPart {
     return (
-      family.find((other) => other.#parts.length === parts.length && other.#parts.every((part, i) => part === parts[i])) ??
-      new Together(parts, family)
+      registry.find((other) => other.#parts.length === parts.length && other.#parts.every((part, i) => part === parts[i])) ??
+      new MergedPart(parts, registry)
     )
   }
 
-  ask(state: Int32Array, reads: number[]): ComparedText {
-    const answers = this.#parts.map((part) => part.ask(state, reads))
+  evaluate(state: Int32Array, reads: number[]): PartResult {
+    const answers = this.#parts.map((part) => part.evaluate(state, reads))
     return {
       text: answers.map(({ text }) => text).join('\n'),
-      after: (exchange) => answers.map((answer) => answer.after(exchange)).join('\n'),
+      after: (transposition) => answers.map((answer) => answer.after(transposition)).join('\n'),
     }
   }
 
-  after(exchange: Exchange): ComparedPart {
-    const known = this.#after.get(exchange)
-    if (known !== undefined) return known
-    const parts = this.#parts.map((part) => part.after(exchange))
-    const after = Together.of(parts, this.#family)
-    this.#after.set(exchange, after)
+  after(transposition: Transposition): ComparedPart {
+    const cached = this.#after.get(transposition)
+    if (cached !== undefined) return cached
+    const parts = this.#parts.map((part) => part.after(transposition))
+    const after = MergedPart.of(parts, this.#registry)
+    this.#after.set(transposition, after)
     return after
   }
 }

@@ -26,18 +26,18 @@ describe.each([
   beforeEach(() => setForTest(loop, setting))
 
   it('finds the brute-force orbits and the verdicts of the reference explorer', () => {
-    everyModel(false, (drawn, reference) =>
-      expectRight(drawn, reference, check(drawn.model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })),
+    forRandomModels(false, (drawn, reference) =>
+      expectMatchesReference(drawn, reference, check(drawn.model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })),
     )
   })
 
   it('either rejects a model that singles out a process, or gives the correct result', () => {
     const seen = { refused: 0, right: 0 }
-    everyModel(true, (drawn, reference) => {
-      const result = attempt(drawn)
+    forRandomModels(true, (drawn, reference) => {
+      const result = checkIfSymmetric(drawn)
       if (result === null) seen.refused++
       else {
-        expectRight(drawn, reference, result)
+        expectMatchesReference(drawn, reference, result)
         seen.right++
       }
     })
@@ -45,7 +45,7 @@ describe.each([
   })
 })
 
-function everyModel(slips: boolean, test: (drawn: RandomSymmetricModel, reference: ReferenceResult) => void): void {
+function forRandomModels(slips: boolean, test: (drawn: RandomSymmetricModel, reference: ReferenceResult) => void): void {
   fc.assert(
     fc.property(randomSymmetricModel(slips), (drawn) => {
       const reference = referenceExplore(program(drawn.model), statesMax)
@@ -57,7 +57,7 @@ function everyModel(slips: boolean, test: (drawn: RandomSymmetricModel, referenc
 }
 
 /** Returns `null` if the model is rejected as asymmetric. */
-function attempt({ model }: RandomSymmetricModel): CheckResult | null {
+function checkIfSymmetric({ model }: RandomSymmetricModel): CheckResult | null {
   try {
     return check(model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })
   } catch (error) {
@@ -66,7 +66,7 @@ function attempt({ model }: RandomSymmetricModel): CheckResult | null {
   }
 }
 
-function expectRight({ model, lists }: RandomSymmetricModel, reference: ReferenceResult, result: CheckResult): void {
+function expectMatchesReference({ model, lists }: RandomSymmetricModel, reference: ReferenceResult, result: CheckResult): void {
   const p = program(model)
   const permutations = permutationsOf(lists)
   const orbits = new Set([...reference.states.values()].map((state) => orbitOf(p, state, permutations)))

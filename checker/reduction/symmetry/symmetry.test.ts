@@ -74,7 +74,7 @@ function lock(changes: Changes = {}): Model {
 
 const symmetric = (model: Model, options: CheckOptions = {}) => check(model, { symmetry: true, ...options })
 
-function refusal(run: () => unknown): string {
+function errorMessageOf(run: () => unknown): string {
   try {
     run()
   } catch (error) {
@@ -134,9 +134,9 @@ describe('symmetry', () => {
     ['a process that is there twice', 'ids has 1; each process must be there once', { ids: [0, 1, 1] }],
     ['ids that are no list', 'ids is a number; it must be a list', { ids: 4 }],
   ])('is rejected because of %s', (_, message, changes) => {
-    const told = refusal(() => symmetric(lock(changes)))
-    expect(told).toContain(message)
-    expect(told).toMatch(/^symmetry[^\n]*$/)
+    const errorText = errorMessageOf(() => symmetric(lock(changes)))
+    expect(errorText).toContain(message)
+    expect(errorText).toMatch(/^symmetry[^\n]*$/)
   })
 
   it.each([
@@ -175,7 +175,7 @@ describe('symmetry', () => {
       properties: (on) => ({ good: on.always((s) => (going > 0 ? !s.at.includes(2) : s.at[0] !== 1 || !s.isLate)) }),
     })
     expect(check(model).verdict).toBe('violated')
-    expect(refusal(() => symmetric(model))).toContain(`${named} is not the same after`)
+    expect(errorMessageOf(() => symmetric(model))).toContain(`${named} is not the same after`)
   })
 
   it('is rejected when applying a transposition twice changes a value', () => {
@@ -187,12 +187,12 @@ describe('symmetry', () => {
       actions: () => ({}),
       properties: () => ({}),
     })
-    expect(refusal(() => symmetric(model))).toContain('order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice')
+    expect(errorMessageOf(() => symmetric(model))).toContain('order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice')
   })
 
   it('is rejected when an orbit is too large to verify', () => {
     setForTest(tuning, { othersMax: 10 })
-    expect(refusal(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
+    expect(errorMessageOf(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
   })
 
   it('is rejected with liveness properties, with strategies other than bfs, and when undeclared', () => {
@@ -207,11 +207,11 @@ describe('symmetry', () => {
         some: on.sometimes((s) => s.went.size === 1),
       }),
     })
-    expect(refusal(() => symmetric(live))).toMatch(/^symmetry cannot decide ends of model live: [^\n]*$/)
+    expect(errorMessageOf(() => symmetric(live))).toMatch(/^symmetry cannot decide ends of model live: [^\n]*$/)
     expect(symmetric(live, { properties: ['some'] }).verdict).toBe('holds')
     for (const strategy of ['dfs', 'random', 'pct'] as const)
-      expect(refusal(() => symmetric(lock(), { strategy }))).toBe(`symmetry needs the strategy bfs, not ${strategy}`)
+      expect(errorMessageOf(() => symmetric(lock(), { strategy }))).toBe(`symmetry needs the strategy bfs, not ${strategy}`)
     const plain = defineModel({ name: 'plain', about: '', state: () => ({ n: cell(0) }), actions: () => ({}), properties: () => ({}) })
-    expect(refusal(() => symmetric(plain))).toContain('model plain declares no `symmetry`')
+    expect(errorMessageOf(() => symmetric(plain))).toContain('model plain declares no `symmetry`')
   })
 })

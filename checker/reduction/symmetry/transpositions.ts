@@ -6,46 +6,46 @@ import type { SlotValues } from '../../engine/slot-values.ts'
 import { type Symmetry, transpose } from '../../language/symmetry.ts'
 
 /** A swap of two processes, with its cached effect on slots and values. */
-export interface Exchange {
+export interface Transposition {
   readonly one: number
   readonly other: number
   /** The slot to which each slot's value moves. */
   readonly slots: Int32Array
   /** For each slot, the images of its value IDs. `elements` does the same for the argument IDs of collection elements. */
-  readonly values: readonly Becomes[]
-  readonly elements: readonly Becomes[]
+  readonly values: readonly ValueIdMap[]
+  readonly elements: readonly ValueIdMap[]
 }
 
 /** A growable map from small non-negative integers to non-negative integers. */
-export class Becomes {
+export class ValueIdMap {
   /** Holds each value plus 1, so that 0 means absent. */
   #table: Int32Array = new Int32Array(16)
 
   /** Creates one map per family, and returns them indexed by slot. */
-  static bySlot({ families, familyOf }: SlotValues): readonly Becomes[] {
-    const all = families.map(() => new Becomes())
-    return familyOf.map((family) => all[family] as Becomes)
+  static bySlot({ families, familyOf }: SlotValues): readonly ValueIdMap[] {
+    const all = families.map(() => new ValueIdMap())
+    return familyOf.map((family) => all[family] as ValueIdMap)
   }
 
   /** Returns -1 if the ID is absent. */
-  get(number: number): number {
+  get(id: number): number {
     const table = this.#table
-    return number < table.length ? (table[number] as number) - 1 : -1
+    return id < table.length ? (table[id] as number) - 1 : -1
   }
 
-  set(number: number, after: number): void {
-    if (number >= this.#table.length) this.#table = extended(this.#table, 2 * (number + 1))
-    this.#table[number] = after + 1
+  set(id: number, after: number): void {
+    if (id >= this.#table.length) this.#table = extended(this.#table, 2 * (id + 1))
+    this.#table[id] = after + 1
   }
 }
 
 /** Applies transpositions of processes to states, caching the image of each value. */
-export class Exchanges {
+export class Transpositions {
   readonly symmetry: Symmetry
   /** The transpositions of adjacent processes in each list. They generate all permutations. */
-  readonly neighbours: readonly Exchange[]
+  readonly neighbours: readonly Transposition[]
   readonly #values: SlotValues
-  readonly #known: Map<string, Exchange> = new Map()
+  readonly #cache: Map<string, Transposition> = new Map()
 
   constructor(symmetry: Symmetry, values: SlotValues) {
     this.symmetry = symmetry
@@ -53,87 +53,87 @@ export class Exchanges {
     this.neighbours = symmetry.ids.flatMap((ids) => ids.slice(1).map((id, i) => this.of(ids[i] as number, id)))
   }
 
-  of(one: number, other: number): Exchange {
+  of(one: number, other: number): Transposition {
     const key = `${one} ${other}`
-    const known = this.#known.get(key)
-    if (known !== undefined) return known
+    const cached = this.#cache.get(key)
+    if (cached !== undefined) return cached
     const slots = Int32Array.from(this.#values.familyOf, (_, slot) => this.symmetry.slot(slot, (id) => transpose({ one, other }, id)))
-    const made = { one, other, slots, values: Becomes.bySlot(this.#values), elements: Becomes.bySlot(this.#values) }
-    this.#known.set(key, made)
-    return made
+    const created = { one, other, slots, values: ValueIdMap.bySlot(this.#values), elements: ValueIdMap.bySlot(this.#values) }
+    this.#cache.set(key, created)
+    return created
   }
 
   /** Writes the image of `state` to `into`. */
-  apply(exchange: Exchange, state: Int32Array, into: Int32Array): void {
-    const { slots } = exchange
-    for (let slot = 0; slot < state.length; slot++) into[slots[slot] as number] = this.valueOf(exchange, slot, state[slot] as number)
+  apply(transposition: Transposition, state: Int32Array, into: Int32Array): void {
+    const { slots } = transposition
+    for (let slot = 0; slot < state.length; slot++) into[slots[slot] as number] = this.valueOf(transposition, slot, state[slot] as number)
   }
 
   /** Writes the images of only the given slots to `into`. */
-  applyTo(some: readonly number[], exchange: Exchange, state: Int32Array, into: Int32Array): void {
-    const { slots } = exchange
-    for (const slot of some) into[slots[slot] as number] = this.valueOf(exchange, slot, state[slot] as number)
+  applyToSlots(sourceSlots: readonly number[], transposition: Transposition, state: Int32Array, into: Int32Array): void {
+    const { slots } = transposition
+    for (const slot of sourceSlots) into[slots[slot] as number] = this.valueOf(transposition, slot, state[slot] as number)
   }
 
   /** Returns whether a transposition maps a state to itself. */
-  keeps(exchange: Exchange, state: Int32Array): boolean {
-    const { slots } = exchange
+  fixes(transposition: Transposition, state: Int32Array): boolean {
+    const { slots } = transposition
     for (let slot = 0; slot < state.length; slot++)
-      if (state[slots[slot] as number] !== this.valueOf(exchange, slot, state[slot] as number)) return false
+      if (state[slots[slot] as number] !== this.valueOf(transposition, slot, state[slot] as number)) return false
     return true
   }
 
   /** Returns the ID of the image of a slot's value. */
-  valueOf(exchange: Exchange, slot: number, value: number): number {
-    const known = (exchange.values[slot] as Becomes).get(value)
-    return known >= 0 ? known : this.#findValue(exchange, slot, value)
+  valueOf(transposition: Transposition, slot: number, value: number): number {
+    const cached = (transposition.values[slot] as ValueIdMap).get(value)
+    return cached >= 0 ? cached : this.#findValue(transposition, slot, value)
   }
 
   /** Returns the argument ID of the image of a collection element. */
-  elementOf(exchange: Exchange, slot: number, argument: number): number {
-    const elements = exchange.elements[slot] as Becomes
-    const known = elements.get(argument)
-    if (known >= 0) return known
-    const element = this.symmetry.element(slot, this.#values.argumentValue(argument), (id) => transpose(exchange, id))
+  elementOf(transposition: Transposition, slot: number, argument: number): number {
+    const elements = transposition.elements[slot] as ValueIdMap
+    const cached = elements.get(argument)
+    if (cached >= 0) return cached
+    const element = this.symmetry.element(slot, this.#values.argumentValue(argument), (id) => transpose(transposition, id))
     const after = this.#values.argument(element)
     elements.set(argument, after)
     return after
   }
 
   /** Formats the two processes for an error message. */
-  namesOf({ one, other }: Exchange): string {
+  namesOf({ one, other }: Transposition): string {
     return `${this.symmetry.nameOf(one)} and ${this.symmetry.nameOf(other)}`
   }
 
-  #findValue(exchange: Exchange, slot: number, value: number): number {
-    const there = exchange.slots[slot] as number
-    const after = this.#rename(exchange, slot, value)
-    if (this.#rename(exchange, there, after) !== value) {
+  #findValue(transposition: Transposition, slot: number, value: number): number {
+    const targetSlot = transposition.slots[slot] as number
+    const after = this.#rename(transposition, slot, value)
+    if (this.#rename(transposition, targetSlot, after) !== value) {
       const [before, name] = [JSON.stringify(this.#values.valueOf(slot, value)), this.#values.nameOf(slot)]
       throw badModel(
-        `symmetry: ${name} can be ${before}, which is not the same after ${this.namesOf(exchange)} were exchanged twice; 'ids' is for lists in ascending order, 'id' for all others`,
+        `symmetry: ${name} can be ${before}, which is not the same after ${this.namesOf(transposition)} were exchanged twice; 'ids' is for lists in ascending order, 'id' for all others`,
       )
     }
-    exchange.values[slot]?.set(value, after)
-    exchange.values[there]?.set(after, value)
+    transposition.values[slot]?.set(value, after)
+    transposition.values[targetSlot]?.set(after, value)
     return after
   }
 
-  #rename(exchange: Exchange, slot: number, value: number): number {
+  #rename(transposition: Transposition, slot: number, value: number): number {
     // The image may be a new value, for which the state layout needs room.
     this.#values.fresh = true
     const before = this.#values.valueOf(slot, value)
     const order = this.symmetry.collection(slot)
-    const there = exchange.slots[slot] as number
+    const targetSlot = transposition.slots[slot] as number
     if (order === null)
       return this.#values.intern(
-        there,
-        this.symmetry.value(slot, before, (id) => transpose(exchange, id)),
+        targetSlot,
+        this.symmetry.value(slot, before, (id) => transpose(transposition, id)),
       )
     const elements = (before as readonly Json[]).map((element) =>
-      this.#values.argumentValue(this.elementOf(exchange, slot, this.#values.argument(element))),
+      this.#values.argumentValue(this.elementOf(transposition, slot, this.#values.argument(element))),
     )
-    return this.#values.intern(there, order === 'ordered' ? elements : sortBy(elements, (element) => canonicalKey(element)))
+    return this.#values.intern(targetSlot, order === 'ordered' ? elements : sortBy(elements, (element) => canonicalKey(element)))
   }
 }
 
@@ -148,8 +148,8 @@ export const tuning: { othersMax: number; statesAlone: number; imagesMax: number
 }
 
 /** @throws UserError `bad-option` if `imageCount` exceeds `tuning.othersMax` */
-export function requireFew(others: number): void {
-  if (others <= tuning.othersMax) return
+export function requireSmallOrbit(imageCount: number): void {
+  if (imageCount <= tuning.othersMax) return
   throw badOption(
     `symmetry: processes can be exchanged in more than ${tuning.othersMax.toLocaleString('en')} ways that all make a difference, too many to compare; check fewer processes, or check without symmetry`,
   )

@@ -23,13 +23,13 @@ export function emptyHistory(threads: number): RecordedHistory {
   return { completed: each.map(() => []), inFlight: each.map(() => null), valid: true }
 }
 
-export function invoked(history: RecordedHistory, thread: number, operation: Operation): RecordedHistory {
+export function recordInvocation(history: RecordedHistory, thread: number, operation: Operation): RecordedHistory {
   if (history.inFlight[thread] !== null) return { ...history, valid: false }
   const after = history.completed.map((done, other) => (other === thread || done.length === 0 ? null : done.length - 1))
   return { ...history, inFlight: history.inFlight.with(thread, { after, operation }) }
 }
 
-export function returned(history: RecordedHistory, thread: number, value: Return): RecordedHistory {
+export function recordReturn(history: RecordedHistory, thread: number, value: Return): RecordedHistory {
   const invocation = history.inFlight[thread] ?? null
   if (invocation === null) return { ...history, valid: false }
   const done = [...(history.completed[thread] ?? []), { ...invocation, returned: value }]

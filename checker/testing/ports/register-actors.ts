@@ -19,7 +19,7 @@ import {
   set,
 } from '../../index.ts'
 import { type NetworkSlot, network } from '../../language/network.ts'
-import { emptyHistory, invoked, isLinearizable, type RecordedHistory, returned } from './recorded-history.ts'
+import { emptyHistory, recordInvocation, isLinearizable, type RecordedHistory, recordReturn } from './recorded-history.ts'
 
 export type ClientMessage =
   | { kind: 'Put'; req: number; value: string }
@@ -146,14 +146,14 @@ function clientHandles(
 
 function recordSend(history: RecordedHistory, thread: number, message: { kind: string }): RecordedHistory {
   const sent = message as ClientMessage
-  if (sent.kind === 'Put') return invoked(history, thread, { kind: 'write', value: sent.value })
-  return sent.kind === 'Get' ? invoked(history, thread, { kind: 'read' }) : history
+  if (sent.kind === 'Put') return recordInvocation(history, thread, { kind: 'write', value: sent.value })
+  return sent.kind === 'Get' ? recordInvocation(history, thread, { kind: 'read' }) : history
 }
 
 function recordReceipt(history: RecordedHistory, thread: number, message: { kind: string }): RecordedHistory {
   const received = message as ClientMessage
-  if (received.kind === 'PutOk') return returned(history, thread, { kind: 'written' })
-  return received.kind === 'GetOk' ? returned(history, thread, { kind: 'read', value: received.value }) : history
+  if (received.kind === 'PutOk') return recordReturn(history, thread, { kind: 'written' })
+  return received.kind === 'GetOk' ? recordReturn(history, thread, { kind: 'read', value: received.value }) : history
 }
 
 /** Creates a network that initially contains `messages`. */

@@ -16,12 +16,12 @@
 import { after } from './hashes'
 import { ENTRY, HASH, HELD, PARENT } from './heads'
 import { indexState } from './indexing'
-import { fourthOf, isAt, STATE, thirdOf } from './packed'
+import { fourthWord, equalsState, STATE, thirdWord } from './packed'
 import { candidateOf } from './places'
-import { claimCount, entryCount, index, numberAt, states, tagOf } from './states'
+import { claimCount, entryCount, index, idAt, states, tagOf } from './states'
 
 /** Result of `claim`: the candidate equals a visited state or an earlier candidate. */
-export const KNOWN: usize = 0
+export const DUPLICATE: usize = 0
 /** Result of `claim`: the candidate took an empty entry. */
 export const EMPTY: usize = 1
 
@@ -31,7 +31,7 @@ export const EMPTY: usize = 1
  * @param shift the left shift that turns a hash into a tag
  * @returns `DUPLICATE`, `EMPTY`, or the address of the later candidate that was displaced
  */
-export function claim(candidate: usize, number: u32, shift: u32): usize {
+export function claim(candidate: usize, claimValue: u32, shift: u32): usize {
   const tag = load<u32>(candidate, HASH) << shift
   const at = load<u32>(candidate, ENTRY)
   const address = index + 4 * at
@@ -39,24 +39,24 @@ export function claim(candidate: usize, number: u32, shift: u32): usize {
   const id = (entry ^ tag) - 1
   if (entry === 0) {
     store<usize>(candidate, address, HELD)
-    if (atomic.cmpxchg<u32>(address, 0, tag | number) === 0) return EMPTY
+    if (atomic.cmpxchg<u32>(address, 0, tag | claimValue) === 0) return EMPTY
   } else if (
     id < entryCount &&
-    isAt(states + <usize>id * STATE, load<u32>(candidate), load<u32>(candidate, 4), thirdOf(candidate), fourthOf(candidate))
+    equalsState(states + <usize>id * STATE, load<u32>(candidate), load<u32>(candidate, 4), thirdWord(candidate), fourthWord(candidate))
   ) {
     store<usize>(candidate, 0, HELD)
-    return KNOWN
+    return DUPLICATE
   }
-  return contest(candidate, number, tag, at)
+  return claimSlow(candidate, claimValue, tag, at)
 }
 
 /** Implements the slow path of `claim`: probes linearly from entry `first` and resolves conflicts with other claims. */
-function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
+function claimSlow(candidate: usize, claimValue: u32, tag: u32, first: u32): usize {
   const entries = entryCount
   const w0 = load<u32>(candidate)
   const w1 = load<u32>(candidate, 4)
-  const w2 = thirdOf(candidate)
-  const w3 = fourthOf(candidate)
+  const w2 = thirdWord(candidate)
+  const w3 = fourthWord(candidate)
   const table = index
   let at = first
   while (true) {
@@ -65,11 +65,11 @@ function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
     const id = (entry ^ tag) - 1
     let rival = EMPTY
     if (entry !== 0) {
-      let isSame = id < entries && isAt(states + <usize>id * STATE, w0, w1, w2, w3)
+      let isSame = id < entries && equalsState(states + <usize>id * STATE, w0, w1, w2, w3)
       let isLater = true
       if (id - entries < claimCount) {
         rival = candidateOf(id - entries)
-        isSame = isCandidate(rival, w0, w1, w2, w3)
+        isSame = equalsStateAtomic(rival, w0, w1, w2, w3)
         const parent = load<u32>(candidate, PARENT)
         const other = atomic.load<u32>(rival + PARENT)
         isLater = parent > other || (parent === other && candidate > rival)
@@ -83,18 +83,18 @@ function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
       }
       if (isLater) {
         store<usize>(candidate, 0, HELD)
-        return KNOWN
+        return DUPLICATE
       }
     }
     store<usize>(candidate, address, HELD)
-    if (atomic.cmpxchg<u32>(address, entry, tag | number) !== entry) continue
+    if (atomic.cmpxchg<u32>(address, entry, tag | claimValue) !== entry) continue
     if (rival !== EMPTY) store<usize>(rival, 0, HELD)
     return rival
   }
 }
 
 /** Compares like `equalsState`, but with atomic loads, so that the reads are ordered before the entry is reread. */
-function isCandidate(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
+function equalsStateAtomic(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
   return (
     atomic.load<u32>(address) === a &&
     atomic.load<u32>(address, 4) === b &&
@@ -114,10 +114,10 @@ export function confirm(candidate: usize, id: u32): void {
 /** Removes a candidate's claim if it is still unconfirmed. All other threads must be idle. */
 export function withdraw(candidate: usize): void {
   const address = load<usize>(candidate, HELD)
-  if (address === 0 || load<u32>(address) === 0 || numberAt(address) < entryCount) return
+  if (address === 0 || load<u32>(address) === 0 || idAt(address) < entryCount) return
   // Reinsert the states in the rest of the cluster, since linear probing stops at the first empty entry.
   for (let at = <u32>((address - index) >> 2); load<u32>(index + 4 * at) !== 0; at = after(at, entryCount)) {
-    const id = numberAt(index + 4 * at)
+    const id = idAt(index + 4 * at)
     store<u32>(index + 4 * at, 0)
     if (id < entryCount) indexState(id)
   }

@@ -8,8 +8,8 @@ export let enabled: usize = 0
 export let enabledApart: usize = 0
 /** Byte distance between the list hit counters of consecutive threads. */
 export let countersApart: usize = 0
-let counters: usize = 0
-const SETS: usize = 8 * 256
+let counterOffset: usize = 0
+const SET_CACHE_BYTES: usize = 8 * 256
 
 // The host reads these counters and resets them to 0.
 export let generated: u32 = 0
@@ -21,43 +21,43 @@ export let edge: i32 = -1
 
 /** Adds a fully expanded state to the statistics. */
 export function count(head: Expansion, id: u32): void {
-  use(head.lists, head.listsEnd)
+  countLists(head.lists, head.listsEnd)
   addCounts(head.successors, head.successors === 0 ? 1 : 0, head.outside, id)
 }
 
-export function addCounts(successors: u32, ends: u32, outside: u32, firstAtEdge: i32): void {
+export function addCounts(successors: u32, terminalStates: u32, outside: u32, firstPrunedParent: i32): void {
   generated += successors
-  terminal += ends
+  terminal += terminalStates
   if (outside === 0) return
   cut += outside
-  if (edge < 0) edge = firstAtEdge
+  if (edge < 0) edge = firstPrunedParent
 }
 
-export function countAnew(): void {
+export function resetCounts(): void {
   generated = terminal = cut = 0
   edge = -1
 }
 
 /** Selects this thread's counters: `actions` is an address, and `lists` is a byte offset from the coordinator's list counters. */
-export function countIn(actions: usize, lists: usize): void {
+export function selectCounters(actions: usize, lists: usize): void {
   enabled = actions
-  counters = lists
+  counterOffset = lists
 }
 
 /** Counts one hit for each of a state's successor lists, and counts the actions that they enable. */
-function use(from: usize, to: usize): void {
-  const own = SHARED ? counters : 0
+function countLists(from: usize, to: usize): void {
+  const threadOffset = SHARED ? counterOffset : 0
   if (actionWords === 1) {
     let actions: u32 = 0
     for (let at = from; at < to; at += 4) {
       const list = load<usize>(at)
-      countUse(list, own)
+      countListHit(list, threadOffset)
       actions |= load<u32>(list, LIST)
     }
     countActions(actions)
     return
   }
-  for (let at = from; at < to; at += 4) countUse(load<usize>(at), own)
+  for (let at = from; at < to; at += 4) countListHit(load<usize>(at), threadOffset)
   for (let word: u32 = 0; word < actionWords; word++) {
     let actions: u32 = 0
     for (let at = from; at < to; at += 4) actions |= load<u32>(load<usize>(at) + 4 * word, LIST)
@@ -66,8 +66,8 @@ function use(from: usize, to: usize): void {
 }
 
 /** Counts a hit. The counter is stored apart from the list, because writing to the list would invalidate it in other cores' caches. */
-function countUse(list: usize, own: usize): void {
-  const counter = load<usize>(list) + own
+function countListHit(list: usize, threadOffset: usize): void {
+  const counter = load<usize>(list) + threadOffset
   store<u32>(counter, load<u32>(counter) + 1)
 }
 
@@ -76,13 +76,13 @@ function countUse(list: usize, own: usize): void {
  * cache of sets and are added to the actions on eviction.
  */
 function countActions(set: u32): void {
-  const entry = enabled - SETS + 8 * <usize>((set * 0x9e3779b1) >>> 24)
-  const known = load<u32>(entry)
-  if (known === set) {
+  const entry = enabled - SET_CACHE_BYTES + 8 * <usize>((set * 0x9e3779b1) >>> 24)
+  const cachedSet = load<u32>(entry)
+  if (cachedSet === set) {
     store<u32>(entry, load<u32>(entry, 4) + 1, 4)
     return
   }
-  addSet(known, load<u32>(entry, 4), enabled)
+  addSet(cachedSet, load<u32>(entry, 4), enabled)
   store<u32>(entry, set)
   store<u32>(entry, 1, 4)
 }
@@ -96,7 +96,7 @@ function addSet(set: u32, states: u32, counts: usize): void {
 
 /** Flushes the cache of `countActions` into the per-action counts at `counts`. */
 export function countEnabled(counts: usize): void {
-  for (let entry = counts - SETS; entry < counts; entry += 8) {
+  for (let entry = counts - SET_CACHE_BYTES; entry < counts; entry += 8) {
     addSet(load<u32>(entry), load<u32>(entry, 4), counts)
     store<u32>(entry, 0, 4)
   }

@@ -4,7 +4,7 @@
  * A packed state is split into short bit fields called pieces. For each value of a piece, a table row holds the bits that the piece
  * contributes to every image (see `image-tables.ts`). An image is the bitwise OR of one row per piece.
  */
-import { fourthOf, STATE, thirdOf, writeState } from './packed'
+import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import { askImages } from './questions'
 
 /**
@@ -21,11 +21,11 @@ const IMAGE: usize = WORDS > 2 ? 16 : 8
 export let beyond: usize = 0
 export let beyondEnd: usize = 0
 
-export function hasRoomBeyond(states: u32): bool {
+export function hasRoomForPruned(states: u32): bool {
   return !KEPT || beyond === 0 || beyond + <usize>states * STATE <= beyondEnd
 }
 
-export function noteBeyond(a: u32, b: u32, c: u32, d: u32): void {
+export function recordPruned(a: u32, b: u32, c: u32, d: u32): void {
   if (!KEPT || beyond === 0) return
   writeState(beyond, a, b, c, d)
   beyond += STATE
@@ -36,7 +36,7 @@ export function isBySymmetry(): bool {
 }
 
 /** Writes the canonical form of the state at `state` to `to`, and returns the size of its orbit. */
-export function writeForm(state: usize, to: usize): u32 {
+export function writeCanonicalForm(state: usize, to: usize): u32 {
   const first = pieces
   const last = piecesEnd
   const rowBytes = <usize>imageCount * IMAGE
@@ -46,11 +46,11 @@ export function writeForm(state: usize, to: usize): u32 {
     if (KEPT && load<u32>(row) === 0) askImages(<u32>((piece - first) / PIECE), value, row)
     store<usize>(piece, row, 16)
   }
-  const ownLow = load<u64>(state)
-  const ownHigh = <u64>thirdOf(state) | ((<u64>fourthOf(state)) << 32)
-  let leastLow = ownLow
-  let leastHigh = ownHigh
-  let same: u32 = 1
+  const stateLow = load<u64>(state)
+  const stateHigh = <u64>thirdWord(state) | ((<u64>fourthWord(state)) << 32)
+  let leastLow = stateLow
+  let leastHigh = stateHigh
+  let stabilizerSize: u32 = 1
   for (let image = IMAGE; image < rowBytes; image += IMAGE) {
     let low: u64 = 0
     let high: u64 = 0
@@ -59,11 +59,11 @@ export function writeForm(state: usize, to: usize): u32 {
       low |= load<u64>(at)
       if (WORDS > 2) high |= load<u64>(at, 8)
     }
-    if (low === ownLow && high === ownHigh) same++
+    if (low === stateLow && high === stateHigh) stabilizerSize++
     const isLess = WORDS > 2 ? low < leastLow || (low === leastLow && high < leastHigh) : low < leastLow
     leastLow = select<u64>(low, leastLow, isLess)
     leastHigh = select<u64>(high, leastHigh, isLess)
   }
   writeState(to, <u32>leastLow, <u32>(leastLow >> 32), <u32>leastHigh, <u32>(leastHigh >> 32))
-  return imageCount / same
+  return imageCount / stabilizerSize
 }

@@ -1,8 +1,8 @@
 /** State hashing and linear probing. */
-import { fourthOf, thirdOf } from './packed'
+import { fourthWord, thirdWord } from './packed'
 
 /** Hashes the words of a state. With the other words fixed, the hash is a bijection of `a`, which `visited.ts` relies on. */
-export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
+export function hashWords(a: u32, b: u32, c: u32, d: u32): u32 {
   let hash = a * 0x9e3779b1
   hash ^= hash >>> 15
   hash = (hash + b) * 0x85ebca6b
@@ -20,7 +20,7 @@ export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
 }
 
 export function hashAt(state: usize): u32 {
-  return mixed(load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
+  return hashWords(load<u32>(state), load<u32>(state, 4), thirdWord(state), fourthWord(state))
 }
 
 /** Returns the first entry to probe for a hash, chosen by its upper bits. */

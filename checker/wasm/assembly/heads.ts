@@ -15,7 +15,7 @@ export class Expansion {
   /** Number of successors outside the boundary. */
   outside: u32 = 0
   /** Whether a successor that may be new has no cached property verdict. */
-  isUnjudged: bool = false
+  needsVerdict: bool = false
   /** Bitset of sleeping outcomes that are self-loops or leave the boundary here. Successors do not inherit them. */
   idle: u64 = 0
 }

@@ -6,8 +6,8 @@
 import { after, hashAt, homeOf } from './hashes'
 import { STATE } from './packed'
 import { scratch } from './places'
-import { fetchToRead } from './prefetch'
-import { entryCount, index, keepLoads, numberAt, size, states, tagOf } from './states'
+import { prefetchForRead } from './prefetch'
+import { entryCount, index, keepLoads, idAt, size, states, tagOf } from './states'
 
 /** Number of entries prefetched together, so that their cache misses overlap. */
 const PREFETCHED: u32 = 64
@@ -36,7 +36,7 @@ export function indexStates(): void {
     let end = scratch
     for (const last = min(size, id + PREFETCHED); id < last; id++, end += PAIR)
       writePair(end, hashAt(all + <usize>id * STATE), id, entries, shift)
-    enter(scratch, end, entries, 0)
+    insertPairs(scratch, end, entries, 0)
   }
 }
 
@@ -50,7 +50,7 @@ function writePair(pair: usize, hash: u32, id: u32, entries: u32, shift: u32): v
  * `indexState`.
  * @param overflow address of the list for `indexOverflow` (a count, then state IDs), or 0 if no other thread is running
  */
-function enter(from: usize, to: usize, end: u32, overflow: usize): void {
+function insertPairs(from: usize, to: usize, end: u32, overflow: usize): void {
   const table = index
   let touched: u32 = 0
   for (let pair = from; pair < to; pair += PAIR) touched ^= load<u32>(table + 4 * load<u32>(pair))
@@ -58,14 +58,14 @@ function enter(from: usize, to: usize, end: u32, overflow: usize): void {
     let at = load<u32>(pair)
     while (at < end && load<u32>(table + 4 * at) !== 0) at++
     if (at < end) store<u32>(table + 4 * at, load<u32>(pair, 4))
-    else if (SHARED && overflow !== 0) defer(numberAt(pair + 4), overflow)
-    else indexState(numberAt(pair + 4))
+    else if (SHARED && overflow !== 0) defer(idAt(pair + 4), overflow)
+    else indexState(idAt(pair + 4))
   }
   keepLoads(touched)
 }
 
 /** Hashes the states with IDs in [from, to) and groups them by range in `partition`. */
-export function sortStates(from: u32, to: u32, partition: usize, overflow: usize): void {
+export function partitionStates(from: u32, to: u32, partition: usize, overflow: usize): void {
   const all = states
   const entries = entryCount
   const shift = ctz(tagOf(1, entries))
@@ -87,23 +87,23 @@ function pairsOf(partition: usize, range: u32): usize {
   return partition + PARTITION_HEAD + <usize>range * RANGE_BYTES
 }
 
-export function emptyRange(range: u32): void {
-  memory.fill(index + 4 * <usize>firstOf(range), 0, 4 * <usize>(firstOf(range + 1) - firstOf(range)))
+export function clearRange(range: u32): void {
+  memory.fill(index + 4 * <usize>rangeStart(range), 0, 4 * <usize>(rangeStart(range + 1) - rangeStart(range)))
 }
 
 /** Prefetches a whole range if the batch will touch about half its cache lines, since sequential reads then beat random ones. */
-export function fetchRange(range: u32, batch: u32): void {
-  if (batch >= entryCount / 32) fetchToRead(index + 4 * <usize>firstOf(range), index + 4 * <usize>firstOf(range + 1))
+export function prefetchRange(range: u32, batch: u32): void {
+  if (batch >= entryCount / 32) prefetchForRead(index + 4 * <usize>rangeStart(range), index + 4 * <usize>rangeStart(range + 1))
 }
 
 /** Inserts a partition's pairs for one range, without writing outside that range. */
-export function enterPartition(partition: usize, range: u32, overflow: usize): void {
+export function insertPartition(partition: usize, range: u32, overflow: usize): void {
   const to = load<usize>(partition + 4 * range)
   for (let pair = pairsOf(partition, range); pair < to; pair += <usize>PREFETCHED * PAIR)
-    enter(pair, min(to, pair + <usize>PREFETCHED * PAIR), firstOf(range + 1), overflow)
+    insertPairs(pair, min(to, pair + <usize>PREFETCHED * PAIR), rangeStart(range + 1), overflow)
 }
 
-function firstOf(range: u32): u32 {
+function rangeStart(range: u32): u32 {
   return <u32>((<u64>entryCount * range) >>> RANGE_BITS)
 }
 

@@ -4,7 +4,7 @@
  * Workers may read an entry while the host is writing it, and they use plain loads because atomic ones would slow the loop. This is safe:
  * each key word is `BLANK` until written, and workers never look up a key with a `BLANK` word, so a half-written key cannot match.
  */
-import { isAt, STATE } from './packed'
+import { equalsState, STATE } from './packed'
 
 // A masked map is a pointer to a block: one mask per state word, the capacity minus 1, then the entries. An entry is the masked state words
 // followed by a nonzero value.
@@ -23,12 +23,12 @@ export function hasBlank(a: u32, b: u32, c: u32, d: u32): bool {
 }
 
 /** Loads a word that the host writes last to publish other data. Pointers can use a plain load, since reads through them depend on it. */
-export function published(address: usize): u32 {
+export function loadPublished(address: usize): u32 {
   return SHARED ? atomic.load<u32>(address) : load<u32>(address)
 }
 
 /** Computes a cheap hash that is good enough for small tables. Must match `hash` in `hash-table.ts`. */
-function quick(a: u32, b: u32, c: u32, d: u32): u32 {
+function quickHash(a: u32, b: u32, c: u32, d: u32): u32 {
   let sum = a * 0x9e3779b1 + b * 0x85ebca6b
   if (WORDS > 2) sum += c * 0xc2b2ae35
   if (WORDS > 3) sum += d * 0x27d4eb2f
@@ -43,12 +43,12 @@ export function find(map: usize, a: u32, b: u32, c: u32, d: u32): u32 {
   const w2 = WORDS > 2 ? c & load<u32>(block, 8) : 0
   const w3 = WORDS > 3 ? d & load<u32>(block, 12) : 0
   const mask = load<u32>(block, STATE)
-  let at = quick(w0, w1, w2, w3) & mask
+  let at = quickHash(w0, w1, w2, w3) & mask
   while (true) {
     const entry = block + ENTRIES + <usize>at * ENTRY
     const value = load<u32>(entry, STATE)
     if (value === 0) return 0
-    if (isAt(entry, w0, w1, w2, w3)) return value
+    if (equalsState(entry, w0, w1, w2, w3)) return value
     at = (at + 1) & mask
   }
 }
@@ -91,7 +91,7 @@ export function findParts(map: usize, state: usize): u32 {
 }
 
 /** Looks up the result of applying an operation to a value ID. Returns the resulting ID plus 1, or 0 on a miss. */
-export function applied(map: usize, operation: u32, value: u32): u32 {
+export function findOperationResult(map: usize, operation: u32, value: u32): u32 {
   const block = load<usize>(map)
   const mask = load<u32>(block)
   const sum = operation * 0x9e3779b1 + value * 0x85ebca6b

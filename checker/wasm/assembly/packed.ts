@@ -4,7 +4,7 @@
 export const STATE: usize = 4 * WORDS
 
 /** Returns whether the state at `address` consists of the given words. */
-export function isAt(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
+export function equalsState(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
   return (
     load<u32>(address) === a &&
     load<u32>(address, 4) === b &&
@@ -20,10 +20,10 @@ export function writeState(address: usize, a: u32, b: u32, c: u32, d: u32): void
   if (WORDS > 3) store<u32>(address, d, 12)
 }
 
-export function thirdOf(address: usize): u32 {
+export function thirdWord(address: usize): u32 {
   return WORDS > 2 ? load<u32>(address, 8) : 0
 }
 
-export function fourthOf(address: usize): u32 {
+export function fourthWord(address: usize): u32 {
   return WORDS > 3 ? load<u32>(address, 12) : 0
 }

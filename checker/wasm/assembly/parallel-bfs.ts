@@ -27,23 +27,23 @@
 
 import { addCounts, generated } from './counts'
 import {
-  emptyRange,
-  enterPartition,
-  fetchRange,
+  clearRange,
+  insertPartition,
+  prefetchRange,
   indexOverflow,
   OVERFLOW,
   PARTITION,
   PARTITION_STATES,
   RANGES,
-  sortStates,
+  partitionStates,
 } from './indexing'
-import { candidates, heads, PLACE, parents, rounds, scratch, workIn } from './places'
+import { candidates, heads, PLACE, parents, rounds, scratch, switchWorkspace } from './places'
 import {
   abandon,
   expandRound,
   isWorthRetrying,
   numberRound,
-  placeOf,
+  workspaceOf,
   RESERVED,
   RESERVED_MAX,
   retryRound,
@@ -52,10 +52,10 @@ import {
   SLEEP,
   sleepAfterRound,
   storeRound,
-  WANTED,
+  QUERIES,
 } from './rounds'
-import { learn, tell } from './shared-globals'
-import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep'
+import { loadGlobals, tell } from './shared-globals'
+import { appendSleep, asleep, resolveIndependence, skipSleepSets, seekSleepSet } from './sleep'
 import { move, resize, size } from './states'
 
 export { PARTITION_STATES } from './indexing'
@@ -71,9 +71,9 @@ export let placesEach: u32 = 0
 // Addresses of the shared control words, in the first 2 KB of memory (`rounds.ts` has more). Groups of frequently written words are on
 // separate cache lines.
 /** The next round to start. `ROUND_LIMIT` is the first that must not start, and `ROUNDS_ENDED` counts completed first passes. */
-const BEGUN: usize = 256
-const LIMIT: usize = 260
-const ENDED: usize = 264
+const NEXT_ROUND: usize = 256
+const ROUND_LIMIT: usize = 260
+const ROUNDS_ENDED: usize = 264
 /** Nonzero once a worker has failed, so that the coordinator does not wait for its round. */
 const FAILED: usize = 268
 // Two futexes, for the coordinator and for the workers. Each is a sequence word followed by a count of waiters. Threads wait in JavaScript,
@@ -81,15 +81,15 @@ const FAILED: usize = 268
 export const FIRST_BELL: usize = 384
 export const OTHERS_BELL: usize = 448
 /** ID of the active pool. Threads of an earlier pool may still be running while they are terminated. */
-const TEAM: usize = 640
-const STRETCH: usize = 644
-const TOLD: usize = 768
+const ACTIVE_POOL: usize = 640
+const PHASE: usize = 644
+const GLOBALS: usize = 768
 /** Ring buffer with the workspace address of each round in flight, indexed by round number modulo `IN_FLIGHT_MAX`. */
-const AT_HAND: usize = 1024
-const AT_HAND_MAX: u32 = 256
+const IN_FLIGHT: usize = 1024
+const IN_FLIGHT_MAX: u32 = 256
 
 /** The work that the threads currently share. The coordinator writes it before it raises `ROUND_LIMIT`. */
-class Stretch {
+class ParallelPhase {
   task: u32 = 0
   /** The first round number. Rounds cover [from, to) in steps of `each`; the unit is states, index ranges or bytes, depending on `task`. */
   first: u32 = 0
@@ -107,8 +107,8 @@ class Stretch {
 }
 
 const EXPANDING: u32 = 0
-const SORTING: u32 = 1
-const ENTERING: u32 = 2
+const PARTITIONING: u32 = 1
+const INSERTING: u32 = 2
 const MOVING: u32 = 3
 
 // Stages of a round. Its stage word is `STAGES * roundNumber + stage`.
@@ -125,20 +125,20 @@ const REPORT_STATES: u32 = 2 ** 12
 const REPORT_SUCCESSORS: u32 = 2 ** 30
 
 // Coordinator state: the next round to number, the next to accept, and (after `shut`) the first that was never started.
-let numbered: u32 = 0
-let accepted: u32 = 0
-let last: u32 = 0
+let nextToNumber: u32 = 0
+let nextToAccept: u32 = 0
+let firstUnstarted: u32 = 0
 /** The next round for the coordinator to lock against retries. */
-let seized: u32 = 0
+let nextToSeize: u32 = 0
 let isShut = false
 /** The ID for the next new state. The phase ends when it reaches `sizeMax`. */
 let nextState: u32 = 0
 let sizeMax: u32 = 0
 /** The coordinator's sequential workspace and sleep-set cursor, which `close` restores. */
-let own: usize = 0
-let ownSleep: usize = 0
+let coordinatorWorkspace: usize = 0
+let coordinatorSleep: usize = 0
 /** Workspace of the round that ended the phase early, or 0. */
-let broken: usize = 0
+let interruptedWorkspace: usize = 0
 /** Address of the parent IDs not yet reported. It reuses the coordinator's candidate buffer, which is idle during a phase. */
 export let newParents: usize = 0
 let isDue = false
@@ -146,15 +146,15 @@ let isDue = false
 export let reached: u32 = 0
 
 // Worker state: the first round of the phase it last worked on, and the state that its sleep-set cursor points to.
-let lastStretch: u32 = u32.MAX_VALUE
-let passed: u32 = 0
+let lastPhase: u32 = u32.MAX_VALUE
+let sleepCursorState: u32 = 0
 /** This thread's workspaces from this index on are free. Most are needed only while another thread is descheduled. */
-let placesUsed: u32 = 0
+let workspacesUsed: u32 = 0
 /** Number of states expanded by this instance since the host reset it. */
 export let expanded: u32 = 0
 
-function stretch(): Stretch {
-  return changetype<Stretch>(STRETCH)
+function phase(): ParallelPhase {
+  return changetype<ParallelPhase>(PHASE)
 }
 
 /**
@@ -164,31 +164,31 @@ function stretch(): Stretch {
  * @param roomMax the hard limit on reserved states
  */
 export function open(from: u32, to: u32, each: u32, states: u32, room: u32, roomMax: u32): void {
-  own = scratch
+  coordinatorWorkspace = scratch
   newParents = candidates
-  ownSleep = asleep
-  broken = 0
+  coordinatorSleep = asleep
+  interruptedWorkspace = 0
   reached = from
   nextState = size
   sizeMax = states
-  stretch().room = room
+  phase().room = room
   store<u32>(RESERVED, size)
   store<u32>(RESERVED_MAX, roomMax)
-  stretch().sleep = asleep
-  begin(EXPANDING, from, to, each)
+  phase().sleep = asleep
+  beginPhase(EXPANDING, from, to, each)
 }
 
 /** Starts a phase that partitions a batch of states for the index rebuild (see `indexing.ts`). */
 export function openSorting(from: u32, to: u32): void {
   store<u32>(overflow(), 0)
-  begin(SORTING, from, to, PARTITION_STATES)
+  beginPhase(PARTITIONING, from, to, PARTITION_STATES)
 }
 
 /** Starts a phase that inserts the partitioned batch into the index, one range per round. */
 export function openEntering(from: u32, to: u32): void {
-  stretch().batchFrom = from
-  stretch().batchTo = to
-  begin(ENTERING, 0, RANGES, 1)
+  phase().batchFrom = from
+  phase().batchTo = to
+  beginPhase(INSERTING, 0, RANGES, 1)
 }
 
 export function closeBatch(): void {
@@ -209,38 +209,38 @@ function overflow(): usize {
 
 /** Starts a phase that copies bytes. The source and destination must not overlap. */
 export function openMoving(to: usize, from: usize, bytes: u32): void {
-  stretch().distance = to - from
-  begin(MOVING, <u32>from, <u32>from + bytes, 2 ** 17)
+  phase().distance = to - from
+  beginPhase(MOVING, <u32>from, <u32>from + bytes, 2 ** 17)
 }
 
-function begin(task: u32, from: u32, to: u32, each: u32): void {
-  const next = stretch()
-  tell(TOLD)
-  seized = numbered = accepted = atomic.load<u32>(BEGUN)
+function beginPhase(task: u32, from: u32, to: u32, each: u32): void {
+  const next = phase()
+  tell(GLOBALS)
+  nextToSeize = nextToNumber = nextToAccept = atomic.load<u32>(NEXT_ROUND)
   isShut = false
   next.task = task
-  next.first = numbered
+  next.first = nextToNumber
   next.from = from
   next.to = to
   next.each = each
-  atomic.store<u32>(TEAM, team)
-  atomic.store<u32>(LIMIT, numbered + (to - from + each - 1) / each)
-  ring(OTHERS_BELL)
+  atomic.store<u32>(ACTIVE_POOL, team)
+  atomic.store<u32>(ROUND_LIMIT, nextToNumber + (to - from + each - 1) / each)
+  wake(OTHERS_BELL)
 }
 
 /** Assigns state IDs to the next round if it is claimed. Returns whether it did. Coordinator only. */
 export function numberNext(): bool {
   if (isShut || !seizeNext()) return false
-  const round = roundOf(numbered)
+  const round = roundOf(nextToNumber)
   numberRound(round, nextState, sizeMax)
-  workIn(own)
+  switchWorkspace(coordinatorWorkspace)
   nextState += round.found
   if (round.isFinal || round.count < round.planned) {
-    broken = placeOf(round)
+    interruptedWorkspace = workspaceOf(round)
     shut()
   }
-  advance(round, numbered++, NUMBERED)
-  ring(OTHERS_BELL)
+  setStage(round, nextToNumber++, NUMBERED)
+  wake(OTHERS_BELL)
   return true
 }
 
@@ -249,19 +249,19 @@ export function numberNext(): bool {
  * @param unreported ID of the first state not yet reported to the host
  */
 export function acceptNext(unreported: u32): bool {
-  if (!hasCome(accepted, STORED)) return false
-  const round = roundOf(accepted)
-  const place = placeOf(round)
-  memory.copy(newParents + 4 * <usize>(round.first - unreported), place + (parents - scratch), 4 * <usize>round.found)
+  if (!isAtStage(nextToAccept, STORED)) return false
+  const round = roundOf(nextToAccept)
+  const workspace = workspaceOf(round)
+  memory.copy(newParents + 4 * <usize>(round.first - unreported), workspace + (parents - scratch), 4 * <usize>round.found)
   resize(round.first + round.found)
   addCounts(round.generated, round.terminal, round.cut, round.edge)
-  isDue = !round.isPlain || size - unreported >= REPORT_STATES || generated >= REPORT_SUCCESSORS
-  appendSleep(place + SLEEP, round.asleepEnd)
-  for (let pair = place + WANTED; pair < round.wantedEnd; pair += 8) learnCommuting(load<u32>(pair), load<u32>(pair, 4))
-  ownSleep = sleepAfterRound(round, heads - scratch)
+  isDue = !round.isFullyCached || size - unreported >= REPORT_STATES || generated >= REPORT_SUCCESSORS
+  appendSleep(workspace + SLEEP, round.asleepEnd)
+  for (let pair = workspace + QUERIES; pair < round.wantedEnd; pair += 8) resolveIndependence(load<u32>(pair), load<u32>(pair, 4))
+  coordinatorSleep = sleepAfterRound(round, heads - scratch)
   reached = round.from + round.count
-  advance(round, accepted++, FREE)
-  ring(OTHERS_BELL)
+  setStage(round, nextToAccept++, FREE)
+  wake(OTHERS_BELL)
   return true
 }
 
@@ -275,138 +275,138 @@ export function isReportDue(): bool {
 
 /** Returns whether the phase is complete, shut, or out of room for states. */
 export function isOver(): bool {
-  if (stretch().task !== EXPANDING) return atomic.load<u32>(ENDED) === load<u32>(LIMIT)
-  return isShut || (accepted === atomic.load<u32>(BEGUN) && (accepted === load<u32>(LIMIT) || size > stretch().room))
+  if (phase().task !== EXPANDING) return atomic.load<u32>(ROUNDS_ENDED) === load<u32>(ROUND_LIMIT)
+  return isShut || (nextToAccept === atomic.load<u32>(NEXT_ROUND) && (nextToAccept === load<u32>(ROUND_LIMIT) || size > phase().room))
 }
 
 /** Prevents further rounds from starting or being numbered. */
 export function shut(): void {
   if (isShut) return
   isShut = true
-  atomic.store<u32>(LIMIT, 0)
+  atomic.store<u32>(ROUND_LIMIT, 0)
   // Consume a round number. A thread that is about to start a round then fails its compare-and-swap and rereads the limit.
-  last = atomic.add<u32>(BEGUN, 1)
-  atomic.add<u32>(ENDED, 1)
+  firstUnstarted = atomic.add<u32>(NEXT_ROUND, 1)
+  atomic.add<u32>(ROUNDS_ENDED, 1)
 }
 
 /** Returns whether all threads are idle, after `shut`. Locks the unnumbered rounds so that their owners cannot retry them. */
 export function isQuiet(): bool {
-  if (accepted !== numbered || atomic.load<u32>(ENDED) !== atomic.load<u32>(BEGUN)) return false
-  while (seized < last) if (!seizeNext()) return false
+  if (nextToAccept !== nextToNumber || atomic.load<u32>(ROUNDS_ENDED) !== atomic.load<u32>(NEXT_ROUND)) return false
+  while (nextToSeize < firstUnstarted) if (!seizeNext()) return false
   return true
 }
 
 /** Abandons the unnumbered rounds and returns whether the phase ended early. Requires `isQuiet`. */
 export function close(): bool {
-  if (broken !== 0) abandon(roundIn(broken))
-  for (let number = numbered; number < last; number++) {
+  if (interruptedWorkspace !== 0) abandon(roundIn(interruptedWorkspace))
+  for (let number = nextToNumber; number < firstUnstarted; number++) {
     abandon(roundOf(number))
-    advance(roundOf(number), number, FREE)
+    setStage(roundOf(number), number, FREE)
   }
-  workIn(own)
-  sleepAt(ownSleep)
-  return broken !== 0
+  switchWorkspace(coordinatorWorkspace)
+  seekSleepSet(coordinatorSleep)
+  return interruptedWorkspace !== 0
 }
 
 /** Advances one of this thread's rounds, or starts a new one. Returns false if there was nothing to do. */
 export function work(): bool {
-  while (placesUsed > 0 && stageIn(ownPlace(placesUsed - 1)) % STAGES === FREE) placesUsed--
+  while (workspacesUsed > 0 && stageIn(threadWorkspace(workspacesUsed - 1)) % STAGES === FREE) workspacesUsed--
   // Prefer the lowest free workspace, which is the most likely to be in the CPU cache.
-  let free = placesUsed
-  for (let number: u32 = 0; number < placesUsed; number++) {
-    const stage = stageIn(ownPlace(number))
+  let free = workspacesUsed
+  for (let number: u32 = 0; number < workspacesUsed; number++) {
+    const stage = stageIn(threadWorkspace(number))
     if (stage % STAGES === FREE) free = min(free, number)
-    else if (goOn(roundIn(ownPlace(number)), stage)) return true
+    else if (continueRound(roundIn(threadWorkspace(number)), stage)) return true
   }
   if (free === placesEach) return false
   let number: u32
   do {
-    number = atomic.load<u32>(BEGUN)
-    if (number >= atomic.load<u32>(LIMIT) || atomic.load<u32>(TEAM) !== team) return false
-    if (stretch().task === EXPANDING && atomic.load<u32>(RESERVED) > stretch().room) return false
-  } while (atomic.cmpxchg<u32>(BEGUN, number, number + 1) !== number)
-  learn(TOLD, thread)
-  placesUsed = max(placesUsed, free + 1)
-  perform(number, ownPlace(free))
-  atomic.add<u32>(ENDED, 1)
-  ring(FIRST_BELL)
+    number = atomic.load<u32>(NEXT_ROUND)
+    if (number >= atomic.load<u32>(ROUND_LIMIT) || atomic.load<u32>(ACTIVE_POOL) !== team) return false
+    if (phase().task === EXPANDING && atomic.load<u32>(RESERVED) > phase().room) return false
+  } while (atomic.cmpxchg<u32>(NEXT_ROUND, number, number + 1) !== number)
+  loadGlobals(GLOBALS, thread)
+  workspacesUsed = max(workspacesUsed, free + 1)
+  runRound(number, threadWorkspace(free))
+  atomic.add<u32>(ROUNDS_ENDED, 1)
+  wake(FIRST_BELL)
   return true
 }
 
 /** Stores the round if it is numbered, or retries its deferred states if that is worthwhile. Returns whether it did either. */
-function goOn(round: SharedRound, stage: u32): bool {
-  if (atomic.load<u32>(TEAM) !== team) return false
+function continueRound(round: SharedRound, stage: u32): bool {
+  if (atomic.load<u32>(ACTIVE_POOL) !== team) return false
   const number = stage / STAGES
   if (stage % STAGES === NUMBERED) {
-    learn(TOLD, thread)
+    loadGlobals(GLOBALS, thread)
     storeRound(round)
-    advance(round, number, STORED)
+    setStage(round, number, STORED)
   } else if (stage % STAGES === CLAIMED && isWorthRetrying(round) && seize(round, number)) {
-    learn(TOLD, thread)
+    loadGlobals(GLOBALS, thread)
     retryRound(round)
-    advance(round, number, CLAIMED)
+    setStage(round, number, CLAIMED)
   } else return false
-  ring(FIRST_BELL)
+  wake(FIRST_BELL)
   return true
 }
 
 export function fail(): void {
   atomic.store<u32>(FAILED, 1)
-  ring(FIRST_BELL)
+  wake(FIRST_BELL)
 }
 
 export function hasFailed(): bool {
   return atomic.load<u32>(FAILED) !== 0
 }
 
-function perform(number: u32, place: usize): void {
-  const now = stretch()
-  const from = now.from + (number - now.first) * now.each
-  const to = from + min(now.to - from, now.each)
-  if (now.task === SORTING) sortStates(from, to, partitionAt(number - now.first), overflow())
-  else if (now.task === ENTERING) enterBatch(from, now.batchFrom, now.batchTo)
-  else if (now.task === MOVING) move(<usize>from + now.distance, from, to - from)
+function runRound(number: u32, workspace: usize): void {
+  const current = phase()
+  const from = current.from + (number - current.first) * current.each
+  const to = from + min(current.to - from, current.each)
+  if (current.task === PARTITIONING) partitionStates(from, to, partitionAt(number - current.first), overflow())
+  else if (current.task === INSERTING) insertBatch(from, current.batchFrom, current.batchTo)
+  else if (current.task === MOVING) move(<usize>from + current.distance, from, to - from)
   else {
-    if (now.first !== lastStretch) {
-      lastStretch = now.first
-      passed = now.from
-      sleepAt(now.sleep)
+    if (current.first !== lastPhase) {
+      lastPhase = current.first
+      sleepCursorState = current.from
+      seekSleepSet(current.sleep)
     }
-    passSleep(passed, from)
-    passed = to
+    skipSleepSets(sleepCursorState, from)
+    sleepCursorState = to
     expanded += to - from
-    expandRound(roundIn(place), from, to)
-    atomic.store<usize>(AT_HAND + 4 * (number % AT_HAND_MAX), place)
-    advance(roundIn(place), number, CLAIMED)
+    expandRound(roundIn(workspace), from, to)
+    atomic.store<usize>(IN_FLIGHT + 4 * (number % IN_FLIGHT_MAX), workspace)
+    setStage(roundIn(workspace), number, CLAIMED)
   }
 }
 
-function enterBatch(range: u32, from: u32, to: u32): void {
-  if (from === 0) emptyRange(range)
-  else fetchRange(range, to - from)
-  for (let number: u32 = 0; number * PARTITION_STATES < to - from; number++) enterPartition(partitionAt(number), range, overflow())
+function insertBatch(range: u32, from: u32, to: u32): void {
+  if (from === 0) clearRange(range)
+  else prefetchRange(range, to - from)
+  for (let number: u32 = 0; number * PARTITION_STATES < to - from; number++) insertPartition(partitionAt(number), range, overflow())
 }
 
-function ownPlace(number: u32): usize {
+function threadWorkspace(number: u32): usize {
   return rounds + <usize>(thread * placesEach + number) * PLACE
 }
 
-function stageIn(place: usize): u32 {
-  return atomic.load<u32>(changetype<usize>(roundIn(place)))
+function stageIn(workspace: usize): u32 {
+  return atomic.load<u32>(changetype<usize>(roundIn(workspace)))
 }
 
 function roundOf(number: u32): SharedRound {
-  return roundIn(atomic.load<usize>(AT_HAND + 4 * (number % AT_HAND_MAX)))
+  return roundIn(atomic.load<usize>(IN_FLIGHT + 4 * (number % IN_FLIGHT_MAX)))
 }
 
-function hasCome(number: u32, stage: u32): bool {
-  const place = placeOf(roundOf(number))
-  return place !== 0 && stageIn(place) === STAGES * number + stage
+function isAtStage(number: u32, stage: u32): bool {
+  const workspace = workspaceOf(roundOf(number))
+  return workspace !== 0 && stageIn(workspace) === STAGES * number + stage
 }
 
 function seizeNext(): bool {
-  if (!hasCome(seized, CLAIMED) || !seize(roundOf(seized), seized)) return false
-  seized++
+  if (!isAtStage(nextToSeize, CLAIMED) || !seize(roundOf(nextToSeize), nextToSeize)) return false
+  nextToSeize++
   return true
 }
 
@@ -415,12 +415,12 @@ function seize(round: SharedRound, number: u32): bool {
   return atomic.cmpxchg<u32>(changetype<usize>(round), claimed, STAGES * number + SEIZED) === claimed
 }
 
-function advance(round: SharedRound, number: u32, stage: u32): void {
+function setStage(round: SharedRound, number: u32, stage: u32): void {
   atomic.store<u32>(changetype<usize>(round), STAGES * number + stage)
 }
 
-function ring(bell: usize): void {
-  if (atomic.load<u32>(bell, 4) === 0) return
-  atomic.add<u32>(bell, 1)
-  atomic.notify(bell)
+function wake(futex: usize): void {
+  if (atomic.load<u32>(futex, 4) === 0) return
+  atomic.add<u32>(futex, 1)
+  atomic.notify(futex)
 }

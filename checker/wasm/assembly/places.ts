@@ -58,22 +58,22 @@ export function setParts(first: usize, end: usize, words: u32): void {
   actionWords = words
 }
 
-export function setAnswers(ofOperations: usize, ofProperties: usize, ofBoundary: usize, ends: u32): void {
-  operations = ofOperations
-  judged = ofProperties
-  bounded = ofBoundary
+export function setCaches(operationCache: usize, verdictCache: usize, boundaryCache: usize, ends: u32): void {
+  operations = operationCache
+  judged = verdictCache
+  bounded = boundaryCache
   hasEnds = ends
 }
 
-export function setRound(
-  place: usize,
+export function setWorkspace(
+  workspace: usize,
   firstHead: usize,
   firstCandidate: usize,
   firstStep: usize,
   firstList: usize,
   firstParent: usize,
 ): void {
-  scratch = place
+  scratch = workspace
   heads = firstHead
   candidates = firstCandidate
   steps = firstStep
@@ -82,17 +82,17 @@ export function setRound(
 }
 
 /** Switches to another workspace with the same internal layout. */
-export function workIn(place: usize): void {
-  const by = place - scratch
-  scratch = place
-  heads += by
-  candidates += by
-  steps += by
-  lists += by
-  parents += by
+export function switchWorkspace(workspace: usize): void {
+  const offset = workspace - scratch
+  scratch = workspace
+  heads += offset
+  candidates += offset
+  steps += offset
+  lists += offset
+  parents += offset
 }
 
 /** Redirects the group lookup counters to `counts`. */
-export function countLookupsIn(counts: usize): void {
+export function setLookupCounters(counts: usize): void {
   lookups = counts - parts
 }

@@ -10,10 +10,10 @@ export declare function askInside(state: usize): u32
 export declare function askMayEnd(state: usize): u32
 export declare function askCommute(a: u32, b: u32): u32
 /** Checks the properties in a state, and returns nonzero on a violation or witness. `group` is the first verdict map that missed. */
-export declare function askVerdict(state: usize, id: u32, place: u32): u32
+export declare function askVerdict(state: usize, id: u32, group: u32): u32
 /** Fills a row of the image tables (see `canonical-form.ts`). Cannot fail. */
 export declare function askImages(piece: u32, value: u32, row: usize): void
 /** Prefetches a batch of keys in the host's fingerprint index (see `keys.ts`). */
-export declare function askFetch(keys: usize, count: u32, apart: usize): void
+export declare function askFetch(keys: usize, count: u32, stride: usize): void
 /** Returns whether a key was already in the host's fingerprint index, and inserts it if `insert` is set. */
-export declare function askKnown(key: usize, isKept: bool): bool
+export declare function askKnown(key: usize, insert: bool): bool

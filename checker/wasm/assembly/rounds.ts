@@ -11,14 +11,14 @@
  * - Once all earlier rounds are numbered, `won - lost` is the number of new states among the round's candidates.
  * - A state is written before its ID appears in the index.
  */
-import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
-import { count, countAnew, cut, edge, generated, terminal } from './counts'
+import { claim, confirm, EMPTY, DUPLICATE, withdraw } from './claims'
+import { count, resetCounts, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
-import { fourthOf, STATE, thirdOf, writeState } from './packed'
+import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import {
   candidates,
   claimOf,
-  countLookupsIn,
+  setLookupCounters,
   heads,
   lists,
   lookups,
@@ -29,11 +29,11 @@ import {
   partsEnd,
   rounds,
   steps,
-  workIn,
+  switchWorkspace,
 } from './places'
-import { fetchToWrite } from './prefetch'
-import { expandInto, firstUnjudged, isFinding } from './search'
-import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
+import { prefetchForWrite } from './prefetch'
+import { expandInto, firstVerdictMiss, hasFinding } from './search'
+import { asleep, asleepNext, commuting, setStamps, pushSleepSet, outcomes, skipSleepSets, seekSleepSet, sleepFrom, setSleepOutput, wanted } from './sleep'
 import { entryCount, fetch, keepLoads, states, tagOf } from './states'
 
 /** The header of a round, stored in the middle of its workspace. */
@@ -56,11 +56,11 @@ export class SharedRound {
   /** Number of states reserved for this round's candidates. */
   reserved: u32 = 0
   /** Number of deferred states. `failures` counts unproductive retries, and `cacheVersion` is `CACHE_VERSION` at the last attempt. */
-  leftOut: u32 = 0
+  deferred: u32 = 0
   failures: u32 = 0
-  learned: u32 = 0
+  cacheVersion: u32 = 0
   /** Whether every lookup hit the cache, so that the round needs no host callback. */
-  isPlain: bool = false
+  isFullyCached: bool = false
   /** Whether the round's last state led to a violation, a witness or the state limit. */
   isFinal: bool = false
   // Set by `numberRound`: the first ID and count of the new states, and the current independence matrix and its size.
@@ -81,8 +81,8 @@ export class SharedRound {
 // Offsets in a workspace. The first half has the sequential layout. The second holds the round header, the pending independence queries,
 // one sleep stamp per outcome (`outcomesMax` in `independence-matrix.ts`), the lookup counters, and the new states' sleep sets.
 const ROUND: usize = PLACE / 2
-export const WANTED: usize = ROUND + 256
-const MARKS: usize = WANTED + 2 ** 12
+export const QUERIES: usize = ROUND + 256
+const MARKS: usize = QUERIES + 2 ** 12
 const LOOKUPS: usize = MARKS + 4 * 2 ** 11
 export const SLEEP: usize = LOOKUPS + 2 ** 16
 
@@ -90,104 +90,104 @@ export const SLEEP: usize = LOOKUPS + 2 ** 16
 export const RESERVED: usize = 512
 export const RESERVED_MAX: usize = 516
 /** Address of a counter that the coordinator increments after resolving a round's cache misses. */
-const LEARNED: usize = 576
+const CACHE_VERSION: usize = 576
 
 /** Marks a deferred state in `Expansion.successors`. */
-const UNKNOWN: u32 = u32.MAX_VALUE
+const DEFERRED: u32 = u32.MAX_VALUE
 const NO_ROOM: i32 = -1
 /** A round is retried if more than one state in this many is deferred, since they probably missed on the same few entries. */
 const RETRY_ONE_IN: u32 = 32
 /** Limit on unproductive retries. Terminal states that need `askMayEnd` are never cached, so only the coordinator can expand them. */
 const FAILURES_MAX: u32 = 4
 
-export function roundIn(place: usize): SharedRound {
-  return changetype<SharedRound>(place + ROUND)
+export function roundIn(workspace: usize): SharedRound {
+  return changetype<SharedRound>(workspace + ROUND)
 }
 
-export function placeOf(round: SharedRound): usize {
+export function workspaceOf(round: SharedRound): usize {
   return changetype<usize>(round) - ROUND
 }
 
 /** Expands the states in [from, to), deferring those that miss the cache. The sleep-set cursor must point at `from`. */
 export function expandRound(round: SharedRound, from: u32, to: u32): void {
-  workAt(round)
-  memory.fill(placeOf(round) + LOOKUPS, 0, partsEnd - parts)
-  round.lost = round.won = round.reserved = round.leftOut = round.failures = 0
+  switchToRound(round)
+  memory.fill(workspaceOf(round) + LOOKUPS, 0, partsEnd - parts)
+  round.lost = round.won = round.reserved = round.deferred = round.failures = 0
   round.from = from
   round.count = round.planned = to - from
   round.sleep = asleep
   round.candidatesEnd = candidates
   round.stepsEnd = steps
   round.listsEnd = lists
-  round.isPlain = true
+  round.isFullyCached = true
   round.isFinal = false
   for (let id = from; id < to; id++) {
-    const done = takeIn(round, id, to)
+    const done = expandAndClaim(round, id, to)
     if (done === NO_ROOM) {
       round.count = id - from
-      passSleep(id, to)
+      skipSleepSets(id, to)
       return
     }
     id += done
     if (id === to) return
-    passSleep(id, id + 1)
+    skipSleepSets(id, id + 1)
     const head = headAt(heads, id - from)
-    head.successors = UNKNOWN
+    head.successors = DEFERRED
     head.sleepEnd = asleep
-    round.leftOut++
-    round.isPlain = false
+    round.deferred++
+    round.isFullyCached = false
   }
 }
 
 export function isWorthRetrying(round: SharedRound): bool {
-  return RETRY_ONE_IN * round.leftOut > round.count && round.failures < FAILURES_MAX && round.learned !== atomic.load<u32>(LEARNED)
+  return RETRY_ONE_IN * round.deferred > round.count && round.failures < FAILURES_MAX && round.cacheVersion !== atomic.load<u32>(CACHE_VERSION)
 }
 
 /** Retries the deferred states, to leave less sequential work to the coordinator. */
 export function retryRound(round: SharedRound): void {
   const sleep = asleep
-  const before = round.leftOut
-  workAt(round)
+  const before = round.deferred
+  switchToRound(round)
   for (let i: u32 = 0, end: u32 = 0; i < round.count; i++) {
-    if (headAt(heads, i).successors !== UNKNOWN) continue
-    end = leftOutEnd(round, max(i, end))
-    const done = makeUp(round, i, end)
+    if (headAt(heads, i).successors !== DEFERRED) continue
+    end = deferredEnd(round, max(i, end))
+    const done = expandDeferred(round, i, end)
     if (done === NO_ROOM) {
       round.count = i
       break
     }
-    round.leftOut -= done
+    round.deferred -= done
     // Skip one more state: it either just missed again or was not deferred.
     i += done
   }
-  if (RETRY_ONE_IN * (before - round.leftOut) <= round.count) round.failures++
-  sleepAt(sleep)
+  if (RETRY_ONE_IN * (before - round.deferred) <= round.count) round.failures++
+  seekSleepSet(sleep)
 }
 
-function workAt(round: SharedRound): void {
-  const place = placeOf(round)
-  workIn(place)
-  markIn(place + MARKS)
-  countLookupsIn(place + LOOKUPS)
-  round.learned = atomic.load<u32>(LEARNED)
+function switchToRound(round: SharedRound): void {
+  const workspace = workspaceOf(round)
+  switchWorkspace(workspace)
+  setStamps(workspace + MARKS)
+  setLookupCounters(workspace + LOOKUPS)
+  round.cacheVersion = atomic.load<u32>(CACHE_VERSION)
 }
 
 /** Expands states up to the first unresolved cache miss and claims their successors. Returns the number expanded, or `NO_ROOM`. */
-function takeIn(round: SharedRound, from: u32, to: u32): i32 {
+function expandAndClaim(round: SharedRound, from: u32, to: u32): i32 {
   const first = headAt(heads, from - round.from)
   const done = expandInto(from, to, first, round.candidatesEnd, round.stepsEnd, round.listsEnd)
   if (done === 0) return 0
   const last = headAt(heads, from - round.from + done - 1)
-  const more = <u32>((last.candidatesEnd - first.candidates) / CANDIDATE)
-  if (atomic.add<u32>(RESERVED, more) + more > load<u32>(RESERVED_MAX)) {
-    atomic.sub<u32>(RESERVED, more)
+  const candidateCount = <u32>((last.candidatesEnd - first.candidates) / CANDIDATE)
+  if (atomic.add<u32>(RESERVED, candidateCount) + candidateCount > load<u32>(RESERVED_MAX)) {
+    atomic.sub<u32>(RESERVED, candidateCount)
     return NO_ROOM
   }
-  round.reserved += more
+  round.reserved += candidateCount
   round.candidatesEnd = last.candidatesEnd
   round.stepsEnd = last.stepsEnd
   round.listsEnd = last.listsEnd
-  sleepAt(last.sleepEnd)
+  seekSleepSet(last.sleepEnd)
   fetch(first.candidates, last.candidatesEnd)
   claimAll(round, first.candidates, last.candidatesEnd)
   return done
@@ -201,19 +201,19 @@ function claimAll(round: SharedRound, from: usize, to: usize): void {
   const shift = ctz(tagOf(1, entryCount))
   let winner = firstWinner
   // The coordinator last read these cache lines, and each atomic claim waits for the preceding writes.
-  fetchToWrite(winner, winner + 4 * ((to - from) / CANDIDATE))
+  prefetchForWrite(winner, winner + 4 * ((to - from) / CANDIDATE))
   for (let candidate = from, number = entryCount + claimOf(from) + 1; candidate < to; candidate += CANDIDATE, number++) {
     const loser = claim(candidate, number, shift)
-    if (loser === KNOWN) continue
+    if (loser === DUPLICATE) continue
     if (loser !== EMPTY) atomic.add<u32>(changetype<usize>(roundIn(loser - ((loser - rounds) % PLACE))), 1, offsetof<SharedRound>('lost'))
     store<usize>(winner, candidate)
     winner += 4
   }
   // A separate loop, because the CPU does not load ahead across an atomic claim.
   for (let at = firstWinner; at < winner; at += 4) {
-    if (firstUnjudged(load<usize>(at)) < 0) continue
-    parentOf(load<usize>(at), round).isUnjudged = true
-    round.isPlain = false
+    if (firstVerdictMiss(load<usize>(at)) < 0) continue
+    parentOf(load<usize>(at), round).needsVerdict = true
+    round.isFullyCached = false
   }
   round.won = <u32>((winner - parents) >> 2)
 }
@@ -226,53 +226,53 @@ function parentOf(candidate: usize, round: SharedRound): Expansion {
  * Gives a round's new states the IDs from `first` on, cutting the round short where `settle` would. All earlier rounds must be numbered.
  */
 export function numberRound(round: SharedRound, first: u32, sizeMax: u32): void {
-  const place = placeOf(round)
-  for (let part = parts, counts = place + LOOKUPS; part < partsEnd; part += PART, counts += PART)
+  const workspace = workspaceOf(round)
+  for (let part = parts, counts = workspace + LOOKUPS; part < partsEnd; part += PART, counts += PART)
     store<u32>(part + lookups, load<u32>(part + lookups) + load<u32>(counts))
   round.first = first
   round.found = round.won - round.lost
-  if (!round.isPlain || first + round.found >= sizeMax) review(round, sizeMax)
+  if (!round.isFullyCached || first + round.found >= sizeMax) resolveMisses(round, sizeMax)
   atomic.sub<u32>(RESERVED, round.reserved - round.found)
   round.commuting = commuting
   round.outcomes = outcomes
 }
 
 /** Expands deferred states and checks uncached verdicts in BFS order, then rebuilds the list of winners. Coordinator only. */
-function review(round: SharedRound, sizeMax: u32): void {
-  workIn(placeOf(round))
+function resolveMisses(round: SharedRound, sizeMax: u32): void {
+  switchWorkspace(workspaceOf(round))
   let id = round.first
   for (let i: u32 = 0, end: u32 = 0; i < round.count; i++) {
     const head = headAt(heads, i)
-    if (head.successors === UNKNOWN) {
-      end = leftOutEnd(round, max(i, end))
-      if (makeUp(round, i, end) <= 0) {
+    if (head.successors === DEFERRED) {
+      end = deferredEnd(round, max(i, end))
+      if (expandDeferred(round, i, end) <= 0) {
         round.count = i
         break
       }
     }
     for (let candidate = head.candidates; candidate < head.candidatesEnd; candidate += CANDIDATE) {
       if (load<usize>(candidate, HELD) === 0) continue
-      if (head.isUnjudged && isFinding(candidate, id)) round.isFinal = true
+      if (head.needsVerdict && hasFinding(candidate, id)) round.isFinal = true
       store<usize>(parents + 4 * <usize>(id++ - round.first), candidate)
     }
     if (id >= sizeMax) round.isFinal = true
     if (round.isFinal) round.count = i + 1
   }
   round.won = round.found = id - round.first
-  if (round.leftOut > 0) atomic.add<u32>(LEARNED, 1)
+  if (round.deferred > 0) atomic.add<u32>(CACHE_VERSION, 1)
 }
 
 /** Returns the index of the first state at or after `first` that is not deferred. */
-function leftOutEnd(round: SharedRound, first: u32): u32 {
+function deferredEnd(round: SharedRound, first: u32): u32 {
   let end = first
-  while (end < round.count && headAt(heads, end).successors === UNKNOWN) end++
+  while (end < round.count && headAt(heads, end).successors === DEFERRED) end++
   return end
 }
 
 /** Expands a run of deferred states, given as indexes in the round, up to the first unresolved miss. Returns how many, or `NO_ROOM`. */
-function makeUp(round: SharedRound, first: u32, end: u32): i32 {
-  sleepAt(first === 0 ? round.sleep : headAt(heads, first - 1).sleepEnd)
-  return takeIn(round, round.from + first, round.from + end)
+function expandDeferred(round: SharedRound, first: u32, end: u32): i32 {
+  seekSleepSet(first === 0 ? round.sleep : headAt(heads, first - 1).sleepEnd)
+  return expandAndClaim(round, round.from + first, round.from + end)
 }
 
 /**
@@ -280,27 +280,27 @@ function makeUp(round: SharedRound, first: u32, end: u32): i32 {
  * accepted.
  */
 export function storeRound(round: SharedRound): void {
-  const place = placeOf(round)
-  workIn(place)
-  countAnew()
-  sleepIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
+  const workspace = workspaceOf(round)
+  switchWorkspace(workspace)
+  resetCounts()
+  setSleepOutput(workspace + SLEEP, workspace + PLACE, workspace + QUERIES, workspace + MARKS, round.commuting, round.outcomes)
   // The coordinator last read these cache lines. A bitset sleep set takes 8 bytes.
-  fetchToWrite(place + SLEEP, place + SLEEP + 8 * <usize>round.found)
+  prefetchForWrite(workspace + SLEEP, workspace + SLEEP + 8 * <usize>round.found)
   let id = round.first
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
     const at = load<usize>(winner)
     if (load<usize>(at, HELD) === 0) continue
-    writeState(states + <usize>id * STATE, load<u32>(at), load<u32>(at, 4), thirdOf(at), fourthOf(at))
+    writeState(states + <usize>id * STATE, load<u32>(at), load<u32>(at, 4), thirdWord(at), fourthWord(at))
     store<usize>(parents + 4 * <usize>(id - round.first), at)
-    if (id++ >= sleepFrom) noteSleep(at, parentOf(at, round))
+    if (id++ >= sleepFrom) pushSleepSet(at, parentOf(at, round))
   }
   // Memory fence: a thread that finds an ID in the index must also see the state. The compiler fails on `atomic.fence`, but CPUs do not
   // reorder accesses across an atomic store followed by an atomic load.
-  atomic.store<u32>(place, 0)
-  keepLoads(atomic.load<u32>(place))
-  for (let winner = parents, one = round.first; one < id; winner += 4, one++) {
+  atomic.store<u32>(workspace, 0)
+  keepLoads(atomic.load<u32>(workspace))
+  for (let winner = parents, winnerId = round.first; winnerId < id; winner += 4, winnerId++) {
     const at = load<usize>(winner)
-    confirm(at, one)
+    confirm(at, winnerId)
     store<u32>(winner, load<u32>(at, PARENT))
   }
   for (let i: u32 = 0; i < round.count; i++) count(headAt(heads, i), round.from + i)
@@ -314,11 +314,11 @@ export function storeRound(round: SharedRound): void {
 
 /** Returns the address of the sleep set of the first state after a round. `headsAt` is the offset of `heads` in a workspace. */
 export function sleepAfterRound(round: SharedRound, headsAt: usize): usize {
-  return round.count === 0 ? round.sleep : headAt(placeOf(round) + headsAt, round.count - 1).sleepEnd
+  return round.count === 0 ? round.sleep : headAt(workspaceOf(round) + headsAt, round.count - 1).sleepEnd
 }
 
 /** Withdraws a round's unconfirmed claims. All other threads must be idle. */
 export function abandon(round: SharedRound): void {
-  workIn(placeOf(round))
+  switchWorkspace(workspaceOf(round))
   for (let candidate = candidates; candidate < round.candidatesEnd; candidate += CANDIDATE) withdraw(candidate)
 }

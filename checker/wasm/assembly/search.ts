@@ -7,12 +7,12 @@
  */
 
 import { count } from './counts'
-import { hasRoomBeyond, noteBeyond } from './forms'
-import { mixed } from './hashes'
+import { hasRoomForPruned, recordPruned } from './forms'
+import { hashWords } from './hashes'
 import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
-import { KEY, keys, noteKeys } from './keys'
-import { applied, find, findParts, hasBlank, published } from './maps'
-import { fourthOf, STATE, thirdOf, writeState } from './packed'
+import { KEY, keys, writeKeys } from './keys'
+import { findOperationResult, find, findParts, hasBlank, loadPublished } from './maps'
+import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import {
   actionWords,
   bounded,
@@ -35,8 +35,8 @@ import {
   steps,
 } from './places'
 import { askArguments, askInside, askMayEnd, askOperation, askSuccessors, askVerdict } from './questions'
-import { ASLEEP, asleep, commutingSets, noteSleep, sleepAt, sleepFrom, stamps } from './sleep'
-import { entryCount, fetch, index, keepLoads, put, putKept, size, states } from './states'
+import { ASLEEP, asleep, commutingSets, pushSleepSet, seekSleepSet, sleepFrom, stamps } from './sleep'
+import { entryCount, fetch, index, keepLoads, put, putExternal, size, states } from './states'
 
 export * from './counts'
 export { beyond, beyondEnd, imageCount, pieces, piecesEnd } from './forms'
@@ -62,15 +62,15 @@ export function expand(from: u32, to: u32): u32 {
 export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate: usize, firstStep: usize, firstList: usize): u32 {
   let candidate = firstCandidate
   let step = firstStep
-  let used = firstList
+  let listCursor = firstList
   let sleep = asleep
   isCrowded = false
   // Copy exported globals to locals, since they would otherwise be reloaded on every use.
-  const all = states
+  const stateBase = states
   const firstPart = parts
   const lastPart = partsEnd
   const boundary = bounded
-  const work = scratch
+  const scratchState = scratch
   const candidatesMax = steps
   const stepsMax = lists
   const listsMax = parents
@@ -82,12 +82,12 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     const head = headAt(changetype<usize>(first), id - from)
     head.candidates = candidate
     head.steps = step
-    head.lists = used
-    const state = all + <usize>id * STATE
+    head.lists = listCursor
+    const state = stateBase + <usize>id * STATE
     const s0 = load<u32>(state)
     const s1 = load<u32>(state, 4)
-    const s2 = thirdOf(state)
-    const s3 = fourthOf(state)
+    const s2 = thirdWord(state)
+    const s3 = fourthWord(state)
     if (SHARED && hasBlank(s0, s1, s2, s3) && canAsk === 0) return id - from
     const mark = id + 1
     const isFirst = id === from
@@ -109,21 +109,21 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     let idle: u64 = 0
     for (let part = firstPart; part < lastPart; part += PART) {
       let map = load<usize>(part)
-      let more: u32 = 1
+      let mapsLeft: u32 = 1
       let next: usize = 0
       if (map === 0) {
         // The slot's value selects the group's instances, each with its own map.
         const value = (load<u32>(state + load<usize>(part, 12)) >>> load<u32>(part, 16)) & load<u32>(part, 20)
-        next = value < published(part + 8) ? load<usize>(load<usize>(part, 4) + 4 * value) : 0
+        next = value < loadPublished(part + 8) ? load<usize>(load<usize>(part, 4) + 4 * value) : 0
         if (next === 0) {
           if (!isFirst) return id - from
           next = askArguments(part, value)
           if (next === 0) return 0
         }
-        more = load<u32>(next)
-        store<u32>(part + lookups, load<u32>(part + lookups) + more)
+        mapsLeft = load<u32>(next)
+        store<u32>(part + lookups, load<u32>(part + lookups) + mapsLeft)
       }
-      for (; more > 0; more--) {
+      for (; mapsLeft > 0; mapsLeft--) {
         if (next !== 0) {
           next += 4
           map = load<usize>(next)
@@ -134,22 +134,22 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           list = askSuccessors(map, state)
           if (list === 0) return 0
         }
-        if (used === listsMax) return crowded(id - from)
-        store<usize>(used, list)
-        used += 4
+        if (listCursor === listsMax) return stopForSpace(id - from)
+        store<usize>(listCursor, list)
+        listCursor += 4
       }
     }
     // Read the lists only after all lookups, so that the lookups' cache misses overlap.
     let listsFrom = head.lists
-    let listsTo = used
-    let most: u32 = 0
+    let listsTo = listCursor
+    let effectCount: u32 = 0
     for (let at = listsFrom; at < listsTo; at += 4) {
       const list = load<usize>(at)
       count += load<u32>(list, 4)
-      most += load<u32>(list, 8)
+      effectCount += load<u32>(list, 8)
     }
-    if (candidate + <usize>most * CANDIDATE > candidatesMax || step + 4 * most >= stepsMax || !hasRoomBeyond(most))
-      return crowded(id - from)
+    if (candidate + <usize>effectCount * CANDIDATE > candidatesMax || step + 4 * effectCount >= stepsMax || !hasRoomForPruned(effectCount))
+      return stopForSpace(id - from)
     if (hasSets && boundary === 0) {
       // Keep only the lists with an awake outcome. They fit in the step buffer, which bitset sleep sets do not use, as each has at least
       // one effect.
@@ -169,7 +169,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       for (let k = entries; k > 0; k--, effect += 4) {
         let at = load<usize>(effect)
         const outcome = load<u32>(at)
-        let left = load<u32>(at, 4)
+        let operationsLeft = load<u32>(at, 4)
         const isAsleep = hasSets ? ((sleeping >>> outcome) & 1) !== 0 : load<u32>(marks + 4 * outcome) === mark
         if (isAsleep && boundary === 0) {
           if (hasSets) continue
@@ -182,16 +182,16 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
         let n2 = WORDS > 2 ? (s2 & load<u32>(at, 24)) | load<u32>(at, 28) : 0
         let n3 = WORDS > 3 ? (s3 & load<u32>(at, 32)) | load<u32>(at, 36) : 0
         at += STEP
-        if (left > 0) {
-          writeState(work, n0, n1, n2, n3)
-          for (; left > 0; left--, at += OPERATION) {
-            const word = work + load<usize>(at)
+        if (operationsLeft > 0) {
+          writeState(scratchState, n0, n1, n2, n3)
+          for (; operationsLeft > 0; operationsLeft--, at += OPERATION) {
+            const word = scratchState + load<usize>(at)
             const shift = load<u32>(at, 4)
             const mask = load<u32>(at, 8)
             const operation = load<u32>(at, 12)
             const old = load<u32>(word)
             const value = (old >>> shift) & mask
-            let result = applied(operations, operation, value)
+            let result = findOperationResult(operations, operation, value)
             if (result === 0) {
               if (!isFirst) return id - from
               result = askOperation(operation, value)
@@ -199,26 +199,26 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
             }
             store<u32>(word, (old & ~(mask << shift)) | ((result - 1) << shift))
           }
-          n0 = load<u32>(work)
-          n1 = load<u32>(work, 4)
-          n2 = thirdOf(work)
-          n3 = fourthOf(work)
+          n0 = load<u32>(scratchState)
+          n1 = load<u32>(scratchState, 4)
+          n2 = thirdWord(scratchState)
+          n3 = fourthWord(scratchState)
         }
         if (n0 === s0 && n1 === s1 && (WORDS < 3 || n2 === s2) && (WORDS < 4 || n3 === s3)) {
           if (isAsleep) idle |= (<u64>1) << outcome
           continue
         }
         if (boundary !== 0) {
-          writeState(work, n0, n1, n2, n3)
-          let answer = findParts(boundary, work)
+          writeState(scratchState, n0, n1, n2, n3)
+          let answer = findParts(boundary, scratchState)
           if (answer === 0) {
             if (!isFirst) return id - from
-            answer = askInside(work)
+            answer = askInside(scratchState)
             if (answer === 0) return 0
           }
           if (answer === 1) {
             outside++
-            noteBeyond(n0, n1, n2, n3)
+            recordPruned(n0, n1, n2, n3)
             if (isAsleep) idle |= (<u64>1) << outcome
             continue
           }
@@ -229,7 +229,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           }
         }
         writeState(candidate, n0, n1, n2, n3)
-        if (!KEPT) store<u32>(candidate, mixed(n0, n1, n2, n3), HASH)
+        if (!KEPT) store<u32>(candidate, hashWords(n0, n1, n2, n3), HASH)
         if (SHARED) store<u32>(candidate, id, PARENT)
         if (hasSets) {
           store<u32>(candidate, outcome, TAKEN)
@@ -248,17 +248,17 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     }
     head.candidatesEnd = candidate
     head.stepsEnd = step
-    head.listsEnd = used
+    head.listsEnd = listCursor
     head.sleepEnd = sleep
     head.successors = count
     head.outside = outside
     head.idle = idle
-    if (SHARED) head.isUnjudged = false
+    if (SHARED) head.needsVerdict = false
   }
   return to - from
 }
 
-function crowded(expanded: u32): u32 {
+function stopForSpace(expanded: u32): u32 {
   isCrowded = true
   return expanded
 }
@@ -270,11 +270,11 @@ function crowded(expanded: u32): u32 {
  */
 export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   const before = size
-  const all = states
+  const stateBase = states
   const table = index
   const entries = entryCount
   const end = headAt(heads, expanded - 1).candidatesEnd
-  if (KEPT) keepLoads(noteKeys(candidates, <u32>((end - candidates) / CANDIDATE), CANDIDATE))
+  if (KEPT) keepLoads(writeKeys(candidates, <u32>((end - candidates) / CANDIDATE), CANDIDATE))
   else fetch(candidates, end)
   let key = keys
   for (let i: u32 = 0; i < expanded; i++) {
@@ -282,31 +282,31 @@ export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
     let isFound = false
     for (let candidate = head.candidates, last = head.candidatesEnd; candidate < last; candidate += CANDIDATE) {
       const id = size
-      const number = KEPT
-        ? putKept(candidate, key)
-        : put(candidate, load<u32>(candidate, HASH), load<u32>(candidate, ENTRY), all, table, entries)
+      const storedId = KEPT
+        ? putExternal(candidate, key)
+        : put(candidate, load<u32>(candidate, HASH), load<u32>(candidate, ENTRY), stateBase, table, entries)
       key += KEY
-      if (number < id) continue
+      if (storedId < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
-      if (isFinding(candidate, id)) isFound = true
-      if (id >= sleepFrom) noteSleep(candidate, head)
+      if (hasFinding(candidate, id)) isFound = true
+      if (id >= sleepFrom) pushSleepSet(candidate, head)
     }
     count(head, from + i)
-    sleepAt(head.sleepEnd)
+    seekSleepSet(head.sleepEnd)
     if (isFound || size >= sizeMax) return i + 1
   }
   return expanded
 }
 
 /** Returns whether a new state violates or witnesses a property. Calls the host unless all verdicts are cached. */
-export function isFinding(state: usize, id: u32): bool {
-  const place = firstUnjudged(state)
-  return place >= 0 && askVerdict(state, id, place) !== 0
+export function hasFinding(state: usize, id: u32): bool {
+  const group = firstVerdictMiss(state)
+  return group >= 0 && askVerdict(state, id, group) !== 0
 }
 
 /** Returns the index of the first verdict map that misses for a state, or -1 if the state is cached as having no findings. */
-export function firstUnjudged(state: usize): i32 {
-  const list = published(judged)
+export function firstVerdictMiss(state: usize): i32 {
+  const list = loadPublished(judged)
   for (let at = list; load<usize>(at) !== 0; at += 4) if (findParts(load<usize>(at), state) === 0) return (at - list) >> 2
   return -1
 }

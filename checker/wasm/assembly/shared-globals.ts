@@ -1,5 +1,5 @@
 /** Copies the coordinator's globals to the workers through shared memory, since WebAssembly globals are private to an instance. */
-import { countersApart, countIn, enabled, enabledApart } from './counts'
+import { countersApart, selectCounters, enabled, enabledApart } from './counts'
 import {
   actionWords,
   bounded,
@@ -13,15 +13,15 @@ import {
   parts,
   partsEnd,
   scratch,
-  setAnswers,
+  setCaches,
   setParts,
-  setRound,
+  setWorkspace,
   steps,
 } from './places'
 import { commutingSets, setSleep, sleepFrom } from './sleep'
 import { claimCount, entryCount, index, setStates, states } from './states'
 
-class Told {
+class SharedGlobals {
   states: usize = 0
   index: usize = 0
   entryCount: u32 = 0
@@ -48,37 +48,37 @@ class Told {
 }
 
 export function tell(address: usize): void {
-  const told = changetype<Told>(address)
-  told.states = states
-  told.index = index
-  told.entryCount = entryCount
-  told.claimCount = claimCount
-  told.parts = parts
-  told.partsEnd = partsEnd
-  told.operations = operations
-  told.judged = judged
-  told.bounded = bounded
-  told.hasEnds = hasEnds
-  told.actionWords = actionWords
-  told.enabled = enabled
-  told.enabledApart = enabledApart
-  told.countersApart = countersApart
-  told.commutingSets = commutingSets
-  told.sleepFrom = sleepFrom
-  told.scratch = scratch
-  told.heads = heads
-  told.candidates = candidates
-  told.steps = steps
-  told.lists = lists
-  told.parents = parents
+  const globals = changetype<SharedGlobals>(address)
+  globals.states = states
+  globals.index = index
+  globals.entryCount = entryCount
+  globals.claimCount = claimCount
+  globals.parts = parts
+  globals.partsEnd = partsEnd
+  globals.operations = operations
+  globals.judged = judged
+  globals.bounded = bounded
+  globals.hasEnds = hasEnds
+  globals.actionWords = actionWords
+  globals.enabled = enabled
+  globals.enabledApart = enabledApart
+  globals.countersApart = countersApart
+  globals.commutingSets = commutingSets
+  globals.sleepFrom = sleepFrom
+  globals.scratch = scratch
+  globals.heads = heads
+  globals.candidates = candidates
+  globals.steps = steps
+  globals.lists = lists
+  globals.parents = parents
 }
 
-export function learn(address: usize, thread: u32): void {
-  const told = changetype<Told>(address)
-  setStates(told.states, told.index, told.entryCount, told.claimCount)
-  setParts(told.parts, told.partsEnd, told.actionWords)
-  setAnswers(told.operations, told.judged, told.bounded, told.hasEnds)
-  setRound(told.scratch, told.heads, told.candidates, told.steps, told.lists, told.parents)
-  setSleep(told.sleepFrom, told.commutingSets)
-  countIn(told.enabled + <usize>thread * told.enabledApart, <usize>thread * told.countersApart)
+export function loadGlobals(address: usize, thread: u32): void {
+  const globals = changetype<SharedGlobals>(address)
+  setStates(globals.states, globals.index, globals.entryCount, globals.claimCount)
+  setParts(globals.parts, globals.partsEnd, globals.actionWords)
+  setCaches(globals.operations, globals.judged, globals.bounded, globals.hasEnds)
+  setWorkspace(globals.scratch, globals.heads, globals.candidates, globals.steps, globals.lists, globals.parents)
+  setSleep(globals.sleepFrom, globals.commutingSets)
+  selectCounters(globals.enabled + <usize>thread * globals.enabledApart, <usize>thread * globals.countersApart)
 }

@@ -40,13 +40,13 @@ let wantedEnd: usize = 0
 export const ASLEEP: u32 = 0x80000000
 
 /** Appends the sleep set of a candidate that turned out to be new. */
-export function noteSleep(candidate: usize, parent: Expansion): void {
-  if (commutingSets !== 0) sleepWith(load<u32>(candidate, TAKEN), load<u64>(candidate, EARLIER) & ~parent.idle)
-  else sleepAfter(load<usize>(candidate, TAKEN), parent.steps, parent.stepsEnd)
+export function pushSleepSet(candidate: usize, parent: Expansion): void {
+  if (commutingSets !== 0) pushSleepBitset(load<u32>(candidate, TAKEN), load<u64>(candidate, EARLIER) & ~parent.idle)
+  else pushSleepList(load<usize>(candidate, TAKEN), parent.steps, parent.stepsEnd)
 }
 
 /** Appends a sleep set as a list: the parent's steps in [from, to) that commute with `taken` and either precede it or are asleep. */
-function sleepAfter(taken: usize, from: usize, to: usize): void {
+function pushSleepList(taken: usize, from: usize, to: usize): void {
   const room = asleepNext + 4 + ((to - from) >> 1)
   if (room > asleepEnd) {
     sleepFrom = u32.MAX_VALUE
@@ -60,7 +60,7 @@ function sleepAfter(taken: usize, from: usize, to: usize): void {
     const step = load<u32>(at)
     const a = step & ~ASLEEP
     let answer = <u32>load<u8>(row + a)
-    if (answer === 0) answer = commutes(a, b)
+    if (answer === 0) answer = queryIndependence(a, b)
     // Store unconditionally and advance the cursor conditionally, to avoid an unpredictable branch.
     store<u16>(next, <u16>a)
     next += select<usize>(2, 0, answer === 2 && (at < taken || (step & ASLEEP) !== 0))
@@ -70,19 +70,19 @@ function sleepAfter(taken: usize, from: usize, to: usize): void {
 }
 
 /** Appends a sleep set as a bitset: the outcomes in `earlier` that commute with `taken`. */
-function sleepWith(taken: u32, earlier: u64): void {
+function pushSleepBitset(taken: u32, earlier: u64): void {
   if (asleepNext + 8 > asleepEnd) {
     sleepFrom = u32.MAX_VALUE
     return
   }
   const sets = commutingSets + 16 * <usize>taken
-  for (let unknown = earlier & ~load<u64>(sets); unknown !== 0; unknown &= unknown - 1) commutes(<u32>ctz(unknown), taken)
+  for (let unknown = earlier & ~load<u64>(sets); unknown !== 0; unknown &= unknown - 1) queryIndependence(<u32>ctz(unknown), taken)
   store<u64>(asleepNext, earlier & load<u64>(sets, 8))
   asleepNext += 8
 }
 
 /** Returns 2 if two outcomes commute and 1 if not. A worker cannot call the host, so it records the query and returns 1. */
-function commutes(other: u32, taken: u32): u32 {
+function queryIndependence(other: u32, taken: u32): u32 {
   if (SHARED && wantedEnd !== 0) {
     if (wanted < wantedEnd) {
       store<u32>(wanted, other)
@@ -100,19 +100,19 @@ function commutes(other: u32, taken: u32): u32 {
 }
 
 /** Resolves an independence query recorded by a worker, unless the result is already cached. */
-export function learnCommuting(other: u32, taken: u32): void {
+export function resolveIndependence(other: u32, taken: u32): void {
   if (
     commutingSets !== 0
       ? ((load<u64>(commutingSets + 16 * <usize>taken) >>> other) & 1) === 0
       : load<u8>(commuting + taken * outcomes + other) === 0
   )
-    commutes(other, taken)
+    queryIndependence(other, taken)
 }
 
 /** Updates the queue after JavaScript has expanded state `id`: drops its sleep set and appends empty ones for the `found` new states. */
 export function skip(id: u32, found: u32): void {
   const hasSets = commutingSets !== 0
-  passSleep(id, id + 1)
+  skipSleepSets(id, id + 1)
   if (sleepFrom === u32.MAX_VALUE) return
   // States below `sleepFrom` have no sleep set.
   let left = size > sleepFrom ? min(found, size - sleepFrom) : 0
@@ -131,12 +131,12 @@ export function setSleep(from: u32, sets: usize): void {
 }
 
 /** Redirects the sleep stamps to `marks`. */
-export function markIn(marks: usize): void {
+export function setStamps(marks: usize): void {
   stamps = marks
 }
 
 /** Sets a worker's output buffers for sleep sets and queries, and the independence matrix that it reads. */
-export function sleepIn(sleep: usize, sleepEnd: usize, pairs: usize, pairsEnd: usize, table: usize, rows: u32): void {
+export function setSleepOutput(sleep: usize, sleepEnd: usize, pairs: usize, pairsEnd: usize, table: usize, rows: u32): void {
   asleepNext = sleep
   asleepEnd = sleepEnd
   wanted = pairs
@@ -157,12 +157,12 @@ export function appendSleep(from: usize, to: usize): void {
 }
 
 /** Moves the read cursor. */
-export function sleepAt(address: usize): void {
+export function seekSleepSet(address: usize): void {
   asleep = address
 }
 
 /** Advances the read cursor past the sleep sets of the states in [from, to). */
-export function passSleep(from: u32, to: u32): void {
+export function skipSleepSets(from: u32, to: u32): void {
   const first = max(from, sleepFrom)
   if (first >= to) return
   if (commutingSets !== 0) asleep += 8 * <usize>(to - first)

@@ -9,8 +9,8 @@
 import { isBySymmetry } from './forms'
 import { after, hashAt, homeOf } from './hashes'
 import { CANDIDATE, ENTRY, HASH } from './heads'
-import { enterKey, KEY, keys, noteKeys, orbitOf } from './keys'
-import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
+import { probeKey, KEY, keys, writeKeys, orbitSizeOf } from './keys'
+import { fourthWord, equalsState, STATE, thirdWord, writeState } from './packed'
 import { candidateOf } from './places'
 
 export { formAll, isIndexed, keys } from './keys'
@@ -40,8 +40,8 @@ export function tagOf(hash: u32, entries: u32): u32 {
 }
 
 /** Returns the state ID in the entry at `address`. A result of `entryCount` or more denotes a claim. */
-export function numberAt(place: usize): u32 {
-  return (load<u32>(place) & (tagOf(1, entryCount) - 1)) - 1
+export function idAt(address: usize): u32 {
+  return (load<u32>(address) & (tagOf(1, entryCount) - 1)) - 1
 }
 
 /**
@@ -51,9 +51,9 @@ export function numberAt(place: usize): u32 {
 export function fetch(from: usize, to: usize): void {
   let touched: u32 = 0
   const table = index
-  const all = states
+  const stateBase = states
   const entries = entryCount
-  const numbers = entries + claimCount
+  const valueLimit = entries + claimCount
   const shift = ctz(tagOf(1, entries))
   for (let candidate = from; candidate < to; candidate += CANDIDATE) {
     const home = table + 4 * homeOf(load<u32>(candidate, HASH), entries)
@@ -67,8 +67,8 @@ export function fetch(from: usize, to: usize): void {
       const entry = load<u32>(table + 4 * at)
       if (entry === 0) break
       const id = (entry ^ (hash << shift)) - 1
-      if (id < numbers) {
-        touched ^= load<u32>(SHARED && id >= entries ? candidateOf(id - entries) : all + <usize>id * STATE)
+      if (id < valueLimit) {
+        touched ^= load<u32>(SHARED && id >= entries ? candidateOf(id - entries) : stateBase + <usize>id * STATE)
         break
       }
       at = after(at, entries)
@@ -79,11 +79,11 @@ export function fetch(from: usize, to: usize): void {
 }
 
 /** Returns the ID of the state at `state`, or -1 if it has not been visited. */
-function numberIn(state: usize, hash: u32): i32 {
+function findState(state: usize, hash: u32): i32 {
   const w0 = load<u32>(state)
   const w1 = load<u32>(state, 4)
-  const w2 = thirdOf(state)
-  const w3 = fourthOf(state)
+  const w2 = thirdWord(state)
+  const w3 = fourthWord(state)
   const entries = entryCount
   const tag = tagOf(hash, entries)
   let at = homeOf(hash, entries)
@@ -91,7 +91,7 @@ function numberIn(state: usize, hash: u32): i32 {
     const entry = load<u32>(index + 4 * at)
     if (entry === 0) return -1
     const id = (entry ^ tag) - 1
-    if (id < entries && isAt(states + <usize>id * STATE, w0, w1, w2, w3)) return id
+    if (id < entries && equalsState(states + <usize>id * STATE, w0, w1, w2, w3)) return id
     at = after(at, entries)
   }
 }
@@ -102,38 +102,38 @@ function numberIn(state: usize, hash: u32): i32 {
  * This runs for every candidate, so it inlines the probe of `findState` and takes the globals as arguments.
  * @param first the entry at which probing starts
  */
-export function put(state: usize, hash: u32, first: u32, all: usize, table: usize, entries: u32): u32 {
+export function put(state: usize, hash: u32, first: u32, stateBase: usize, table: usize, entries: u32): u32 {
   const w0 = load<u32>(state)
   const w1 = load<u32>(state, 4)
-  const w2 = thirdOf(state)
-  const w3 = fourthOf(state)
+  const w2 = thirdWord(state)
+  const w3 = fourthWord(state)
   const tag = tagOf(hash, entries)
   let at = first
   while (true) {
     const entry = load<u32>(table + 4 * at)
     if (entry === 0) break
     const id = (entry ^ tag) - 1
-    if (id < entries && isAt(all + <usize>id * STATE, w0, w1, w2, w3)) return id
+    if (id < entries && equalsState(stateBase + <usize>id * STATE, w0, w1, w2, w3)) return id
     at = after(at, entries)
   }
   store<u32>(table + 4 * at, tag | (size + 1))
   const id = size++
-  writeState(all + <usize>id * STATE, w0, w1, w2, w3)
+  writeState(stateBase + <usize>id * STATE, w0, w1, w2, w3)
   return id
 }
 
 /** Inserts a state in external-storage mode. Returns the ID of a new state, or 0 for a visited one, whose ID is not available. */
-export function putKept(state: usize, key: usize): u32 {
-  if (!KEPT || enterKey(key, true)) return 0
-  if (isBySymmetry()) represented += orbitOf(key)
-  writeState(found + <usize>size * STATE, load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
+export function putExternal(state: usize, key: usize): u32 {
+  if (!KEPT || probeKey(key, true)) return 0
+  if (isBySymmetry()) represented += orbitSizeOf(key)
+  writeState(found + <usize>size * STATE, load<u32>(state), load<u32>(state, 4), thirdWord(state), fourthWord(state))
   return size++
 }
 
 export function add(state: usize): u32 {
   if (KEPT) {
-    noteKeys(state, 1, STATE)
-    return putKept(state, keys)
+    writeKeys(state, 1, STATE)
+    return putExternal(state, keys)
   }
   const hash = hashAt(state)
   return put(state, hash, homeOf(hash, entryCount), states, index, entryCount)
@@ -142,10 +142,10 @@ export function add(state: usize): u32 {
 /** Returns the ID of the state at `state`, or -1. With external storage, returns 0 for every visited state. */
 export function numberOf(state: usize): i32 {
   if (KEPT) {
-    noteKeys(state, 1, STATE)
-    return enterKey(keys, false) ? 0 : -1
+    writeKeys(state, 1, STATE)
+    return probeKey(keys, false) ? 0 : -1
   }
-  return numberIn(state, hashAt(state))
+  return findState(state, hashAt(state))
 }
 
 /** Copies bytes, which may overlap. On shared memory this is faster than copying in JavaScript. */
@@ -157,17 +157,17 @@ export function move(to: usize, from: usize, bytes: usize): void {
 export function enterAll(from: usize, count: u32): void {
   if (!KEPT) return
   for (let done: u32 = 0; done < count; done += 256) {
-    const some = min(256, count - done)
-    fetched = noteKeys(from + <usize>done * STATE, some, STATE)
-    for (let key = keys, end = keys + <usize>some * KEY; key < end; key += KEY) {
-      enterKey(key, true)
-      if (isBySymmetry()) represented += orbitOf(key)
+    const batchSize = min(256, count - done)
+    fetched = writeKeys(from + <usize>done * STATE, batchSize, STATE)
+    for (let key = keys, end = keys + <usize>batchSize * KEY; key < end; key += KEY) {
+      probeKey(key, true)
+      if (isBySymmetry()) represented += orbitSizeOf(key)
     }
   }
 }
 
-export function setStates(all: usize, table: usize, entries: u32, claims: u32): void {
-  states = all
+export function setStates(stateBase: usize, table: usize, entries: u32, claims: u32): void {
+  states = stateBase
   index = table
   entryCount = entries
   claimCount = claims

@@ -15,8 +15,8 @@
  * - The home bucket is monotonic in the hash, which lets `move` grow the table in place.
  */
 
-import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
-import { enterPart, partCount } from './parts'
+import { fourthWord, equalsState, STATE, thirdWord, writeState } from './packed'
+import { probeShard, partCount } from './parts'
 
 export { partCount } from './parts'
 
@@ -38,31 +38,31 @@ let spilledCount: u32 = 0
 const spilledMax: u32 = 1024
 
 // The geometry before a resize, saved by `remember`.
-let partsThen: u32 = 0
-let countThen: u32 = 0
-let entriesThen: u32 = 0
-let bytesThen: u32 = 0
-let shiftThen: u32 = 0
-let secondThen: u32 = 0
-let thirdThen: u32 = 0
-let fourthThen: u32 = 0
+let oldShardCount: u32 = 0
+let oldBucketCount: u32 = 0
+let oldBucketEntries: u32 = 0
+let oldEntryBytes: u32 = 0
+let oldShift: u32 = 0
+let oldSecondAt: u32 = 0
+let oldThirdAt: u32 = 0
+let oldFourthAt: u32 = 0
 
 /** Width of an entry's distance field, which holds the distance plus 1 so that no entry is 0. */
 const distanceBits: u64 = 6
 /** The maximum number of buckets probed, and also the mask of the distance field. */
-const distances: u32 = 63
+const maxProbes: u32 = 63
 /** Extra buckets at the end, so that probing never wraps around. */
-const behind: u32 = 64
+const tailBuckets: u32 = 64
 /** `move` buffers this many of the lowest buckets. States in higher ones always move to buckets that have already been migrated. */
-const lowest: u32 = 512
+const bufferedBuckets: u32 = 512
 
 /** Returns the address of a position's home bucket. */
-function bucketOf(place: u32): usize {
-  return 64 * <usize>((<u64>place * <u64>bucketCount) >> 32)
+function bucketOf(position: u32): usize {
+  return 64 * <usize>((<u64>position * <u64>bucketCount) >> 32)
 }
 
-export function fetchPlace(place: u32): u32 {
-  return load<u32>(bucketOf(place))
+export function fetchPlace(position: u32): u32 {
+  return load<u32>(bucketOf(position))
 }
 
 /** Returns the low 64 bits of `word << at`. */
@@ -76,10 +76,10 @@ function highBits(word: u32, at: u32): u64 {
 }
 
 /** Returns whether a state was already in the set, and inserts it if `insert` is set. */
-export function enter(place: u32, second: u32, third: u32, fourth: u32, isKept: bool): bool {
+export function enter(position: u32, second: u32, third: u32, fourth: u32, insert: bool): bool {
   const bytes = entryBytes
-  const rest = <u32>(<u64>place * <u64>bucketCount) >>> placeShift
-  let key = ((<u64>rest) << distanceBits) | ((<u64>second) << secondAt)
+  const remainder = <u32>(<u64>position * <u64>bucketCount) >>> placeShift
+  let key = ((<u64>remainder) << distanceBits) | ((<u64>second) << secondAt)
   let high: u64 = 0
   if (WORDS > 2) {
     key |= lowBits(third, thirdAt)
@@ -89,42 +89,42 @@ export function enter(place: u32, second: u32, third: u32, fourth: u32, isKept: 
     key |= lowBits(fourth, fourthAt)
     high |= highBits(fourth, fourthAt)
   }
-  const mask = ones(8 * bytes)
+  const mask = lowMask(8 * bytes)
   // Mask for the part of an entry after its first 8 bytes.
-  const highMask = bytes > 8 ? ones(8 * bytes - 64) : 0
+  const highMask = bytes > 8 ? lowMask(8 * bytes - 64) : 0
   const length = bytes * bucketEntries
-  let bucket = bucketOf(place)
-  for (let distance: u32 = 0; distance < distances; distance++, bucket += 64) {
+  let bucket = bucketOf(position)
+  for (let distance: u32 = 0; distance < maxProbes; distance++, bucket += 64) {
     key++
     const end = bucket + length
     for (let at = bucket; at < end; at += bytes) {
       const entry = load<u64>(at) & mask
       if (entry === key && (WORDS === 2 || (load<u64>(at, 8) & highMask) === high)) return true
       if (entry !== 0) continue
-      if (isKept) {
-        write(at, key, min(bytes, 8))
-        if (WORDS > 2 && bytes > 8) write(at + 8, high, bytes - 8)
+      if (insert) {
+        writeBytes(at, key, min(bytes, 8))
+        if (WORDS > 2 && bytes > 8) writeBytes(at + 8, high, bytes - 8)
       }
       return false
     }
   }
   const end = spilled + <usize>spilledCount * STATE
-  for (let at = spilled; at < end; at += STATE) if (isAt(at, place, second, third, fourth)) return true
-  if (!isKept) return false
+  for (let at = spilled; at < end; at += STATE) if (equalsState(at, position, second, third, fourth)) return true
+  if (!insert) return false
   // Unreachable if the host grows the set when `isCrowded` returns true.
   if (spilledCount === spilledMax) unreachable()
-  writeState(end, place, second, third, fourth)
+  writeState(end, position, second, third, fourth)
   spilledCount++
   return false
 }
 
 /** Writes only the low `bytes` bytes of `value`, because the next entry follows immediately. */
-function write(at: usize, part: u64, bytes: u32): void {
+function writeBytes(at: usize, value: u64, bytes: u32): void {
   if (bytes === 8) {
-    store<u64>(at, part)
+    store<u64>(at, value)
     return
   }
-  for (let i: u32 = 0; i < bytes; i++, part >>= 8) store<u8>(at + i, <u8>part)
+  for (let i: u32 = 0; i < bytes; i++, value >>= 8) store<u8>(at + i, <u8>value)
 }
 
 /** Returns whether the overflow list is more than half full, in which case the host must grow the set. */
@@ -134,68 +134,68 @@ export function isCrowded(): bool {
 
 /** Removes all states. */
 export function empty(): void {
-  memory.fill(0, 0, 64 * <usize>(bucketCount + behind))
+  memory.fill(0, 0, 64 * <usize>(bucketCount + tailBuckets))
   spilledCount = 0
 }
 
 /** Saves the geometry. Call it before changing the geometry, and call `move` afterwards. */
 export function remember(): void {
-  partsThen = partCount
-  countThen = bucketCount
-  entriesThen = bucketEntries
-  bytesThen = entryBytes
-  shiftThen = placeShift
-  secondThen = secondAt
-  thirdThen = thirdAt
-  fourthThen = fourthAt
+  oldShardCount = partCount
+  oldBucketCount = bucketCount
+  oldBucketEntries = bucketEntries
+  oldEntryBytes = entryBytes
+  oldShift = placeShift
+  oldSecondAt = secondAt
+  oldThirdAt = thirdAt
+  oldFourthAt = fourthAt
 }
 
 /**
  * Migrates the states of this shard, whose index is `shard`, to the new geometry. The total number of buckets must have grown at least 1.2
  * times. States move upwards, so the host migrates the last shard first, and each shard starts with its last bucket.
  */
-export function move(part: u32): void {
-  const last = countThen + behind
-  memory.fill(64 * <usize>last, 0, 64 * <usize>(bucketCount - countThen))
+export function move(shard: u32): void {
+  const last = oldBucketCount + tailBuckets
+  memory.fill(64 * <usize>last, 0, 64 * <usize>(bucketCount - oldBucketCount))
   const waiting = spilled + <usize>spilledMax * STATE
   let end = waiting
   for (let i: u32 = 0; i < spilledCount; i++, end += STATE) {
     const from = spilled + <usize>i * STATE
     memory.copy(end, from, STATE)
-    store<u32>(end, <u32>((((<u64>part) << 32) | <u64>load<u32>(from)) / <u64>partsThen))
+    store<u32>(end, <u32>((((<u64>shard) << 32) | <u64>load<u32>(from)) / <u64>oldShardCount))
   }
   spilledCount = 0
-  const low = min(lowest, last)
-  for (let bucket: u32 = 0; bucket < low; bucket++) end = takeOut(part, bucket, end)
-  for (let bucket = last; bucket > low; ) enterAgain(end, takeOut(part, --bucket, end))
-  enterAgain(waiting, end)
+  const low = min(bufferedBuckets, last)
+  for (let bucket: u32 = 0; bucket < low; bucket++) end = drainBucket(shard, bucket, end)
+  for (let bucket = last; bucket > low; ) reinsert(end, drainBucket(shard, --bucket, end))
+  reinsert(waiting, end)
 }
 
-function enterAgain(from: usize, to: usize): void {
-  for (let at = from; at < to; at += STATE) enterPart(load<u32>(at), load<u32>(at, 4), thirdOf(at), fourthOf(at), true)
+function reinsert(from: usize, to: usize): void {
+  for (let at = from; at < to; at += STATE) probeShard(load<u32>(at), load<u32>(at, 4), thirdWord(at), fourthWord(at), true)
 }
 
 /**
  * Decodes a bucket using the old geometry, writes its states (hash and other words) at `to`, and clears it. Returns the end of the output.
  */
-function takeOut(part: u32, bucket: u32, to: usize): usize {
+function drainBucket(shard: u32, bucket: u32, to: usize): usize {
   const from: usize = 64 * <usize>bucket
-  const buckets = <u64>partsThen * <u64>countThen
-  const first = <u64>part * <u64>countThen
-  const mask = ones(8 * bytesThen)
-  const highMask = bytesThen > 8 ? ones(8 * bytesThen - 64) : 0
-  for (let at = from; at < from + bytesThen * entriesThen; at += bytesThen) {
+  const buckets = <u64>oldShardCount * <u64>oldBucketCount
+  const first = <u64>shard * <u64>oldBucketCount
+  const mask = lowMask(8 * oldEntryBytes)
+  const highMask = oldEntryBytes > 8 ? lowMask(8 * oldEntryBytes - 64) : 0
+  for (let at = from; at < from + oldEntryBytes * oldBucketEntries; at += oldEntryBytes) {
     const low = load<u64>(at) & mask
     if (low === 0) break
     const high = WORDS > 2 ? load<u64>(at, 8) & highMask : 0
-    const own = bucket + 1 - (<u32>low & distances)
-    const rest: u64 = (low & ones(secondThen)) >> distanceBits
-    const product: u64 = ((first + own) << 32) | (rest << shiftThen)
+    const home = bucket + 1 - (<u32>low & maxProbes)
+    const remainder: u64 = (low & lowMask(oldSecondAt)) >> distanceBits
+    const product: u64 = ((first + home) << 32) | (remainder << oldShift)
     // Recover the hash: only one multiple of `buckets` matches the product in all but the dropped bits.
     store<u32>(to, <u32>((product + buckets - 1) / buckets))
-    store<u32>(to, wordAt(low, high, secondThen, thirdThen), 4)
-    if (WORDS > 2) store<u32>(to, wordAt(low, high, thirdThen, fourthThen), 8)
-    if (WORDS > 3) store<u32>(to, wordAt(low, high, fourthThen, fourthThen + 32), 12)
+    store<u32>(to, wordAt(low, high, oldSecondAt, oldThirdAt), 4)
+    if (WORDS > 2) store<u32>(to, wordAt(low, high, oldThirdAt, oldFourthAt), 8)
+    if (WORDS > 3) store<u32>(to, wordAt(low, high, oldFourthAt, oldFourthAt + 32), 12)
     to += STATE
   }
   for (let at = from; at < from + 64; at += 8) store<u64>(at, 0)
@@ -205,10 +205,10 @@ function takeOut(part: u32, bucket: u32, to: usize): usize {
 /** Extracts the bits [at, end) of a 128-bit entry. */
 function wordAt(low: u64, high: u64, at: u32, end: u32): u32 {
   const bits = at < 64 ? (low >> <u64>at) | (high << (64 - <u64>at)) : high >> (<u64>at - 64)
-  return <u32>(bits & ones(end - at))
+  return <u32>(bits & lowMask(end - at))
 }
 
 /** Returns a mask of the lowest `bits` bits. */
-function ones(bits: u32): u64 {
+function lowMask(bits: u32): u64 {
   return bits >= 64 ? u64.MAX_VALUE : ((<u64>1) << (<u64>bits)) - 1
 }

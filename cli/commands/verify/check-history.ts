@@ -11,7 +11,7 @@ import { isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
 import { loadSpec } from './load-spec.ts'
-import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
+import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
 
 export const workloadNames = Object.keys(workloads) as WorkloadName[]
 
@@ -24,13 +24,13 @@ export interface HistorySource extends Required<Pick<VerifyTransactionsOptions, 
 }
 
 /** Loads the sequential specification that `--model` names. Returns `undefined` without `--model`, and for transactions and workloads. */
-export async function specOf(flags: VerifyFlags, cwd: string): Promise<Spec | undefined> {
+export async function loadSpecFromFlags(flags: VerifyFlags, cwd: string): Promise<Spec | undefined> {
   const { model } = flags
-  return model === undefined || isOfTransactions(model) || isOfWorkload(flags) ? undefined : loadSpec(model, cwd)
+  return model === undefined || isTransactionModel(model) || isWorkloadCheck(flags) ? undefined : loadSpec(model, cwd)
 }
 
 export async function checkHistory(source: HistorySource, flags: VerifyFlags, spec: Spec | undefined): Promise<AnyVerdict> {
-  const found = await (isOfWorkload(flags)
+  const found = await (isWorkloadCheck(flags)
     ? checkInvariant(source, flags)
     : hasTransactions(source, flags)
       ? checkTransactions(source, flags)
@@ -47,7 +47,7 @@ function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found
   return describeUnusedOptions([
     ['--merge', flags.merge === true && merge.length === 0, 'there is only one file'],
     ['--algorithm', flags.algorithm === 'general' && !searches, 'it applies only to linearizability'],
-    ['--time', flags.time !== defaultTime && kind === 'workload', 'the check of an invariant has no time limit'],
+    ['--time', flags.time !== defaultTimeMs && kind === 'workload', 'the check of an invariant has no time limit'],
     ...(['k', 'delta', 'quiet'] as const).map(
       (name) => [flagOf(name), flags[name] !== undefined && kind !== 'operations', onlyOperations] as const,
     ),
@@ -55,21 +55,21 @@ function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found
 }
 
 /** Workloads that imply `--level invariant`. The other workload names are also names of sequential specifications. */
-const onlyInvariant: readonly (string | undefined)[] = ['long-fork', 'kafka'] satisfies WorkloadName[]
+const invariantOnlyWorkloads: readonly (string | undefined)[] = ['long-fork', 'kafka'] satisfies WorkloadName[]
 
-function isOfWorkload({ model, level }: VerifyFlags): boolean {
-  return level === 'invariant' || onlyInvariant.includes(model)
+function isWorkloadCheck({ model, level }: VerifyFlags): boolean {
+  return level === 'invariant' || invariantOnlyWorkloads.includes(model)
 }
 
-function isOfTransactions(model: string): model is TransactionModel {
+function isTransactionModel(model: string): model is TransactionModel {
   return transactionModels.some((one) => one === model)
 }
 
 function hasTransactions({ path, file, merge }: HistorySource, { model, level, format, renumber }: VerifyFlags): boolean {
-  if (model !== undefined) return isOfTransactions(model)
-  const [ofTransactions, ofOperations] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
+  if (model !== undefined) return isTransactionModel(model)
+  const [isIsolationLevel, isOperationLevel] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
   // The level decides only if it belongs to exactly one kind; `causal` belongs to both.
-  if (ofTransactions !== ofOperations) return ofTransactions === true
+  if (isIsolationLevel !== isOperationLevel) return isIsolationLevel === true
   return [{ path, file }, ...merge].some(
     (part) => historyKind(part.path, { file: part.file, ...(format && { format }), ...(renumber && { renumber }) }) === 'transactions',
   )
@@ -80,14 +80,14 @@ async function checkOperations(
   flags: VerifyFlags,
   spec: Spec | undefined,
 ): Promise<AnyVerdict> {
-  const levels = levelsNamed(levelNames, flags.level ?? 'linearizable')
+  const levels = selectLevels(levelNames, flags.level ?? 'linearizable')
   if (levels.length === 0)
     throw new UserError(
       'bad-option',
       `--level ${flags.level}: only for transactions (--model ${transactionModels.join(' or ')}), not for ${spec?.name}`,
     )
-  refuse(flags, ['versions', 'anomalies', 'graph'], 'histories of transactions')
-  refuse(flags, ['negativeBalances'], '--level invariant')
+  rejectFlags(flags, ['versions', 'anomalies', 'graph'], 'histories of transactions')
+  rejectFlags(flags, ['negativeBalances'], '--level invariant')
   const { delta, quiet } = flags
   const { verifyFile } = await import('../../../histories/verdicts/verify-file.ts')
   return verifyFile(path, {
@@ -105,14 +105,14 @@ async function checkOperations(
 }
 
 async function checkTransactions({ path, ...source }: HistorySource, flags: VerifyFlags): Promise<AnyVerdict> {
-  const levels = levelsNamed(isolationLevels, flags.level ?? 'serializable')
+  const levels = selectLevels(isolationLevels, flags.level ?? 'serializable')
   if (levels.length === 0)
     throw new UserError(
       'bad-option',
       `--level ${flags.level}: not for transactions; choose one of their isolation levels (see counterpoint verify --help)`,
     )
-  refuse(flags, ['fail', 'nil', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
-  refuse(flags, ['negativeBalances'], '--level invariant')
+  rejectFlags(flags, ['fail', 'nil', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
+  rejectFlags(flags, ['negativeBalances'], '--level invariant')
   const model = transactionModels.find((one) => one === flags.model)
   const { verifyTransactionsFile } = await import('../../../histories/verdicts/verify-transactions.ts')
   return verifyTransactionsFile(path, {
@@ -134,13 +134,13 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
       'bad-option',
       `--level ${level}: ${model} has only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
     )
-  refuse(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'], 'other levels')
+  rejectFlags(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'], 'other levels')
   const options = pick(flags, ['format', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
   return verifyWorkloadFile(path, { ...options, ...(model && { model }), file, merge, onProgress })
 }
 
-function levelsNamed<Level extends string>(levels: readonly Level[], name: string): readonly Level[] {
+function selectLevels<Level extends string>(levels: readonly Level[], name: string): readonly Level[] {
   return name === 'all' ? levels : levels.filter((level) => level === name)
 }
 
@@ -149,22 +149,22 @@ function limitsOf({ time, memory }: VerifyFlags): NonNullable<VerifyFileOptions[
 }
 
 /** Throws if one of the flags is set, because it would otherwise be ignored silently. */
-function refuse(flags: VerifyFlags, names: readonly (keyof VerifyFlags)[], what: string): void {
-  const given = names.find((name) => flags[name] !== undefined)
-  if (given !== undefined) throw new UserError('bad-option', `${flagOf(given)}: only for ${what}; remove it`)
+function rejectFlags(flags: VerifyFlags, names: readonly (keyof VerifyFlags)[], appliesTo: string): void {
+  const present = names.find((name) => flags[name] !== undefined)
+  if (present !== undefined) throw new UserError('bad-option', `${flagOf(present)}: only for ${appliesTo}; remove it`)
 }
 
 /** The levels to which each option applies. */
-const usedBy = {
+const levelsByOption = {
   k: ['k-atomic', 'bounded-staleness'],
   delta: ['bounded-staleness'],
   quiet: ['eventual'],
 } as const satisfies Partial<Record<keyof VerifyFlags, readonly LevelName[]>>
 
 /** @throws UserError `bad-option` if `--k`, `--delta` or `--quiet` does not apply to the chosen level */
-export function requireUse(flags: VerifyFlags): void {
+export function validateLevelOptions(flags: VerifyFlags): void {
   const { level = 'linearizable' } = flags
-  for (const [name, levels] of Object.entries(usedBy) as [keyof typeof usedBy, readonly string[]][])
+  for (const [name, levels] of Object.entries(levelsByOption) as [keyof typeof levelsByOption, readonly string[]][])
     if (flags[name] !== undefined && level !== 'all' && !levels.includes(level))
       throw new UserError(
         'bad-option',

@@ -4,13 +4,13 @@ import { suggest } from '../../../core/names.ts'
 import type { Spec } from '../../../properties/index.ts'
 import { isSpec } from '../../../properties/spec.ts'
 import { specs } from '../../../properties/specs/index.ts'
-import { type ExportKind, loadDefault, looksLikeFile } from '../../loading/load-model.ts'
+import { type ExportKind, loadDefaultExport, looksLikeFile } from '../../loading/load-model.ts'
 
-const specKind: ExportKind<Spec> = { is: isSpec, noun: 'specification', made: 'defineSpec' }
+const specKind: ExportKind<Spec> = { is: isSpec, noun: 'specification', factory: 'defineSpec' }
 
 /** @throws UserError if the name is unknown or the file cannot be loaded */
 export async function loadSpec(name: string, cwd: string): Promise<Spec> {
-  if (looksLikeFile(name)) return loadDefault(name, cwd, specKind)
+  if (looksLikeFile(name)) return loadDefaultExport(name, cwd, specKind)
   const spec = specs.get(name)
   if (spec !== undefined) return spec
   const choice = suggest(name, [...specs.keys()])

@@ -30,25 +30,25 @@ export interface VerifyFlags
 }
 
 /** The default of `--time`, in milliseconds. */
-export const defaultTime = 60_000
+export const defaultTimeMs = 60_000
 
 /** Converts a field name to its flag: `neverWritten` becomes `--never-written`. */
 export function flagOf(name: keyof VerifyFlags): string {
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 }
 
-export function levelNamed(name: string): VerifyFlags['level'] {
+export function parseLevel(name: string): VerifyFlags['level'] {
   const level = name === 'all' || name === 'invariant' ? name : (levelNames.find((one) => one === name) ?? isolationLevelOf(name))
   if (level !== null) return level
   throw new InvalidArgumentError(`Unknown level "${name}"${suggest(name, [...levelNames, 'invariant', 'all', ...isolationLevels])}`)
 }
 
-export function graphFile(path: string): string {
+export function parseGraphPath(path: string): string {
   if (/\.(dot|gv|mmd)$/.test(path)) return path
   throw new InvalidArgumentError('Expected a file name that ends in .dot or .gv (Graphviz) or .mmd (Mermaid).')
 }
 
-export function json(text: string): Value {
+export function parseJsonValue(text: string): Value {
   try {
     const value = JSON.parse(text) as Value
     // Throws for a number that overflows to Infinity, such as 1e999.
@@ -60,7 +60,7 @@ export function json(text: string): Value {
 }
 
 /** Parses one `--fail` argument, `MEANING` or `OPERATION=MEANING`, and merges it with the previous ones. */
-export function failReading(text: string, previous: Reading['fail']): Reading['fail'] {
+export function parseFailReading(text: string, previous: Reading['fail']): Reading['fail'] {
   const [, f, meaning] = /^(?:([^=]+)=)?(did-not-happen|observed)$/.exec(text) ?? []
   if (meaning === undefined)
     throw new InvalidArgumentError('Expected did-not-happen, observed, or a meaning of one operation, such as cas=observed.')

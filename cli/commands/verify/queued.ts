@@ -7,29 +7,29 @@ import { plural } from '../../../core/text/quantities.ts'
 import { visible } from '../../../core/text/text.ts'
 import { fileChunks } from '../../../histories/reading/file-chunks.ts'
 import type { Spec } from '../../../properties/index.ts'
-import { interruptible } from '../../interrupt.ts'
-import { exitStatus, type Io, type Printing } from '../../io.ts'
+import { handleInterrupts } from '../../interrupt.ts'
+import { exitStatus, type Io, type TextOutputOptions } from '../../io.ts'
 import { openQueue, QueueOutageError } from '../../jobs/connection.ts'
 import type { Topic } from '../../jobs/queue.ts'
 import { takeSnapshot } from '../../jobs/snapshot.ts'
 import { type Submission, submit } from '../../jobs/submit.ts'
-import { partsOf } from '../../loading/import-graph.ts'
+import { sourceFilesOf } from '../../loading/import-graph.ts'
 import { looksLikeFile } from '../../loading/load-model.ts'
 import { inputPath } from '../../output/files.ts'
-import { progressBeside } from '../../output/progress.ts'
+import { createCommandProgress } from '../../output/progress.ts'
 import { commandText } from '../../output/reproduce.ts'
 import { packageBuild } from '../../package.ts'
 import { loadSpec } from './load-spec.ts'
 import type { VerifyFlags } from './options.ts'
-import type { AskedOfHistory, HistoryOutcome, JudgedHistory } from './remote-job.ts'
-import { reportDocument, reportFiles, statusOf } from './report.ts'
-import { fileLine } from './verdicts.ts'
+import type { HistoryJobOptions, HistoryOutcome, CheckedHistory } from './remote-job.ts'
+import { reportDocument, reportFiles, exitStatusOf } from './report.ts'
+import { formatFileLine } from './verdicts.ts'
 
 /** The payload of a queue job: a history's files and the options for checking it. */
 export interface HistoryJob {
   readonly parts: readonly PackedFile[]
-  readonly flags: AskedOfHistory
-  readonly printing: Printing | null
+  readonly flags: HistoryJobOptions
+  readonly printing: TextOutputOptions | null
 }
 
 interface PackedFile {
@@ -40,7 +40,7 @@ interface PackedFile {
 }
 
 /** The maximum uncompressed size of a file in a job. */
-const megabytesMax = 32
+const maxMegabytes = 32
 
 /** @param spec a user's specification, which only workers started with its module accept; `null` for the bundled ones */
 export function historyTopic(spec: Spec | null): Topic {
@@ -50,54 +50,54 @@ export function historyTopic(spec: Spec | null): Topic {
 export async function verifyQueued(
   histories: readonly (readonly string[])[],
   flags: VerifyFlags & { readonly queue: string },
-  printing: Printing,
+  printing: TextOutputOptions,
   io: Io,
 ): Promise<number> {
-  const { queue, json = false, out: _, graph: __, html: ___, ...asked } = flags
-  const { model = '', ...withoutModel } = asked
+  const { queue, json = false, out: _, graph: __, html: ___, ...jobOptions } = flags
+  const { model = '', ...withoutModel } = jobOptions
   const spec = looksLikeFile(model) ? await loadSpec(model, io.cwd) : null
-  const snapshot = takeSnapshot(spec === null ? [] : partsOf(resolve(io.cwd, model)))
+  const snapshot = takeSnapshot(spec === null ? [] : sourceFilesOf(resolve(io.cwd, model)))
   const connection = await openQueue(queue, io)
-  const isOne = histories.length === 1
-  const job = { flags: spec === null ? asked : withoutModel, printing: isOne ? printing : null }
+  const isSingle = histories.length === 1
+  const job = { flags: spec === null ? jobOptions : withoutModel, printing: isSingle ? printing : null }
 
-  const judged: JudgedHistory[] = []
+  const judged: CheckedHistory[] = []
   const errors: string[] = []
-  const progress = progressBeside(json, io)
-  const tell = (outcome: HistoryOutcome, files: readonly string[]): void => {
+  const progress = createCommandProgress(json, io)
+  const reportOutcome = (outcome: HistoryOutcome, files: readonly string[]): void => {
     if ('refused' in outcome) throw new UserError('bad-option', outcome.refused)
     if ('unread' in outcome) {
       errors.push(outcome.unread)
       io.stderr.write(`error: ${visible(outcome.unread)}\n`)
       return
     }
-    const one = 'failed' in outcome ? notJudged(files.join(' + '), outcome.failed) : outcome
+    const one = 'failed' in outcome ? toFailedResult(files.join(' + '), outcome.failed) : outcome
     judged.push(one)
-    if (!json && !isOne) io.stdout.write(fileLine(one.summary, printing, io.stdout.isTTY))
+    if (!json && !isSingle) io.stdout.write(formatFileLine(one.summary, printing, io.stdout.isTTY))
   }
   // Buffer the outcomes, to print them in command-line order as a local run does.
   const outcomes: HistoryOutcome[] = []
-  let [settled, told] = [0, 0]
+  let [settled, reported] = [0, 0]
   const settle = (index: number, outcome: HistoryOutcome): void => {
     outcomes[index] = outcome
     progress.clear()
-    for (let next = outcomes[told]; next !== undefined; next = outcomes[++told]) tell(next, histories[told] ?? [])
-    progress.say(`${++settled} of ${plural(histories.length, 'history', 'histories')} judged`)
+    for (let next = outcomes[reported]; next !== undefined; next = outcomes[++reported]) reportOutcome(next, histories[reported] ?? [])
+    progress.show(`${++settled} of ${plural(histories.length, 'history', 'histories')} judged`)
   }
 
-  const given: number[] = []
+  const submittedIndexes: number[] = []
   function* jobs(): Generator<HistoryJob> {
     for (const [index, files] of histories.entries())
       try {
-        const parts = files.map((file) => packed(file, io.cwd))
-        given.push(index)
+        const parts = files.map((file) => packFile(file, io.cwd))
+        submittedIndexes.push(index)
         yield { ...job, parts }
       } catch (error) {
         if (!isHistoryError(error)) throw error
         settle(index, { unread: error.message })
       }
   }
-  const interruption = interruptible(io, progress)
+  const interruption = handleInterrupts(io, progress)
   let outage: QueueOutageError | null = null
   try {
     const submission: Submission<HistoryOutcome> = {
@@ -106,7 +106,7 @@ export async function verifyQueued(
       snapshot,
       payloads: jobs(),
       signal: interruption.signal,
-      done: (i, outcome) => settle(given[i] as number, outcome),
+      done: (i, outcome) => settle(submittedIndexes[i] as number, outcome),
       noWorkerHint: `no worker takes these histories yet; start one: ${commandText('worker', [spec === null ? '--histories' : model], [])} --queue <url>`,
     }
     await submit(connection, submission, io)
@@ -121,9 +121,9 @@ export async function verifyQueued(
   }
   if (interruption.signal.aborted) return exitStatus.interrupted
   const [only] = judged
-  if (!isOne) reportFiles(judged, errors, flags, printing, io)
-  else if (only !== undefined) reportDocument(only.document, () => only.text ?? fileLine(only.summary, printing, false), flags, io)
-  const status = statusOf(
+  if (!isSingle) reportFiles(judged, errors, flags, printing, io)
+  else if (only !== undefined) reportDocument(only.document, () => only.text ?? formatFileLine(only.summary, printing, false), flags, io)
+  const status = exitStatusOf(
     judged.map(({ summary }) => summary),
     errors,
   )
@@ -132,21 +132,21 @@ export async function verifyQueued(
 }
 
 /** Builds the `unknown` result for a history whose job failed. */
-function notJudged(file: string, why: string): JudgedHistory {
+function toFailedResult(file: string, why: string): CheckedHistory {
   const judged = { level: 'consistency', verdict: 'unknown' } as const
   const summary = { file, verdict: judged.verdict, judged, extent: 'not judged', seconds: 0, allSeconds: 0, skippedLines: 0, why }
   return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why }, text: null }
 }
 
 /** @throws HistoryError if the file cannot be read or exceeds `maxMegabytes` */
-function packed(file: string, cwd: string): PackedFile {
+function packFile(file: string, cwd: string): PackedFile {
   const chunks: Uint8Array[] = []
   let bytes = 0
   for (const chunk of fileChunks(inputPath(file, cwd), file)) {
     chunks.push(chunk)
     bytes += chunk.length
-    if (bytes > megabytesMax * 2 ** 20)
-      throw new HistoryError('option', `${file}: larger than ${megabytesMax} MB, which a queue does not take; check it without --queue`)
+    if (bytes > maxMegabytes * 2 ** 20)
+      throw new HistoryError('option', `${file}: larger than ${maxMegabytes} MB, which a queue does not take; check it without --queue`)
   }
   return { file, content: gzipSync(Buffer.concat(chunks)).toString('base64') }
 }

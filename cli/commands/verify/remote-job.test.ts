@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { flagsIn } from './remote-job.ts'
+import { parseHistoryJobOptions } from './remote-job.ts'
 
 it('a worker accepts known history options, and rejects file paths and unknown options', () => {
   const flags = { model: 'register', fail: { cas: 'observed' }, initial: { x: [1, null] }, algorithm: 'auto', time: 60_000 }
-  expect(flagsIn(flags)).toEqual(flags)
+  expect(parseHistoryJobOptions(flags)).toEqual(flags)
   const refusal = 'a worker does not know what is asked of it: '
-  expect(() => flagsIn({ ...flags, model: './spec.ts' })).toThrow(`${refusal}only the command line of a worker names files`)
-  expect(() => flagsIn({ ...flags, html: 'report.html' })).toThrow(`${refusal}Unrecognized key: "html"`)
+  expect(() => parseHistoryJobOptions({ ...flags, model: './spec.ts' })).toThrow(`${refusal}only the command line of a worker names files`)
+  expect(() => parseHistoryJobOptions({ ...flags, html: 'report.html' })).toThrow(`${refusal}Unrecognized key: "html"`)
 })

@@ -4,17 +4,17 @@ import { z } from 'zod'
 import { isUserError, UserError } from '../../../core/errors.ts'
 import { isHistoryError } from '../../../core/history-error.ts'
 import { jsonText } from '../../../histories/verdicts/verdict-document.ts'
-import type { Io, Printing } from '../../io.ts'
+import type { Io, TextOutputOptions } from '../../io.ts'
 import { digestLateFiles, type WithLateFiles } from '../../jobs/snapshot.ts'
-import { partsOf } from '../../loading/import-graph.ts'
+import { sourceFilesOf } from '../../loading/import-graph.ts'
 import { looksLikeFile } from '../../loading/load-model.ts'
-import { differences, type Edition, editionOf } from '../../loading/source-digests.ts'
-import { checkHistory, specOf } from './check-history.ts'
+import { findChangedFiles, type SourceDigests, digestSources } from '../../loading/source-digests.ts'
+import { checkHistory, loadSpecFromFlags } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
-import { type JudgedFile, judgedFile, textOf } from './report.ts'
+import { type CheckedFile, toCheckedFile, formatFullReport } from './report.ts'
 
 /** The options of `verify` that are sent to a worker. Output options stay with the submitter. */
-export type AskedOfHistory = Omit<VerifyFlags, 'json' | 'out' | 'graph' | 'html' | 'queue'>
+export type HistoryJobOptions = Omit<VerifyFlags, 'json' | 'out' | 'graph' | 'html' | 'queue'>
 
 const flags = z
   .strictObject({
@@ -40,13 +40,13 @@ const flags = z
     algorithm: z.string(),
     time: z.number(),
     memory: z.number(),
-  } satisfies Record<keyof AskedOfHistory, z.ZodType>)
+  } satisfies Record<keyof HistoryJobOptions, z.ZodType>)
   .partial()
 
 /** @throws UserError for an unknown option, which would otherwise be ignored, or for a specification given as a file path */
-export function flagsIn(data: unknown): AskedOfHistory {
-  const { data: asked, error } = flags.safeParse(data)
-  if (asked !== undefined) return asked as AskedOfHistory
+export function parseHistoryJobOptions(data: unknown): HistoryJobOptions {
+  const { data: parsed, error } = flags.safeParse(data)
+  if (parsed !== undefined) return parsed as HistoryJobOptions
   throw new UserError('bad-option', `a worker does not know what is asked of it: ${error.issues.map(({ message }) => message).join('; ')}`)
 }
 
@@ -54,20 +54,20 @@ export function flagsIn(data: unknown): AskedOfHistory {
 export interface HistoryTask {
   /** Several parts are merged into one history. `file` is the submitter's name for the part. */
   readonly parts: readonly { readonly path: string; readonly file: string }[]
-  readonly flags: AskedOfHistory
+  readonly flags: HistoryJobOptions
   /** The format for the full report; `null` if only the summary line is needed. */
-  readonly printing: Printing | null
+  readonly printing: TextOutputOptions | null
   /** The expected digests of the specification's files. */
-  readonly edition: Edition
+  readonly edition: SourceDigests
 }
 
-export interface JudgedHistory extends JudgedFile {
+export interface CheckedHistory extends CheckedFile {
   /** The full report, if the task requested it. */
   readonly text: string | null
 }
 
 export type HistoryOutcome =
-  | JudgedHistory
+  | CheckedHistory
   /** The history cannot be read. */
   | { readonly unread: string }
   /** The options do not apply to this history. */
@@ -75,21 +75,21 @@ export type HistoryOutcome =
   | { readonly failed: string }
 
 /** Checks the history of a task. Returns user errors as outcomes instead of throwing them. */
-export async function judgeAway({ parts, flags, printing, edition }: HistoryTask, { cwd }: Io): Promise<WithLateFiles<HistoryOutcome>> {
+export async function runHistoryJob({ parts, flags, printing, edition }: HistoryTask, { cwd }: Io): Promise<WithLateFiles<HistoryOutcome>> {
   const [first = { path: '', file: '' }, ...merge] = parts
   try {
-    const spec = await specOf(flags, cwd)
+    const spec = await loadSpecFromFlags(flags, cwd)
     const { model = '' } = flags
-    const specFiles = looksLikeFile(model) ? partsOf(resolve(cwd, model)) : []
-    const other = differences(edition, editionOf(specFiles))
-    if (other.length > 0) return { failed: `a worker has another version of the specification (${other.join(', ')}); copy the files to it` }
+    const specFiles = looksLikeFile(model) ? sourceFilesOf(resolve(cwd, model)) : []
+    const changedFiles = findChangedFiles(edition, digestSources(specFiles))
+    if (changedFiles.length > 0) return { failed: `a worker has another version of the specification (${changedFiles.join(', ')}); copy the files to it` }
     const found = await checkHistory({ ...first, merge, onProgress: () => {}, onStage: () => {} }, flags, spec)
-    const { summary, document } = judgedFile(found)
+    const { summary, document } = toCheckedFile(found)
     // The round trip encodes bigints as the JSON output does, so that the document can be stored in Redis.
     return {
       summary,
       document: JSON.parse(jsonText(document)),
-      text: printing && textOf(found, flags, printing),
+      text: printing && formatFullReport(found, flags, printing),
       lateFiles: digestLateFiles(specFiles),
     }
   } catch (error) {

@@ -4,15 +4,15 @@ import type { AnyVerdict } from '../../../api/traces.ts'
 import { anyDocument, cycleGraph } from '../../../histories/verdicts/any-verdict.ts'
 import { jsonText, worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
 import type { OracleVerdict } from '../../../properties/index.ts'
-import { exitStatus, type Io, type Printing } from '../../io.ts'
+import { exitStatus, type Io, type TextOutputOptions } from '../../io.ts'
 import { saveText } from '../../output/files.ts'
-import { quoted } from '../../output/reproduce.ts'
-import { sized } from '../../quantities.ts'
+import { shellQuote } from '../../output/reproduce.ts'
+import { formatBytes } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './reproduce.ts'
-import { anyText, type FileSummary, filesText, summaryOf } from './verdicts.ts'
+import { formatVerdictReport, type FileSummary, formatTotals, summaryOf } from './verdicts.ts'
 
-export interface VerifiedFindings {
+export interface VerifyResults {
   /** The paths as the user wrote them. With `--merge`, they are the parts of one history. */
   readonly files: readonly string[]
   readonly found: readonly AnyVerdict[]
@@ -20,54 +20,54 @@ export interface VerifiedFindings {
   readonly errors: readonly string[]
 }
 
-export async function report({ files, found, errors }: VerifiedFindings, flags: VerifyFlags, printing: Printing, io: Io): Promise<void> {
+export async function reportResults({ files, found, errors }: VerifyResults, flags: VerifyFlags, printing: TextOutputOptions, io: Io): Promise<void> {
   const { json, graph, html } = flags
   const [first] = found
   const only = files.length === 1 || flags.merge ? first : undefined
-  if (only === undefined) return reportFiles(found.map(judgedFile), errors, flags, printing, io)
-  const say = (text: string): void => {
+  if (only === undefined) return reportFiles(found.map(toCheckedFile), errors, flags, printing, io)
+  const print = (text: string): void => {
     if (!json) io.stdout.write(text)
   }
-  reportDocument(anyDocument(only), () => textOf(only, flags, printing), flags, io)
+  reportDocument(anyDocument(only), () => formatFullReport(only, flags, printing), flags, io)
   if (graph !== undefined) {
     // There is no graph unless a cycle violates a level.
-    const drawn = 'kind' in only && only.kind === 'transactions' ? cycleGraph(only, graph.endsWith('.mmd') ? 'mermaid' : 'dot') : null
-    if (drawn !== null) saveText(drawn, graph, io, '--graph')
-    say(drawn === null ? 'no graph: no cycle violates a level\n' : `graph: ${quoted(graph)}\n`)
+    const graphText = 'kind' in only && only.kind === 'transactions' ? cycleGraph(only, graph.endsWith('.mmd') ? 'mermaid' : 'dot') : null
+    if (graphText !== null) saveText(graphText, graph, io, '--graph')
+    print(graphText === null ? 'no graph: no cycle violates a level\n' : `graph: ${shellQuote(graph)}\n`)
   }
   if (html !== undefined) {
     const { reportHtml, verdictReport } = await import('../../../reports/html/index.ts')
     saveText(reportHtml(verdictReport(only, verifyCommand(files, flags))), html, io, '--html')
-    if (html !== '-') say(`open ${quoted(html)} in a browser\n`)
+    if (html !== '-') print(`open ${shellQuote(html)} in a browser\n`)
   }
 }
 
 /** The result for one of several files. It is plain data, because it may come from a queue worker. */
-export interface JudgedFile {
+export interface CheckedFile {
   readonly summary: FileSummary
   readonly document: object
 }
 
-export function judgedFile(found: AnyVerdict): JudgedFile {
+export function toCheckedFile(found: AnyVerdict): CheckedFile {
   return { summary: summaryOf(found), document: anyDocument(found) }
 }
 
 export function reportFiles(
-  judged: readonly JudgedFile[],
+  results: readonly CheckedFile[],
   errors: readonly string[],
   flags: VerifyFlags,
-  printing: Printing,
+  printing: TextOutputOptions,
   io: Io,
 ): void {
-  const summaries = judged.map(({ summary }) => summary)
+  const summaries = results.map(({ summary }) => summary)
   const verdict = worstOf(summaries)
   const document = {
     verdict: verdict === 'holds' && errors.length > 0 ? 'unknown' : verdict,
-    files: judged.map((one) => one.document),
+    files: results.map((one) => one.document),
     errors,
     warnings: summaries.flatMap(({ file, warnings = [] }) => warnings.map((warning) => `${file}: ${warning}`)),
   }
-  reportDocument(document, () => filesText(summaries, errors.length, printing), flags, io)
+  reportDocument(document, () => formatTotals(summaries, errors.length, printing), flags, io)
 }
 
 /** Prints a result as text or JSON, and saves the JSON to `--out` if that is set. */
@@ -75,16 +75,16 @@ export function reportDocument(document: object, text: () => string, { json, out
   io.stdout.write(json ? jsonText(document) : text())
   if (out === undefined) return
   saveText(jsonText(document), out, io)
-  if (out !== '-' && !json) io.stdout.write(`evidence: ${quoted(out)}\n`)
+  if (out !== '-' && !json) io.stdout.write(`evidence: ${shellQuote(out)}\n`)
 }
 
 /** Formats the full report for one history. */
-export function textOf(found: AnyVerdict, flags: VerifyFlags, printing: Printing): string {
-  return anyText(found, printing, { hint: hint(flags), anomalies: flags.anomalies === true })
+export function formatFullReport(found: AnyVerdict, flags: VerifyFlags, printing: TextOutputOptions): string {
+  return formatVerdictReport(found, printing, { hint: limitHint(flags), anomalies: flags.anomalies === true })
 }
 
 /** Returns the exit status. A violation outranks an unreadable file, which outranks an unknown verdict. */
-export function statusOf(summaries: readonly FileSummary[], errors: readonly string[]): number {
+export function exitStatusOf(summaries: readonly FileSummary[], errors: readonly string[]): number {
   const verdict = worstOf(summaries)
   if (verdict === 'violated') return exitStatus.violated
   if (errors.length > 0) return exitStatus.badInput
@@ -97,6 +97,6 @@ function worstOf(summaries: readonly FileSummary[]): OracleVerdict {
 }
 
 /** Returns the advice that accompanies an unknown verdict. */
-function hint({ time, memory }: VerifyFlags): string {
-  return `raise --time (now ${time / 1000} s) or --memory (now ${memory === undefined ? '1 GiB' : sized(memory)}), or check a part of the history`
+function limitHint({ time, memory }: VerifyFlags): string {
+  return `raise --time (now ${time / 1000} s) or --memory (now ${memory === undefined ? '1 GiB' : formatBytes(memory)}), or check a part of the history`
 }

@@ -1,6 +1,6 @@
 /** Builds the command that repeats a `verify` run. */
 import { commandText } from '../../output/reproduce.ts'
-import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
+import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
 
 /** @param files one file, or the parts of a merged history */
 export function verifyCommand(files: readonly string[], flags: VerifyFlags): string {
@@ -14,7 +14,7 @@ export function verifyCommand(files: readonly string[], flags: VerifyFlags): str
     ['--delta', delta && `${delta}ms`],
     ['--quiet', quiet && `${quiet}ms`],
     ['--algorithm', algorithm !== 'auto' && algorithm],
-    ['--time', time !== defaultTime && `${time}ms`],
+    ['--time', time !== defaultTimeMs && `${time}ms`],
     ['--memory', memory && `${memory / 2 ** 10}k`],
     ['--merge', flags.merge],
     ['--negative-balances', flags.negativeBalances],

@@ -3,22 +3,22 @@
 import type { AnyVerdict } from '../../../api/traces.ts'
 import { UserError } from '../../../core/errors.ts'
 import { isHistoryError } from '../../../core/history-error.ts'
-import { counted } from '../../../core/text/quantities.ts'
+import { formatCount } from '../../../core/text/quantities.ts'
 import { visible } from '../../../core/text/text.ts'
-import { clock, type Io, printingTo } from '../../io.ts'
+import { clock, type Io, textOptionsFor } from '../../io.ts'
 import { looksLikeFile } from '../../loading/load-model.ts'
-import { besideFiles, type InputFile, inputPath, type OutputFile, requireOutputs } from '../../output/files.ts'
+import { redirectForOutputs, type InputFile, inputPath, type OutputFile, validateOutputs } from '../../output/files.ts'
 import { progressLine, silentProgress } from '../../output/progress.ts'
-import { checkHistory, requireUse, specOf } from './check-history.ts'
+import { checkHistory, validateLevelOptions, loadSpecFromFlags } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
-import { report, statusOf } from './report.ts'
-import { fileLine, summaryOf } from './verdicts.ts'
+import { reportResults, exitStatusOf } from './report.ts'
+import { formatFileLine, summaryOf } from './verdicts.ts'
 
-export async function runVerify(files: readonly string[], flags: VerifyFlags, given: Io): Promise<number> {
-  requireUse(flags)
-  const spec = await specOf(flags, given.cwd)
-  const io = requireKept(files, flags, given)
-  const printing = printingTo(io)
+export async function runVerify(files: readonly string[], flags: VerifyFlags, baseIo: Io): Promise<number> {
+  validateLevelOptions(flags)
+  const spec = await loadSpecFromFlags(flags, baseIo.cwd)
+  const io = validateOutputPaths(files, flags, baseIo)
+  const printing = textOptionsFor(io)
   const histories = flags.merge ? [files] : files.map((file) => [file])
   if (flags.queue !== undefined)
     return (await import('./queued.ts')).verifyQueued(histories, { ...flags, queue: flags.queue }, printing, io)
@@ -29,13 +29,13 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, gi
     const name = parts.join(' + ')
     const [first = { path: '', file: '' }, ...merge] = parts.map((file) => ({ path: inputPath(file, io.cwd), file }))
     const onProgress = (share: number, events: number): void =>
-      progress.say(`${name}: ${Math.floor(100 * share)} % read, ${counted(events)} events`)
-    const onStage = (stage: string): void => progress.say(`${name}: ${stage}`)
+      progress.show(`${name}: ${Math.floor(100 * share)} % read, ${formatCount(events)} events`)
+    const onStage = (stage: string): void => progress.show(`${name}: ${stage}`)
     try {
       const verdict = await checkHistory({ ...first, merge, onProgress, onStage }, flags, spec)
       progress.clear()
       found.push(verdict)
-      if (!flags.json && histories.length > 1) io.stdout.write(fileLine(summaryOf(verdict), printing, io.stdout.isTTY))
+      if (!flags.json && histories.length > 1) io.stdout.write(formatFileLine(summaryOf(verdict), printing, io.stdout.isTTY))
     } catch (error) {
       progress.clear()
       if (!isHistoryError(error) || histories.length === 1) throw error
@@ -44,20 +44,20 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, gi
       io.stderr.write(`error: ${visible(error.message)}\n`)
     }
   }
-  await report({ files, found, errors }, flags, printing, io)
-  return statusOf(found.map(summaryOf), errors)
+  await reportResults({ files, found, errors }, flags, printing, io)
+  return exitStatusOf(found.map(summaryOf), errors)
 }
 
 /** Validates the output options, and that no output overwrites an input. Returns the `Io` to print with. */
-function requireKept(files: readonly string[], flags: VerifyFlags, io: Io): Io {
+function validateOutputPaths(files: readonly string[], flags: VerifyFlags, io: Io): Io {
   const writes = (['out', 'graph', 'html'] as const).map((flag): OutputFile => [`--${flag}`, flags[flag]])
   const spec = flags.model !== undefined && looksLikeFile(flags.model) ? flags.model : null
-  requireOutputs(writes, [['specification', spec], ...files.map((file): InputFile => ['history', file])], io.cwd)
+  validateOutputs(writes, [['specification', spec], ...files.map((file): InputFile => ['history', file])], io.cwd)
   for (const flag of ['graph', 'html'] as const)
     if (flags[flag] !== undefined && files.length > 1 && !flags.merge)
       throw new UserError('bad-option', `--${flag}: only for a single history; name one file`)
   for (const flag of ['graph', 'html'] as const)
     if (flags[flag] !== undefined && flags.queue !== undefined)
       throw new UserError('bad-option', `--${flag}: only for a history that is judged on this machine; remove --queue`)
-  return besideFiles(io, writes, flags.json)
+  return redirectForOutputs(io, writes, flags.json)
 }

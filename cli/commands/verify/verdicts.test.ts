@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { FileVerdict } from '../../../api/traces.ts'
 import { type Decision, type HistoryJudgement, type Operation, register } from '../../../properties/index.ts'
-import { fileLine, filesText, levelsText, summaryOf, verdictText } from './verdicts.ts'
+import { formatFileLine, formatTotals, levelsText, summaryOf, verdictText } from './verdicts.ts'
 
 const printing = { width: 80, colour: false }
 
@@ -21,7 +21,7 @@ const violated: Decision = { verdict: 'violated', algorithm: 'a', sentence: 'the
 const unknown: Decision = { verdict: 'unknown', algorithm: 'a', limit: 'time', reached: 'half of it' }
 const inapplicable: Decision = { verdict: 'inapplicable', algorithm: 'a', reason: 'it is no queue' }
 
-const judged = (decision: Decision, level: HistoryJudgement['level'] = 'linearizable'): HistoryJudgement => ({
+const createJudgement = (decision: Decision, level: HistoryJudgement['level'] = 'linearizable'): HistoryJudgement => ({
   model: register.name,
   level,
   verdict: decision.verdict,
@@ -32,7 +32,7 @@ const judged = (decision: Decision, level: HistoryJudgement['level'] = 'lineariz
   decision,
 })
 
-const found = (judgements: readonly HistoryJudgement[], more: Partial<FileVerdict> = {}): FileVerdict => ({
+const createVerdict = (judgements: readonly HistoryJudgement[], more: Partial<FileVerdict> = {}): FileVerdict => ({
   file: 'h.edn',
   format: 'jepsen-edn',
   model: register.name,
@@ -50,10 +50,10 @@ const found = (judgements: readonly HistoryJudgement[], more: Partial<FileVerdic
 
 describe('the last line of a verdict', () => {
   it('lists the reading options, including bigint values', () => {
-    expect(verdictText(found([judged(holds)]), printing, '')).toContain(
+    expect(verdictText(createVerdict([createJudgement(holds)]), printing, '')).toContain(
       '\nread: 2 events, 1 annotation ignored, --fail cas=observed, --nil value,\n  --initial {x: 9007199254740993}\n',
     )
-    expect(verdictText(found([judged(holds)], { independent: true, ties: 'concurrent' }), printing, '')).toMatch(
+    expect(verdictText(createVerdict([createJudgement(holds)], { independent: true, ties: 'concurrent' }), printing, '')).toMatch(
       /split by key, [\s\S]*--ties concurrent\n$/,
     )
   })
@@ -61,8 +61,8 @@ describe('the last line of a verdict', () => {
 
 describe('a table of levels', () => {
   it('gives a reason for each level, and escapes control characters', () => {
-    const judgements = [judged(violated), judged(unknown, 'sequential'), judged(inapplicable, 'causal'), judged(holds, 'pram')]
-    const [title, , ...rows] = levelsText(found(judgements), printing).split('\n')
+    const judgements = [createJudgement(violated), createJudgement(unknown, 'sequential'), createJudgement(inapplicable, 'causal'), createJudgement(holds, 'pram')]
+    const [title, , ...rows] = levelsText(createVerdict(judgements), printing).split('\n')
     expect(title).toBe('h.edn · register · 1 operation')
     expect(rows.slice(0, 4)).toEqual([
       '✗ linearizable  the \\u{1b}[31mread\\u{a}is wrong',
@@ -75,23 +75,23 @@ describe('a table of levels', () => {
 
 describe('the line of a file', () => {
   it('shows the level with the worst verdict', () => {
-    expect(fileLine(summaryOf(found([judged(holds), judged(violated, 'pram'), judged(unknown, 'safe')])), printing, false)).toMatch(
+    expect(formatFileLine(summaryOf(createVerdict([createJudgement(holds), createJudgement(violated, 'pram'), createJudgement(unknown, 'safe')])), printing, false)).toMatch(
       /^✗ h\.edn: not PRAM consistent, 1 operation, 0\.50 s: the .*is wrong\n$/,
     )
-    expect(fileLine(summaryOf(found([judged(inapplicable), judged(holds, 'pram')])), printing, false)).toMatch(/^✓ h\.edn: PRAM consistent/)
+    expect(formatFileLine(summaryOf(createVerdict([createJudgement(inapplicable), createJudgement(holds, 'pram')])), printing, false)).toMatch(/^✓ h\.edn: PRAM consistent/)
   })
 
   it('is clipped to the width only on a terminal', () => {
     const long = { ...violated, sentence: 'because '.repeat(40) }
-    expect(fileLine(summaryOf(found([judged(long)])), printing, true).trimEnd().length).toBeLessThanOrEqual(80)
-    expect(fileLine(summaryOf(found([judged(long)])), printing, false).length).toBeGreaterThan(300)
+    expect(formatFileLine(summaryOf(createVerdict([createJudgement(long)])), printing, true).trimEnd().length).toBeLessThanOrEqual(80)
+    expect(formatFileLine(summaryOf(createVerdict([createJudgement(long)])), printing, false).length).toBeGreaterThan(300)
   })
 })
 
 describe('the summary of several files', () => {
   it('counts the worst verdict of each', () => {
-    const files = [found([judged(holds)]), found([judged(holds), judged(violated)]), found([judged(unknown)])]
-    expect(filesText(files.map(summaryOf), 2, printing)).toBe(
+    const files = [createVerdict([createJudgement(holds)]), createVerdict([createJudgement(holds), createJudgement(violated)]), createVerdict([createJudgement(unknown)])]
+    expect(formatTotals(files.map(summaryOf), 2, printing)).toBe(
       '\n5 files: 1 hold, 1 violated, 1 unknown, 2 could not be read (checked in 2.00 s)\n',
     )
   })

@@ -1,8 +1,8 @@
 /** The text output of `verify`: a full report for one file, a table for several levels, and one line each for several files. */
 
 import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/traces.ts'
-import { counted, plural } from '../../../core/text/quantities.ts'
-import { clip, printed, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
+import { formatCount, plural } from '../../../core/text/quantities.ts'
+import { clip, renderLines, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
 import { showValue } from '../../../core/value.ts'
 import { verdictText as verdictOf } from '../../../histories/drawing/picture-verdict.ts'
 import { showJudgement } from '../../../histories/drawing/show-history.ts'
@@ -11,20 +11,20 @@ import { showWorkload, workloadLevel } from '../../../histories/drawing/show-wor
 import { levelVerdicts } from '../../../histories/verdicts/any-verdict.ts'
 import { worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
 import type { HistoryJudgement, OracleVerdict, Reading } from '../../../properties/index.ts'
-import type { Printing } from '../../io.ts'
-import { elapsed } from '../../quantities.ts'
+import type { TextOutputOptions } from '../../io.ts'
+import { formatSeconds } from '../../quantities.ts'
 
 /** Formats the full report for a history of any kind. */
-export function anyText(
+export function formatVerdictReport(
   found: AnyVerdict,
-  printing: Printing,
+  printing: TextOutputOptions,
   { hint, anomalies }: { readonly hint: string; readonly anomalies: boolean },
 ): string {
   if ('kind' in found) return found.kind === 'workload' ? workloadText(found, printing) : transactionsText(found, printing, hint, anomalies)
   return found.judgements.length === 1 ? verdictText(found, printing, hint) : levelsText(found, printing)
 }
 
-function transactionsText(found: TransactionsVerdict, { width, colour }: Printing, hint: string, anomalies: boolean): string {
+function transactionsText(found: TransactionsVerdict, { width, colour }: TextOutputOptions, hint: string, anomalies: boolean): string {
   const { file, model, judgement, reading } = found
   const options = { file, model, width, colours: colour, hint }
   const choices = [
@@ -32,31 +32,31 @@ function transactionsText(found: TransactionsVerdict, { width, colour }: Printin
     ...(reading.versions === undefined ? [] : [`--versions ${reading.versions}`]),
     ...initialText(reading),
   ]
-  const read = readLines(found, found.events, choices, width)
-  return `${showIsolation(judgement, options)}${anomalies ? showAnomalies(judgement, options) : ''}${printed(read, colour)}`
+  const read = formatReadingFooter(found, found.events, choices, width)
+  return `${showIsolation(judgement, options)}${anomalies ? showAnomalies(judgement, options) : ''}${renderLines(read, colour)}`
 }
 
-function workloadText(found: WorkloadVerdict, { width, colour }: Printing): string {
+function workloadText(found: WorkloadVerdict, { width, colour }: TextOutputOptions): string {
   const { file, history, independent, options } = found
   const choices = [
     ...(independent ? ['split by key'] : []),
     ...initialText(options),
     ...(options.negativeBalances ? ['--negative-balances'] : []),
   ]
-  return `${showWorkload(found, { file, width, colours: colour })}${printed(readLines(found, history.length, choices, width), colour)}`
+  return `${showWorkload(found, { file, width, colours: colour })}${renderLines(formatReadingFooter(found, history.length, choices, width), colour)}`
 }
 
 /** Formats the report for a history that was checked at one level. */
-export function verdictText(found: FileVerdict, { width, colour }: Printing, hint: string): string {
+export function verdictText(found: FileVerdict, { width, colour }: TextOutputOptions, hint: string): string {
   const [judgement] = found.judgements
   if (judgement === undefined) return ''
   const { file, operations } = found
   const shown = showJudgement(judgement, { file, width, colours: colour, hint, ...(operations && { operations }) })
-  return `${shown}${printed(readLines(found, found.events, choicesOf(found), width), colour)}`
+  return `${shown}${renderLines(formatReadingFooter(found, found.events, describeReadingChoices(found), width), colour)}`
 }
 
 /** Formats a table with one row for each checked level. */
-export function levelsText(found: FileVerdict, { width, colour }: Printing): string {
+export function levelsText(found: FileVerdict, { width, colour }: TextOutputOptions): string {
   const { judgements, file, model } = found
   const nameWidth = Math.max(...judgements.map(({ level }) => level.length))
   const title = wrap([span(visible(file), 'bold'), span(` · ${model} · ${plural(judgements[0]?.operations ?? 0, 'operation')}`)], { width })
@@ -74,7 +74,7 @@ export function levelsText(found: FileVerdict, { width, colour }: Printing): str
     const text = [span(`${sign} ${judgement.level.padEnd(nameWidth)}  `, style), span(visible(why))]
     return wrap(text, { width, indent: nameWidth + 4 })
   })
-  return printed([...title, [], ...table, ...readLines(found, found.events, choicesOf(found), width)], colour)
+  return renderLines([...title, [], ...table, ...formatReadingFooter(found, found.events, describeReadingChoices(found), width)], colour)
 }
 
 /** The data for a file's line in a multi-file summary. It is plain data, because it may come from a queue worker. */
@@ -95,7 +95,7 @@ export interface FileSummary {
 }
 
 export function summaryOf(found: AnyVerdict): FileSummary {
-  const [{ level, verdict }, extent, seconds, why = ''] = inShort(found)
+  const [{ level, verdict }, extent, seconds, why = ''] = toBriefVerdict(found)
   return {
     file: found.file,
     verdict: worstVerdict(levelVerdicts(found)),
@@ -110,20 +110,20 @@ export function summaryOf(found: AnyVerdict): FileSummary {
 }
 
 /** The line for one of several files, clipped to the width of a terminal, followed by its warnings. */
-export function fileLine(summary: FileSummary, { width, colour }: Printing, isTerminal: boolean): string {
+export function formatFileLine(summary: FileSummary, { width, colour }: TextOutputOptions, isTerminal: boolean): string {
   const { file, judged, extent, seconds, skippedLines, why, warnings = [] } = summary
   const { sign, text: verdict, style } = verdictOf(judged)
-  const aside = skippedLines > 0 ? `, ${plural(skippedLines, 'line')} skipped` : ''
-  const text = ` ${visible(file)}: ${verdict}, ${extent}${aside}, ${elapsed(seconds)}${why === '' ? '' : `: ${visible(why)}`}`
+  const skippedNote = skippedLines > 0 ? `, ${plural(skippedLines, 'line')} skipped` : ''
+  const text = ` ${visible(file)}: ${verdict}, ${extent}${skippedNote}, ${formatSeconds(seconds)}${why === '' ? '' : `: ${visible(why)}`}`
   const line = [span(sign, style), span(isTerminal ? clip(text, width - 1) : text)]
-  return printed([line, ...warnings.map((warning) => [span(`  warning: ${visible(warning)}`, 'yellow')])], colour)
+  return renderLines([line, ...warnings.map((warning) => [span(`  warning: ${visible(warning)}`, 'yellow')])], colour)
 }
 
-type InShort = readonly [judged: Parameters<typeof verdictOf>[0], extent: string, seconds: number, why?: string | undefined]
+type BriefVerdict = readonly [judged: Parameters<typeof verdictOf>[0], extent: string, seconds: number, why?: string | undefined]
 
-function inShort(found: AnyVerdict): InShort {
+function toBriefVerdict(found: AnyVerdict): BriefVerdict {
   if (!('kind' in found)) {
-    const worst = worstIn(found.judgements)
+    const worst = findWorst(found.judgements)
     const { decision, operations, seconds } = worst
     return [worst, plural(operations, 'operation'), seconds, decision.verdict === 'violated' ? decision.sentence : '']
   }
@@ -135,26 +135,26 @@ function inShort(found: AnyVerdict): InShort {
   const { levels, transactions, seconds } = found.judgement
   const count = Object.values(transactions).reduce((sum, some) => sum + some, 0)
   const reason = isolationReason(found.judgement)
-  return [worstIn(levels), plural(count, 'transaction'), seconds, reason.endsWith(' is violated') ? '' : reason]
+  return [findWorst(levels), plural(count, 'transaction'), seconds, reason.endsWith(' is violated') ? '' : reason]
 }
 
 /** Returns the first entry with the worst verdict, or the first entry if no level applies. */
-function worstIn<T extends Pick<HistoryJudgement, 'verdict'>>(judged: readonly T[]): T {
+function findWorst<T extends Pick<HistoryJudgement, 'verdict'>>(judged: readonly T[]): T {
   const worst = worstVerdict(judged.map(({ verdict }) => verdict))
   return (judged.find(({ verdict }) => verdict === worst) ?? judged[0]) as T
 }
 
 /** Formats the totals line for several files. */
-export function filesText(summaries: readonly FileSummary[], unread: number, { colour }: Printing): string {
+export function formatTotals(summaries: readonly FileSummary[], unread: number, { colour }: TextOutputOptions): string {
   const count = (verdict: string): number => summaries.filter((one) => one.verdict === verdict).length
   const seconds = summaries.reduce((sum, { allSeconds }) => sum + allSeconds, 0)
   const parts = [
-    `${counted(count('holds'))} hold`,
-    `${counted(count('violated'))} violated`,
-    `${counted(count('unknown'))} unknown`,
-    ...(unread === 0 ? [] : [`${counted(unread)} could not be read`]),
+    `${formatCount(count('holds'))} hold`,
+    `${formatCount(count('violated'))} violated`,
+    `${formatCount(count('unknown'))} unknown`,
+    ...(unread === 0 ? [] : [`${formatCount(unread)} could not be read`]),
   ]
-  return printed([[], [span(`${plural(summaries.length + unread, 'file')}: ${parts.join(', ')} (checked in ${elapsed(seconds)})`)]], colour)
+  return renderLines([[], [span(`${plural(summaries.length + unread, 'file')}: ${parts.join(', ')} (checked in ${formatSeconds(seconds)})`)]], colour)
 }
 
 function secondsOf(found: AnyVerdict): number {
@@ -163,7 +163,7 @@ function secondsOf(found: AnyVerdict): number {
 }
 
 /** Lists how the ambiguities of the history were resolved. Each choice can change the verdict. */
-function choicesOf(found: FileVerdict): string[] {
+function describeReadingChoices(found: FileVerdict): string[] {
   const { reading, ties, independent, timeUnit = 'ns', isSorted, isOneClient } = found
   const { failedOperations = 0, unknownReads = 0, unwrittenReads = 0 } = found
   const { fail } = reading
@@ -189,7 +189,7 @@ function initialText({ initial }: Pick<Reading, 'initial'>): string[] {
 }
 
 /** Formats the footer: skipped lines, warnings, event counts and reading options. */
-function readLines(found: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
+function formatReadingFooter(found: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
   const { annotations, setAside, mended, warnings } = found
   const { renumbered = 0, calls = 0, areOfOneClient } = mended ?? {}
   const parts = [
@@ -205,7 +205,7 @@ function readLines(found: AnyVerdict, events: number, choices: readonly string[]
   ]
   if (!setAside) return [[], ...read]
   const { file, line, text } = setAside.first
-  const place = file === undefined ? `line ${line}` : visible(`${file}:${line}`)
-  const aside = `${plural(setAside.lines, 'line')} skipped, the first at ${place}: ${visible(text.replaceAll('\t', ' '))}`
-  return [[], ...wrap([span(aside, 'yellow')], { width, indent: 2 }), ...read]
+  const location = file === undefined ? `line ${line}` : visible(`${file}:${line}`)
+  const skippedNote = `${plural(setAside.lines, 'line')} skipped, the first at ${location}: ${visible(text.replaceAll('\t', ' '))}`
+  return [[], ...wrap([span(skippedNote, 'yellow')], { width, indent: 2 }), ...read]
 }

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
 import { levelNames, specs } from '../../../properties/index.ts'
-import { type Ran, runCli, type TestIoOptions } from '../../testing/io.ts'
+import { type CliResult, runCli, type TestIoOptions } from '../../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-verify-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -34,7 +34,7 @@ const hard = ((): string => {
     ...all('ok', 'pop', (i) => (i === 29 ? '99' : String(i))),
   )
 })()
-const unlikely = ['hard.edn', '--model', 'stack', '--algorithm', 'general', '--time', '500ms']
+const timeoutArguments = ['hard.edn', '--model', 'stack', '--algorithm', 'general', '--time', '500ms']
 
 function file(name: string, text: string | Uint8Array): string {
   writeFileSync(join(folder, name), text)
@@ -45,8 +45,8 @@ file('good.edn', good)
 file('stale.edn', stale)
 file('hard.edn', hard)
 
-const verify = (...argv: readonly string[]): Promise<Ran> => runCli(['verify', ...argv], { cwd: folder })
-const verifyWith = (options: TestIoOptions, ...argv: readonly string[]): Promise<Ran> =>
+const verify = (...argv: readonly string[]): Promise<CliResult> => runCli(['verify', ...argv], { cwd: folder })
+const verifyWith = (options: TestIoOptions, ...argv: readonly string[]): Promise<CliResult> =>
   runCli(['verify', ...argv], { cwd: folder, ...options })
 
 async function documentOf(...argv: readonly string[]) {
@@ -99,7 +99,7 @@ describe('the verdict on a file', () => {
   })
 
   it('reports progress and a hint, and exits with 3 at the time limit', async () => {
-    const { status, stdout } = await verify(...unlikely)
+    const { status, stdout } = await verify(...timeoutArguments)
     expect(status).toBe(3)
     expect(stdout).toMatch(/^\? unknown whether linearizable: hard\.edn\n/)
     expect(stdout).toMatch(/stopped by the time limit: /)
@@ -215,7 +215,7 @@ describe('several files', () => {
       'good.edn',
       'stale.edn',
       'broken.edn',
-      ...unlikely.slice(0, 1),
+      ...timeoutArguments.slice(0, 1),
       '--algorithm',
       'general',
       '--time',
@@ -236,8 +236,8 @@ describe('several files', () => {
       '',
     ])
     file('push.edn', edn(...done(0, 'push', '1')))
-    expect((await verify('push.edn', 'broken.edn', ...unlikely)).status).toBe(2)
-    const unknown = await verify('push.edn', ...unlikely)
+    expect((await verify('push.edn', 'broken.edn', ...timeoutArguments)).status).toBe(2)
+    const unknown = await verify('push.edn', ...timeoutArguments)
     expect(unknown.status).toBe(3)
     expect(unknown.stdout).toContain('2 files: 1 hold, 0 violated, 1 unknown')
     expect((await verify('good.edn', 'good.edn')).status).toBe(0)
@@ -347,7 +347,7 @@ describe('--json', () => {
 
   it('includes the witness, the limit reached, or the reason for inapplicability', async () => {
     expect((await documentOf('good.edn')).evidence).toEqual({ witness: [0, 1] })
-    expect((await documentOf(...unlikely)).evidence).toEqual({ limit: 'time', reached: expect.any(String) })
+    expect((await documentOf(...timeoutArguments)).evidence).toEqual({ limit: 'time', reached: expect.any(String) })
     expect(await documentOf('good.edn', '--level', 'at-least-once')).toMatchObject({
       evidence: { reason: 'register has no operation that takes an item out' },
     })

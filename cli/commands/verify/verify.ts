@@ -1,30 +1,30 @@
 /** `counterpoint verify`: checks recorded histories. */
 import { Option } from 'commander'
-import { printed, span, wrap } from '../../../core/text/text.ts'
+import { renderLines, span, wrap } from '../../../core/text/text.ts'
 import { formats } from '../../../histories/formats/formats.ts'
 import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
 import { describeIsolationLevel, isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
 import { specs } from '../../../properties/specs/index.ts'
 import { describeLevel } from '../../../properties/verify.ts'
-import { duration, size, whole } from '../../quantities.ts'
+import { parseDuration, parseBytes, integerAtLeast } from '../../quantities.ts'
 import type { Command } from '../command.ts'
 import { transactionModels, workloadNames } from './check-history.ts'
-import { defaultTime, failReading, graphFile, json, levelNamed, type VerifyFlags } from './options.ts'
+import { defaultTimeMs, parseFailReading, parseGraphPath, parseJsonValue, parseLevel, type VerifyFlags } from './options.ts'
 import { runVerify } from './run.ts'
 
 export const defineVerify: Command = (command, io, end) => {
   command
     .optionsGroup('What to check:')
     .option('--model <name>', 'specification name (see below) or file (default: detected from the history)')
-    .option('--level <name>', 'level (see below) or `all` (default: linearizable, for transactions serializable)', levelNamed)
-    .option('--k <n>', 'number of latest writes that a read may return (k-atomic, bounded-staleness)', whole(1))
-    .option('--delta <duration>', 'maximum staleness of a read, such as 20ms (bounded-staleness)', duration)
-    .option('--quiet <duration>', 'time after the last write from which reads must agree (eventual)', duration)
+    .option('--level <name>', 'level (see below) or `all` (default: linearizable, for transactions serializable)', parseLevel)
+    .option('--k <n>', 'number of latest writes that a read may return (k-atomic, bounded-staleness)', integerAtLeast(1))
+    .option('--delta <duration>', 'maximum staleness of a read, such as 20ms (bounded-staleness)', parseDuration)
+    .option('--quiet <duration>', 'time after the last write from which reads must agree (eventual)', parseDuration)
     .optionsGroup('How to interpret ambiguous histories (defaults depend on the format):')
     .addOption(new Option('--format <name>', 'history format (default: detected from the content)').choices(Object.keys(formats)))
-    .option('--initial <json>', 'initial state', json)
-    .option('--fail <meaning>', 'meaning of fail: did-not-happen or observed, or for one operation cas=observed (repeatable)', failReading)
+    .option('--initial <json>', 'initial state', parseJsonValue)
+    .option('--fail <meaning>', 'meaning of fail: did-not-happen or observed, or for one operation cas=observed (repeatable)', parseFailReading)
     .addOption(
       new Option('--nil <meaning>', 'a completed read of nil returned nil (value), or its result is unknown').choices(['value', 'unknown']),
     )
@@ -51,9 +51,9 @@ export const defineVerify: Command = (command, io, end) => {
     .option('--renumber', 'a process that goes on after an info is another one from there on')
     .optionsGroup('Limits (reaching one makes the verdict unknown):')
     .addOption(
-      new Option('--time <duration>', 'maximum time per file and level, such as 30s or 5m').argParser(duration).default(defaultTime, '1m'),
+      new Option('--time <duration>', 'maximum time per file and level, such as 30s or 5m').argParser(parseDuration).default(defaultTimeMs, '1m'),
     )
-    .option('--memory <size>', 'maximum memory for the configurations of a search, such as 500m or 4g', size)
+    .option('--memory <size>', 'maximum memory for the configurations of a search, such as 500m or 4g', parseBytes)
     .addOption(
       new Option('--algorithm <name>', 'general: search only, without the polynomial-time algorithms for some types')
         .choices(['auto', 'general'])
@@ -66,7 +66,7 @@ export const defineVerify: Command = (command, io, end) => {
     .option('--anomalies', 'transactions: list every anomaly, not only those that violate the level')
     .option('--json', 'print the result as a single JSON document')
     .option('--out <file>', 'save the evidence, as the JSON document that --json prints')
-    .option('--graph <file>', 'transactions: write the violating cycle as .dot (Graphviz) or .mmd (Mermaid)', graphFile)
+    .option('--graph <file>', 'transactions: write the violating cycle as .dot (Graphviz) or .mmd (Mermaid)', parseGraphPath)
     .option('--html <file>', 'write a self-contained HTML report of the history and the result')
     .addHelpText('after', details)
     .action(async (files: readonly string[], flags: VerifyFlags) => end(await runVerify(files, flags, io)))
@@ -103,5 +103,5 @@ function levelHelp(level: string, about: string): string {
 }
 
 function helpText(text: string, indent: number): string {
-  return printed(wrap([span(text)], { width: 80, indent }), false)
+  return renderLines(wrap([span(text)], { width: 80, indent }), false)
 }

@@ -7,7 +7,7 @@ import { tables } from './tables.ts'
 
 type Records = { readonly record: number; readonly epoch: number }[]
 /** Creates a broker state. `epoch` is its leader's epoch, or -1 after a crash. `committed` is its high watermark, a count of entries. */
-const follower = (epoch: number, log: Records, known: number) => ({ isUp: true, epoch, log, committed: Math.min(known, log.length) })
+const follower = (epoch: number, log: Records, highWatermark: number) => ({ isUp: true, epoch, log, committed: Math.min(highWatermark, log.length) })
 type Broker = ReturnType<typeof follower>
 
 const state = (c: { readonly brokers: number; readonly crashes: number }) => ({
@@ -23,7 +23,7 @@ const state = (c: { readonly brokers: number; readonly crashes: number }) => ({
   crashes: cell(c.crashes),
 })
 type Slots = ReturnType<typeof state>
-const isLed = ({ broker, leader, epoch }: StateView<Slots>): boolean => broker[leader].epoch === epoch
+const hasLeader = ({ broker, leader, epoch }: StateView<Slots>): boolean => broker[leader].epoch === epoch
 
 export const kafka: Model = defineModel({
   name: 'kafka',
@@ -49,7 +49,7 @@ export const kafka: Model = defineModel({
   actions: (on, c, bug) => ({
     produce: on.action({
       by: (s) => ['broker', s.leader],
-      when: (s) => s.written < c.records && isLed(s) && (c.acks === 'leader' || s.isr.length >= c.minIsr),
+      when: (s) => s.written < c.records && hasLeader(s) && (c.acks === 'leader' || s.isr.length >= c.minIsr),
       then: (s) => {
         s.written += 1
         s.fetched[s.leader] += 1
@@ -62,9 +62,9 @@ export const kafka: Model = defineModel({
     follow: on.action({
       each: ids(c.brokers),
       fair: 'weak',
-      when: (s, i) => isLed(s) && s.broker[i].isUp && s.broker[i].epoch < s.epoch,
+      when: (s, i) => hasLeader(s) && s.broker[i].isUp && s.broker[i].epoch < s.epoch,
       then: (s, i) => {
-        s.broker[i] = follower(s.epoch, kept(s.broker[i], s.broker[s.leader].log, bug), s.broker[i].committed)
+        s.broker[i] = follower(s.epoch, truncateLog(s.broker[i], s.broker[s.leader].log, bug), s.broker[i].committed)
       },
     }),
     /** The leader records the follower's position even if the response is lost. */
@@ -73,39 +73,39 @@ export const kafka: Model = defineModel({
       fair: 'weak',
       over: () => [true, false],
       when: (s, i) => {
-        const [own, leader] = [s.broker[i], s.broker[s.leader]]
-        if (!isLed(s) || own.epoch < s.epoch) return false
-        return s.fetched[i] < leader.log.length || own.committed < leader.committed || !s.isr.includes(i)
+        const [replica, leader] = [s.broker[i], s.broker[s.leader]]
+        if (!hasLeader(s) || replica.epoch < s.epoch) return false
+        return s.fetched[i] < leader.log.length || replica.committed < leader.committed || !s.isr.includes(i)
       },
       then: (s, i, arrives) => {
-        const [own, leader] = [s.broker[i], s.broker[s.leader]]
-        s.fetched[i] = own.log.length
+        const [replica, leader] = [s.broker[i], s.broker[s.leader]]
+        s.fetched[i] = replica.log.length
         const earlier = bug('joins-at-a-late-watermark') ? 0 : leader.log.filter(({ epoch }) => epoch < s.epoch).length
-        if (!s.isr.includes(i) && own.log.length >= Math.max(leader.committed, earlier)) s.isr = [...s.isr, i].sort()
+        if (!s.isr.includes(i) && replica.log.length >= Math.max(leader.committed, earlier)) s.isr = [...s.isr, i].sort()
         commit(s, c.minIsr)
-        if (arrives) s.broker[i] = follower(s.epoch, leader.log.slice(0, own.log.length + 1), leader.committed)
+        if (arrives) s.broker[i] = follower(s.epoch, leader.log.slice(0, replica.log.length + 1), leader.committed)
       },
     }),
     shrink: on.action({
       each: ids(c.brokers),
-      when: (s, i) => isLed(s) && s.isr.includes(i) && (!s.broker[i].isUp || s.fetched[i] < s.broker[s.leader].log.length),
+      when: (s, i) => hasLeader(s) && s.isr.includes(i) && (!s.broker[i].isUp || s.fetched[i] < s.broker[s.leader].log.length),
       then: (s, i) => {
         s.isr = s.isr.filter((j) => j !== i)
         commit(s, c.minIsr)
       },
     }),
     crash: on.action(
-      crash({ broker: c.brokers }, (own: Broker) => {
-        own.epoch = -1
-        if (bug('last-replica-loses-its-cache')) own.log.pop()
-        own.committed = Math.min(own.committed, own.log.length)
+      crash({ broker: c.brokers }, (replica: Broker) => {
+        replica.epoch = -1
+        if (bug('last-replica-loses-its-cache')) replica.log.pop()
+        replica.committed = Math.min(replica.committed, replica.log.length)
       }),
     ),
     restart: on.action(restart({ broker: c.brokers })),
     elect: on.action({
       each: ids(c.brokers),
       fair: 'weak',
-      when: (s, i) => !isLed(s) && s.broker[i].isUp && (s.isr.includes(i) || c.uncleanElection),
+      when: (s, i) => !hasLeader(s) && s.broker[i].isUp && (s.isr.includes(i) || c.uncleanElection),
       then: (s, i) => {
         s.leader = i
         s.epoch += 1
@@ -122,12 +122,12 @@ export const kafka: Model = defineModel({
     action === 'follow' || (action === 'fetch' && arrives === true) ? [{ from: ['broker', leader], to: ['broker', to as number] }] : [],
   properties: (on) => ({
     durable: on.always('the leader has every record that was acknowledged', (s) =>
-      durable(isLed(s) ? s.acknowledged : [], (id) => s.broker[s.leader].log.some(({ record }) => record === id)),
+      durable(hasLeader(s) ? s.acknowledged : [], (id) => s.broker[s.leader].log.some(({ record }) => record === id)),
     ),
     agreement: on.always('the log of a follower is a beginning of the log of its leader, or the other way round', (s) => {
       const leading = s.broker[s.leader].log
-      const isLike = (log: Records): boolean => log.every(({ record }, at) => at >= leading.length || leading[at]?.record === record)
-      return !isLed(s) || s.broker.every(({ log, epoch }) => epoch < s.epoch || isLike(log))
+      const matchesLeader = (log: Records): boolean => log.every(({ record }, at) => at >= leading.length || leading[at]?.record === record)
+      return !hasLeader(s) || s.broker.every(({ log, epoch }) => epoch < s.epoch || matchesLeader(log))
     }),
   }),
 })
@@ -142,11 +142,11 @@ function commit(s: StateDraft<Slots>, minIsr: number): void {
 }
 
 /** Returns a follower's log after a leader change: the entries that the leader also has. */
-function kept({ log, committed }: Broker, leading: Records, bug: (name: KafkaBug) => boolean): Records {
+function truncateLog({ log, committed }: Broker, leading: Records, bug: (name: KafkaBug) => boolean): Records {
   if (bug('truncates-to-high-watermark')) return log.slice(0, committed)
   const last = log.at(-1)?.epoch ?? -1
-  const isKnown = leading.some(({ epoch }) => epoch === last)
-  if (isKnown || !bug('unknown-epoch')) return log.filter(({ record }, at) => leading[at]?.record === record)
+  const leaderHasEpoch = leading.some(({ epoch }) => epoch === last)
+  if (leaderHasEpoch || !bug('unknown-epoch')) return log.filter(({ record }, at) => leading[at]?.record === record)
   const next = leading.findIndex(({ epoch }) => epoch > last)
   return log.slice(0, next > 0 ? next : committed)
 }

@@ -4,7 +4,7 @@
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import type { ModelClocks } from '../../parts/clocks.ts'
-import { beginRound, knowsCommitted } from './heartbeats.ts'
+import { beginRound, hasCommittedInTerm } from './heartbeats.ts'
 import { readLocally } from './local-reads.ts'
 import { readsNext } from './serving.ts'
 import type { ClientsAction, RaftDraft, RaftSetting, RaftState } from './state.ts'
@@ -39,7 +39,7 @@ export function leaseClocks(c: RaftSetting, driftEvery: number): ModelClocks<Raf
 export function readUnderLease(c: RaftSetting): ClientsAction<[Id, Id]> {
   return {
     ...readLocally(c),
-    when: (s, [i, client]) => readsNext(client, s.client[client], c) && knowsCommitted(s.server[i]) && s.leading[i].lease > 0,
+    when: (s, [i, client]) => readsNext(client, s.client[client], c) && hasCommittedInTerm(s.server[i]) && s.leading[i].lease > 0,
   }
 }
 

@@ -1,12 +1,12 @@
 /** Local reads: any server answers from its applied state, which may be stale. */
 import type { Id } from '../../../checker/index.ts'
-import { answerRead, invoke, meetings, readsNext } from './serving.ts'
+import { answerRead, invoke, serverClientPairs, readsNext } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
 /** Enabled iff the client's next operation is a read. It is answered at once. */
 export function readLocally(c: RaftSetting): ClientsAction<[Id, Id]> {
   return {
-    each: meetings(c),
+    each: serverClientPairs(c),
     when: (s, [, client]) => readsNext(client, s.client[client], c),
     then: (s, [i, client]) => {
       invoke(s, client, { f: 'read', value: null }, c)

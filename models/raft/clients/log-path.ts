@@ -5,10 +5,10 @@
 import { type Id, ids } from '../../../checker/index.ts'
 import { next, type RegisterOperation } from '../../parts/clients.ts'
 import type { RaftEntry, RegisterCommand } from '../log.ts'
-import { takeRequest } from '../replication.ts'
-import { correct } from '../rules.ts'
+import { appendAsLeader } from '../replication.ts'
+import { noRaftBugs } from '../rules.ts'
 import type { Server } from '../server.ts'
-import { answer, invoke, meetings, program } from './serving.ts'
+import { answer, invoke, serverClientPairs, program } from './serving.ts'
 import { registerAt } from './session.ts'
 import { notLeading, type RaftDraft, type RaftSetting, type RaftState } from './state.ts'
 
@@ -21,13 +21,13 @@ export function startsWithNoOp(reads: RaftSetting['reads']): boolean {
  * Applies `step` to server `i` and handles the consequences: a deposed leader drops its read state, a new leader appends a no-op if needed,
  * and a leader replies to newly applied commands.
  */
-export function act(s: RaftDraft, i: Id, c: RaftSetting, step: (server: Server) => void): void {
+export function stepServer(s: RaftDraft, i: Id, c: RaftSetting, step: (server: Server) => void): void {
   const server = s.server[i]
   const [wasLeader, term, applied] = [server.role.is === 'leader', server.currentTerm, server.lastApplied]
   step(server)
   const isLeader = server.role.is === 'leader'
   if (wasLeader && (!isLeader || server.currentTerm !== term)) s.leading[i] = notLeading
-  if (isLeader && !wasLeader && startsWithNoOp(c.reads)) takeRequest(server, i, c.cluster, correct)
+  if (isLeader && !wasLeader && startsWithNoOp(c.reads)) appendAsLeader(server, i, c.cluster, noRaftBugs)
   if (!isLeader) return
   for (let index = applied + 1; index <= server.lastApplied; index++) {
     const { leader, term: entryTerm, command } = server.log[index - 1] as RaftEntry
@@ -48,11 +48,11 @@ interface CommandAction<E, X> {
 /** Enabled iff the client's next operation goes through the log and the server is the leader. */
 export function ask(c: RaftSetting): CommandAction<[Id, Id], RegisterOperation> {
   return {
-    each: meetings(c),
+    each: serverClientPairs(c),
     over: (s, [i, client]) => (s.server[i].role.is === 'leader' ? next(s.client[client], program(client, c)).filter(isCommand(c)) : []),
     then: (s, [i, client], operation) => {
       invoke(s, client, operation, c)
-      take(s, i, c, { ...operation, client, serial: s.client[client].answers })
+      appendCommand(s, i, c, { ...operation, client, serial: s.client[client].answers })
     },
   }
 }
@@ -83,7 +83,7 @@ export function takeCopy(c: RaftSetting): CommandAction<Id, RegisterCommand> {
     over: (s, i) => (s.server[i].role.is === 'leader' ? s.copies : []),
     then: (s, i, command) => {
       s.copies.remove(command)
-      take(s, i, c, command)
+      appendCommand(s, i, c, command)
     },
   }
 }
@@ -92,6 +92,6 @@ function isCommand({ reads }: RaftSetting): (operation: RegisterOperation) => bo
   return ({ f }) => f === 'write' || reads === 'log'
 }
 
-function take(s: RaftDraft, i: Id, c: RaftSetting, command: RegisterCommand): void {
-  act(s, i, c, (server) => takeRequest(server, i, c.cluster, correct, { command }))
+function appendCommand(s: RaftDraft, i: Id, c: RaftSetting, command: RegisterCommand): void {
+  stepServer(s, i, c, (server) => appendAsLeader(server, i, c.cluster, noRaftBugs, { command }))
 }

@@ -15,18 +15,18 @@ import { crash, replicate } from '../actions.ts'
 import { startElection } from '../elections.ts'
 import type { RaftEntry, RegisterCommand } from '../log.ts'
 import { isSettled } from '../replication.ts'
-import { correct, react } from '../rules.ts'
+import { noRaftBugs, handleCoreMessage } from '../rules.ts'
 import { figure3 } from '../safety.ts'
-import { electedFirst, fixedCluster, messageNames, newServer, observeTerm, type Server, serverNames } from '../server.ts'
+import { afterFirstElection, fixedCluster, messageNames, newServer, observeTerm, type Server, serverNames } from '../server.ts'
 import { bugs } from './bugs.ts'
-import { takeHeartbeat, takeHeartbeatResult } from './heartbeats.ts'
+import { handleHeartbeat, handleHeartbeatResult } from './heartbeats.ts'
 import { instances } from './instances.ts'
 import { hearsLeader, heartbeat, leaseClocks, readUnderLease } from './leases.ts'
 import { readLocally } from './local-reads.ts'
-import { act, ask, askAgain, startsWithNoOp, takeCopy } from './log-path.ts'
+import { stepServer, ask, askAgain, startsWithNoOp, takeCopy } from './log-path.ts'
 import { readIndex } from './read-index.ts'
 import { program } from './serving.ts'
-import { type Leading, notLeading, type RaftClientMessage, type RaftSetting } from './state.ts'
+import { type LeaderReadState, notLeading, type RaftClientMessage, type RaftSetting } from './state.ts'
 import { tables } from './tables.ts'
 
 export const raftClients: Model = defineModel({
@@ -76,11 +76,11 @@ export const raftClients: Model = defineModel({
   instances,
   tables,
   state: (c) => ({
-    server: cells<Server>(c.servers, (i) => (c.isElected ? electedFirst(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer)),
+    server: cells<Server>(c.servers, (i) => (c.isElected ? afterFirstElection(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer)),
     net: network<RaftClientMessage>({ nodes: c.servers }),
     crashes: cell(c.crashes),
     /** Each leader's volatile state for serving reads. */
-    leading: cells<Leading>(c.servers, notLeading),
+    leading: cells<LeaderReadState>(c.servers, notLeading),
     client: cells<Client>(c.clients, idle),
     /** Resent commands in flight. */
     copies: bag<RegisterCommand>(),
@@ -122,18 +122,18 @@ export const raftClients: Model = defineModel({
       timeout: on.action({
         each: ids(c.servers),
         when: (s, i) => s.server[i].role.is !== 'leader' && s.server[i].currentTerm < c.maxTerm && !hearsLeader(s, i, setting),
-        then: (s, i) => act(s, i, setting, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request))),
+        then: (s, i) => stepServer(s, i, setting, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request))),
       }),
       replicate: on.action(replicate(c.servers)),
       /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
         then: (s, i, message, from) => {
           if (message.kind === 'requestVote' && hearsLeader(s, i, setting)) return
-          act(s, i, setting, (server) => {
+          stepServer(s, i, setting, (server) => {
             observeTerm(server, message.term)
-            if (message.kind === 'heartbeat') return takeHeartbeat(s, i, from, message, setting)
-            if (message.kind === 'heartbeatResult') return takeHeartbeatResult(s, i, from, message, setting)
-            const reply = react(server, i, message, from, cluster, correct)
+            if (message.kind === 'heartbeat') return handleHeartbeat(s, i, from, message, setting)
+            if (message.kind === 'heartbeatResult') return handleHeartbeatResult(s, i, from, message, setting)
+            const reply = handleCoreMessage(server, i, message, from, cluster, noRaftBugs)
             if (reply !== null) s.net.send(i, from, reply)
           })
         },

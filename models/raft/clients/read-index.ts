@@ -1,8 +1,8 @@
 /** ReadIndex (the dissertation, section 6.4): before answering a read, the leader confirms its leadership with a round of heartbeats. */
 import type { Id } from '../../../checker/index.ts'
 import type { ClientsBugs } from './bugs.ts'
-import { beginRound, knowsCommitted } from './heartbeats.ts'
-import { answerRead, invoke, meetings, program } from './serving.ts'
+import { beginRound, hasCommittedInTerm } from './heartbeats.ts'
+import { answerRead, invoke, serverClientPairs, program } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
 /**
@@ -11,11 +11,11 @@ import type { ClientsAction, RaftSetting } from './state.ts'
  */
 export function readIndex(c: RaftSetting, bug: ClientsBugs): ClientsAction<[Id, Id]> {
   return {
-    each: meetings(c),
+    each: serverClientPairs(c),
     when: (s, [i, client]) => {
       const { answers, isWaiting } = s.client[client]
       const isLeader = s.server[i].role.is === 'leader'
-      const isReady = knowsCommitted(s.server[i]) || bug('read-index-before-own-term')
+      const isReady = hasCommittedInTerm(s.server[i]) || bug('read-index-before-own-term')
       const isNext = program(client, c)[answers]?.f === 'read'
       return isLeader && isReady && isNext && s.leading[i].reader === null && (!isWaiting || s.retries > 0)
     },

@@ -14,7 +14,7 @@ export function program(
 }
 
 /** Returns every [server, client] pair. */
-export function meetings({ cluster, clients }: RaftSetting): readonly [Id, Id][] {
+export function serverClientPairs({ cluster, clients }: RaftSetting): readonly [Id, Id][] {
   return ids(cluster.servers).flatMap((i) => ids(clients).map((client): [Id, Id] => [i, client]))
 }
 

@@ -37,7 +37,7 @@ export interface HeartbeatResult {
 export type RaftClientMessage = CoreMessage | Heartbeat | HeartbeatResult
 
 /** A leader's volatile state for serving reads without appending to its log (the dissertation, section 6.4). */
-export interface Leading {
+export interface LeaderReadState {
   /** Number of heartbeat rounds started. The last one may be in progress. */
   round: number
   /** With leases: local ticks since the last round began, or null once its replies can no longer yield a lease. */
@@ -51,12 +51,12 @@ export interface Leading {
 }
 
 /** The read state of a server that is not the leader, or has only just been elected. */
-export const notLeading: Leading = { round: 0, age: null, answered: [], reader: null, lease: 0 }
+export const notLeading: LeaderReadState = { round: 0, age: null, answered: [], reader: null, lease: 0 }
 
 export interface RaftState {
   readonly server: FamilyView<Server>
   readonly client: FamilyView<Client>
-  readonly leading: FamilyView<Leading>
+  readonly leading: FamilyView<LeaderReadState>
   readonly heard: FamilyView<number>
   readonly steady: FamilyView<number>
   readonly copies: Iterable<RegisterCommand>
@@ -67,7 +67,7 @@ export interface RaftState {
 export interface RaftDraft {
   readonly server: FamilyDraft<Server>
   readonly client: FamilyDraft<Client>
-  readonly leading: FamilyDraft<Leading>
+  readonly leading: FamilyDraft<LeaderReadState>
   readonly heard: FamilyDraft<number>
   readonly steady: FamilyDraft<number>
   readonly copies: { add(command: RegisterCommand): void; remove(command: RegisterCommand): void }

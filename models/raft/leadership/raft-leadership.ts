@@ -17,10 +17,10 @@ import { links } from '../../parts/links.ts'
 import { crash, replicate } from '../actions.ts'
 import { requestVote, startElection } from '../elections.ts'
 import { isUpToDate } from '../log.ts'
-import { isSettled, takeRequest } from '../replication.ts'
-import { correct, react } from '../rules.ts'
+import { isSettled, appendAsLeader } from '../replication.ts'
+import { noRaftBugs, handleCoreMessage } from '../rules.ts'
 import { figure3 } from '../safety.ts'
-import { electedFirst, fixedCluster, newServer, observeTerm, type Server } from '../server.ts'
+import { afterFirstElection, fixedCluster, newServer, observeTerm, type Server } from '../server.ts'
 import { bugs } from './bugs.ts'
 import { instances } from './instances.ts'
 import type { LeadershipMessage } from './messages.ts'
@@ -63,7 +63,7 @@ export const raftLeadership: Model = defineModel({
   instances,
   tables,
   state: (c) => ({
-    server: cells<Server>(c.servers, (i) => (c.isElected ? electedFirst(i, c.servers) : newServer)),
+    server: cells<Server>(c.servers, (i) => (c.isElected ? afterFirstElection(i, c.servers) : newServer)),
     net: network<LeadershipMessage>({ nodes: c.servers }),
     /** The sorted pre-votes that each server has collected, or null if it is not in a pre-vote phase. */
     preVotes: cells<readonly Id[] | null>(c.servers, null),
@@ -91,7 +91,7 @@ export const raftLeadership: Model = defineModel({
     const isQuiet = (s: View): boolean => ids(c.servers).every((to) => s.net.pending(to).every(({ from }) => !reaches(s, from, to)))
 
     /** Applies `step` to server `i`, and clears pre-votes and transfers that a change of term or role invalidates. */
-    const act = (s: Draft, i: Id, step: (server: Server) => void): void => {
+    const stepServer = (s: Draft, i: Id, step: (server: Server) => void): void => {
       const server = s.server[i]
       const term = server.currentTerm
       step(server)
@@ -100,7 +100,7 @@ export const raftLeadership: Model = defineModel({
     }
 
     const campaign = (s: Draft, i: Id): void =>
-      act(s, i, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request)))
+      stepServer(s, i, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request)))
 
     /** Section 9.6: requests pre-votes without incrementing the term. */
     const startPreVote = (s: Draft, i: Id): void => {
@@ -128,7 +128,7 @@ export const raftLeadership: Model = defineModel({
       clientRequest: on.action({
         each: ids(c.servers),
         when: (s, i) => s.server[i].role.is === 'leader' && s.handover[i] === null && s.server[i].log.length < c.maxLog,
-        then: (s, i) => act(s, i, (server) => takeRequest(server, i, cluster, correct)),
+        then: (s, i) => stepServer(s, i, (server) => appendAsLeader(server, i, cluster, noRaftBugs)),
       }),
       replicate: on.action({ ...replicate(c.servers), fair: 'weak' }),
       /** Enabled iff a message is in flight to the server and its link is not cut. */
@@ -138,7 +138,7 @@ export const raftLeadership: Model = defineModel({
         then: (s, i, message, from) => {
           match(message)
             .with({ kind: 'preVote' }, ({ term, lastLogIndex, lastLogTerm }) => {
-              if (bug('pre-vote-adopts-term')) act(s, i, (server) => observeTerm(server, term))
+              if (bug('pre-vote-adopts-term')) stepServer(s, i, (server) => observeTerm(server, term))
               const { currentTerm, log } = s.server[i]
               if (term < currentTerm) s.net.send(i, from, { kind: 'preVoteResult', term: currentTerm, voteGranted: false })
               else if (!hearsLeader(s, i) && isUpToDate(lastLogIndex, lastLogTerm, log)) {
@@ -146,7 +146,7 @@ export const raftLeadership: Model = defineModel({
               }
             })
             .with({ kind: 'preVoteResult' }, ({ term, voteGranted }) => {
-              if (!voteGranted) act(s, i, (server) => observeTerm(server, term))
+              if (!voteGranted) stepServer(s, i, (server) => observeTerm(server, term))
               const votes = s.preVotes[i]
               if (!voteGranted || votes === null || term !== s.server[i].currentTerm + 1 || votes.includes(from)) return
               s.preVotes[i] = [...votes, from].sort()
@@ -158,11 +158,11 @@ export const raftLeadership: Model = defineModel({
               else campaign(s, i)
             })
             .with({ kind: P.union('requestVote', 'requestVoteResult', 'appendEntries', 'appendEntriesResult') }, (core) =>
-              act(s, i, (server) => {
+              stepServer(s, i, (server) => {
                 observeTerm(server, core.term)
                 // Hearing from the current leader ends the pre-vote phase.
                 if (core.kind === 'appendEntries' && core.term === server.currentTerm) s.preVotes[i] = null
-                const reply = react(server, i, core, from, cluster, correct)
+                const reply = handleCoreMessage(server, i, core, from, cluster, noRaftBugs)
                 if (reply !== null) s.net.send(i, from, reply)
               }),
             )
@@ -234,7 +234,7 @@ export const raftLeadership: Model = defineModel({
     }
   },
   properties: (on, c) => {
-    const isCalm = c.isTimely && c.crashes === 0 && c.cuts === 0
+    const isFaultFree = c.isTimely && c.crashes === 0 && c.cuts === 0
     return {
       ...figure3(on, c.servers),
       ...(c.isElected &&
@@ -248,12 +248,12 @@ export const raftLeadership: Model = defineModel({
           s.server.some(({ role, currentTerm }) => role.is === 'leader' || currentTerm === c.maxTerm),
         ),
       }),
-      ...(isCalm && {
+      ...(isFaultFree && {
         elected: on.eventually('a server is eventually elected, if none crashes or is isolated', (s) =>
           s.server.some(({ role }) => role.is === 'leader'),
         ),
       }),
-      ...(isCalm &&
+      ...(isFaultFree &&
         c.transfers === 0 &&
         c.maxLog > 0 && {
           committed: on.leadsTo(
@@ -262,7 +262,7 @@ export const raftLeadership: Model = defineModel({
             (s) => s.server.every(({ lastApplied }) => lastApplied > 0),
           ),
         }),
-      ...(isCalm &&
+      ...(isFaultFree &&
         c.isElected &&
         c.transfers > 0 &&
         c.servers > 1 && {

@@ -17,7 +17,7 @@ export function configurationIndex(log: RaftLog): number {
 }
 
 /** Returns all servers of a configuration, including the old ones during joint consensus. */
-export function everybody({ members, old }: Configuration): readonly Id[] {
+export function allMembers({ members, old }: Configuration): readonly Id[] {
   return old === null ? members : [...new Set([...members, ...old])].sort()
 }
 
@@ -25,11 +25,11 @@ export function everybody({ members, old }: Configuration): readonly Id[] {
  * Section 4.3: returns whether `voterIds` form a quorum. Joint consensus needs separate majorities of the old and new configurations.
  * `isUnion` is the bug that takes one majority of their union.
  */
-export function decides(who: Iterable<Id>, { members, old }: Configuration, isUnion: boolean): boolean {
-  const voters = old === null ? [members] : isUnion ? [everybody({ members, old })] : [members, old]
+export function isConfigurationQuorum(voterIds: Iterable<Id>, { members, old }: Configuration, isUnion: boolean): boolean {
+  const voters = old === null ? [members] : isUnion ? [allMembers({ members, old })] : [members, old]
   const missing = voters.map(({ length }) => Math.floor(length / 2) + 1)
-  for (const id of who) {
-    for (const [i, of] of voters.entries()) if (of.includes(id)) missing[i] = (missing[i] as number) - 1
+  for (const id of voterIds) {
+    for (const [i, group] of voters.entries()) if (group.includes(id)) missing[i] = (missing[i] as number) - 1
     if (missing.every((count) => count <= 0)) return true
   }
   return false
@@ -37,11 +37,11 @@ export function decides(who: Iterable<Id>, { members, old }: Configuration, isUn
 
 /** Returns a cluster whose quorums follow the configuration in a server's log. A server counts itself only if it is a member. */
 export function changingCluster(servers: number, initial: Configuration, isUnion: boolean): Cluster {
-  return { servers, isQuorum: (who, log) => decides(who, configurationOf(log, initial), isUnion) }
+  return { servers, isQuorum: (who, log) => isConfigurationQuorum(who, configurationOf(log, initial), isUnion) }
 }
 
 /** Returns the non-empty member sets reachable in one change: those that differ by one server if `isSingle`, otherwise all others. */
-export function targets(servers: number, from: readonly Id[], isSingle: boolean): Id[][] {
+export function nextMemberSets(servers: number, from: readonly Id[], isSingle: boolean): Id[][] {
   const all = Array.from({ length: 2 ** servers - 1 }, (_, mask) => ids(servers).filter((i) => ((mask + 1) >> i) & 1))
   return all.filter((to) => {
     const changed = ids(servers).filter((i) => to.includes(i) !== from.includes(i)).length

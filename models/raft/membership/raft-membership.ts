@@ -15,12 +15,12 @@ import { crash } from '../actions.ts'
 import { requestVote, startElection } from '../elections.ts'
 import { type Configuration, termAt } from '../log.ts'
 import type { CoreMessage } from '../messages.ts'
-import { appendEntries, isAwaiting, isSettled, lacksEntries, takeRequest } from '../replication.ts'
-import { correct, react } from '../rules.ts'
+import { appendEntries, isAwaiting, isSettled, lacksEntries, appendAsLeader } from '../replication.ts'
+import { noRaftBugs, handleCoreMessage } from '../rules.ts'
 import { figure3 } from '../safety.ts'
-import { electedFirst, messageNames, newServer, observeTerm, type Server, serverNames } from '../server.ts'
+import { afterFirstElection, messageNames, newServer, observeTerm, type Server, serverNames } from '../server.ts'
 import { bugs } from './bugs.ts'
-import { changingCluster, configurationIndex, configurationOf, everybody, targets } from './configurations.ts'
+import { changingCluster, configurationIndex, configurationOf, allMembers, nextMemberSets } from './configurations.ts'
 import { instances } from './instances.ts'
 
 export const raftMembership: Model = defineModel({
@@ -64,7 +64,7 @@ export const raftMembership: Model = defineModel({
     if (c.members > c.servers)
       throw new UserError('bad-constant', `raft-membership has members=${c.members} and servers=${c.servers}; members are servers`)
     return {
-      server: cells<Server>(c.servers, (i) => (i < c.members ? electedFirst(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer)),
+      server: cells<Server>(c.servers, (i) => (i < c.members ? afterFirstElection(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer)),
       net: network<CoreMessage>({ nodes: c.servers }),
       /** Number of membership changes remaining. */
       changes: cell(c.changes),
@@ -86,54 +86,54 @@ export const raftMembership: Model = defineModel({
     const current = ({ log }: Server): Configuration => configurationOf(log, initial)
 
     /** Applies `step` to a server. A new leader then appends a no-op, and a leader advances any committed configuration change. */
-    const act = (server: Server, i: Id, step: (server: Server) => void): void => {
+    const stepServer = (server: Server, i: Id, step: (server: Server) => void): void => {
       const wasLeader = server.role.is === 'leader'
       step(server)
       if (server.role.is !== 'leader') return
-      if (!wasLeader) takeRequest(server, i, cluster, correct)
+      if (!wasLeader) appendAsLeader(server, i, cluster, noRaftBugs)
       const configuration = current(server)
       if (configurationIndex(server.log) > server.commitIndex) return
       // Section 4.3: once the joint configuration is committed, the leader appends the new one.
       if (configuration.old !== null) {
-        takeRequest(server, i, cluster, correct, { configuration: { members: configuration.members, old: null } })
+        appendAsLeader(server, i, cluster, noRaftBugs, { configuration: { members: configuration.members, old: null } })
       }
       // Section 4.2.2: once a configuration without it is committed, the leader steps down.
-      if (!everybody(current(server)).includes(i) && configurationIndex(server.log) <= server.commitIndex) server.role = { is: 'follower' }
+      if (!allMembers(current(server)).includes(i) && configurationIndex(server.log) <= server.commitIndex) server.role = { is: 'follower' }
     }
 
     /** Handles a message, whether or not its sender is a member, and returns the reply. */
-    const handled = (server: Server, i: Id, message: CoreMessage, from: Id): CoreMessage | null => {
+    const deliver = (server: Server, i: Id, message: CoreMessage, from: Id): CoreMessage | null => {
       let reply: CoreMessage | null = null
-      act(server, i, () => {
+      stepServer(server, i, () => {
         observeTerm(server, message.term)
-        reply = react(server, i, message, from, cluster, correct)
+        reply = handleCoreMessage(server, i, message, from, cluster, noRaftBugs)
       })
       return reply
     }
 
     /** Performs an RPC atomically: request and reply in one step. A lost RPC is equivalent to one that is never made. */
-    const call = (servers: Record<number, Server>, i: Id, j: Id, request: CoreMessage): void => {
-      const result = handled(servers[j] as Server, j, request, i)
-      if (result !== null) handled(servers[i] as Server, i, result, j)
+    const callAtomically = (servers: Record<number, Server>, i: Id, j: Id, request: CoreMessage): void => {
+      const result = deliver(servers[j] as Server, j, request, i)
+      if (result !== null) deliver(servers[i] as Server, i, result, j)
     }
 
     /** Section 4.1: returns whether the server is a leader that may begin a change. */
     const mayChange = (server: Server): boolean => {
       const isLatestCommitted = configurationIndex(server.log) <= server.commitIndex || bug('second-change-before-first')
-      const ownsCommitIndex = termAt(server.log, server.commitIndex) === server.currentTerm || bug('single-server-change-before-own-term')
-      return server.role.is === 'leader' && isLatestCommitted && ownsCommitIndex
+      const hasCommittedInTerm = termAt(server.log, server.commitIndex) === server.currentTerm || bug('single-server-change-before-own-term')
+      return server.role.is === 'leader' && isLatestCommitted && hasCommittedInTerm
     }
 
     return {
       /** Followers 2, Candidates 4: enabled iff elections remain and the server is a member but not the leader. It starts an election. */
       timeout: on.action({
         each: ids(c.servers),
-        when: (s, i) => s.elections > 0 && s.server[i].role.is !== 'leader' && everybody(current(s.server[i])).includes(i),
+        when: (s, i) => s.elections > 0 && s.server[i].role.is !== 'leader' && allMembers(current(s.server[i])).includes(i),
         then: (s, i) => {
           s.elections -= 1
-          act(s.server[i], i, (server) => {
+          stepServer(s.server[i], i, (server) => {
             startElection(server, i, cluster, (request) => {
-              if (!isAtomic) for (const other of everybody(current(server))) if (other !== i) s.net.send(i, other, request)
+              if (!isAtomic) for (const other of allMembers(current(server))) if (other !== i) s.net.send(i, other, request)
             })
           })
         },
@@ -143,10 +143,10 @@ export const raftMembership: Model = defineModel({
        */
       replicate: on.action({
         each: links(c.servers),
-        when: (s, [i, j]) => lacksEntries(s.server[i], j) && !isAwaiting(s.server[i], j) && everybody(current(s.server[i])).includes(j),
+        when: (s, [i, j]) => lacksEntries(s.server[i], j) && !isAwaiting(s.server[i], j) && allMembers(current(s.server[i])).includes(j),
         then: (s, [i, j]) => {
           const request = appendEntries(s.server[i], j)
-          if (isAtomic) call(s.server, i, j, request)
+          if (isAtomic) callAtomically(s.server, i, j, request)
           else s.net.send(i, j, request)
         },
       }),
@@ -156,15 +156,15 @@ export const raftMembership: Model = defineModel({
           each: links(c.servers),
           when: (s, [i, j]) => {
             const { role } = s.server[i]
-            return role.is === 'candidate' && !role.votes.includes(j) && everybody(current(s.server[i])).includes(j)
+            return role.is === 'candidate' && !role.votes.includes(j) && allMembers(current(s.server[i])).includes(j)
           },
-          then: (s, [i, j]) => call(s.server, i, j, requestVote(s.server[i])),
+          then: (s, [i, j]) => callAtomically(s.server, i, j, requestVote(s.server[i])),
         }),
       }),
       /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
         then: (s, i, message, from) => {
-          const reply = handled(s.server[i], i, message, from)
+          const reply = deliver(s.server[i], i, message, from)
           if (reply !== null) s.net.send(i, from, reply)
         },
       }),
@@ -174,13 +174,13 @@ export const raftMembership: Model = defineModel({
         each: ids(c.servers),
         over: (s, i) => {
           const isSingle = c.method === 'single' && !bug('several-servers-at-once')
-          return s.changes > 0 && mayChange(s.server[i]) ? targets(c.servers, current(s.server[i]).members, isSingle) : []
+          return s.changes > 0 && mayChange(s.server[i]) ? nextMemberSets(c.servers, current(s.server[i]).members, isSingle) : []
         },
         then: (s, i, members) => {
           s.changes -= 1
           const { members: old } = current(s.server[i])
           const configuration = { members, old: c.method === 'joint' ? old : null }
-          act(s.server[i], i, (server) => takeRequest(server, i, cluster, correct, { configuration }))
+          stepServer(s.server[i], i, (server) => appendAsLeader(server, i, cluster, noRaftBugs, { configuration }))
         },
       }),
     }
@@ -197,7 +197,7 @@ export const raftMembership: Model = defineModel({
         steppedDown: on.sometimes('a server has committed its own removal from the cluster', (s) =>
           s.server.some(({ log, commitIndex }, i) => {
             const index = configurationIndex(log)
-            return index > 0 && index <= commitIndex && !everybody(configurationOf(log, { members: [], old: null })).includes(i as Id)
+            return index > 0 && index <= commitIndex && !allMembers(configurationOf(log, { members: [], old: null })).includes(i as Id)
           }),
         ),
       }),

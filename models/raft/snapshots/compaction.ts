@@ -32,7 +32,7 @@ export interface InstallSnapshot {
 export const noSnapshot: Snapshot = { lastIndex: 0, lastTerm: 0, state: [] }
 
 /** Returns the server with its discarded entries restored, for checking properties. */
-export function whole(server: CompactedServer): Server {
+export function uncompacted(server: CompactedServer): Server {
   return { ...server, log: wholeLog(server) }
 }
 
@@ -41,7 +41,7 @@ export function compact(server: CompactedServer, forgetsTerm: boolean): void {
   const { log, lastApplied: lastIndex } = server
   const lastTerm = forgetsTerm ? 0 : termAt(log, lastIndex)
   server.snapshot = { lastIndex, lastTerm, state: wholeLog(server).slice(0, lastIndex) }
-  server.log = discarded(server.snapshot, log)
+  server.log = discardPrefix(server.snapshot, log)
 }
 
 /** Whether the leader has discarded the entry that it would send next. */
@@ -57,7 +57,7 @@ export function installSnapshot(server: CompactedServer, follower: number): Inst
 }
 
 /** InstallSnapshot RPC, receiver. */
-export function answerInstallSnapshot(server: CompactedServer, request: InstallSnapshot, discardsAll: boolean): AppendEntriesResult {
+export function handleInstallSnapshot(server: CompactedServer, request: InstallSnapshot, discardsAll: boolean): AppendEntriesResult {
   const { currentTerm: term, log, lastApplied } = server
   const { snapshot } = request
   const { lastIndex, lastTerm } = snapshot
@@ -69,7 +69,7 @@ export function answerInstallSnapshot(server: CompactedServer, request: InstallS
     // 6. If an existing log entry has same index and term as the snapshot's last included entry, retain log entries following it and reply.
     const isPrefix = termAt(log, lastIndex) === lastTerm && !discardsAll
     // 7. Discard the entire log. 8. Reset the state machine using the contents of the snapshot.
-    server.log = discarded(snapshot, isPrefix ? log : [])
+    server.log = discardPrefix(snapshot, isPrefix ? log : [])
     server.snapshot = snapshot
   }
   commit(server, lastIndex)
@@ -88,7 +88,7 @@ function wholeLog({ log, snapshot }: CompactedServer): RaftEntry[] {
 }
 
 /** Returns the log with the entries that the snapshot covers blanked. */
-function discarded({ lastIndex, lastTerm }: Snapshot, log: RaftLog): RaftEntry[] {
+function discardPrefix({ lastIndex, lastTerm }: Snapshot, log: RaftLog): RaftEntry[] {
   const blanks = Array.from({ length: lastIndex - 1 }, (): RaftEntry => ({ term: 0, leader: -1, index: 0 }))
   return [...blanks, { term: lastTerm, leader: -1, index: lastIndex }, ...log.slice(lastIndex)]
 }

@@ -8,20 +8,20 @@ import { match, P } from 'ts-pattern'
 import { cell, cells, defineModel, ids, type Model, network } from '../../../checker/index.ts'
 import { clientRequest, crash, replicate, timeout } from '../actions.ts'
 import type { CoreMessage } from '../messages.ts'
-import { answerAppendEntries, appendEntries, isSettled } from '../replication.ts'
-import { correct, react } from '../rules.ts'
+import { handleAppendEntries, appendEntries, isSettled } from '../replication.ts'
+import { noRaftBugs, handleCoreMessage } from '../rules.ts'
 import { figure3 } from '../safety.ts'
-import { electedFirst, fixedCluster, messageNames, newServer, observeTerm, serverNames } from '../server.ts'
+import { afterFirstElection, fixedCluster, messageNames, newServer, observeTerm, serverNames } from '../server.ts'
 import { bugs } from './bugs.ts'
 import {
-  answerInstallSnapshot,
+  handleInstallSnapshot,
   type CompactedServer,
   compact,
   type InstallSnapshot,
   installSnapshot,
   needsSnapshot,
   noSnapshot,
-  whole,
+  uncompacted,
   withoutCovered,
 } from './compaction.ts'
 import { instances } from './instances.ts'
@@ -57,7 +57,7 @@ export const raftSnapshots: Model = defineModel({
   bugs,
   instances,
   state: (c) => ({
-    server: cells<CompactedServer>(c.servers, (i) => ({ ...(c.isElected ? electedFirst(i, c.servers) : newServer), snapshot: noSnapshot })),
+    server: cells<CompactedServer>(c.servers, (i) => ({ ...(c.isElected ? afterFirstElection(i, c.servers) : newServer), snapshot: noSnapshot })),
     net: network<Message>({ nodes: c.servers, duplicates: c.duplicates }),
     crashes: cell(c.crashes),
   }),
@@ -68,7 +68,7 @@ export const raftSnapshots: Model = defineModel({
     const cluster = fixedCluster(c.servers)
     return {
       timeout: on.action(timeout(c.maxTerm, cluster)),
-      clientRequest: on.action(clientRequest(c.maxLog, cluster, correct)),
+      clientRequest: on.action(clientRequest(c.maxLog, cluster, noRaftBugs)),
       /** Section 7: enabled iff the server has applied more than its snapshot covers. It takes a new one. */
       compact: on.action({
         each: ids(c.servers),
@@ -90,10 +90,10 @@ export const raftSnapshots: Model = defineModel({
           observeTerm(server, message.term)
           const reply = match(message)
             .returnType<Message | null>()
-            .with({ kind: 'installSnapshot' }, (request) => answerInstallSnapshot(server, request, bug('snapshot-discards-what-follows')))
-            .with({ kind: 'appendEntries' }, (request) => answerAppendEntries(server, withoutCovered(request, server.snapshot), correct))
+            .with({ kind: 'installSnapshot' }, (request) => handleInstallSnapshot(server, request, bug('snapshot-discards-what-follows')))
+            .with({ kind: 'appendEntries' }, (request) => handleAppendEntries(server, withoutCovered(request, server.snapshot), noRaftBugs))
             .with({ kind: P.union('requestVote', 'requestVoteResult', 'appendEntriesResult') }, (core) =>
-              react(server, i, core, from, cluster, correct),
+              handleCoreMessage(server, i, core, from, cluster, noRaftBugs),
             )
             .exhaustive()
           if (reply !== null) s.net.send(i, from, reply)
@@ -108,7 +108,7 @@ export const raftSnapshots: Model = defineModel({
     }
   },
   properties: (on, c) => ({
-    ...figure3(on, c.servers, whole),
+    ...figure3(on, c.servers, uncompacted),
     ...(c.maxLog > 0 && {
       compacted: on.sometimes('a server has discarded an entry', (s) => s.server.some(({ snapshot }) => snapshot.lastIndex > 0)),
     }),

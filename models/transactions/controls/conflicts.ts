@@ -12,19 +12,19 @@
  * wound-wait); Bernstein, Hadzilacos & Goodman, Concurrency Control and Recovery in Database Systems, 1987, sections 3.4 and 3.11.
  */
 import type { Id } from '../../../checker/index.ts'
-import { aborted, aged, type Database, isOlder, transaction } from '../database.ts'
+import { abortTransaction, assignAge, type Database, isOlder, transaction } from '../database.ts'
 import { aborts, type ControlAnswer, type Refusal } from './control.ts'
 
 export const deadlockPolicies = ['detection', 'wait-die', 'wound-wait', 'no-wait', 'timeout', 'undetected'] as const
 export type DeadlockPolicy = (typeof deadlockPolicies)[number]
 
 /** Assigns an age if the policy compares ages. A restarted transaction retains its age, so it eventually becomes the oldest. */
-export function begun(policy: DeadlockPolicy, db: Database, t: Id): Database {
-  return (policy === 'wait-die' || policy === 'wound-wait') && transaction(db, t).age === 0 ? aged(db, t) : db
+export function assignAgeIfNeeded(policy: DeadlockPolicy, db: Database, t: Id): Database {
+  return (policy === 'wait-die' || policy === 'wound-wait') && transaction(db, t).age === 0 ? assignAge(db, t) : db
 }
 
 /** Runs `request` if there are no conflicting `holders`, and otherwise applies the policy. */
-export function unlessHeld<A extends ControlAnswer>(
+export function resolveConflict<A extends ControlAnswer>(
   policy: DeadlockPolicy,
   db: Database,
   t: Id,
@@ -41,7 +41,7 @@ export function unlessHeld<A extends ControlAnswer>(
     case 'wait-die':
       return older.length === 0 ? { is: 'waits', for: holders } : aborts
     case 'wound-wait':
-      return older.length === 0 ? request(holders.reduce(aborted, db)) : { is: 'waits', for: older }
+      return older.length === 0 ? request(holders.reduce(abortTransaction, db)) : { is: 'waits', for: older }
     case 'no-wait':
       return aborts
   }

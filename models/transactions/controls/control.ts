@@ -30,7 +30,7 @@ export interface ConcurrencyControl {
 
 export const aborts: Refusal = { is: 'aborts' }
 
-export function granted(db: Database): ControlAnswer {
+export function grant(db: Database): ControlAnswer {
   return { is: 'granted', db }
 }
 

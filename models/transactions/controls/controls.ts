@@ -24,7 +24,7 @@ export type ControlName =
   | LockingLevel
 
 /** The isolation level that each control guarantees, or null for none. */
-export const promises: Readonly<Record<ControlName, IsolationLevel | null>> = {
+export const guaranteedLevels: Readonly<Record<ControlName, IsolationLevel | null>> = {
   none: null,
   'write-locks-short': null,
   'read-uncommitted': 'read-uncommitted',
@@ -40,7 +40,7 @@ export const promises: Readonly<Record<ControlName, IsolationLevel | null>> = {
   'optimistic-validation': 'strict-serializable',
 }
 
-export const controlNames: readonly ControlName[] = Object.keys(promises) as ControlName[]
+export const controlNames: readonly ControlName[] = Object.keys(guaranteedLevels) as ControlName[]
 
 interface Choice {
   readonly control: ControlName

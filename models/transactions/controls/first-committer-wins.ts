@@ -5,30 +5,30 @@
  * Source: Berenson et al. 1995, section 4.2.
  */
 import type { TransactionBugs } from '../bugs.ts'
-import { installed, rows, transaction } from '../database.ts'
-import { aborts, type ConcurrencyControl, granted, sees } from './control.ts'
-import { committedNext, committedSince, type SnapshotTime, seen, withSnapshot } from './snapshots.ts'
+import { installVersion, rows, transaction } from '../database.ts'
+import { aborts, type ConcurrencyControl, grant, sees } from './control.ts'
+import { commitInOrder, committedSince, type SnapshotTime, visibleVersion, withSnapshot } from './snapshots.ts'
 
 export function firstCommitterWins(time: SnapshotTime, bug: TransactionBugs): ConcurrencyControl {
   const read = (db: Parameters<ConcurrencyControl['read']>[0], t: Parameters<ConcurrencyControl['read']>[1], keys: typeof rows) => {
     const now = withSnapshot(db, t)
-    return sees(now, keys, (key) => seen(now, t, key, bug))
+    return sees(now, keys, (key) => visibleVersion(now, t, key, bug))
   }
   return {
     begin: (db, t) => (time === 'at-begin' ? withSnapshot(db, t) : db),
     read: (db, t, key) => read(db, t, [key]),
     readRows: (db, t) => read(db, t, rows),
-    write: (db, t) => granted(withSnapshot(db, t)),
+    write: (db, t) => grant(withSnapshot(db, t)),
     commit: (db, t) => {
       const { writes, reads } = transaction(db, t)
       const found = reads.filter(({ way, version }) => way !== 'predicate' || version !== null).map(({ key }) => key)
-      const checked = bug('first-committer-checks-reads') ? found : writes
-      const isTooLate = committedSince(db, t).some((other) => transaction(db, other).writes.some((key) => checked.includes(key)))
-      return isTooLate
+      const keysToValidate = bug('first-committer-checks-reads') ? found : writes
+      const hasConflict = committedSince(db, t).some((other) => transaction(db, other).writes.some((key) => keysToValidate.includes(key)))
+      return hasConflict
         ? aborts
-        : granted(
-            committedNext(
-              writes.reduce((now, key) => installed(now, t, key), db),
+        : grant(
+            commitInOrder(
+              writes.reduce((now, key) => installVersion(now, t, key), db),
               t,
             ),
           )

@@ -6,27 +6,27 @@
  * documentation, section 13.2.2.
  */
 import type { TransactionBugs } from '../bugs.ts'
-import { installed, rows, uncommittedWriters } from '../database.ts'
-import { begun, type DeadlockPolicy, unlessHeld } from './conflicts.ts'
-import { aborts, type ConcurrencyControl, granted, sees } from './control.ts'
-import { committedNext, committedSince, type SnapshotTime, seen, withSnapshot } from './snapshots.ts'
+import { installVersion, rows, uncommittedWriters } from '../database.ts'
+import { assignAgeIfNeeded, type DeadlockPolicy, resolveConflict } from './conflicts.ts'
+import { aborts, type ConcurrencyControl, grant, sees } from './control.ts'
+import { commitInOrder, committedSince, type SnapshotTime, visibleVersion, withSnapshot } from './snapshots.ts'
 
 export function firstUpdaterWins(policy: DeadlockPolicy, time: SnapshotTime, bug: TransactionBugs): ConcurrencyControl {
   const read = (db: Parameters<ConcurrencyControl['read']>[0], t: Parameters<ConcurrencyControl['read']>[1], keys: typeof rows) => {
     const now = withSnapshot(db, t)
-    return sees(now, keys, (key) => seen(now, t, key, bug))
+    return sees(now, keys, (key) => visibleVersion(now, t, key, bug))
   }
   return {
-    begin: (db, t) => begun(policy, time === 'at-begin' ? withSnapshot(db, t) : db, t),
+    begin: (db, t) => assignAgeIfNeeded(policy, time === 'at-begin' ? withSnapshot(db, t) : db, t),
     read: (db, t, key) => read(db, t, [key]),
     readRows: (db, t) => read(db, t, rows),
     write: (db, t, key) => {
       const now = withSnapshot(db, t)
-      const isTooLate = now.versions[key].some((writer) => committedSince(now, t).includes(writer))
-      if (isTooLate && !bug('waiter-overwrites')) return aborts
+      const hasConflict = now.versions[key].some((writer) => committedSince(now, t).includes(writer))
+      if (hasConflict && !bug('waiter-overwrites')) return aborts
       const holders = bug('writers-do-not-wait') ? [] : uncommittedWriters(now, t, key)
-      return unlessHeld(policy, now, t, holders, (free) => granted(installed(free, t, key)))
+      return resolveConflict(policy, now, t, holders, (free) => grant(installVersion(free, t, key)))
     },
-    commit: (db, t) => granted(committedNext(db, t)),
+    commit: (db, t) => grant(commitInOrder(db, t)),
   }
 }

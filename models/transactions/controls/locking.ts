@@ -1,8 +1,8 @@
 /** Lock-based concurrency control. An isolation level is defined by how long each kind of lock is held (Berenson et al. 1995). */
 import type { TransactionBugs } from '../bugs.ts'
-import { committed, type Database, holders, installed, type Lock, locked, newest, rows, unlocked } from '../database.ts'
-import { begun, type DeadlockPolicy, unlessHeld } from './conflicts.ts'
-import { type ConcurrencyControl, granted, type ReadAnswer, sees } from './control.ts'
+import { commitTransaction, type Database, conflictingHolders, installVersion, type Lock, acquireLock, newest, rows, releaseLocks } from '../database.ts'
+import { assignAgeIfNeeded, type DeadlockPolicy, resolveConflict } from './conflicts.ts'
+import { type ConcurrencyControl, grant, type ReadAnswer, sees } from './control.ts'
 
 type Duration = 'none' | 'short' | 'long'
 
@@ -40,30 +40,30 @@ export const disciplines: Readonly<Record<LockingLevel, Discipline>> = {
 
 export function locking(discipline: Discipline, policy: DeadlockPolicy, bug: TransactionBugs): ConcurrencyControl {
   /** Acquires a lock for `duration` and runs `then` under it. */
-  const under = (db: Database, lock: Lock, duration: Duration | 'held', then: (db: Database) => ReadAnswer): ReadAnswer => {
+  const withLock = (db: Database, lock: Lock, duration: Duration | 'held', then: (db: Database) => ReadAnswer): ReadAnswer => {
     if (duration === 'none') return then(db)
-    const others = isUnchecked(db, lock, bug) ? [] : holders(db, lock)
-    return unlessHeld(policy, db, lock.by, others, (now) => then(duration === 'short' ? now : locked(now, lock)))
+    const others = isUnchecked(db, lock, bug) ? [] : conflictingHolders(db, lock)
+    return resolveConflict(policy, db, lock.by, others, (now) => then(duration === 'short' ? now : acquireLock(now, lock)))
   }
   return {
-    begin: (db, t) => begun(policy, db, t),
+    begin: (db, t) => assignAgeIfNeeded(policy, db, t),
     read: (db, t, key, isByCursor) => {
       const duration = isByCursor ? discipline.cursors : discipline.reads
-      return under(db, { by: t, on: key, mode: 'read' }, duration, (now) => sees(now, [key], () => newest(now, key)))
+      return withLock(db, { by: t, on: key, mode: 'read' }, duration, (now) => sees(now, [key], () => newest(now, key)))
     },
-    move: (db, t) => (discipline.cursors === 'held' ? unlocked(db, ({ by, mode }) => by === t && mode === 'read') : db),
+    move: (db, t) => (discipline.cursors === 'held' ? releaseLocks(db, ({ by, mode }) => by === t && mode === 'read') : db),
     readRows: (db, t) =>
-      under(db, { by: t, on: 'P', mode: 'read' }, discipline.predicates, (now) => {
+      withLock(db, { by: t, on: 'P', mode: 'read' }, discipline.predicates, (now) => {
         const found = rows.filter((key) => newest(now, key) !== null)
-        const after = discipline.reads === 'long' ? found.reduce((db, on) => locked(db, { by: t, on, mode: 'read' }), now) : now
+        const after = discipline.reads === 'long' ? found.reduce((db, on) => acquireLock(db, { by: t, on, mode: 'read' }), now) : now
         return sees(after, rows, (key) => newest(now, key))
       }),
     write: (db, t, key) =>
-      under(db, { by: t, on: key, mode: 'write' }, discipline.writes, (now) => {
-        const written = installed(now, t, key)
-        return sees(bug('lock-released-before-commit') ? unlocked(written, ({ by }) => by === t) : written, [], () => null)
+      withLock(db, { by: t, on: key, mode: 'write' }, discipline.writes, (now) => {
+        const written = installVersion(now, t, key)
+        return sees(bug('lock-released-before-commit') ? releaseLocks(written, ({ by }) => by === t) : written, [], () => null)
       }),
-    commit: (db, t) => granted(committed(db, t)),
+    commit: (db, t) => grant(commitTransaction(db, t)),
   }
 }
 

@@ -6,9 +6,9 @@
  */
 import type { Id } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { type Database, installed, type Key, newestCommitted, transaction } from '../database.ts'
-import { aborts, type ConcurrencyControl, granted, rowByRow, sees } from './control.ts'
-import { committedNext, committedSince, withSnapshot } from './snapshots.ts'
+import { type Database, installVersion, type Key, newestCommitted, transaction } from '../database.ts'
+import { aborts, type ConcurrencyControl, grant, rowByRow, sees } from './control.ts'
+import { commitInOrder, committedSince, withSnapshot } from './snapshots.ts'
 
 export function optimisticValidation(bug: TransactionBugs): ConcurrencyControl {
   return {
@@ -16,16 +16,16 @@ export function optimisticValidation(bug: TransactionBugs): ConcurrencyControl {
     begin: withSnapshot,
     read,
     readRows: rowByRow(read),
-    write: granted,
+    write: grant,
     commit: (db, t) => {
       const { reads, writes } = transaction(db, t)
       const others = committedSince(db, t)
-      const checked = bug('validates-last-commit-only') ? others.slice(-1) : others
-      const isValid = checked.every((other) => !transaction(db, other).writes.some((key) => reads.some((read) => read.key === key)))
+      const concurrent = bug('validates-last-commit-only') ? others.slice(-1) : others
+      const isValid = concurrent.every((other) => !transaction(db, other).writes.some((key) => reads.some((read) => read.key === key)))
       return isValid
-        ? granted(
-            committedNext(
-              writes.reduce((now, key) => installed(now, t, key), db),
+        ? grant(
+            commitInOrder(
+              writes.reduce((now, key) => installVersion(now, t, key), db),
               t,
             ),
           )

@@ -5,17 +5,17 @@
  * Source: PostgreSQL 17 documentation, section 13.2.1; Berenson et al. 1995, section 4.3 (Oracle Consistent Read).
  */
 import type { Id } from '../../../checker/index.ts'
-import { committed, type Database, installed, type Key, newestCommitted, transaction, uncommittedWriters } from '../database.ts'
-import { begun, type DeadlockPolicy, unlessHeld } from './conflicts.ts'
-import { type ConcurrencyControl, granted, type ReadAnswer, rowByRow, sees } from './control.ts'
+import { commitTransaction, type Database, installVersion, type Key, newestCommitted, transaction, uncommittedWriters } from '../database.ts'
+import { assignAgeIfNeeded, type DeadlockPolicy, resolveConflict } from './conflicts.ts'
+import { type ConcurrencyControl, grant, type ReadAnswer, rowByRow, sees } from './control.ts'
 
 export function readCommittedVersions(policy: DeadlockPolicy): ConcurrencyControl {
   return {
-    begin: (db, t) => begun(policy, db, t),
+    begin: (db, t) => assignAgeIfNeeded(policy, db, t),
     read,
     readRows: rowByRow(read),
-    write: (db, t, key) => unlessHeld(policy, db, t, uncommittedWriters(db, t, key), (now) => granted(installed(now, t, key))),
-    commit: (db, t) => granted(committed(db, t)),
+    write: (db, t, key) => resolveConflict(policy, db, t, uncommittedWriters(db, t, key), (now) => grant(installVersion(now, t, key))),
+    commit: (db, t) => grant(commitTransaction(db, t)),
   }
 }
 

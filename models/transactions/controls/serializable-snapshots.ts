@@ -10,7 +10,7 @@
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { type Database, has, type Key, newerThan, transaction, type Version } from '../database.ts'
+import { type Database, hasStatus, type Key, newerThan, transaction, type Version } from '../database.ts'
 import type { DeadlockPolicy } from './conflicts.ts'
 import { aborts, type ConcurrencyControl, type ReadAnswer } from './control.ts'
 import { firstUpdaterWins } from './first-updater-wins.ts'
@@ -18,25 +18,25 @@ import { isInSnapshot, type SnapshotTime } from './snapshots.ts'
 
 export function serializableSnapshots(policy: DeadlockPolicy, time: SnapshotTime, bug: TransactionBugs): ConcurrencyControl {
   const snapshots = firstUpdaterWins(policy, time, bug)
-  const isTooLate = (pivots: readonly Id[], db: Database, has: (db: Database, t: Id) => boolean): boolean =>
+  const hasCommittedPivot = (pivots: readonly Id[], db: Database, has: (db: Database, t: Id) => boolean): boolean =>
     !bug('ssi-forgets-committed-pivot') && pivots.some((pivot) => has(db, pivot))
   /** Aborts the reader if a committed writer of a newer version already has an outgoing anti-dependency. */
-  const checked = (answer: ReadAnswer, t: Id): ReadAnswer => {
+  const checkRead = (answer: ReadAnswer, t: Id): ReadAnswer => {
     if (answer.is !== 'granted') return answer
     const { db, sees } = answer
-    const newer = sees.flatMap(({ key, version }) => overwriters(db, t, key, version)).filter((writer) => has(db, writer, 'committed'))
-    return isTooLate(newer, db, (now, writer) => overwritersOf(now, writer).length > 0) ? aborts : answer
+    const newer = sees.flatMap(({ key, version }) => overwriters(db, t, key, version)).filter((writer) => hasStatus(db, writer, 'committed'))
+    return hasCommittedPivot(newer, db, (now, writer) => overwritersOf(now, writer).length > 0) ? aborts : answer
   }
   return {
     ...snapshots,
-    read: (db, t, key, isByCursor) => checked(snapshots.read(db, t, key, isByCursor), t),
-    readRows: (db, t) => checked(snapshots.readRows(db, t), t),
+    read: (db, t, key, isByCursor) => checkRead(snapshots.read(db, t, key, isByCursor), t),
+    readRows: (db, t) => checkRead(snapshots.readRows(db, t), t),
     /** Aborts the writer if a committed reader of the key already has an incoming anti-dependency. */
     write: (db, t, key) => {
       const answer = snapshots.write(db, t, key)
       if (answer.is !== 'granted') return answer
-      const readers = readersOf(answer.db, t).filter((reader) => has(answer.db, reader, 'committed'))
-      return isTooLate(readers, answer.db, (now, reader) => readersOf(now, reader).length > 0) ? aborts : answer
+      const readers = readersOf(answer.db, t).filter((reader) => hasStatus(answer.db, reader, 'committed'))
+      return hasCommittedPivot(readers, answer.db, (now, reader) => readersOf(now, reader).length > 0) ? aborts : answer
     },
     commit: (db, t) => (readersOf(db, t).length > 0 && overwritersOf(db, t).length > 0 ? aborts : snapshots.commit(db, t)),
   }

@@ -1,7 +1,7 @@
 /** Snapshot reads: a transaction sees the data committed before its snapshot, and its own writes. */
 import type { Id } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { changed, committed, type Database, type Key, newestCommitted, transaction, type Version } from '../database.ts'
+import { updateTransaction, commitTransaction, type Database, type Key, newestCommitted, transaction, type Version } from '../database.ts'
 
 /**
  * When a transaction takes its snapshot: at begin, or at its first statement, as in PostgreSQL. Both give strong snapshot isolation, since
@@ -11,11 +11,11 @@ export type SnapshotTime = 'at-begin' | 'at-first-step'
 
 /** Takes the transaction's snapshot unless it already has one. */
 export function withSnapshot(db: Database, t: Id): Database {
-  return transaction(db, t).snapshot === null ? changed(db, t, { snapshot: db.commits.length }) : db
+  return transaction(db, t).snapshot === null ? updateTransaction(db, t, { snapshot: db.commits.length }) : db
 }
 
 /** Returns the version of `key` that is visible to `t`, which must have a snapshot. */
-export function seen(db: Database, t: Id, key: Key, bug: TransactionBugs): Version {
+export function visibleVersion(db: Database, t: Id, key: Key, bug: TransactionBugs): Version {
   const { reads, writes } = transaction(db, t)
   if (writes.includes(key)) return t
   if (bug('snapshot-at-first-read')) {
@@ -36,6 +36,6 @@ export function committedSince(db: Database, t: Id): readonly Id[] {
 }
 
 /** Commits `t` and appends it to the commit order. */
-export function committedNext(db: Database, t: Id): Database {
-  return committed({ ...db, commits: [...db.commits, t] }, t)
+export function commitInOrder(db: Database, t: Id): Database {
+  return commitTransaction({ ...db, commits: [...db.commits, t] }, t)
 }

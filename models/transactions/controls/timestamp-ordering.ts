@@ -8,8 +8,8 @@
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { aged, committed, type Database, installed, isOlder, type Key, newest, transaction, uncommittedWriters } from '../database.ts'
-import { aborts, type ConcurrencyControl, type ControlAnswer, granted, rowByRow, sees } from './control.ts'
+import { assignAge, commitTransaction, type Database, installVersion, isOlder, type Key, newest, transaction, uncommittedWriters } from '../database.ts'
+import { aborts, type ConcurrencyControl, type ControlAnswer, grant, rowByRow, sees } from './control.ts'
 
 export function timestampOrdering(bug: TransactionBugs): ConcurrencyControl {
   /** Aborts if a younger transaction has written the key, waits if an older one has an uncommitted write, and otherwise runs `then`. */
@@ -25,15 +25,15 @@ export function timestampOrdering(bug: TransactionBugs): ConcurrencyControl {
   }
   const read = (db: Database, t: Id, key: Key) => inOrder(db, t, key, () => sees(db, [key], () => newest(db, key)))
   return {
-    begin: aged,
+    begin: assignAge,
     read,
     readRows: rowByRow(read),
     write: (db, t, key) => {
       const isReadByYounger = ids(db.transactions.length).some((reader) => isOlder(db, t, reader) && hasRead(db, reader, key))
       if (isReadByYounger && !bug('late-write-admitted')) return aborts
-      return inOrder(db, t, key, () => granted(installed(db, t, key)))
+      return inOrder(db, t, key, () => grant(installVersion(db, t, key)))
     },
-    commit: (db, t) => granted(committed(db, t)),
+    commit: (db, t) => grant(commitTransaction(db, t)),
   }
 }
 

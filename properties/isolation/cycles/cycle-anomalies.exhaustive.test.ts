@@ -8,8 +8,8 @@ import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
 import { arbitraryFacts } from '../testing/arbitrary-facts.ts'
 import { dependenciesOf } from '../testing/dependencies-of.ts'
-import { factsOf, type WrittenTransaction } from '../testing/facts-of.ts'
-import { cycleAnomalies } from './cycle-anomalies.ts'
+import { factsOf, type TransactionFixture } from '../testing/facts-of.ts'
+import { findCycleAnomalies } from './cycle-anomalies.ts'
 import { dependencyGraph } from './dependency-graph.ts'
 
 const names: Readonly<Record<EdgeKind, string>> = { [ww]: 'ww', [wr]: 'wr', [rw]: 'rw', [so]: 'so', [rt]: 'rt' }
@@ -89,7 +89,7 @@ function textOf({ from, to, kind, key }: Edge): string {
 /** Asserts that the cycles found are sound and complete. */
 function expectExact(facts: Facts, order: LevelOrder): void {
   const edges = dependenciesOf(dependencyGraph(facts, order))
-  const found = cycleAnomalies(facts, { order })
+  const found = findCycleAnomalies(facts, { order })
   const closed = uniqBy([...edges, ...transitive(edges, so), ...transitive(edges, rt)], textOf)
   for (const anomaly of found) expectTrue(anomaly, new Set(closed.map(textOf)))
   const classes = allNames(edges, (cycle) => [classOf(cycle.map(({ kind }) => kind))])
@@ -106,7 +106,7 @@ function transitive(edges: readonly Edge[], kind: EdgeKind): Edge[] {
 }
 
 /** Returns transactions that are all concurrent. */
-function concurrent(transactions: number): WrittenTransaction[] {
+function concurrent(transactions: number): TransactionFixture[] {
   return Array.from({ length: transactions }, () => ({ began: 0 }))
 }
 
@@ -141,11 +141,11 @@ function chain(text: string): Edge[] {
 }
 
 function found(facts: Facts, order: LevelOrder = 'none'): string[] {
-  return [...new Set(cycleAnomalies(facts, { order }).map(({ name }) => name))]
+  return [...new Set(findCycleAnomalies(facts, { order }).map(({ name }) => name))]
 }
 
 /** Formats an anomaly, such as "G-single: 0 wr 1 rw". */
-function shown({ name, cycle = [] }: Anomaly): string {
+function formatAnomaly({ name, cycle = [] }: Anomaly): string {
   return `${name}: ${cycle.map(({ transaction, kind }) => `${transaction} ${names[kind]}`).join(' ')}`
 }
 
@@ -194,7 +194,7 @@ describe('dependency cycle search', () => {
 
   it('reports the classic anomalies by name, with their edges in order', () => {
     const dirtyWrite = factsOf({ transactions: 2, keys: { x: { order: [0, 1] }, y: { order: [1, 0] } } })
-    expect(cycleAnomalies(dirtyWrite, { order: 'none' }).map(shown)).toEqual(['G0: 1 ww 0 ww'])
+    expect(findCycleAnomalies(dirtyWrite, { order: 'none' }).map(formatAnomaly)).toEqual(['G0: 1 ww 0 ww'])
     const circular = factsOf({
       transactions: 2,
       keys: { x: { order: [0] }, y: { order: [1] } },
@@ -203,7 +203,7 @@ describe('dependency cycle search', () => {
         [1, 'x', 0],
       ],
     })
-    expect(cycleAnomalies(circular, { order: 'none' }).map(shown)).toEqual(['G1c: 1 wr 0 wr'])
+    expect(findCycleAnomalies(circular, { order: 'none' }).map(formatAnomaly)).toEqual(['G1c: 1 wr 0 wr'])
     const readSkew = factsOf({
       transactions: 2,
       keys: { x: { order: [0] }, y: { order: [0] } },
@@ -212,7 +212,7 @@ describe('dependency cycle search', () => {
         [1, 'y', null],
       ],
     })
-    expect(cycleAnomalies(readSkew, { order: 'none' }).map(shown)).toEqual(['G-single: 0 wr 1 rw', 'fractured-read: 0 wr 1 rw'])
+    expect(findCycleAnomalies(readSkew, { order: 'none' }).map(formatAnomaly)).toEqual(['G-single: 0 wr 1 rw', 'fractured-read: 0 wr 1 rw'])
     const lostUpdate = factsOf({
       transactions: 2,
       keys: { x: { order: [0, 1] } },
@@ -230,7 +230,7 @@ describe('dependency cycle search', () => {
         [1, 'x', null],
       ],
     })
-    expect(cycleAnomalies(writeSkew, { order: 'none' }).map(shown)).toEqual(['G2-item: 1 rw 0 rw', 'write-skew: 1 rw 0 rw'])
+    expect(findCycleAnomalies(writeSkew, { order: 'none' }).map(formatAnomaly)).toEqual(['G2-item: 1 rw 0 rw', 'write-skew: 1 rw 0 rw'])
     const longFork = factsOf({
       transactions: 4,
       keys: { x: { order: [0] }, y: { order: [1] } },
@@ -241,7 +241,7 @@ describe('dependency cycle search', () => {
         [3, 'x', null],
       ],
     })
-    expect(cycleAnomalies(longFork, { order: 'none' }).map(shown)).toEqual([
+    expect(findCycleAnomalies(longFork, { order: 'none' }).map(formatAnomaly)).toEqual([
       'G-nonadjacent: 1 wr 3 rw 0 wr 2 rw',
       'long-fork: 1 wr 3 rw 0 wr 2 rw',
     ])
@@ -257,19 +257,19 @@ describe('dependency cycle search', () => {
       reads: [[1, 'x', null]],
     })
     expect(found(stale, 'none')).toEqual([])
-    expect(cycleAnomalies(stale, { order: 'session' }).map(shown)).toEqual(['G-single-session: 0 so 1 rw'])
-    expect(cycleAnomalies(stale, { order: 'real-time' }).map(shown)).toEqual([
+    expect(findCycleAnomalies(stale, { order: 'session' }).map(formatAnomaly)).toEqual(['G-single-session: 0 so 1 rw'])
+    expect(findCycleAnomalies(stale, { order: 'real-time' }).map(formatAnomaly)).toEqual([
       'G-single-session: 0 so 1 rw',
       'G-single-realtime: 0 rt 1 rw',
     ])
   })
 
   it('sets the key only when all edges share it', () => {
-    const ofOne = cycleAnomalies(factsOf({ transactions: 2, keys: { y: {}, x: { order: [0, 1] } }, reads: [[0, 'x', 1]] }), {
+    const ofOne = findCycleAnomalies(factsOf({ transactions: 2, keys: { y: {}, x: { order: [0, 1] } }, reads: [[0, 'x', 1]] }), {
       order: 'none',
     })
     expect(ofOne.map(({ name, key }) => [name, key])).toEqual([['G1c', 1]])
-    const ofTwo = cycleAnomalies(factsOf({ transactions: 2, keys: { x: { order: [0, 1] }, y: { order: [1, 0] } } }), { order: 'none' })
+    const ofTwo = findCycleAnomalies(factsOf({ transactions: 2, keys: { x: { order: [0, 1] }, y: { order: [1, 0] } } }), { order: 'none' })
     expect(ofTwo.map(({ key }) => key)).toEqual([-1])
   })
 
@@ -277,7 +277,7 @@ describe('dependency cycle search', () => {
     const rings = ['0 ww 1 ww 2 ww 3 ww 0', '4 ww 5 ww 4', '6 ww 7 ww 8 ww 6', '9 ww 10 ww 9']
     const facts = factsOf({ transactions: 11, extra: rings.flatMap(chain) })
     const lengths = (cyclesMax?: number): number[] =>
-      cycleAnomalies(facts, { order: 'none', ...(cyclesMax && { cyclesMax }) }).map(({ transactions }) => transactions.length)
+      findCycleAnomalies(facts, { order: 'none', ...(cyclesMax && { cyclesMax }) }).map(({ transactions }) => transactions.length)
     expect(lengths()).toEqual([2, 2, 3])
     expect(lengths(1)).toEqual([2])
     expect(lengths(9)).toEqual([2, 2, 3, 4])
@@ -309,7 +309,7 @@ describe('dependency cycle search', () => {
     const graph = dependencyGraph(facts, 'none')
     expect(graph.csr.nodes).toBeGreaterThan(24)
     const edges = new Set(dependenciesOf(graph).map(textOf))
-    const anomalies = cycleAnomalies(facts, { order: 'none' })
+    const anomalies = findCycleAnomalies(facts, { order: 'none' })
     for (const anomaly of anomalies) expectTrue(anomaly, edges)
     expect(anomalies.map(({ name, transactions }) => [name, transactions.length])).toEqual([
       ...Array.from({ length: 3 }, () => ['G2-item', 2]),
@@ -338,8 +338,8 @@ describe('cycle search in large graphs', () => {
   it('finds a G-single cycle with a long return path', () => {
     const path = chain(`${size} wr ${size + 1} wr ${size + 2} ww ${size + 3} wr ${size + 4}`)
     const back: Edge = { from: size + 4, to: size, kind: rw, key: 2 }
-    const anomalies = cycleAnomalies(withEdges(...path, back), { order: 'none' })
-    expect(anomalies.filter(({ name }) => name === 'G-single').map(shown)).toEqual([
+    const anomalies = findCycleAnomalies(withEdges(...path, back), { order: 'none' })
+    expect(anomalies.filter(({ name }) => name === 'G-single').map(formatAnomaly)).toEqual([
       `G-single: ${size} wr ${size + 1} wr ${size + 2} ww ${size + 3} wr ${size + 4} rw`,
     ])
   })
@@ -347,7 +347,7 @@ describe('cycle search in large graphs', () => {
   it('finds the only G-nonadjacent cycle among many G2-item cycles', () => {
     const fork = chain(`${size + 1} wr ${size + 2} rw ${size + 3} ww ${size + 4} rw ${size + 1}`)
     const bridge = chain(`0 rw ${size + 1} rw 0`)
-    const all = cycleAnomalies(withEdges(...fork, ...bridge), { order: 'none' })
+    const all = findCycleAnomalies(withEdges(...fork, ...bridge), { order: 'none' })
     expect(all.filter(({ name }) => name === 'G-nonadjacent').map(({ transactions }) => [...transactions].sort())).toEqual([
       [size + 1, size + 2, size + 3, size + 4],
     ])
@@ -378,9 +378,9 @@ describe('cycle search in large graphs', () => {
   it('collapses a long session or real-time path into one edge', () => {
     const transactions = Array.from({ length: 50_000 }, (_, t) => ({ session: t % 2, began: 2 * t, ended: 2 * t + 1 }))
     const facts = factsOf({ transactions, keys: { x: { order: [49_999, 0] } } })
-    const anomalies = cycleAnomalies(facts, { order: 'real-time' })
-    expect(anomalies.map(shown)).toEqual(['G0-realtime: 49999 ww 0 rt'])
+    const anomalies = findCycleAnomalies(facts, { order: 'real-time' })
+    expect(anomalies.map(formatAnomaly)).toEqual(['G0-realtime: 49999 ww 0 rt'])
     const later = factsOf({ transactions, keys: { x: { order: [49_999, 1] } } })
-    expect(cycleAnomalies(later, { order: 'session' }).map(shown)).toEqual(['G0-session: 49999 ww 1 so'])
+    expect(findCycleAnomalies(later, { order: 'session' }).map(formatAnomaly)).toEqual(['G0-session: 49999 ww 1 so'])
   })
 })

@@ -22,11 +22,11 @@ import { rt, rw, so, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { type StrongComponents, strongComponents } from '../graph/strong-components.ts'
 import type { LevelOrder } from '../level.ts'
-import { CycleSearch, direct } from './cycles.ts'
+import { CycleSearch, mergeOrderEdges } from './cycles.ts'
 import { type CycleAutomaton, classOfCycle, cycleAutomaton, type PatternEdge, patternAutomaton } from './cycles-class.ts'
-import { type CyclicPart, cyclicPart, through } from './cycles-part.ts'
-import { singleAntiDependencies } from './cycles-single.ts'
-import { type StartEdges, startEdges } from './cycles-starts.ts'
+import { type CyclicSubgraph, cyclicSubgraph, through } from './cycles-part.ts'
+import { forEachGSingleEdge } from './cycles-single.ts'
+import { type StartEdges, chooseStartEdges } from './cycles-starts.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
 export interface CycleOptions {
@@ -39,8 +39,8 @@ export interface CycleOptions {
 }
 
 /** Returns the cycle anomalies of a history, ordered by variant (plain first), then class (strongest first), then length. */
-export function cycleAnomalies(facts: Facts, options: CycleOptions): readonly Anomaly[] {
-  const part = cyclicPart(dependencyGraph(facts, options.order))
+export function findCycleAnomalies(facts: Facts, options: CycleOptions): readonly Anomaly[] {
+  const part = cyclicSubgraph(dependencyGraph(facts, options.order))
   if (part === null) return []
   const finder = new CycleFinder(part, options.cyclesMax ?? 3, options.budget ?? new Budget())
   const found = finder.find('', 0, [])
@@ -50,18 +50,18 @@ export function cycleAnomalies(facts: Facts, options: CycleOptions): readonly An
 }
 
 /** The number of edges that the searches for one anomaly name may examine. Class searches try one edge per component regardless. */
-const effortMax = 1_000_000
+const maxEdgesExamined = 1_000_000
 /** The maximum number of G-single searches per variant. */
-const searchesMax = 256
+const maxSearches = 256
 
 /** Searches the cyclic subgraph for each class and pattern of cycle. */
 class CycleFinder {
-  readonly #part: CyclicPart
+  readonly #part: CyclicSubgraph
   readonly #search: CycleSearch
   readonly #cyclesMax: number
   readonly #budget: Budget
 
-  constructor(part: CyclicPart, cyclesMax: number, budget: Budget) {
+  constructor(part: CyclicSubgraph, cyclesMax: number, budget: Budget) {
     this.#part = part
     this.#search = new CycleSearch(part)
     this.#cyclesMax = cyclesMax
@@ -82,29 +82,29 @@ class CycleFinder {
     const single = this.#components(dependencies)
     const hasCycles = single.count < graph.nodes
     const found = [
-      ...(hasCycles ? this.#withoutAntiDependencies(`G0${variant}`, this.#components(writes), writes, required, required[0] ?? ww) : []),
-      ...(hasCycles ? this.#withoutAntiDependencies(`G1c${variant}`, single, dependencies, [wr, ...required], wr) : []),
-      ...this.#single(`G-single${variant}`, single, all, dependencies, required),
-      ...this.#nonadjacent(`G-nonadjacent${variant}`, all.component, dependencies, required),
-      ...this.#adjacent(`G2-item${variant}`, all, dependencies, required),
+      ...(hasCycles ? this.#findWithoutRw(`G0${variant}`, this.#components(writes), writes, required, required[0] ?? ww) : []),
+      ...(hasCycles ? this.#findWithoutRw(`G1c${variant}`, single, dependencies, [wr, ...required], wr) : []),
+      ...this.#findSingle(`G-single${variant}`, single, all, dependencies, required),
+      ...this.#findNonadjacent(`G-nonadjacent${variant}`, all.component, dependencies, required),
+      ...this.#findAdjacent(`G2-item${variant}`, all, dependencies, required),
     ]
     for (const [name, edges] of Object.entries(patterns) as [PatternName, readonly PatternEdge[]][])
-      found.push(...this.#pattern(`${name}${variant}`, patternAutomaton(edges, order, required[0]), all.component))
+      found.push(...this.#findPattern(`${name}${variant}`, patternAutomaton(edges, order, required[0]), all.component))
     return found
   }
 
-  #withoutAntiDependencies(
+  #findWithoutRw(
     name: AnomalyName,
     components: StrongComponents,
     kinds: number,
     required: readonly number[],
     first: number,
   ): Anomaly[] {
-    const starts = startEdges({ part: this.#part, first, required, ...this.#within(components) })
+    const starts = chooseStartEdges({ part: this.#part, first, required, ...this.#within(components) })
     return this.#collect(name, cycleAutomaton('none', kinds, required), components.component, starts)
   }
 
-  #single(
+  #findSingle(
     name: AnomalyName,
     components: StrongComponents,
     closed: StrongComponents,
@@ -112,18 +112,18 @@ class CycleFinder {
     required: readonly number[],
   ): Anomaly[] {
     const automaton = cycleAutomaton('one', kinds, required)
-    const found = new Found(name, this.#cyclesMax)
-    const limit = this.#search.spent + effortMax
+    const found = new CycleCollector(name, this.#cyclesMax)
+    const limit = this.#search.edgesExamined + maxEdgesExamined
     let searches = 0
-    singleAntiDependencies({ part: this.#part, kinds, components, closed, required: required[0] ?? 0 }, (edge) => {
-      found.add(this.#search.through(edge, automaton, closed.component))
-      return ++searches < searchesMax && this.#search.spent < limit && !found.isEnough && this.#budget.exhausted() === null
+    forEachGSingleEdge({ part: this.#part, kinds, components, closed, required: required[0] ?? 0 }, (edge) => {
+      found.add(this.#search.findThrough(edge, automaton, closed.component))
+      return ++searches < maxSearches && this.#search.edgesExamined < limit && !found.isEnough && this.#budget.exhausted() === null
     })
     return found.anomalies
   }
 
   /** Finds G-nonadjacent cycles. A closed walk without adjacent rw edges lies within one component of the start/commit graph. */
-  #nonadjacent(name: AnomalyName, closed: Int32Array, kinds: number, required: readonly number[]): Anomaly[] {
+  #findNonadjacent(name: AnomalyName, closed: Int32Array, kinds: number, required: readonly number[]): Anomaly[] {
     const { graph, transactions } = this.#part
     const { component, count } = strongComponents(startCommitGraph(graph, transactions, kinds | rw))
     if (count === component.length) return []
@@ -133,11 +133,11 @@ class CycleFinder {
       const from = component[isRw ? 2 * node : 2 * node + 1] as number
       return from === component[isRw && target < transactions ? 2 * target + 1 : 2 * target] ? from : -1
     }
-    const starts = startEdges({ part: this.#part, first: rw, required, inside, components: count })
+    const starts = chooseStartEdges({ part: this.#part, first: rw, required, inside, components: count })
     return this.#collect(name, cycleAutomaton('nonadjacent', kinds, required), closed, starts)
   }
 
-  #adjacent(name: AnomalyName, components: StrongComponents, kinds: number, required: readonly number[]): Anomaly[] {
+  #findAdjacent(name: AnomalyName, components: StrongComponents, kinds: number, required: readonly number[]): Anomaly[] {
     const { graph, transactions } = this.#part
     const { component } = components
     const within = this.#within(components)
@@ -149,36 +149,36 @@ class CycleFinder {
     }
     const insideFollowed = (node: number, edge: number): number =>
       graph.kind[edge] === rw && isFollowed[graph.to[edge] as number] === 0 ? -1 : within.inside(node, edge)
-    const question = { part: this.#part, first: rw, required, ...within }
+    const query = { part: this.#part, first: rw, required, ...within }
     const found = this.#collect(
       name,
       cycleAutomaton('adjacent', kinds, required),
       component,
-      startEdges({ ...question, inside: insideFollowed }),
+      chooseStartEdges({ ...query, inside: insideFollowed }),
     )
-    return found.length > 0 ? found : this.#collect(name, cycleAutomaton('some', kinds, required), component, startEdges(question))
+    return found.length > 0 ? found : this.#collect(name, cycleAutomaton('some', kinds, required), component, chooseStartEdges(query))
   }
 
-  #pattern(name: AnomalyName, automaton: CycleAutomaton, closed: Int32Array): Anomaly[] {
+  #findPattern(name: AnomalyName, automaton: CycleAutomaton, closed: Int32Array): Anomaly[] {
     const { graph, transactions } = this.#part
-    const found = new Found(name, this.#cyclesMax)
-    const limit = this.#search.spent + effortMax
+    const found = new CycleCollector(name, this.#cyclesMax)
+    const limit = this.#search.edgesExamined + maxEdgesExamined
     for (let node = 0; node < transactions; node++) {
       for (let edge = graph.from[node] as number; edge < (graph.from[node + 1] as number); edge++) {
         if (graph.kind[edge] !== rw || closed[node] !== closed[graph.to[edge] as number]) continue
-        found.add(this.#search.through(edge, automaton, closed))
-        if (found.isEnough || this.#search.spent > limit || this.#budget.exhausted() !== null) return found.anomalies
+        found.add(this.#search.findThrough(edge, automaton, closed))
+        if (found.isEnough || this.#search.edgesExamined > limit || this.#budget.exhausted() !== null) return found.anomalies
       }
     }
     return found.anomalies
   }
 
   #collect(name: AnomalyName, automaton: CycleAutomaton, component: Int32Array, { edges, distinct }: StartEdges): Anomaly[] {
-    const found = new Found(name, this.#cyclesMax)
-    const limit = this.#search.spent + effortMax
+    const found = new CycleCollector(name, this.#cyclesMax)
+    const limit = this.#search.edgesExamined + maxEdgesExamined
     for (const [i, edge] of edges.entries()) {
-      if (found.isEnough || (i >= distinct && this.#search.spent > limit) || this.#budget.exhausted() !== null) break
-      found.add(this.#search.through(edge, automaton, component))
+      if (found.isEnough || (i >= distinct && this.#search.edgesExamined > limit) || this.#budget.exhausted() !== null) break
+      found.add(this.#search.findThrough(edge, automaton, component))
     }
     return found.anomalies
   }
@@ -212,19 +212,19 @@ const patterns: Readonly<Record<PatternName, readonly PatternEdge[]>> = {
 }
 
 /** Collects the shortest cycles of one anomaly, ignoring rotations of a cycle already seen. */
-class Found {
+class CycleCollector {
   readonly #name: AnomalyName
   readonly #max: number
   readonly #shortest: number
   readonly #isPattern: boolean
-  readonly #known = new Set<string>()
+  readonly #seen = new Set<string>()
   #cycles: (readonly CycleStep[])[] = []
 
   constructor(name: AnomalyName, max: number) {
     this.#name = name
     this.#max = max
     this.#isPattern = isPattern(name)
-    this.#shortest = shortestOf(name)
+    this.#shortest = minCycleLength(name)
   }
 
   /** Whether the collector is full of cycles of the minimum possible length, so that searching further cannot improve it. */
@@ -243,12 +243,12 @@ class Found {
 
   add(found: readonly CycleStep[] | null): void {
     if (found === null || (!this.#isPattern && classOfCycle(found) !== this.#name)) return
-    const cycle = direct(found)
+    const cycle = mergeOrderEdges(found)
     const transactions = cycle.map(({ transaction }) => transaction)
     const first = transactions.indexOf(Math.min(...transactions))
     const identity = [...transactions.slice(first), ...transactions.slice(0, first)].join()
-    if (this.#known.has(identity)) return
-    this.#known.add(identity)
+    if (this.#seen.has(identity)) return
+    this.#seen.add(identity)
     this.#cycles = [...this.#cycles, cycle].sort((a, b) => a.length - b.length).slice(0, this.#max)
   }
 }
@@ -258,7 +258,7 @@ function isPattern(name: AnomalyName): boolean {
 }
 
 /** Returns the minimum number of edges in a cycle with this name. For example, two nonadjacent rw edges need four. */
-function shortestOf(name: AnomalyName): number {
+function minCycleLength(name: AnomalyName): number {
   const isVariant = name.endsWith('-session') || name.endsWith('-realtime')
   if (name.startsWith('long-fork')) return isVariant ? 5 : 4
   if (name.startsWith('G-nonadjacent')) return 4

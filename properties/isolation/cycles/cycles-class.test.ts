@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import type { CycleStep } from '../anomaly.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
-import { type AntiDependencies, type CycleAutomaton, classOfCycle, cycleAutomaton, patternAutomaton, transition } from './cycles-class.ts'
+import { type AntiDependencyPolicy, type CycleAutomaton, classOfCycle, cycleAutomaton, patternAutomaton, transition } from './cycles-class.ts'
 import { through } from './cycles-part.ts'
 
 function cycleOf(kinds: readonly EdgeKind[]): CycleStep[] {
@@ -28,7 +28,7 @@ function rotations<T>(all: readonly T[]): T[][] {
 const sequences = fc.array(fc.constantFrom<EdgeKind>(ww, wr, rw, so, rt), { minLength: 2, maxLength: 7, size: 'max' })
 
 /** The automaton parameters of each plain cycle class. */
-const bases: readonly [name: string, policy: AntiDependencies, allowed: number, required: readonly number[], first: number][] = [
+const bases: readonly [name: string, policy: AntiDependencyPolicy, allowed: number, required: readonly number[], first: number][] = [
   ['G0', 'none', ww, [], ww],
   ['G1c', 'none', ww | wr, [wr], wr],
   ['G-single', 'one', ww | wr, [], rw],

@@ -46,7 +46,7 @@ export interface CycleAutomaton {
   /** Whether the search must not return to the target of the first edge. */
   readonly avoidsTarget: boolean
   /** Whether this is a named pattern. A walk that matches a pattern cannot be shortened to a sub-cycle of the same class. */
-  readonly isForm: boolean
+  readonly isPattern: boolean
 }
 
 /** Returns the index of a transition in `CycleAutomaton.next`. Edge kinds, including the `through` flag, are less than 64. */
@@ -58,13 +58,13 @@ export function transition(state: number, kind: number): number {
  * The rw edges that a cycle must have: none; exactly one; at least two, starting with an adjacent pair; at least two, none adjacent; or at
  * least one (`some`). Except with `none`, the automaton starts at an rw edge.
  */
-export type AntiDependencies = 'none' | 'one' | 'adjacent' | 'nonadjacent' | 'some'
+export type AntiDependencyPolicy = 'none' | 'one' | 'adjacent' | 'nonadjacent' | 'some'
 
 /**
  * For each policy, the automaton's phases after the first edge. Each entry gives the next phase after an rw edge and after any other edge,
  * or -1 to reject. Only the last phase accepts.
  */
-const phasesOf: Readonly<Record<AntiDependencies, readonly (readonly [afterRw: number, afterOther: number])[]>> = {
+const phasesOf: Readonly<Record<AntiDependencyPolicy, readonly (readonly [afterRw: number, afterOther: number])[]>> = {
   none: [[-1, 0]],
   one: [[-1, 0]],
   some: [[0, 0]],
@@ -87,12 +87,12 @@ const phasesOf: Readonly<Record<AntiDependencies, readonly (readonly [afterRw: n
  * @param required at most two edge kinds, each of which must occur
  * @param first a mask of the kinds of the first edge, for the `none` policy
  */
-export function cycleAutomaton(policy: AntiDependencies, allowed: number, required: readonly number[], first: number = rw): CycleAutomaton {
+export function cycleAutomaton(policy: AntiDependencyPolicy, allowed: number, required: readonly number[], first: number = rw): CycleAutomaton {
   const phases = phasesOf[policy]
   const readSets = 1 << required.length
   const readSetOf = (kind: number): number => (required.includes(kind) ? 1 << required.indexOf(kind) : 0)
   const states = phases.length * readSets
-  const next = noTransitions(states)
+  const next = emptyTransitionTable(states)
   const accepts = new Uint8Array(states)
   for (const [phase, [afterRw, afterOther]] of phases.entries()) {
     for (let read = 0; read < readSets; read++) {
@@ -105,11 +105,11 @@ export function cycleAutomaton(policy: AntiDependencies, allowed: number, requir
     accepts[(phase + 1) * readSets - 1] = phase === phases.length - 1 ? 1 : 0
   }
   const keys = new Array<KeyRule>(states).fill('any')
-  return { first, start: readSetOf, states, next, accepts, keys, avoidsTarget: policy === 'adjacent', isForm: false }
+  return { first, start: readSetOf, states, next, accepts, keys, avoidsTarget: policy === 'adjacent', isPattern: false }
 }
 
 /** Returns a transition table that rejects every edge except those leaving helper nodes, which keep the state unchanged. */
-function noTransitions(states: number): Int8Array {
+function emptyTransitionTable(states: number): Int8Array {
   const next = new Int8Array(transition(states, 0)).fill(-1)
   for (let state = 0; state < states; state++) for (const kind of [rw, rt]) next[transition(state, through | kind)] = state
   return next
@@ -132,7 +132,7 @@ export interface PatternEdge {
 export function patternAutomaton(edges: readonly PatternEdge[], order = 0, required = 0): CycleAutomaton {
   // Pattern edge i has two states: 2i before the required kind has occurred, and 2i + 1 after.
   const states = 2 * edges.length
-  const next = noTransitions(states)
+  const next = emptyTransitionTable(states)
   const accepts = new Uint8Array(states)
   const keys: KeyRule[] = []
   for (const [i, { isSpread = false }] of edges.entries()) {
@@ -147,5 +147,5 @@ export function patternAutomaton(edges: readonly PatternEdge[], order = 0, requi
       keys.push(following?.key ?? 'any')
     }
   }
-  return { first: edges[0]?.kind ?? 0, start: () => 0, states, next, accepts, keys, avoidsTarget: false, isForm: true }
+  return { first: edges[0]?.kind ?? 0, start: () => 0, states, next, accepts, keys, avoidsTarget: false, isPattern: true }
 }

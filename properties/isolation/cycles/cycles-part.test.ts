@@ -4,18 +4,18 @@ import { effort } from '../../../core/testing/effort.ts'
 import { rt, rw, wr, ww } from '../edge.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
 import { factsOf } from '../testing/facts-of.ts'
-import { cyclicPart, through } from './cycles-part.ts'
+import { cyclicSubgraph, through } from './cycles-part.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
 describe('the cyclic subgraph', () => {
   it('is null for an acyclic graph', () => {
     const facts = factsOf({ transactions: 3, keys: { x: { order: [0, 1, 2] } } })
-    expect(cyclicPart(dependencyGraph(facts, 'none'))).toBeNull()
+    expect(cyclicSubgraph(dependencyGraph(facts, 'none'))).toBeNull()
   })
 
   it('keeps the edges on cycles with their kinds, keys and original node indices', () => {
     const facts = factsOf({ transactions: 6, keys: { x: { order: [5, 2, 3] }, y: { order: [4, 3, 2] }, z: { order: [1, 0, 5] } } })
-    const part = cyclicPart(dependencyGraph(facts, 'none'))
+    const part = cyclicSubgraph(dependencyGraph(facts, 'none'))
     expect([...(part?.original ?? [])]).toEqual([2, 3])
     expect(part?.transactions).toBe(2)
     expect(part?.graph).toEqual({
@@ -36,7 +36,7 @@ describe('the cyclic subgraph', () => {
       ],
       keys: { x: { order: [1, 0] } },
     })
-    const part = cyclicPart(dependencyGraph(facts, 'real-time'))
+    const part = cyclicSubgraph(dependencyGraph(facts, 'real-time'))
     expect([...(part?.original ?? [])].slice(0, 2)).toEqual([0, 1])
     expect(part?.transactions).toBe(2)
     expect([...(part?.graph.kind ?? [])]).toEqual([rt, ww, rt | through])
@@ -57,7 +57,7 @@ describe('the cyclic subgraph', () => {
         const whole = dependencyGraph(factsOf({ transactions: 16, keys: { x: { unplaced: all.slice(8) } }, reads, extra }), 'none')
         expect(whole.csr.nodes).toBeGreaterThan(whole.transactions)
         const isFine = topologicalOrder(startCommitGraph(whole.csr, whole.transactions, ww | wr | rw)) !== null
-        const part = cyclicPart(whole)
+        const part = cyclicSubgraph(whole)
         if (part === null) return
         seen[isFine ? 'fine' : 'broken']++
         expect(topologicalOrder(startCommitGraph(part.graph, part.transactions, ww | wr | rw | through)) !== null).toBe(isFine)

@@ -10,7 +10,7 @@ import type { DependencyGraph } from './dependency-graph.ts'
 export const through = 32
 
 /** The nodes and edges of a dependency graph that lie on cycles, renumbered in their original order. */
-export interface CyclicPart {
+export interface CyclicSubgraph {
   readonly graph: Csr
   /** The number of transaction nodes. Nodes from this index on are helper nodes. */
   readonly transactions: number
@@ -19,7 +19,7 @@ export interface CyclicPart {
 }
 
 /** Returns the subgraph that contains all cycles, or null if the graph is acyclic. */
-export function cyclicPart({ csr, transactions }: DependencyGraph): CyclicPart | null {
+export function cyclicSubgraph({ csr, transactions }: DependencyGraph): CyclicSubgraph | null {
   const components = strongComponents(csr)
   if (components.count === csr.nodes) return null
   const { component } = components

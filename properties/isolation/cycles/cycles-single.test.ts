@@ -5,8 +5,8 @@ import { rw, so, wr, ww } from '../edge.ts'
 import { type Csr, EdgeList } from '../graph/edge-list.ts'
 import { strongComponents } from '../graph/strong-components.ts'
 import { sourceOf } from './cycles.ts'
-import type { CyclicPart } from './cycles-part.ts'
-import { singleAntiDependencies } from './cycles-single.ts'
+import type { CyclicSubgraph } from './cycles-part.ts'
+import { forEachGSingleEdge } from './cycles-single.ts'
 
 type Line = readonly [from: number, to: number, kind: number]
 
@@ -17,10 +17,10 @@ function csrOf(nodes: number, lines: readonly Line[]): Csr {
 }
 
 function found(graph: Csr, kinds: number, required: number, max = Number.POSITIVE_INFINITY): number[] {
-  const part: CyclicPart = { graph, transactions: graph.nodes, original: Int32Array.from({ length: graph.nodes }, (_, node) => node) }
+  const part: CyclicSubgraph = { graph, transactions: graph.nodes, original: Int32Array.from({ length: graph.nodes }, (_, node) => node) }
   const all: number[] = []
-  const question = { part, kinds, components: strongComponents(graph, kinds), closed: strongComponents(graph, kinds | rw), required }
-  singleAntiDependencies(question, (edge) => all.push(edge) < max)
+  const query = { part, kinds, components: strongComponents(graph, kinds), closed: strongComponents(graph, kinds | rw), required }
+  forEachGSingleEdge(query, (edge) => all.push(edge) < max)
   return all
 }
 
@@ -48,10 +48,10 @@ describe('the search for G-single edges', () => {
   it('finds exactly the rw edges whose target reaches their source, through the required kind if any', () => {
     const node = fc.nat({ max: 11 })
     const lines = fc.array(fc.tuple(node, node, fc.constantFrom(ww, wr, rw, rw, so)), { maxLength: 30, size: 'max' })
-    const questions = fc.constantFrom([ww | wr, 0], [ww | wr | so, 0], [ww | wr | so, so])
+    const queries = fc.constantFrom([ww | wr, 0], [ww | wr | so, 0], [ww | wr | so, so])
     let some = 0
     fc.assert(
-      fc.property(lines, questions, (all, [kinds, required]) => {
+      fc.property(lines, queries, (all, [kinds, required]) => {
         const graph = csrOf(
           12,
           all.filter(([from, to]) => from !== to),

@@ -6,10 +6,10 @@
  */
 import { rw } from '../edge.ts'
 import type { StrongComponents } from '../graph/strong-components.ts'
-import type { CyclicPart } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cycles-part.ts'
 
-export interface SingleQuestion {
-  readonly part: CyclicPart
+export interface GSingleQuery {
+  readonly part: CyclicSubgraph
   /** A mask of the edge kinds allowed on the return path. Excludes rw. */
   readonly kinds: number
   /** The strongly connected components under `kinds`. */
@@ -24,13 +24,13 @@ export interface SingleQuestion {
  * Calls `found` with each rw edge that closes a G-single cycle, until it returns false. If an edge kind is required, the return path may
  * visit a transaction twice.
  */
-export function singleAntiDependencies(question: SingleQuestion, found: (edge: number) => boolean): void {
-  const { required, components } = question
-  const { to } = question.part.graph
-  const lineup = lineUp(question)
-  const { place } = lineup
-  const { edges, sources } = candidatesOf(question, place)
-  const fulfils = required === 0 ? null : withInnerEdge(question, place)
+export function forEachGSingleEdge(query: GSingleQuery, found: (edge: number) => boolean): void {
+  const { required, components } = query
+  const { to } = query.part.graph
+  const layout = layOutComponents(query)
+  const { place } = layout
+  const { edges, sources } = candidatesOf(query, place)
+  const fulfils = required === 0 ? null : markRequiredEdges(query, place)
   // Per position: bit masks of the current targets that reach it, and of those that reach it through a required edge.
   const reached = new Int32Array(components.count)
   const fulfilled = required === 0 ? reached : new Int32Array(components.count)
@@ -49,7 +49,7 @@ export function singleAntiDependencies(question: SingleQuestion, found: (edge: n
       reached[start] = (reached[start] as number) | (1 << bit)
       low = Math.min(low, place[sources[done] as number] as number)
     }
-    spread(question, lineup, reached, fulfilled, fulfils, low, high)
+    propagateMasks(query, layout, reached, fulfilled, fulfils, low, high)
     for (let i = first; i < done; i++) {
       const isClosed = (fulfilled[place[sources[i] as number] as number] as number) & (bits[i] as number)
       if (isClosed && !found(edges[i] as number)) return
@@ -62,7 +62,7 @@ export function singleAntiDependencies(question: SingleQuestion, found: (edge: n
 /**
  * Assigns each component a position such that every `closed` component is contiguous and its non-rw edges never lead to a higher position.
  */
-interface Lineup {
+interface ComponentLayout {
   /** Per node: the position of its component. */
   readonly place: Int32Array
   /** All nodes, sorted by position. */
@@ -71,7 +71,7 @@ interface Lineup {
   readonly from: Int32Array
 }
 
-function lineUp({ part, components, closed }: SingleQuestion): Lineup {
+function layOutComponents({ part, components, closed }: GSingleQuery): ComponentLayout {
   const { component, count } = components
   const closedOf = new Int32Array(count)
   for (let node = 0; node < part.graph.nodes; node++) closedOf[component[node] as number] = closed.component[node] as number
@@ -81,16 +81,16 @@ function lineUp({ part, components, closed }: SingleQuestion): Lineup {
   const place = new Int32Array(part.graph.nodes)
   const nodes = new Int32Array(part.graph.nodes)
   const from = new Int32Array(count + 1)
-  const placeOf = new Int32Array(count)
+  const positionOf = new Int32Array(count)
   for (let c = 0; c < count; c++) {
     const at = (next[closedOf[c] as number] as number)++
-    placeOf[c] = at
+    positionOf[c] = at
     from[at + 1] = components.size(c)
   }
   for (let at = 0; at < count; at++) from[at + 1] = (from[at] as number) + (from[at + 1] as number)
   const filled = from.slice()
   for (let node = 0; node < part.graph.nodes; node++) {
-    const at = placeOf[component[node] as number] as number
+    const at = positionOf[component[node] as number] as number
     place[node] = at
     nodes[(filled[at] as number)++] = node
   }
@@ -98,9 +98,9 @@ function lineUp({ part, components, closed }: SingleQuestion): Lineup {
 }
 
 /** Propagates the reachability masks along edges, from position `high` down to `low`. */
-function spread(
-  { part, kinds, closed, required }: SingleQuestion,
-  { place, nodes, from: membersFrom }: Lineup,
+function propagateMasks(
+  { part, kinds, closed, required }: GSingleQuery,
+  { place, nodes, from: membersFrom }: ComponentLayout,
   reached: Int32Array,
   fulfilled: Int32Array,
   fulfils: Uint8Array | null,
@@ -127,7 +127,7 @@ function spread(
 }
 
 /** Returns the rw edges whose target might reach their source, and their sources, sorted by descending target position. */
-function candidatesOf({ part, components, closed }: SingleQuestion, place: Int32Array): { edges: Int32Array; sources: Int32Array } {
+function candidatesOf({ part, components, closed }: GSingleQuery, place: Int32Array): { edges: Int32Array; sources: Int32Array } {
   const { nodes, from, to, kind } = part.graph
   const mayClose = (source: number, edge: number): boolean => {
     const target = to[edge] as number
@@ -162,7 +162,7 @@ function candidatesOf({ part, components, closed }: SingleQuestion, place: Int32
 }
 
 /** Returns, per position, 1 if its component contains an edge of a required kind. */
-function withInnerEdge({ part, components, required }: SingleQuestion, place: Int32Array): Uint8Array {
+function markRequiredEdges({ part, components, required }: GSingleQuery, place: Int32Array): Uint8Array {
   const { nodes, from, to, kind } = part.graph
   const has = new Uint8Array(components.count)
   for (let node = 0; node < nodes; node++) {

@@ -1,13 +1,13 @@
 /** Chooses the edges at which cycle searches start: one in each eligible component, plus an evenly spaced sample. */
-import type { CyclicPart } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cycles-part.ts'
 
 /** The maximum number of components that get a dedicated start edge. */
 const componentsMax = 64
 /** The sample has at least this many edges, if that many exist, and fewer than twice as many. */
 const samplesMin = 128
 
-export interface StartQuestion {
-  readonly part: CyclicPart
+export interface StartEdgeQuery {
+  readonly part: CyclicSubgraph
   /** A mask of the kinds that a start edge may have. */
   readonly first: number
   /** A component is eligible only if it contains an edge of each of these kinds. */
@@ -24,7 +24,7 @@ export interface StartEdges {
   readonly distinct: number
 }
 
-export function startEdges({ part, first, required, inside, components }: StartQuestion): StartEdges {
+export function chooseStartEdges({ part, first, required, inside, components }: StartEdgeQuery): StartEdges {
   const { graph, transactions } = part
   const forEach = (kinds: number, visit: (edge: number, component: number) => void): void => {
     for (let node = 0; node < transactions; node++) {

@@ -7,12 +7,12 @@ import { extended } from '../../../core/growing-array.ts'
 import type { CycleStep } from '../anomaly.ts'
 import { type EdgeKind, rt, so } from '../edge.ts'
 import { type CycleAutomaton, classOfCycle, type KeyRule, transition } from './cycles-class.ts'
-import type { CyclicPart } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cycles-part.ts'
 
 export class CycleSearch {
   /** The total number of edges examined by all searches. */
-  spent = 0
-  readonly #part: CyclicPart
+  edgesExamined = 0
+  readonly #part: CyclicSubgraph
   /** Per (node, state) pair: the number of the last search that visited it. */
   #visited = new Int32Array()
   /** For pairs whose continuation depends on the incoming edge's key: the keys with which the current search has reached them. */
@@ -24,7 +24,7 @@ export class CycleSearch {
   #edge = new Int32Array(1024)
   #reached = 0
 
-  constructor(part: CyclicPart) {
+  constructor(part: CyclicSubgraph) {
     this.#part = part
   }
 
@@ -35,22 +35,22 @@ export class CycleSearch {
    * @param component the component of each node; the walk stays within the component of `edge`
    * @returns the cycle, with `edge` last unless the reduction removed it, or null if none was found
    */
-  through(edge: number, automaton: CycleAutomaton, component: Int32Array): readonly CycleStep[] | null {
-    const walk = this.#walk(edge, automaton, component)
+  findThrough(edge: number, automaton: CycleAutomaton, component: Int32Array): readonly CycleStep[] | null {
+    const walk = this.#findShortestWalk(edge, automaton, component)
     if (walk === null) return null
-    if (automaton.isForm) return isSimple(direct(walk)) ? direct(walk) : this.#simple(edge, automaton, component)
-    return simpleCycle(walk) ?? this.#simple(edge, automaton, component)
+    if (automaton.isPattern) return isSimple(mergeOrderEdges(walk)) ? mergeOrderEdges(walk) : this.#findSimpleCycle(edge, automaton, component)
+    return simpleCycle(walk) ?? this.#findSimpleCycle(edge, automaton, component)
   }
 
   /**
    * Runs a bounded depth-first search over simple paths, for the rare case that the shortest walk is not simple. In a pattern, consecutive
    * session edges or consecutive real-time edges count as one, so the transactions between them may also occur elsewhere on the path.
    */
-  #simple(first: number, { states, start, next, accepts, keys, isForm }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
+  #findSimpleCycle(first: number, { states, start, next, accepts, keys, isPattern: isForm }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
     const { graph, transactions } = this.#part
     const { from, to, kind, key } = graph
     const source = sourceOf(first, from)
-    const limit = this.spent + pathEffortMax
+    const limit = this.edgesExamined + maxPathSteps
     const order = isForm ? so | rt : 0
     const onPath = new Set([source])
     const path = [first]
@@ -58,7 +58,7 @@ export class CycleSearch {
     const cursors = [from[to[first] as number] as number]
     // Per path edge: the transaction that it added to `onPath` by leaving it, or -1.
     const left = [-1]
-    while (path.length > 0 && this.spent++ < limit) {
+    while (path.length > 0 && this.edgesExamined++ < limit) {
       const pair = pairs.at(-1) as number
       const node = Math.floor(pair / states)
       const edge = cursors[cursors.length - 1] as number
@@ -90,7 +90,7 @@ export class CycleSearch {
     return null
   }
 
-  #walk(first: number, { states, start, next, accepts, keys, avoidsTarget }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
+  #findShortestWalk(first: number, { states, start, next, accepts, keys, avoidsTarget }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
     const { graph, transactions } = this.#part
     const { from, to, kind, key } = graph
     const source = sourceOf(first, from)
@@ -100,7 +100,7 @@ export class CycleSearch {
     this.#searches++
     this.#reached = 0
     this.#keysOf.clear()
-    this.#reach(states * target + start(kind[first] as number), -1, first)
+    this.#enqueue(states * target + start(kind[first] as number), -1, first)
     // Expand helper nodes first, because they add nothing to the distance.
     const helpers: number[] = target < transactions ? [] : [0]
     let head = 0
@@ -113,7 +113,7 @@ export class CycleSearch {
       const state = pair % states
       const rule = node < transactions ? (keys[state] as KeyRule) : 'any'
       const end = from[node + 1] as number
-      this.spent += end - (from[node] as number)
+      this.edgesExamined += end - (from[node] as number)
       for (let edge = from[node] as number; edge < end; edge++) {
         const after = next[transition(state, kind[edge] as number)] as number
         if (after === -1 || !isAllowed(rule, key[edge], key[first], key[this.#edge[at] as number])) continue
@@ -121,7 +121,7 @@ export class CycleSearch {
         if (reached === avoided || component[reached] !== component[source]) continue
         if (reached === source && accepts[after] === 1) return this.#steps(this.#edgesTo(at, edge))
         const isKeyed = keys[after] === 'previous' && reached < transactions
-        if (!this.#reach(states * reached + after, at, edge, isKeyed)) continue
+        if (!this.#enqueue(states * reached + after, at, edge, isKeyed)) continue
         if (reached >= transactions) helpers.push(this.#reached - 1)
       }
     }
@@ -132,7 +132,7 @@ export class CycleSearch {
    * Enqueues a pair and returns true, unless it was already visited.
    * @param isKeyed whether the continuation depends on the edge's key, so that the pair must be visited once per key
    */
-  #reach(pair: number, origin: number, edge: number, isKeyed = false): boolean {
+  #enqueue(pair: number, origin: number, edge: number, isKeyed = false): boolean {
     if (isKeyed ? this.#wasReachedBy(pair, this.#part.graph.key[edge] as number) : this.#visited[pair] === this.#searches) return false
     this.#visited[pair] = this.#searches
     if (this.#reached === this.#pair.length) {
@@ -176,7 +176,7 @@ export class CycleSearch {
 }
 
 /** The maximum number of steps in one depth-first search over simple paths. */
-const pathEffortMax = 20_000
+const maxPathSteps = 20_000
 
 function isAllowed(rule: KeyRule, key: number | undefined, first: number | undefined, previous: number | undefined): boolean {
   switch (rule) {
@@ -204,14 +204,14 @@ export function simpleCycle(walk: readonly CycleStep[]): readonly CycleStep[] | 
   const wanted = classOfCycle(walk)
   let cycle = walk
   for (;;) {
-    const [shorter, isSimple] = cut(cycle, wanted)
+    const [shorter, isSimple] = splitAtRepeat(cycle, wanted)
     if (isSimple) return cycle
     if (shorter === null) return null
     cycle = shorter
   }
 }
 
-function cut(cycle: readonly CycleStep[], wanted: string): [shorter: readonly CycleStep[] | null, isSimple: boolean] {
+function splitAtRepeat(cycle: readonly CycleStep[], wanted: string): [shorter: readonly CycleStep[] | null, isSimple: boolean] {
   const lastAt = new Map<number, number>()
   let isSimple = true
   for (const [i, { transaction }] of cycle.entries()) {
@@ -228,7 +228,7 @@ function cut(cycle: readonly CycleStep[], wanted: string): [shorter: readonly Cy
 }
 
 /** Merges each run of session edges, or of real-time edges, into one edge. Both orders are transitive. */
-export function direct(cycle: readonly CycleStep[]): readonly CycleStep[] {
+export function mergeOrderEdges(cycle: readonly CycleStep[]): readonly CycleStep[] {
   return cycle.filter(({ kind }, i) => (kind !== so && kind !== rt) || cycle.at(i - 1)?.kind !== kind)
 }
 

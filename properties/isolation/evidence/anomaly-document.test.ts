@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { cycleAnomalies } from '../cycles/cycle-anomalies.ts'
+import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
 import { rt, so } from '../edge.ts'
 import { infer } from '../inference/infer.ts'
 import { tableOf } from '../table/table-builder.ts'
-import { written } from '../testing/written-transactions.ts'
+import { parseTransactions } from '../testing/written-transactions.ts'
 import { anomalyDocument } from './anomaly-document.ts'
 import { type Story, storyOf, storyOfCycle } from './explain.ts'
 
@@ -66,7 +66,7 @@ it('exports elided steps too, and omits the value of a read with an unknown resu
 })
 
 it('omits the key of session and real-time edges', () => {
-  const { facts } = infer(tableOf(written('s1 0-1: w x 1\ns1 2-3: w x 2')))
+  const { facts } = infer(tableOf(parseTransactions('s1 0-1: w x 1\ns1 2-3: w x 2')))
   const cycle = [
     { transaction: 0, kind: so, key: -1 },
     { transaction: 1, kind: rt, key: -1 },
@@ -80,8 +80,8 @@ it('omits the key of session and real-time edges', () => {
 
 /** Explains the first anomaly found in a history. */
 function storyIn(history: string): Story {
-  const { facts, anomalies } = infer(tableOf(written(history)))
-  const [anomaly] = [...anomalies.filter(({ name }) => name !== 'fractured-read'), ...cycleAnomalies(facts, { order: 'session' })]
+  const { facts, anomalies } = infer(tableOf(parseTransactions(history)))
+  const [anomaly] = [...anomalies.filter(({ name }) => name !== 'fractured-read'), ...findCycleAnomalies(facts, { order: 'session' })]
   if (anomaly === undefined) throw new Error('nothing is wrong')
   return storyOf(anomaly, facts)
 }

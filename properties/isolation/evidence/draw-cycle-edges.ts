@@ -2,10 +2,10 @@
 import { type Edge, so, wr } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import type { Story } from './explain.ts'
-import type { ReasonedEdge } from './explain-cycle.ts'
-import { reasonOf } from './explain-edges.ts'
+import type { ExplainedEdge } from './explain-cycle.ts'
+import { justifyEdge } from './explain-edges.ts'
 
-export interface DrawnEdge extends ReasonedEdge {
+export interface DrawnEdge extends ExplainedEdge {
   /** Whether the edge is part of the proof, as opposed to context. */
   readonly isProof: boolean
 }
@@ -13,7 +13,7 @@ export interface DrawnEdge extends ReasonedEdge {
 /** Returns the edges to draw, without duplicates: the proof's edges in order, then the others by target label. */
 export function drawnEdges({ facts, cast, edges }: Story): DrawnEdge[] {
   const drawn = new Map<string, DrawnEdge>()
-  const add = (edge: ReasonedEdge, isProof: boolean): void => {
+  const add = (edge: ExplainedEdge, isProof: boolean): void => {
     const name = [edge.from, edge.to, edge.kind, edge.key].join()
     if (!drawn.has(name)) drawn.set(name, { ...edge, isProof })
   }
@@ -21,7 +21,7 @@ export function drawnEdges({ facts, cast, edges }: Story): DrawnEdge[] {
   const { transactions } = cast
   for (const to of transactions) {
     for (const edge of [...readsFrom(facts, to, transactions), ...sessionBefore(facts, to, transactions)])
-      add({ ...edge, ...reasonOf({ facts, cast }, edge) }, false)
+      add({ ...edge, ...justifyEdge({ facts, labels: cast }, edge) }, false)
   }
   return [...drawn.values()]
 }

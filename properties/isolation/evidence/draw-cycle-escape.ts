@@ -1,7 +1,7 @@
 /** Escapes arbitrary text for Graphviz and Mermaid labels. */
 
 /** Escapes text for a field of a double-quoted record label, so that it cannot end the string or the field, or be parsed as a port. */
-export function dotEscaped(text: string): string {
+export function escapeDot(text: string): string {
   return (
     text
       // Graphviz interprets HTML entities in labels.
@@ -17,6 +17,6 @@ export function dotEscaped(text: string): string {
  * Escapes text for a double-quoted label. Everything except letters, digits and a few punctuation marks becomes an entity. That includes
  * `:`, `#` and `;`, because Mermaid matches styles with regular expressions before it parses.
  */
-export function mermaidEscaped(text: string): string {
+export function escapeMermaid(text: string): string {
   return text.replace(/[^\p{L}\p{M}\p{N} .,=/…-]/gu, (character) => `#${character.codePointAt(0)};`)
 }

@@ -2,14 +2,14 @@ import { instance } from '@viz-js/viz'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Value } from '../../../core/value.ts'
-import { cycleAnomalies } from '../cycles/cycle-anomalies.ts'
+import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
 import { rw, so } from '../edge.ts'
 import { infer } from '../inference/infer.ts'
 import { tableOf } from '../table/table-builder.ts'
 import type { Transaction } from '../table/transaction.ts'
-import { written } from '../testing/written-transactions.ts'
+import { parseTransactions } from '../testing/written-transactions.ts'
 import { cycleDot, cycleMermaid } from './draw-cycle.ts'
-import { dotEscaped, mermaidEscaped } from './draw-cycle-escape.ts'
+import { escapeDot, escapeMermaid } from './draw-cycle-escape.ts'
 import { type Story, storyOf, storyOfCycle } from './explain.ts'
 
 const readSkew = `
@@ -18,7 +18,7 @@ const readSkew = `
 
 describe('DOT diagrams', () => {
   it("list each transaction's steps and attach edges to their witness steps", () => {
-    expect(cycleDot(storyIn(written(readSkew)))).toBe(
+    expect(cycleDot(storyIn(parseTransactions(readSkew)))).toBe(
       [
         'digraph {',
         '  label="G-single (read skew)"',
@@ -36,7 +36,7 @@ describe('DOT diagrams', () => {
   })
 
   it('draw dependencies outside the proof as thin edges', () => {
-    const table = tableOf(written('s1: w x 1, w z 1\ns1: r x nil, r z 1'))
+    const table = tableOf(parseTransactions('s1: w x 1, w z 1\ns1: r x nil, r z 1'))
     const { facts } = infer(table)
     const cycle = [
       { transaction: 0, kind: so, key: -1 },
@@ -51,20 +51,20 @@ describe('DOT diagrams', () => {
   })
 
   it('have no edges for an anomaly of a single transaction', () => {
-    const dot = cycleDot(storyIn(written('s1: r x 7')))
+    const dot = cycleDot(storyIn(parseTransactions('s1: r x 7')))
     expect(dot).not.toContain('->')
     expect(dot).toContain('T1 [label="T1 = transaction 1 of process s1|<s0> read x 7"]')
   })
 
   it('elide the irrelevant steps of long transactions', () => {
-    const dot = cycleDot(storyIn(written('s1: a p 1, a q 1, a r 1, a s 1, a t 1, a x 4, a y 3\ns2: r x [4], r y []')))
+    const dot = cycleDot(storyIn(parseTransactions('s1: a p 1, a q 1, a r 1, a s 1, a t 1, a x 4, a y 3\ns2: r x [4], r y []')))
     expect(dot).toContain('T1 [label="T1 = transaction 1 of process s1|…|<s5> append x 4|<s6> append y 3"]')
   })
 })
 
 describe('Mermaid diagrams', () => {
   it("list each transaction's steps and draw the proof with thick edges", () => {
-    expect(cycleMermaid(storyIn(written(readSkew)))).toBe(
+    expect(cycleMermaid(storyIn(parseTransactions(readSkew)))).toBe(
       [
         '---',
         'title: "G-single (read skew)"',
@@ -123,7 +123,7 @@ const odd = fc.oneof(fc.constantFrom(...oddTexts), fc.string({ unit: 'binary' })
 
 describe('diagram labels with arbitrary characters', () => {
   it('escape quotes, field separators and ports in DOT', () => {
-    expect(dotEscaped('a "b" {c|d} <e> \\ & f  g\nh')).toBe('a \\"b\\" \\{c\\|d\\} \\<e\\> \\\\ &amp; f \\ g\\nh')
+    expect(escapeDot('a "b" {c|d} <e> \\ & f  g\nh')).toBe('a \\"b\\" \\{c\\|d\\} \\<e\\> \\\\ &amp; f \\ g\\nh')
     fc.assert(
       fc.property(odd, odd, (key, value) => {
         const dot = cycleDot(storyIn(oddHistory(key, value)))
@@ -139,7 +139,7 @@ describe('diagram labels with arbitrary characters', () => {
   })
 
   it('escape everything except letters, digits and plain punctuation in Mermaid', () => {
-    expect(mermaidEscaped('read x "a|b" {#1;} <c> `d`: [é]')).toBe(
+    expect(escapeMermaid('read x "a|b" {#1;} <c> `d`: [é]')).toBe(
       'read x #34;a#124;b#34; #123;#35;1#59;#125; #60;c#62; #96;d#96;#58; #91;é#93;',
     )
     fc.assert(
@@ -166,14 +166,14 @@ describe('diagram labels with arbitrary characters', () => {
 })
 
 it('diagrams are deterministic', () => {
-  const draw = (): string[] => [cycleDot, cycleMermaid].map((picture) => picture(storyIn(written(readSkew))))
+  const draw = (): string[] => [cycleDot, cycleMermaid].map((picture) => picture(storyIn(parseTransactions(readSkew))))
   expect(draw()).toEqual(draw())
 })
 
 /** Explains the first anomaly found, preferring cycles. */
 function storyIn(transactions: readonly Transaction[]): Story {
   const { facts, anomalies } = infer(tableOf(transactions))
-  const [anomaly] = [...cycleAnomalies(facts, { order: 'session' }), ...anomalies]
+  const [anomaly] = [...findCycleAnomalies(facts, { order: 'session' }), ...anomalies]
   if (anomaly === undefined) throw new Error('nothing is wrong')
   return storyOf(anomaly, facts)
 }

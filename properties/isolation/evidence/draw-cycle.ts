@@ -4,7 +4,7 @@
  */
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { drawnEdges } from './draw-cycle-edges.ts'
-import { dotEscaped, mermaidEscaped } from './draw-cycle-escape.ts'
+import { escapeDot, escapeMermaid } from './draw-cycle-escape.ts'
 import type { Story } from './explain.ts'
 import { keyText } from './explain-words.ts'
 import { transactionText } from './transaction-labels.ts'
@@ -13,18 +13,18 @@ import { transactionText } from './transaction-labels.ts'
 export function cycleDot(story: Story): string {
   const { cast, explanation } = story
   const nodes = cast.transactions.map((transaction) => {
-    const fields = cast.steps(transaction).map(({ step, text }) => (step === -1 ? dotEscaped(text) : `<${port(step)}> ${dotEscaped(text)}`))
-    return `  ${cast.name(transaction)} [label="${[dotEscaped(headOf(story, transaction)), ...fields].join('|')}"]`
+    const fields = cast.steps(transaction).map(({ step, text }) => (step === -1 ? escapeDot(text) : `<${port(step)}> ${escapeDot(text)}`))
+    return `  ${cast.name(transaction)} [label="${[escapeDot(headOf(story, transaction)), ...fields].join('|')}"]`
   })
   const edges = drawnEdges(story).map(({ from, to, kind, key, fromStep, toStep, isProof }) => {
-    const { colour, dot } = looks[kind]
-    const label = dotEscaped(labelOf(story, kind, key))
+    const { colour, dot } = edgeStyles[kind]
+    const label = escapeDot(labelOf(story, kind, key))
     const width = isProof ? 3 : 1
     return `  ${dotEnd(story, from, fromStep)} -> ${dotEnd(story, to, toStep)} [label="${label}", color="${colour}", fontcolor="${colour}", penwidth=${width}, ${dot}]`
   })
   // With rankdir=LR, the fields of a record are stacked vertically.
   const graph = ['rankdir=LR', 'node [shape=record, fontname="Helvetica"]', 'edge [fontname="Helvetica"]'].map((line) => `  ${line}`)
-  return ['digraph {', `  label="${dotEscaped(explanation.title)}"`, ...graph, ...nodes, ...edges, '}', ''].join('\n')
+  return ['digraph {', `  label="${escapeDot(explanation.title)}"`, ...graph, ...nodes, ...edges, '}', ''].join('\n')
 }
 
 /** Renders a violation as a Mermaid flowchart. */
@@ -32,21 +32,21 @@ export function cycleMermaid(story: Story): string {
   const { cast, explanation } = story
   const nodes = cast.transactions.map((transaction) => {
     const lines = [headOf(story, transaction), ...cast.steps(transaction).map(({ text }) => text)]
-    return `  ${cast.name(transaction)}["${lines.map(mermaidEscaped).join('<br/>')}"]`
+    return `  ${cast.name(transaction)}["${lines.map(escapeMermaid).join('<br/>')}"]`
   })
   const edges = drawnEdges(story)
   const arrows = edges.map(
     ({ from, to, kind, key, isProof }) =>
-      `  ${cast.name(from)} ${isProof ? '==>' : '-->'}|"${mermaidEscaped(labelOf(story, kind, key))}"| ${cast.name(to)}`,
+      `  ${cast.name(from)} ${isProof ? '==>' : '-->'}|"${escapeMermaid(labelOf(story, kind, key))}"| ${cast.name(to)}`,
   )
   const styles = edges.map(({ kind, isProof }, i) => {
-    const { colour, dashes } = looks[kind]
+    const { colour, dashes } = edgeStyles[kind]
     return `  linkStyle ${i} stroke:${colour},stroke-width:${isProof ? 3 : 1}px${dashes === '' ? '' : `,stroke-dasharray:${dashes}`}`
   })
   return ['---', `title: ${JSON.stringify(explanation.title)}`, '---', 'flowchart LR', ...nodes, ...arrows, ...styles, ''].join('\n')
 }
 
-interface Look {
+interface EdgeStyle {
   readonly name: string
   readonly colour: string
   readonly dot: string
@@ -54,7 +54,7 @@ interface Look {
   readonly dashes: string
 }
 
-const looks: Readonly<Record<EdgeKind, Look>> = {
+const edgeStyles: Readonly<Record<EdgeKind, EdgeStyle>> = {
   [ww]: { name: 'ww', colour: '#b2182b', dot: 'style=solid, arrowhead=normal', dashes: '' },
   [wr]: { name: 'wr', colour: '#2166ac', dot: 'style=solid, arrowhead=onormal', dashes: '' },
   [rw]: { name: 'rw', colour: '#762a83', dot: 'style=dashed, arrowhead=normal', dashes: '8 4' },
@@ -63,7 +63,7 @@ const looks: Readonly<Record<EdgeKind, Look>> = {
 }
 
 function labelOf({ facts }: Story, kind: EdgeKind, key: number): string {
-  return key === -1 ? looks[kind].name : `${looks[kind].name} ${keyText(facts.table, key)}`
+  return key === -1 ? edgeStyles[kind].name : `${edgeStyles[kind].name} ${keyText(facts.table, key)}`
 }
 
 function headOf({ cast, facts }: Story, transaction: number): string {

@@ -3,9 +3,9 @@ import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { infer } from '../inference/infer.ts'
 import type { InferOptions } from '../inference/inference.ts'
 import { tableOf } from '../table/table-builder.ts'
-import { written } from '../testing/written-transactions.ts'
-import { type Reason, reasonOf } from './explain-edges.ts'
-import { Cast } from './transaction-labels.ts'
+import { parseTransactions } from '../testing/written-transactions.ts'
+import { type EdgeJustification, justifyEdge } from './explain-edges.ts'
+import { TransactionLabels } from './transaction-labels.ts'
 
 describe('the justification of a wr edge', () => {
   it('cites the append that the reader observed', () => {
@@ -146,7 +146,7 @@ describe('values in explanations', () => {
       { process: 2, status: 'committed', steps: [{ f: 'read', key: odd, value: long }], began: null, ended: null },
     ])
     const { facts } = infer(table)
-    const { text } = reasonOf({ facts, cast: new Cast(table, [0, 1]) }, { from: 0, to: 1, kind: wr, key: 0 })
+    const { text } = justifyEdge({ facts, labels: new TransactionLabels(table, [0, 1]) }, { from: 0, to: 1, kind: wr, key: 0 })
     expect(text).toBe(`T2 read "\\u001b[31m\\u{202e}\\n\\"" as ${'a'.repeat(15)}…${'a'.repeat(14)}, which T1 wrote`)
   })
 
@@ -165,9 +165,9 @@ function clause(edge: Edge, ...history: readonly [readonly string[], InferOption
   return typeof first === 'object' ? reason(edge, first, options as InferOptions).text : reason(edge, history as readonly string[]).text
 }
 
-function reason([from, kind, to, key]: Edge, history: readonly string[], options: InferOptions = {}): Reason {
-  const table = tableOf(written(history.join('\n')))
+function reason([from, kind, to, key]: Edge, history: readonly string[], options: InferOptions = {}): EdgeJustification {
+  const table = tableOf(parseTransactions(history.join('\n')))
   const { facts } = infer(table, options)
-  const cast = new Cast(table, [from, to])
-  return reasonOf({ facts, cast }, { from, to, kind, key: key === undefined ? -1 : table.keys.indexOf(key) })
+  const cast = new TransactionLabels(table, [from, to])
+  return justifyEdge({ facts, labels: cast }, { from, to, kind, key: key === undefined ? -1 : table.keys.indexOf(key) })
 }

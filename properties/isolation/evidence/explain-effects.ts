@@ -1,45 +1,45 @@
 /** Explains why an indeterminate transaction must have committed: another transaction read its writes. */
 import type { Facts } from '../facts.ts'
 import { committed, readListStep, readStep, transactionOfStep, unknownOutcome } from '../table/transaction-table.ts'
-import type { Scene } from './explain-orders.ts'
-import { Phrases } from './explain-phrases.ts'
+import type { ExplanationContext } from './explain-orders.ts'
+import { StepPhrases } from './explain-phrases.ts'
 
 /**
  * Returns sentences that link each labelled indeterminate transaction that took effect, through a chain of reads, to a committed reader.
  */
-export function effectSentences(scene: Scene): string[] {
-  const { cast, facts } = scene
+export function effectSentences(context: ExplanationContext): string[] {
+  const { labels: cast, facts } = context
   const { status, versions } = facts.table
   const sentences = new Map<number, string>()
   for (const transaction of cast.transactions) {
     if (status[transaction] !== unknownOutcome || facts.happened[transaction] === 0) continue
-    for (const { read, version } of sightings(facts, transaction)) {
+    for (const { read, version } of readChainToCommitted(facts, transaction)) {
       const write = versions.writer[version] as number
       const writer = versions.transaction[version] as number
       if (sentences.has(writer)) break
       cast.show(read, write)
-      sentences.set(writer, `${cast.name(writer)} took effect, because ${new Phrases(scene, [write]).observed(read, write)}.`)
+      sentences.set(writer, `${cast.name(writer)} took effect, because ${new StepPhrases(context, [write]).observed(read, write)}.`)
     }
   }
   return [...sentences.values()]
 }
 
-interface Sighting {
+interface ObservedWrite {
   /** The step that read `version`. */
   readonly read: number
   readonly version: number
 }
 
 /** Returns a shortest chain of reads from a transaction to a committed reader, or an empty array if there is none. */
-function sightings(facts: Facts, transaction: number): Sighting[] {
+function readChainToCommitted(facts: Facts, transaction: number): ObservedWrite[] {
   const { status } = facts.table
-  const found = new Map<number, readonly Sighting[]>([[transaction, []]])
+  const found = new Map<number, readonly ObservedWrite[]>([[transaction, []]])
   // Breadth-first search: Map iteration also visits entries added during the loop.
   for (const [writer, path] of found) {
-    for (const sighting of readsFrom(facts, writer)) {
-      const reader = transactionOfStep(facts.table, sighting.read)
-      if (status[reader] === committed) return [...path, sighting]
-      if (!found.has(reader)) found.set(reader, [...path, sighting])
+    for (const observation of readsFrom(facts, writer)) {
+      const reader = transactionOfStep(facts.table, observation.read)
+      if (status[reader] === committed) return [...path, observation]
+      if (!found.has(reader)) found.set(reader, [...path, observation])
     }
   }
   return []
@@ -49,9 +49,9 @@ function sightings(facts: Facts, transaction: number): Sighting[] {
  * Returns the reads of the writer's versions by other transactions that took effect. If a committed transaction made one, returns only the
  * first such read.
  */
-function readsFrom({ table, happened }: Facts, writer: number): Sighting[] {
+function readsFrom({ table, happened }: Facts, writer: number): ObservedWrite[] {
   const { kind, version: versionOf, versions, lists, status } = table
-  const found: Sighting[] = []
+  const found: ObservedWrite[] = []
   for (let step = 0; step < kind.length; step++) {
     const read = versionOf[step] as number
     const seen = kind[step] === readStep ? (read >= 0 ? [read] : []) : kind[step] === readListStep ? lists.elements(read) : []

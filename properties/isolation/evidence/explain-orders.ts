@@ -1,14 +1,14 @@
 /** Justifies the version order between two transactions' writes to a key. */
 import type { Facts } from '../facts.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
-import { chainOf, isAppend, lastVersion, readHaving, readsOf, seenBy, versionSeen, writesOf } from './explain-steps.ts'
+import { chainOf, isAppend, lastVersion, findReadContaining, readsOf, observedWriter, observedVersion, writesOf } from './explain-steps.ts'
 import { keyText, resultText, versionText } from './explain-words.ts'
-import type { Cast } from './transaction-labels.ts'
+import type { TransactionLabels } from './transaction-labels.ts'
 
 /** The state shared by the functions that build one explanation. */
-export interface Scene {
+export interface ExplanationContext {
   readonly facts: Facts
-  readonly cast: Cast
+  readonly labels: TransactionLabels
   /** Returns the justification of a write order that the proof derived or assumed, or null if the proof has none. */
   readonly argued?: ((before: number, after: number, key: number) => string | null) | undefined
 }
@@ -18,53 +18,53 @@ export interface WriteOrder {
   readonly before: number
   readonly after: number
   /** A clause that justifies the order, or null if none was found. */
-  readonly how: string | null
+  readonly justification: string | null
 }
 
 /** Finds the writes of transactions `before` and `after` to a key, and justifies their order. */
-export function orderOfWrites(scene: Scene, before: number, after: number, key: number): WriteOrder {
-  const { cast, facts } = scene
+export function orderOfWrites(context: ExplanationContext, before: number, after: number, key: number): WriteOrder {
+  const { labels: cast, facts } = context
   const { table } = facts
-  const argued = scene.argued?.(before, after, key)
-  const shown = inLists(scene, before, after, key)
+  const argued = context.argued?.(before, after, key)
+  const shown = justifyByListRead(context, before, after, key)
   if (shown !== null && !argued) return shown
   const earlier = writesOf(table, before, key).at(-1) ?? -1
   const later = writesOf(table, after, key).at(-1) ?? -1
   cast.show(earlier, later)
-  return { before: earlier, after: later, how: argued ?? overwritten(scene, before, after, key) ?? assumed(scene, before, after, key) }
+  return { before: earlier, after: later, justification: argued ?? justifyByOverwrite(context, before, after, key) ?? justifyByAssumption(context, before, after, key) }
 }
 
 /** Formats a write step, such as `T1's append of 3`. */
-export function writeText({ cast, facts: { table } }: Scene, step: number): string {
+export function writeText({ labels: cast, facts: { table } }: ExplanationContext, step: number): string {
   const version = versionText(table, table.version[step] as number)
   return `${cast.name(transactionOfStep(table, step))}'s ${isAppend(table, step) ? 'append' : 'write'} of ${version}`
 }
 
 /** Justifies the order by a list read that has both appends, or that has the first while no read has the second. Returns null otherwise. */
-function inLists(scene: Scene, before: number, after: number, key: number): WriteOrder | null {
-  const { cast, facts } = scene
+function justifyByListRead(context: ExplanationContext, before: number, after: number, key: number): WriteOrder | null {
+  const { labels: cast, facts } = context
   const { table } = facts
   const chain = chainOf(facts, key)
   const pair = pairInChain(facts, chain, before, after)
   if (pair !== null) {
     const [first, second] = pair.map((version) => table.versions.writer[version] as number) as [number, number]
-    const read = readHaving(facts, pair, (transaction) => cast.has(transaction))
+    const read = findReadContaining(facts, pair, (transaction) => cast.has(transaction))
     if (read === -1) return null
     cast.show(first, second, read)
     const list = resultText(table, read, (version) => version === pair[0] || version === pair[1])
-    return { before: first, after: second, how: `${cast.name(transactionOfStep(table, read))} read ${keyText(table, key)} as ${list}` }
+    return { before: first, after: second, justification: `${cast.name(transactionOfStep(table, read))} read ${keyText(table, key)} as ${list}` }
   }
   const isInChain = (step: number): boolean => chain.includes(table.version[step] as number)
   const seen = writesOf(table, before, key).findLast((step) => isAppend(table, step) && isInChain(step))
   const unseen = writesOf(table, after, key).findLast((step) => isAppend(table, step) && !isInChain(step))
   if (seen === undefined || unseen === undefined) return null
   const version = table.version[seen] as number
-  const read = readHaving(facts, [version], (transaction) => cast.has(transaction))
+  const read = findReadContaining(facts, [version], (transaction) => cast.has(transaction))
   if (read === -1) return null
   cast.show(seen, unseen, read)
   const reader = cast.name(transactionOfStep(table, read))
   const list = resultText(table, read, (element) => element === version)
-  return { before: seen, after: unseen, how: `${reader} read ${keyText(table, key)} as ${list}, and no read contains the second value` }
+  return { before: seen, after: unseen, justification: `${reader} read ${keyText(table, key)} as ${list}, and no read contains the second value` }
 }
 
 /**
@@ -85,9 +85,9 @@ function pairInChain({ table }: Facts, chain: Int32Array, before: number, after:
 }
 
 /** Justifies the order by the later writer having read the earlier writer's version. Returns null if it did not. */
-function overwritten({ cast, facts }: Scene, before: number, after: number, key: number): string | null {
+function justifyByOverwrite({ labels: cast, facts }: ExplanationContext, before: number, after: number, key: number): string | null {
   const { table } = facts
-  const read = readsOf(table, after, key).find((step) => seenBy(facts, step) === before)
+  const read = readsOf(table, after, key).find((step) => observedWriter(facts, step) === before)
   if (read === undefined) return null
   cast.show(read)
   return `${cast.name(after)} had read ${cast.name(before)}'s value before it wrote its own`
@@ -97,22 +97,22 @@ function overwritten({ cast, facts }: Scene, before: number, after: number, key:
  * Justifies the order by the `versions` option, which assumes that each key is sequential or linearizable. Returns null if it does not
  * apply.
  */
-function assumed(scene: Scene, before: number, after: number, key: number): string | null {
-  const { table, extra } = scene.facts
+function justifyByAssumption(context: ExplanationContext, before: number, after: number, key: number): string | null {
+  const { table, extra } = context.facts
   if (!extra.some((edge) => edge.from === before && edge.to === after && edge.key === key)) return null
   const versions = [lastVersion(table, before, key), lastVersion(table, after, key)] as const
-  return assumedOrder(scene, key, ...versions) ?? 'by the assumed order of versions'
+  return assumedOrder(context, key, ...versions) ?? 'by the assumed order of versions'
 }
 
 /**
  * Justifies that version `former` precedes `latter`, by two transactions that accessed them in session or real-time order. Returns null if
  * there are none.
  */
-export function assumedOrder({ cast, facts }: Scene, key: number, former: number, latter: number): string | null {
+export function assumedOrder({ labels: cast, facts }: ExplanationContext, key: number, former: number, latter: number): string | null {
   const x = keyText(facts.table, key)
-  const second = accessing(facts, latter, key)
+  const second = accessorsOf(facts, latter, key)
   for (const isInTime of [false, true]) {
-    for (const a of accessing(facts, former, key)) {
+    for (const a of accessorsOf(facts, former, key)) {
       const b = second.find((other) => other !== a && (isInTime ? precedes(facts, a, other) : isEarlierInSession(facts, a, other)))
       if (b === undefined) continue
       const verb = (transaction: number, version: number): string => (writes(facts, transaction, version) ? 'wrote' : 'read')
@@ -126,11 +126,11 @@ export function assumedOrder({ cast, facts }: Scene, key: number, former: number
 }
 
 /** Returns the transactions that took effect and wrote or read a version. */
-function accessing(facts: Facts, version: number, key: number): number[] {
+function accessorsOf(facts: Facts, version: number, key: number): number[] {
   const { table } = facts
   const found = new Set<number>()
   for (let step = 0; step < table.kind.length; step++)
-    if (table.key[step] === key && versionSeen(facts, step) === version) found.add(transactionOfStep(table, step))
+    if (table.key[step] === key && observedVersion(facts, step) === version) found.add(transactionOfStep(table, step))
   return [...found].filter((transaction) => facts.happened[transaction] === 1)
 }
 

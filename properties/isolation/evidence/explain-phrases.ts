@@ -1,24 +1,24 @@
 /** Builds the phrases that describe individual steps in an explanation. */
 import { initialVersion, readListStep, type TransactionTable, transactionOfStep } from '../table/transaction-table.ts'
-import { type Scene, writeText } from './explain-orders.ts'
+import { type ExplanationContext, writeText } from './explain-orders.ts'
 import { isAppend, isRead } from './explain-steps.ts'
 import { keyText, resultText, versionText } from './explain-words.ts'
 
-export class Phrases {
-  readonly #scene: Scene
+export class StepPhrases {
+  readonly #context: ExplanationContext
   readonly #steps: readonly number[]
 
-  constructor(scene: Scene, steps: readonly number[]) {
-    this.#scene = scene
+  constructor(context: ExplanationContext, steps: readonly number[]) {
+    this.#context = context
     this.#steps = steps
   }
 
   get #table(): TransactionTable {
-    return this.#scene.facts.table
+    return this.#context.facts.table
   }
 
-  who(step: number): string {
-    return this.#scene.cast.name(transactionOfStep(this.#table, step))
+  label(step: number): string {
+    return this.#context.labels.name(transactionOfStep(this.#table, step))
   }
 
   key(step: number): string {
@@ -43,7 +43,7 @@ export class Phrases {
 
   /** Returns a phrase such as `T1's write of 4`. */
   write(step: number): string {
-    return writeText(this.#scene, step)
+    return writeText(this.#context, step)
   }
 
   /** Returns a phrase such as `appended 4 to x`. */
@@ -54,7 +54,7 @@ export class Phrases {
   /** Returns a phrase such as `T1 read x as 4`. */
   read(step: number, verb = 'read'): string {
     const how = this.#isInitial(step) ? initially : this.as(step)
-    return `${this.who(step)} ${verb} ${this.key(step)} ${how}`
+    return `${this.label(step)} ${verb} ${this.key(step)} ${how}`
   }
 
   /** Describes a read's result, such as `as [1 4]`. The initial version gets its own wording. */
@@ -71,7 +71,7 @@ export class Phrases {
 
   /** Describes a read or write as a full clause. */
   step(step: number): string {
-    return this.isRead(step) ? this.read(step) : `${this.who(step)} ${this.wrote(step)}`
+    return this.isRead(step) ? this.read(step) : `${this.label(step)} ${this.wrote(step)}`
   }
 
   /** Returns a suffix such as `, with 4` that points out the relevant element of a list read. Empty for a register. */
@@ -82,14 +82,14 @@ export class Phrases {
   /** Returns a clause stating that the read observed the write. */
   observed(read: number, write: number): string {
     return this.isList(read)
-      ? `${this.who(read)} observed ${this.write(write)} to ${this.key(read)}`
-      : `${this.read(read)}, which ${this.who(write)} wrote`
+      ? `${this.label(read)} observed ${this.write(write)} to ${this.key(read)}`
+      : `${this.read(read)}, which ${this.label(write)} wrote`
   }
 
   ownWrite(read: number, write: number): string {
     return this.isList(read)
-      ? `${this.who(write)} ${this.wrote(write)}, and then read it ${this.as(read)}, which should end with its own appends.`
-      : `${this.who(write)} ${this.wrote(write)}, and then read it ${this.as(read)}.`
+      ? `${this.label(write)} ${this.wrote(write)}, and then read it ${this.as(read)}, which should end with its own appends.`
+      : `${this.label(write)} ${this.wrote(write)}, and then read it ${this.as(read)}.`
   }
 
   /** Returns the value or list element in a read's result that no transaction wrote. */

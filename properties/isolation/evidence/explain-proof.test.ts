@@ -10,11 +10,11 @@ import type { OrderProof } from '../order-search/proof.ts'
 import { prove } from '../order-search/prove.ts'
 import { tableOf } from '../table/table-builder.ts'
 import { transactionsArb } from '../testing/generate.ts'
-import { written } from '../testing/written-transactions.ts'
+import { parseTransactions } from '../testing/written-transactions.ts'
 import { explanationText } from './explain.ts'
 import { storyOfProof } from './explain-proof.ts'
 
-function told(proof: OrderProof, facts: Facts): string {
+function proofText(proof: OrderProof, facts: Facts): string {
   return explanationText(storyOfProof('serializable', proof, facts).explanation, Number.POSITIVE_INFINITY).join('\n')
 }
 
@@ -30,7 +30,7 @@ const history = `
   s2: w x 4, w z 6
   s3: r y 5, r x 4
   s4: r z 6, r x 3`
-const { facts } = infer(tableOf(written(history)))
+const { facts } = infer(tableOf(parseTransactions(history)))
 const x = facts.table.keys.indexOf('x')
 const y = facts.table.keys.indexOf('y')
 const z = facts.table.keys.indexOf('z')
@@ -54,7 +54,7 @@ describe('the explanation of an order proof', () => {
       ifBefore: { kind: 'cycle', cycle: ifT0First, orders: [] },
       ifAfter: { kind: 'cycle', cycle: ifT1First, orders: [] },
     }
-    expect(told(proof, facts)).toBe(
+    expect(proofText(proof, facts)).toBe(
       text(`
         serializable is violated
         Let
@@ -76,7 +76,7 @@ describe('the explanation of an order proof', () => {
 
   it('justifies each derived order by the cycle that its opposite would close', () => {
     const proof: OrderProof = { kind: 'cycle', cycle: ifT0First, orders: [{ key: x, first: 0, second: 1, otherwise: ifT1First }] }
-    expect(told(proof, facts)).toBe(
+    expect(proofText(proof, facts)).toBe(
       text(`
         serializable is violated
         Let
@@ -95,7 +95,7 @@ describe('the explanation of an order proof', () => {
   })
 
   it('handles nested cases and orders that follow by transitivity', () => {
-    const { facts: three } = infer(tableOf(written('s1: w x 1\ns2: w x 2\ns3: w x 3')))
+    const { facts: three } = infer(tableOf(parseTransactions('s1: w x 1\ns2: w x 2\ns3: w x 3')))
     const circle = [
       { transaction: 0, kind: ww, key: 0 },
       { transaction: 2, kind: ww, key: 0 },
@@ -129,7 +129,7 @@ describe('the explanation of an order proof', () => {
   })
 
   it('cites the read that is stale under the assumed order when a transaction made several', () => {
-    const { facts: several } = infer(tableOf(written('s1: w x 1\ns2: w x 2\ns3: w x 3\ns4: r x 1, r x 2, r x 3')))
+    const { facts: several } = infer(tableOf(parseTransactions('s1: w x 1\ns2: w x 2\ns3: w x 3\ns4: r x 1, r x 2, r x 3')))
     const cycle = [
       { transaction: 2, kind: wr, key: 0 },
       { transaction: 3, kind: rw, key: 0 },

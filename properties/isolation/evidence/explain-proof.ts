@@ -5,12 +5,12 @@ import type { Facts } from '../facts.ts'
 import type { IsolationLevel } from '../level.ts'
 import type { CycleProof, EitherProof, ForcedWrites, OrderProof } from '../order-search/proof.ts'
 import { type Story, storyFrom } from './explain.ts'
-import { cycleSentences, type ReasonedEdge, reasonedEdges } from './explain-cycle.ts'
-import { type Scene, writeText } from './explain-orders.ts'
-import { readsOf, seenBy, writesOf } from './explain-steps.ts'
+import { cycleSentences, type ExplainedEdge, explainCycleEdges } from './explain-cycle.ts'
+import { type ExplanationContext, writeText } from './explain-orders.ts'
+import { readsOf, observedWriter, writesOf } from './explain-steps.ts'
 import { titleOf } from './explain-titles.ts'
 import { keyText, versionText } from './explain-words.ts'
-import { Cast } from './transaction-labels.ts'
+import { TransactionLabels } from './transaction-labels.ts'
 
 /** Explains the violation of a level that the order search refuted. `facts` must be those that the proof was built from. */
 export function storyOfProof(level: IsolationLevel, proof: OrderProof, facts: Facts): Story {
@@ -25,7 +25,7 @@ export function storyOfProof(level: IsolationLevel, proof: OrderProof, facts: Fa
 }
 
 /** A write order that the proof has derived (`as shown`) or assumed in a case split (`as supposed`). */
-interface ArguedOrder {
+interface ProofWriteOrder {
   readonly key: number
   readonly before: number
   readonly after: number
@@ -33,20 +33,20 @@ interface ArguedOrder {
 }
 
 class ProofExplainer {
-  readonly cast: Cast
-  readonly edges: ReasonedEdge[] = []
+  readonly cast: TransactionLabels
+  readonly edges: ExplainedEdge[] = []
   readonly #facts: Facts
 
   constructor(facts: Facts) {
     this.#facts = facts
-    this.cast = new Cast(facts.table)
+    this.cast = new TransactionLabels(facts.table)
   }
 
   /**
    * Returns the sentences of a proof or subproof.
    * @param orders the write orders derived or assumed in the enclosing scope
    */
-  explain(proof: OrderProof, orders: readonly ArguedOrder[]): string[] {
+  explain(proof: OrderProof, orders: readonly ProofWriteOrder[]): string[] {
     switch (proof.kind) {
       case 'cycle':
         return this.#cycle(proof, orders)
@@ -59,36 +59,36 @@ class ProofExplainer {
     }
   }
 
-  scene(orders: readonly ArguedOrder[]): Scene {
-    return { facts: this.#facts, cast: this.cast, argued: (before, after, key) => argument(orders, before, after, key) }
+  scene(orders: readonly ProofWriteOrder[]): ExplanationContext {
+    return { facts: this.#facts, labels: this.cast, argued: (before, after, key) => justifyFromOrders(orders, before, after, key) }
   }
 
-  #cycle({ cycle, orders: forced }: CycleProof, orders: readonly ArguedOrder[]): string[] {
+  #cycle({ cycle, orders: forced }: CycleProof, orders: readonly ProofWriteOrder[]): string[] {
     const sentences: string[] = []
     const known = [...orders]
     for (const { key, first, second, otherwise } of forced) {
       if (isOverwritten(this.#facts, { key, first, second })) continue
       const claim = this.#claim(first, second, key)
-      const turned: ArguedOrder = { key, before: second, after: first, why: 'as supposed' }
-      sentences.push(`${claim}; otherwise:`, ...indented(this.#contradiction(otherwise, [...known, turned])))
+      const reversed: ProofWriteOrder = { key, before: second, after: first, why: 'as supposed' }
+      sentences.push(`${claim}; otherwise:`, ...indent(this.#contradiction(otherwise, [...known, reversed])))
       known.push({ key, before: first, after: second, why: 'as shown' })
     }
     return [...sentences, ...this.#contradiction(cycle, known)]
   }
 
-  #either({ key, first, second, ifBefore, ifAfter }: EitherProof, orders: readonly ArguedOrder[]): string[] {
-    const supposed = (before: number, after: number): ArguedOrder => ({ key, before, after, why: 'as supposed' })
+  #either({ key, first, second, ifBefore, ifAfter }: EitherProof, orders: readonly ProofWriteOrder[]): string[] {
+    const supposed = (before: number, after: number): ProofWriteOrder => ({ key, before, after, why: 'as supposed' })
     return [
       `Suppose that ${this.#claim(first, second, key)}.`,
-      ...indented(this.explain(ifBefore, [...orders, supposed(first, second)])),
+      ...indent(this.explain(ifBefore, [...orders, supposed(first, second)])),
       `Suppose instead that ${this.#claim(second, first, key)}.`,
-      ...indented(this.explain(ifAfter, [...orders, supposed(second, first)])),
+      ...indent(this.explain(ifAfter, [...orders, supposed(second, first)])),
       'Both orders lead to a contradiction.',
     ]
   }
 
-  #contradiction(cycle: readonly CycleStep[], orders: readonly ArguedOrder[]): string[] {
-    const edges = reasonedEdges(this.scene(orders), cycle)
+  #contradiction(cycle: readonly CycleStep[], orders: readonly ProofWriteOrder[]): string[] {
+    const edges = explainCycleEdges(this.scene(orders), cycle)
     this.edges.push(...edges)
     return cycleSentences(this.cast, edges)
   }
@@ -105,11 +105,11 @@ class ProofExplainer {
 
 /** Returns whether `second` read the version that `first` wrote, so that their order needs no further proof. */
 function isOverwritten(facts: Facts, { key, first, second }: Pick<ForcedWrites, 'key' | 'first' | 'second'>): boolean {
-  return readsOf(facts.table, second, key).some((step) => seenBy(facts, step) === first)
+  return readsOf(facts.table, second, key).some((step) => observedWriter(facts, step) === first)
 }
 
 /** Returns the justification of a write order that is in `orders` or follows from them by transitivity, or null. */
-function argument(orders: readonly ArguedOrder[], before: number, after: number, key: number): string | null {
+function justifyFromOrders(orders: readonly ProofWriteOrder[], before: number, after: number, key: number): string | null {
   const direct = orders.findLast((order) => order.key === key && order.before === before && order.after === after)
   if (direct !== undefined) return direct.why
   const later = new Set([before])
@@ -118,6 +118,6 @@ function argument(orders: readonly ArguedOrder[], before: number, after: number,
   return later.has(after) ? 'as follows from the orders of writes above' : null
 }
 
-function indented(lines: readonly string[]): string[] {
+function indent(lines: readonly string[]): string[] {
   return lines.map((line) => `  ${line}`)
 }

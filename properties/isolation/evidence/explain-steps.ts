@@ -48,9 +48,9 @@ export function appendsTo(table: TransactionTable, transaction: number, key: num
  * Returns the transaction whose write a read observed, or `initialWriter`. Returns `unknownWriter` if the writer is unknown, is the reader
  * itself, or did not take effect.
  */
-export function seenBy(facts: Facts, step: number): number {
+export function observedWriter(facts: Facts, step: number): number {
   const { table, happened } = facts
-  const version = versionSeen(facts, step)
+  const version = observedVersion(facts, step)
   if (version === initialVersion) return initialWriter
   const writer = version < 0 ? -1 : (table.versions.transaction[version] as number)
   return writer === -1 || happened[writer] === 0 || writer === transactionOfStep(table, step) ? unknownWriter : writer
@@ -60,7 +60,7 @@ export function seenBy(facts: Facts, step: number): number {
  * Returns the version that a read observed, `initialVersion` or `unknownVersion`. For a list, this is the last element appended by another
  * transaction that took effect.
  */
-export function versionSeen({ table, happened }: Facts, step: number): number {
+export function observedVersion({ table, happened }: Facts, step: number): number {
   const { versions, lists } = table
   const version = table.version[step] as number
   if (table.kind[step] !== readListStep) return version
@@ -94,13 +94,13 @@ export function chainOf(facts: Facts, key: number): Int32Array {
  * Returns a list read that contains `versions` in order, or -1. The reader must have taken effect, and readers that satisfy `isPreferred`
  * win.
  */
-export function readHaving(facts: Facts, versions: readonly [number, ...number[]], isPreferred: (transaction: number) => boolean): number {
+export function findReadContaining(facts: Facts, versions: readonly [number, ...number[]], isPreferred: (transaction: number) => boolean): number {
   const { table } = facts
   let found = -1
   for (const step of listReads(facts, table.versions.key[versions[0]] as number)) {
     const elements = table.lists.elements(table.version[step] as number)
-    const places = versions.map((version) => elements.indexOf(version))
-    if (places.some((place, i) => place === -1 || place < (places[i - 1] ?? 0))) continue
+    const positions = versions.map((version) => elements.indexOf(version))
+    if (positions.some((place, i) => place === -1 || place < (positions[i - 1] ?? 0))) continue
     if (isPreferred(transactionOfStep(table, step))) return step
     if (found === -1) found = step
   }

@@ -5,11 +5,11 @@ import type { AnomalyName, CycleName } from '../anomaly.ts'
 export function titleOf(name: AnomalyName): string {
   const plain = name.replace(/-(session|realtime)$/, '') as CycleName
   const order = name.endsWith('-session') ? ', with session order' : name.endsWith('-realtime') ? ', with real-time order' : ''
-  return `${name} (${known[plain as AnomalyName] ?? 'anomaly'}${order})`
+  return `${name} (${commonNames[plain as AnomalyName] ?? 'anomaly'}${order})`
 }
 
 /** Returns a one-line summary of an anomaly, or null if the name has none, as for a level. */
-export function happenedIn(name: string): string | null {
+export function anomalySummary(name: string): string | null {
   const [, plain = name, order = ''] = /^(.*?)(-session|-realtime)?$/.exec(name) ?? []
   if (Object.hasOwn(sentences, plain)) return sentences[plain] ?? null
   // The pattern summaries do not fit the real-time variants, in which each side is a sequence of unrelated transactions.
@@ -44,7 +44,7 @@ const patterns: Readonly<Record<string, (side: 'transaction' | 'session') => str
 }
 
 /** The names used by Berenson et al. and Adya, or else a short description. */
-const known: Readonly<Partial<Record<AnomalyName, string>>> = {
+const commonNames: Readonly<Partial<Record<AnomalyName, string>>> = {
   G0: 'dirty writes',
   G1c: 'circular information flow',
   'G-single': 'read skew',

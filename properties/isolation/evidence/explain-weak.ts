@@ -3,34 +3,34 @@ import type { Facts } from '../facts.ts'
 import type { IsolationLevel } from '../level.ts'
 import type { ForcedOrder, WeakDecision } from '../weak-levels/decision.ts'
 import { type Story, storyFrom, storyOfCycle } from './explain.ts'
-import { accountOf } from './explain-anomalies.ts'
-import { reasonedPath } from './explain-cycle.ts'
-import type { Scene } from './explain-orders.ts'
+import { describeAnomaly } from './explain-anomalies.ts'
+import { explainPathEdges } from './explain-cycle.ts'
+import type { ExplanationContext } from './explain-orders.ts'
 import { lastVersion } from './explain-steps.ts'
 import { keyText, versionText } from './explain-words.ts'
-import { Cast } from './transaction-labels.ts'
+import { TransactionLabels } from './transaction-labels.ts'
 
 /** Explains the violation of a weak level. `facts` must be those that the decision was based on. */
 export function storyOfWeak(level: IsolationLevel, decision: Extract<WeakDecision, { readonly holds: false }>, facts: Facts): Story {
   const title = `${level} is violated`
   if (decision.proof === 'reads') {
     const { transaction, steps, key } = decision
-    const scene: Scene = { facts, cast: new Cast(facts.table, [transaction]) }
-    const { because, conclusion } = accountOf(scene, { name: 'non-repeatable-read', transactions: [transaction], steps, key })
-    return storyFrom({ name: level, title, scene, edges: [], sentences: [...because, conclusion] })
+    const context: ExplanationContext = { facts, labels: new TransactionLabels(facts.table, [transaction]) }
+    const { because, conclusion } = describeAnomaly(context, { name: 'non-repeatable-read', transactions: [transaction], steps, key })
+    return storyFrom({ name: level, title, scene: context, edges: [], sentences: [...because, conclusion] })
   }
   const { cycle, forced } = decision
   return storyOfCycle({ name: level, title, cycle }, facts, (cast) => (before, after, key) => {
     const order = forced.find((one) => one.before === before && one.after === after && one.key === key)
-    return order === undefined ? null : forcedText({ facts, cast }, order)
+    return order === undefined ? null : forcedText({ facts, labels: cast }, order)
   })
 }
 
 /** Justifies a forced order: the level makes the write of `before` visible to the reader, which observed the write of `after`. */
-function forcedText(scene: Scene, { before, after, key, reader, because }: ForcedOrder): string {
-  const { cast, facts } = scene
+function forcedText(context: ExplanationContext, { before, after, key, reader, because }: ForcedOrder): string {
+  const { labels: cast, facts } = context
   const { table } = facts
-  const path = reasonedPath(scene, because, reader).map(({ text }) => text)
+  const path = explainPathEdges(context, because, reader).map(({ text }) => text)
   const value = (transaction: number): string => versionText(table, lastVersion(table, transaction, key))
   const visible = `${cast.name(before)}'s ${value(before)}`
   const saw = `${cast.name(after)}'s ${value(after)}`

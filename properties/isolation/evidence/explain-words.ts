@@ -1,6 +1,6 @@
 /** Formats keys, values and steps for explanations. Control characters are escaped, so the output is safe for a terminal. */
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { shortenedApart } from '../../../core/shortened.ts'
+import { truncateDistinctly } from '../../../core/shortened.ts'
 import { showValue, type Value } from '../../../core/value.ts'
 import { appendStep, initialVersion, readListStep, type TransactionTable, unknownVersion, writeStep } from '../table/transaction-table.ts'
 
@@ -10,7 +10,7 @@ const valueWidth = 30
 /** Lists up to this length are shown in full. */
 const wholeListMax = 8
 
-export function said(value: Value, width: number = valueWidth): string {
+export function printableValue(value: Value, width: number = valueWidth): string {
   return printable(showValue(value, width))
 }
 
@@ -25,13 +25,13 @@ const keyTexts = new WeakMap<TransactionTable, readonly string[]>()
 export function keyText(table: TransactionTable, key: number): string {
   const texts = getOrMake(keyTexts, table, () => {
     const whole = Array.from(table.keys, (name) => showValue(name as Value, Number.POSITIVE_INFINITY))
-    return shortenedApart(whole, valueWidth).map(printable)
+    return truncateDistinctly(whole, valueWidth).map(printable)
   })
   return texts[key] as string
 }
 
 export function versionText({ versions }: TransactionTable, version: number, width?: number): string {
-  return said(versions.value(version), width)
+  return printableValue(versions.value(version), width)
 }
 
 /** Formats a list. A long one is reduced to its first element, its last two, and those for which `matters` returns true. */
@@ -57,7 +57,7 @@ export function wholeStepText(table: TransactionTable, step: number, width: numb
   const name = kind === appendStep ? 'append' : kind === writeStep ? 'write' : 'read'
   const list = (): string => `[${Array.from(table.lists.elements(version), (element) => versionText(table, element, width)).join(' ')}]`
   const value = kind === readListStep ? list() : version < 0 ? resultText(table, step, () => false) : versionText(table, version, width)
-  return `${name} ${said(table.keys[table.key[step] as number] as Value, width)} ${value}`
+  return `${name} ${printableValue(table.keys[table.key[step] as number] as Value, width)} ${value}`
 }
 
 /** Formats a step, such as `append x 4` or `read y [1 2]`. */

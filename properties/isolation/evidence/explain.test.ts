@@ -2,14 +2,14 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import type { AnomalyName } from '../anomaly.ts'
-import { cycleAnomalies } from '../cycles/cycle-anomalies.ts'
+import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
 import { rt, rw, so, ww } from '../edge.ts'
 import { infer } from '../inference/infer.ts'
 import type { InferOptions } from '../inference/inference.ts'
 import { tableOf } from '../table/table-builder.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
 import { transactionsArb } from '../testing/generate.ts'
-import { written } from '../testing/written-transactions.ts'
+import { parseTransactions } from '../testing/written-transactions.ts'
 import { decideWeak, type WeakBase } from '../weak-levels/weak-levels.ts'
 import { explainAnomaly, explanationText, type Story, storyOf, storyOfCycle } from './explain.ts'
 import { titleOf } from './explain-titles.ts'
@@ -17,14 +17,14 @@ import { storyOfWeak } from './explain-weak.ts'
 
 /** Explains every anomaly in a history. */
 function stories(history: string, options: InferOptions = {}): Story[] {
-  const table = tableOf(written(history))
+  const table = tableOf(parseTransactions(history))
   const { facts, anomalies } = infer(table, options)
-  const cycles = cycleAnomalies(facts, { order: table.hasTimes ? 'real-time' : 'session' })
+  const cycles = findCycleAnomalies(facts, { order: table.hasTimes ? 'real-time' : 'session' })
   return [...anomalies, ...cycles].map((anomaly) => storyOf(anomaly, facts))
 }
 
 /** Returns the explanation of the first anomaly with this name. */
-function told(name: AnomalyName, history: string, options: InferOptions = {}): string {
+function anomalyText(name: AnomalyName, history: string, options: InferOptions = {}): string {
   const found = stories(history, options)
   const story = found.find((one) => one.name === name)
   if (story === undefined) return `no ${name} among ${found.map((one) => one.name).join(', ')}`
@@ -42,7 +42,7 @@ describe('the explanation of a cycle', () => {
     const history = `
       s1 4-9: a x 4, a y 3
       s2 5-8: r x [4], r y []`
-    expect(told('G-single', history)).toBe(
+    expect(anomalyText('G-single', history)).toBe(
       text(`
         G-single (read skew)
         Let
@@ -60,7 +60,7 @@ describe('the explanation of a cycle', () => {
       s1: a x 1, a y 1
       s2: a x 2, a y 2
       s3: r x [1 2], r y [2 1]`
-    expect(told('G0', history)).toBe(
+    expect(anomalyText('G0', history)).toBe(
       text(`
         G0 (dirty writes)
         Let
@@ -75,7 +75,7 @@ describe('the explanation of a cycle', () => {
   })
 
   it('describes circular information flow', () => {
-    expect(told('G1c', 's1 0-5: w x 1, r y 1\ns2 1-: w y 1, r x 1')).toContain(
+    expect(anomalyText('G1c', 's1 0-5: w x 1, r y 1\ns2 1-: w y 1, r x 1')).toContain(
       text(`
         Then
           T1 < T2, because T2 read y as 1, which T1 wrote.
@@ -85,7 +85,7 @@ describe('the explanation of a cycle', () => {
   })
 
   it('describes write skew', () => {
-    expect(told('write-skew', 's1 unknown 0-: r x nil, w y 1\ns2 1-5: r y nil, w x 2\ns3 6-7: r y 1')).toBe(
+    expect(anomalyText('write-skew', 's1 unknown 0-: r x nil, w y 1\ns2 1-5: r y nil, w x 2\ns3 6-7: r y 1')).toBe(
       text(`
         write-skew (A5B)
         Let
@@ -102,7 +102,7 @@ describe('the explanation of a cycle', () => {
 
   it('shows through a chain of reads that an indeterminate transaction took effect', () => {
     const { facts } = infer(
-      tableOf(written('s1 unknown 0-: r z nil, w x 1\ns2 unknown 1-: r x 1, w y 2\ns3 2-3: r y 2\ns4 4-5: r x nil, w z 5')),
+      tableOf(parseTransactions('s1 unknown 0-: r z nil, w x 1\ns2 unknown 1-: r x 1, w y 2\ns3 2-3: r y 2\ns4 4-5: r x nil, w z 5')),
     )
     const cycle = [
       { transaction: 0, kind: rw, key: 0 },
@@ -116,7 +116,7 @@ describe('the explanation of a cycle', () => {
   })
 
   it('describes real-time and session edges', () => {
-    expect(told('G-single-realtime', 's1 0-1: a x 1\ns2 2-3: r x []')).toBe(
+    expect(anomalyText('G-single-realtime', 's1 0-1: a x 1\ns2 2-3: r x []')).toBe(
       text(`
         G-single-realtime (read skew, with real-time order)
         Let
@@ -127,7 +127,7 @@ describe('the explanation of a cycle', () => {
           However, T2 < T1, because T2 read x before anything was appended to it, and T1 appended 1: a contradiction.
       `),
     )
-    expect(told('G-single-session', 's1: a x 1\ns1: r x []')).toBe(
+    expect(anomalyText('G-single-session', 's1: a x 1\ns1: r x []')).toBe(
       text(`
         G-single-session (read skew, with session order)
         Let
@@ -231,7 +231,7 @@ describe('the explanation of a non-cycle anomaly', () => {
 
 describe("the explanation of a weak level's violation", () => {
   const weak = (base: WeakBase, history: string): string => {
-    const { facts } = infer(tableOf(written(history)))
+    const { facts } = infer(tableOf(parseTransactions(history)))
     const decision = decideWeak(facts, base, 'none')
     if (decision.holds) return 'holds'
     return explanationText(storyOfWeak(base, decision, facts).explanation, Number.POSITIVE_INFINITY).join('\n')
@@ -322,7 +322,7 @@ describe('an explanation', () => {
         fc.property(transactionsArb({ kind, faults: true }), (transactions) => {
           const table = tableOf(transactions)
           const { facts, anomalies } = infer(table)
-          for (const anomaly of [...anomalies, ...cycleAnomalies(facts, { order: 'real-time' })]) {
+          for (const anomaly of [...anomalies, ...findCycleAnomalies(facts, { order: 'real-time' })]) {
             names.add(anomaly.name)
             const story = storyOf(anomaly, facts)
             const { lets, because, conclusion } = story.explanation
@@ -349,7 +349,7 @@ describe('an explanation', () => {
   })
 
   it('wraps to the given width and indents continuation lines', () => {
-    const { facts, anomalies } = infer(tableOf(written('s1: r x 1\ns2 aborted: w x 1')))
+    const { facts, anomalies } = infer(tableOf(parseTransactions('s1: r x 1\ns2 aborted: w x 1')))
     const [aborted] = anomalies
     const explanation = aborted && explainAnomaly(aborted, facts)
     expect(explanation && explanationText(explanation, 40)).toEqual([

@@ -4,12 +4,12 @@
  */
 import type { Anomaly, CycleStep } from '../anomaly.ts'
 import type { Facts } from '../facts.ts'
-import { accountOf } from './explain-anomalies.ts'
-import { cycleSentences, type ReasonedEdge, reasonedEdges } from './explain-cycle.ts'
+import { describeAnomaly } from './explain-anomalies.ts'
+import { cycleSentences, type ExplainedEdge, explainCycleEdges } from './explain-cycle.ts'
 import { effectSentences } from './explain-effects.ts'
-import type { Scene } from './explain-orders.ts'
+import type { ExplanationContext } from './explain-orders.ts'
 import { titleOf } from './explain-titles.ts'
-import { Cast } from './transaction-labels.ts'
+import { TransactionLabels } from './transaction-labels.ts'
 
 /** A human-readable proof of an anomaly or of a level's violation. */
 export interface Explanation {
@@ -31,9 +31,9 @@ export interface Story {
   readonly explanation: Explanation
   readonly facts: Facts
   /** The transactions that the explanation mentions, and their labels. */
-  readonly cast: Cast
+  readonly cast: TransactionLabels
   /** The edges of the proof, with their justifications. Empty for a non-cycle anomaly. */
-  readonly edges: readonly ReasonedEdge[]
+  readonly edges: readonly ExplainedEdge[]
 }
 
 /**
@@ -51,10 +51,10 @@ export function explainAnomaly(anomaly: Anomaly, facts: Facts): Explanation {
 export function storyOf(anomaly: Anomaly, facts: Facts): Story {
   const { name, cycle, transactions } = anomaly
   if (cycle !== undefined) return storyOfCycle({ name, title: titleOf(name), cycle }, facts)
-  const cast = new Cast(facts.table, transactions)
-  const scene: Scene = { facts, cast }
-  const { because, conclusion } = accountOf(scene, anomaly)
-  return storyFrom({ name, title: titleOf(name), scene, edges: [], sentences: [...because, conclusion] })
+  const cast = new TransactionLabels(facts.table, transactions)
+  const context: ExplanationContext = { facts, labels: cast }
+  const { because, conclusion } = describeAnomaly(context, anomaly)
+  return storyFrom({ name, title: titleOf(name), scene: context, edges: [], sentences: [...because, conclusion] })
 }
 
 export interface ForbiddenCycle {
@@ -68,29 +68,29 @@ export interface ForbiddenCycle {
  * Explains a forbidden cycle.
  * @param argued creates the callback that justifies write orders which no read reveals
  */
-export function storyOfCycle({ name, title, cycle }: ForbiddenCycle, facts: Facts, argued?: (cast: Cast) => Scene['argued']): Story {
-  const cast = new Cast(
+export function storyOfCycle({ name, title, cycle }: ForbiddenCycle, facts: Facts, argued?: (cast: TransactionLabels) => ExplanationContext['argued']): Story {
+  const cast = new TransactionLabels(
     facts.table,
     cycle.map(({ transaction }) => transaction),
   )
-  const scene: Scene = { facts, cast, argued: argued?.(cast) }
-  const edges = reasonedEdges(scene, cycle)
-  return storyFrom({ name, title, scene, edges, sentences: cycleSentences(cast, edges) })
+  const context: ExplanationContext = { facts, labels: cast, argued: argued?.(cast) }
+  const edges = explainCycleEdges(context, cycle)
+  return storyFrom({ name, title, scene: context, edges, sentences: cycleSentences(cast, edges) })
 }
 
 export interface StoryParts {
   readonly name: string
   readonly title: string
-  readonly scene: Scene
-  readonly edges: readonly ReasonedEdge[]
+  readonly scene: ExplanationContext
+  readonly edges: readonly ExplainedEdge[]
   /** The sentences of the proof. The last one is the conclusion. */
   readonly sentences: readonly string[]
 }
 
 /** Assembles an explanation, adding the legend and the reasons why its indeterminate transactions must have committed. */
-export function storyFrom({ name, title, scene, edges, sentences }: StoryParts): Story {
-  const { facts, cast } = scene
-  const because = [...effectSentences(scene), ...sentences.slice(0, -1)]
+export function storyFrom({ name, title, scene: context, edges, sentences }: StoryParts): Story {
+  const { facts, labels: cast } = context
+  const because = [...effectSentences(context), ...sentences.slice(0, -1)]
   return { name, facts, cast, edges, explanation: { title, lets: cast.lets(), because, conclusion: sentences.at(-1) ?? '' } }
 }
 
@@ -100,14 +100,14 @@ export function explanationText({ title, lets, because, conclusion }: Explanatio
   return [
     title,
     'Let',
-    ...lets.flatMap((line) => wrapped(`  ${line}`, width)),
+    ...lets.flatMap((line) => wrapLine(`  ${line}`, width)),
     'Then',
-    ...body.flatMap((line) => wrapped(`  ${line}`, width)),
+    ...body.flatMap((line) => wrapLine(`  ${line}`, width)),
   ]
 }
 
 /** Wraps a line at spaces, indenting continuation lines by four more columns. */
-function wrapped(line: string, width: number): string[] {
+function wrapLine(line: string, width: number): string[] {
   const text = line.trimStart()
   const indent = ' '.repeat(line.length - text.length)
   const lines: string[] = []

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { operations } from '../../history.ts'
 import type { Anomaly, AnomalyName } from '../anomaly.ts'
-import { cycleAnomalies } from '../cycles/cycle-anomalies.ts'
+import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
 import { so } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { infer } from '../inference/infer.ts'
@@ -11,18 +11,18 @@ import { tableOf, transactionOf } from '../table/table-builder.ts'
 import type { Transaction } from '../table/transaction.ts'
 import { transactionsOf } from '../table/transactions-of.ts'
 import { transactionsArb } from '../testing/generate.ts'
-import { written } from '../testing/written-transactions.ts'
+import { parseTransactions } from '../testing/written-transactions.ts'
 import { storyOf } from './explain.ts'
 import { subHistory } from './sub-history.ts'
 
 function found(transactions: Iterable<Transaction>, isPart = false): { readonly facts: Facts; readonly anomalies: readonly Anomaly[] } {
   const table = tableOf(transactions)
   const { facts, anomalies } = infer(table, { neverWritten: isPart ? 'ignored' : 'violation' })
-  return { facts, anomalies: [...anomalies, ...cycleAnomalies(facts, { order: table.hasTimes ? 'real-time' : 'session' })] }
+  return { facts, anomalies: [...anomalies, ...findCycleAnomalies(facts, { order: table.hasTimes ? 'real-time' : 'session' })] }
 }
 
 function historyOf(name: string, text: string): ReturnType<typeof subHistory> {
-  const { facts, anomalies } = found(written(text))
+  const { facts, anomalies } = found(parseTransactions(text))
   const anomaly = anomalies.find((one) => one.name === name)
   if (anomaly === undefined) throw new Error(`no ${name}`)
   return subHistory(storyOf(anomaly, facts))
@@ -131,7 +131,7 @@ describe('the sub-history of an anomaly', () => {
     for (const kind of ['list', 'register', 'mixed'] as const) {
       fc.assert(
         fc.property(transactionsArb({ kind, faults: true }), (transactions) => {
-          const { facts, anomalies } = found(transactions.map(asEventsTell))
+          const { facts, anomalies } = found(transactions.map(withNullReadsUnknown))
           for (const anomaly of anomalies) {
             const story = storyOf(anomaly, facts)
             const history = subHistory(story)
@@ -175,7 +175,7 @@ function isStronger(name: AnomalyName, other: AnomalyName): boolean {
 }
 
 /** Treats an indeterminate transaction's null reads as unknown, since events cannot distinguish the two. */
-function asEventsTell(transaction: Transaction): Transaction {
+function withNullReadsUnknown(transaction: Transaction): Transaction {
   if (transaction.status !== 'unknown') return transaction
   const steps = transaction.steps.map((step) => (step.f === 'read' ? { ...step, value: step.value ?? undefined } : step))
   return { ...transaction, steps }

@@ -21,7 +21,7 @@ export function subHistory({ facts, cast }: Story): HistoryEvent<Value>[] {
   const { table } = facts
   const taken = new Set<unknown>(table.sessions)
   const numbers = cast.transactions.filter((number) => isRecorded(table, number)).sort((a, b) => a - b)
-  const all = numbers.map((number): Named => {
+  const all = numbers.map((number): TransactionWithProcess => {
     const transaction = transactionOf(table, number)
     // In Jepsen's format, a process issues no operations after an indeterminate one.
     const isFollowed = numbers.some((later) => later > number && table.session[later] === table.session[number])
@@ -30,41 +30,41 @@ export function subHistory({ facts, cast }: Story): HistoryEvent<Value>[] {
   })
   const events = all.flatMap((transaction, i) => eventsOf(transaction, 2 * i))
   const isTimed = events.every(({ hasPosition }) => hasPosition) && new Set(events.map(({ event }) => event.index)).size === events.length
-  const placed = isTimed
+  const indexed = isTimed
     ? events.map(({ event }) => event).sort((a, b) => a.index - b.index)
     : events.map(({ event }, index) => ({ ...event, index }))
-  const next = (placed.at(-1)?.index ?? -1) + 1
+  const next = (indexed.at(-1)?.index ?? -1) + 1
   const crashed = all.filter(({ status, steps }) => status === 'unknown' && steps.some(({ f, value }) => f === 'read' && value != null))
   return [
-    ...placed,
-    ...crashed.map(({ process, steps }, i) => ({ index: next + i, process, type: 'info', f: 'txn', value: said(steps) }) as const),
+    ...indexed,
+    ...crashed.map(({ process, steps }, i) => ({ index: next + i, process, type: 'info', f: 'txn', value: encodeSteps(steps) }) as const),
   ]
 }
 
-interface Named extends Transaction {
+interface TransactionWithProcess extends Transaction {
   readonly process: number | string
 }
 
-interface Placed {
+interface IndexedEvent {
   readonly event: HistoryEvent<Value>
   readonly hasPosition: boolean
 }
 
-function eventsOf({ process, status, steps, began, ended }: Named, next: number): Placed[] {
+function eventsOf({ process, status, steps, began, ended }: TransactionWithProcess, next: number): IndexedEvent[] {
   const f = 'txn'
   const known = status === 'committed' ? steps.filter(({ value }) => value !== undefined) : steps
-  const asked = known.map(({ f, key, value }): Value => [names[f], key, f === 'read' ? null : (value ?? null)])
-  const invocation: Placed = {
-    event: { index: began ?? next, process, type: 'invoke', f, value: asked },
+  const requested = known.map(({ f, key, value }): Value => [names[f], key, f === 'read' ? null : (value ?? null)])
+  const invocation: IndexedEvent = {
+    event: { index: began ?? next, process, type: 'invoke', f, value: requested },
     hasPosition: began !== null,
   }
   if (status === 'unknown') return [invocation]
   const type = status === 'committed' ? 'ok' : 'fail'
-  const value = status === 'committed' ? said(known) : asked
+  const value = status === 'committed' ? encodeSteps(known) : requested
   return [invocation, { event: { index: ended ?? next + 1, process, type, f, value }, hasPosition: ended !== null }]
 }
 
-function said(steps: readonly TransactionOperation[]): Value {
+function encodeSteps(steps: readonly TransactionOperation[]): Value {
   return steps.map(({ f, key, value }) => [names[f], key, value ?? null])
 }
 

@@ -15,7 +15,7 @@ export interface ShownStep {
 }
 
 /** Tracks the transactions that an explanation mentions and the steps that it depends on. */
-export class Cast {
+export class TransactionLabels {
   readonly table: TransactionTable
   readonly #names = new Map<number, string>()
   readonly #steps = new Set<number>()
@@ -59,12 +59,12 @@ export class Cast {
     const isShort = steps.length <= wholeTransactionMax
     return withGaps<number, ShownStep>(steps, {
       isShown: (i) => isShort || this.#steps.has(from + i),
-      show: (step) => ({ step, text: stepText(this.table, step, (version) => this.#isMeant(version)) }),
+      show: (step) => ({ step, text: stepText(this.table, step, (version) => this.#isRelevant(version)) }),
       gap: { step: -1, text: '…' },
     })
   }
 
-  #isMeant(version: number): boolean {
+  #isRelevant(version: number): boolean {
     return this.#steps.has(this.table.versions.writer[version] as number)
   }
 }
@@ -78,14 +78,14 @@ export function transactionText(table: TransactionTable, transaction: number): s
   const process = session === -1 ? null : processName(table.sessions[session] as number | string)
   const began = table.began[transaction] as number
   const ended = table.ended[transaction] as number
-  const fate = fateOf(table.status[transaction] as number)
+  const outcome = outcomeSuffix(table.status[transaction] as number)
   if (began === -1 && ended === -1)
-    return process === null ? `transaction ${transaction + 1}${fate}` : `transaction ${ordinal(table, transaction)} of ${process}${fate}`
+    return process === null ? `transaction ${transaction + 1}${outcome}` : `transaction ${ordinal(table, transaction)} of ${process}${outcome}`
   const events = ended === -1 ? `from event ${began}` : began === -1 ? `until event ${ended}` : `events ${began} and ${ended}`
-  return `${process === null ? events : `${process}, ${events}`}${fate}`
+  return `${process === null ? events : `${process}, ${events}`}${outcome}`
 }
 
-function fateOf(status: number): string {
+function outcomeSuffix(status: number): string {
   return status === aborted ? ', aborted' : status === unknownOutcome ? ', outcome unknown' : ''
 }
 

@@ -13,7 +13,7 @@ import { type BareCsr, BareEdgeList, type EdgeList } from './edge-list.ts'
 /** Adds the rw edges, numbering new helper nodes from `nodes`. Returns the new node count. */
 export function addAntiDependencies(facts: Facts, edges: Pick<EdgeList, 'add'>, nodes: number): number {
   const { slotsFrom, writer, place } = facts
-  const readers = addToPlaced(facts, edges)
+  const readers = addEdgesToOrderedWrites(facts, edges)
   let all = nodes
   for (let key = 0; key + 1 < slotsFrom.length; key++) {
     const ofKey = readers.to.subarray(readers.from[key], readers.from[key + 1])
@@ -31,7 +31,7 @@ export function addAntiDependencies(facts: Facts, edges: Pick<EdgeList, 'add'>, 
 }
 
 /** Adds the rw edges to ordered writes. Returns, per key, the readers whose version is followed only by unordered writes. */
-function addToPlaced({ table, slotsFrom, writer, place, readsFrom, readSlot, readKey }: Facts, edges: Pick<EdgeList, 'add'>): BareCsr {
+function addEdgesToOrderedWrites({ table, slotsFrom, writer, place, readsFrom, readSlot, readKey }: Facts, edges: Pick<EdgeList, 'add'>): BareCsr {
   const open = new BareEdgeList()
   for (let reader = 0; reader < table.count; reader++) {
     for (let read = readsFrom[reader] as number; read < (readsFrom[reader + 1] as number); read++) {

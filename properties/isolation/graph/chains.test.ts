@@ -18,7 +18,7 @@ function closure(nodes: number, arcs: Arcs): readonly ReadonlySet<number>[] {
 }
 
 /** Asserts that the clocks match the transitive closure for every source. Returns whether single-node chains were used. */
-function expectKnown(nodes: number, arcs: Arcs, isSource: Uint8Array, bytes: number): boolean {
+function expectReachability(nodes: number, arcs: Arcs, isSource: Uint8Array, bytes: number): boolean {
   const edges = new BareEdgeList()
   for (const [from, to] of arcs) edges.add(from, to)
   const graph = edges.toCsr(nodes)
@@ -50,7 +50,7 @@ describe('chain clocks', () => {
         (pairs, sources, bytes) => {
           const arcs = pairs.filter(([from, to]) => from < to)
           const isSource = Uint8Array.from({ length: 12 }, (_, i) => sources[i] ?? 1)
-          expect(expectKnown(12, arcs, isSource, bytes)).toBe(false)
+          expect(expectReachability(12, arcs, isSource, bytes)).toBe(false)
         },
       ),
       { numRuns: effort(300) },
@@ -61,7 +61,7 @@ describe('chain clocks', () => {
     const arc = fc.tuple(fc.nat({ max: 99 }), fc.integer({ min: 100, max: 119 }))
     fc.assert(
       fc.property(fc.array(arc, { maxLength: 200, size: 'max' }), fc.constantFrom(1, 2 ** 10, 2 ** 20), (arcs, bytes) => {
-        expect(expectKnown(120, arcs, new Uint8Array(120).fill(1), bytes)).toBe(true)
+        expect(expectReachability(120, arcs, new Uint8Array(120).fill(1), bytes)).toBe(true)
       }),
       { numRuns: effort(20) },
     )

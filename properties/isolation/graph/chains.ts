@@ -42,7 +42,7 @@ export function chainsOf({ nodes, from, to }: BareCsr, order: Int32Array, isSour
     position[next] = (position[node] as number) + 1
   }
   const sources = isSource.reduce((sum, is) => sum + is, 0)
-  const used = renumbered(chain, isSource, count)
+  const used = dropChainsWithoutSource(chain, isSource, count)
   if (used * 32 <= sources || used <= 64) return { count: used, chain, position, areSingle: false }
   let single = 0
   for (let node = 0; node < nodes; node++) chain[node] = isSource[node] ? single++ : -1
@@ -64,7 +64,7 @@ export function latestFirst({ nodes, from, to }: BareCsr, order: Int32Array): Ba
 }
 
 /** Drops the chains that contain no source and renumbers the rest in place. Returns their count. */
-function renumbered(chain: Int32Array, isSource: Uint8Array, count: number): number {
+function dropChainsWithoutSource(chain: Int32Array, isSource: Uint8Array, count: number): number {
   const number = new Int32Array(count).fill(-1)
   let used = 0
   for (let node = 0; node < chain.length; node++) {
@@ -81,7 +81,7 @@ export class Clocks {
   readonly #chains: Chains
   /** The words per clock. A word holds one chain's last reaching position plus one (0 if none) or, for single-node chains, 32 bits. */
   readonly #words: number
-  readonly #far: Int32Array
+  readonly #clocks: Int32Array
 
   /** Returns the number of chains whose clocks fit in `bytes`, at least one word's worth. */
   static width({ count, areSingle }: Chains, nodes: number, bytes: number): number {
@@ -99,7 +99,7 @@ export class Clocks {
     this.first = first
     this.width = Math.min(width, chains.count - first)
     this.#words = chains.areSingle ? (this.width + 31) >> 5 : this.width
-    this.#far = memory
+    this.#clocks = memory
   }
 
   /**
@@ -109,7 +109,7 @@ export class Clocks {
    * @throws LimitReached
    */
   fill({ from, to }: BareCsr, order: Int32Array, budget: Budget): void {
-    const far = this.#far
+    const far = this.#clocks
     const words = this.#words
     const { areSingle } = this.#chains
     for (const node of order) {
@@ -135,14 +135,14 @@ export class Clocks {
 
   /** Zeroes the clocks that `fill` computed for the same `order`. */
   clear(order: Int32Array): void {
-    for (const node of order) this.#far.fill(0, node * this.#words, (node + 1) * this.#words)
+    for (const node of order) this.#clocks.fill(0, node * this.#words, (node + 1) * this.#words)
   }
 
   /** Returns the last position in `chain` that reaches `node`, counting the node itself, or -1 if there is none. */
-  far(node: number, chain: number): number {
+  lastReaching(node: number, chain: number): number {
     const own = chain - this.first
-    if (!this.#chains.areSingle) return (this.#far[node * this.#words + own] as number) - 1
-    return (((this.#far[node * this.#words + (own >> 5)] as number) >> (own & 31)) & 1) - 1
+    if (!this.#chains.areSingle) return (this.#clocks[node * this.#words + own] as number) - 1
+    return (((this.#clocks[node * this.#words + (own >> 5)] as number) >> (own & 31)) & 1) - 1
   }
 
   /** Returns whether these clocks cover the chain. */
@@ -153,7 +153,7 @@ export class Clocks {
   /** Returns whether `node` reaches `other`. Returns false if these clocks do not cover the chain of `node`. */
   reaches(node: number, other: number): boolean {
     const chain = this.#chains.chain[node] as number
-    return this.has(chain) && this.far(other, chain) >= (this.#chains.position[node] as number)
+    return this.has(chain) && this.lastReaching(other, chain) >= (this.#chains.position[node] as number)
   }
 
   #enter(node: number): void {
@@ -162,10 +162,10 @@ export class Clocks {
     const own = chain - this.first
     if (this.#chains.areSingle) {
       const at = node * this.#words + (own >> 5)
-      this.#far[at] = (this.#far[at] as number) | (1 << (own & 31))
+      this.#clocks[at] = (this.#clocks[at] as number) | (1 << (own & 31))
     } else {
       const at = node * this.#words + own
-      this.#far[at] = Math.max(this.#far[at] as number, (this.#chains.position[node] as number) + 1)
+      this.#clocks[at] = Math.max(this.#clocks[at] as number, (this.#chains.position[node] as number) + 1)
     }
   }
 }

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../../../core/budget.ts'
 import { effort } from '../../../core/testing/effort.ts'
-import { cycleAnomalies } from '../cycles/cycle-anomalies.ts'
+import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
 import type { Facts } from '../facts.ts'
 import { infer } from '../inference/infer.ts'
 import { decideStrong } from '../order-search/strong-levels.ts'
@@ -14,7 +14,7 @@ import { successorsInTime } from './client-order.ts'
 
 /** The consumers of real-time order. Each returns whether it finds a violation. */
 const users: Readonly<Record<string, (facts: Facts) => boolean>> = {
-  'the search for cycles': (facts) => cycleAnomalies(facts, { order: 'real-time' }).length > 0,
+  'the search for cycles': (facts) => findCycleAnomalies(facts, { order: 'real-time' }).length > 0,
   'weak levels': (facts) => !decideWeak(facts, 'read-atomic', 'real-time').holds,
   'causal consistency': (facts) => !decideWeak(facts, 'causal', 'real-time').holds,
   'the search for an order': (facts) => decideStrong(facts, 'serializable', 'real-time', new Budget()).verdict === 'violated',

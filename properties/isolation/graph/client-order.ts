@@ -5,7 +5,7 @@
 import { rt, so } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
-import { type Groups, grouped } from './groups.ts'
+import { type Groups, groupIndices } from './groups.ts'
 
 /** Returns the mask of `so` and `rt` edges that an order adds. If the history has no times, real-time order reduces to session order. */
 export function kindsOfOrder(order: LevelOrder, { table }: Facts): number {
@@ -14,7 +14,7 @@ export function kindsOfOrder(order: LevelOrder, { table }: Facts): number {
 
 /** Groups the transactions by session, in session order. */
 export function sessionsOf({ table, happened }: Facts): Groups {
-  return grouped(
+  return groupIndices(
     table.session.map((session, t) => (happened[t] === 1 ? session : -1)),
     table.sessions.length,
   )
@@ -107,7 +107,7 @@ export function byPosition({ table, happened }: Facts, position: Int32Array): In
   let last = -1
   for (let t = 0; t < count; t++) if ((known[t] as number) > last) last = known[t] as number
   // Event indices are dense, so a counting sort is fastest. Timestamps are not.
-  if (last < 16 * count) return grouped(known, last + 1).members
+  if (last < 16 * count) return groupIndices(known, last + 1).members
   // Sorting packed (position, transaction) numbers is faster than using a comparator, and exact for up to four million transactions.
   const ranks = Float64Array.from(known, (at, t) => at * count + t).filter((rank) => rank >= 0)
   return Int32Array.from(ranks.sort(), (rank) => rank % count)

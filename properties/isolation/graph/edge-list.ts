@@ -97,10 +97,10 @@ export class EdgeList {
     const kind = new Uint8Array(length)
     const key = new Int32Array(length)
     for (let edge = 0; edge < length; edge++) {
-      const place = (next[sources[edge] as number] as number)++
-      to[place] = targets[edge] as number
-      kind[place] = this.#kind[edge] as number
-      key[place] = this.#key[edge] as number
+      const index = (next[sources[edge] as number] as number)++
+      to[index] = targets[edge] as number
+      kind[index] = this.#kind[edge] as number
+      key[index] = this.#key[edge] as number
     }
     return { nodes, from, to, kind, key }
   }

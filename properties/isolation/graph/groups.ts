@@ -9,7 +9,7 @@ export interface Groups {
  * Buckets items by counting sort.
  * @param groupOf per item, its group, or -1 to omit it
  */
-export function grouped(groupOf: Int32Array, groups: number): Groups {
+export function groupIndices(groupOf: Int32Array, groups: number): Groups {
   const from = boundsOf(groupOf, groups)
   const next = from.slice()
   const members = new Int32Array(from[groups] as number)

@@ -3,7 +3,7 @@
  * connected components, IPL 116, 2016).
  */
 import type { BareCsr, Csr } from './edge-list.ts'
-import { type Groups, grouped } from './groups.ts'
+import { type Groups, groupIndices } from './groups.ts'
 
 export class StrongComponents {
   /** The number of components. */
@@ -39,7 +39,7 @@ export class StrongComponents {
   }
 
   #grouped(): Groups {
-    this.#groups ??= grouped(this.component, this.count)
+    this.#groups ??= groupIndices(this.component, this.count)
     return this.#groups
   }
 }

@@ -8,7 +8,7 @@ import { precedes } from './slots.ts'
  * interleave. Reports `dirty-update` for an append that follows an aborted one, and `cyclic-versions` for a transaction's append that
  * appears before, or without, its previous append.
  */
-export function judgeChainOrder(context: InferContext): void {
+export function checkChainOrder(context: InferContext): void {
   const { table, chains, slots, tally, extra } = context
   const { keys, versions } = table
   for (let key = 0; key < keys.length; key++) {
@@ -41,7 +41,7 @@ export function judgeChainOrder(context: InferContext): void {
     }
     if (slotBefore !== -1 && slots.place[slotBefore] === -1) addBeforeUnseen(context, key, slotBefore)
   }
-  judgeOwnOrder(context)
+  checkProgramOrder(context)
 }
 
 /**
@@ -54,7 +54,7 @@ function addBeforeUnseen({ slots, extra }: InferContext, key: number, last: numb
     if (slots.place[slot] === -1 && slot !== last) extra.push({ from, to: slots.writer[slot] as number, kind: ww, key })
 }
 
-function judgeOwnOrder({ table, chains, slots, tally }: InferContext): void {
+function checkProgramOrder({ table, chains, slots, tally }: InferContext): void {
   const { kind, key, version } = table
   if (chains.elements.length === 0) return
   for (let step = 0; step < kind.length; step++) {

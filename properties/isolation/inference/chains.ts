@@ -17,13 +17,13 @@ export interface VersionChains {
   readonly at: Int32Array
 }
 
-export function chainsOf(table: TransactionTable, happened: Uint8Array): VersionChains {
+export function versionChainsOf(table: TransactionTable, happened: Uint8Array): VersionChains {
   const { lists, keys } = table
   const reader = new Int32Array(keys.length).fill(-1)
   const to = lists.chainFrom.slice(0, keys.length)
   const longer = longestReads(table, happened, to, reader)
   const chains =
-    longer.size === 0 ? { from: lists.chainFrom, to, elements: lists.chain, isPrefix: lists.isPrefix } : replaced(table, to, longer)
+    longer.size === 0 ? { from: lists.chainFrom, to, elements: lists.chain, isPrefix: lists.isPrefix } : replaceChains(table, to, longer)
   for (const [key, step] of longer) reader[key] = step
   return { ...chains, reader, at: positions(table, chains.from, chains.to, chains.elements) }
 }
@@ -62,15 +62,15 @@ function longestReads(table: TransactionTable, happened: Uint8Array, to: Int32Ar
 }
 
 /** Rebuilds the chains, taking the keys in `others` from the lists that those steps read. */
-function replaced(
+function replaceChains(
   table: TransactionTable,
-  kept: Int32Array,
+  prefixEnds: Int32Array,
   others: ReadonlyMap<number, number>,
 ): Pick<VersionChains, 'from' | 'to' | 'elements' | 'isPrefix'> {
   const { lists, keys, version } = table
   const chains = keys.map((_, key) => {
     const other = others.get(key)
-    return other === undefined ? lists.chain.subarray(lists.chainFrom[key], kept[key]) : lists.elements(version[other] as number)
+    return other === undefined ? lists.chain.subarray(lists.chainFrom[key], prefixEnds[key]) : lists.elements(version[other] as number)
   })
   const from = new Int32Array(keys.length + 1)
   for (const [key, chain] of chains.entries()) from[key + 1] = (from[key] as number) + chain.length
@@ -79,12 +79,12 @@ function replaced(
   const isPrefix = lists.isPrefix.slice()
   for (let list = 0; list < lists.count; list++) {
     const key = lists.key[list] as number
-    if (others.has(key)) isPrefix[list] = begins(lists.elements(list), chains[key] as Int32Array) ? 1 : 0
+    if (others.has(key)) isPrefix[list] = isPrefixOf(lists.elements(list), chains[key] as Int32Array) ? 1 : 0
   }
   return { from, to: from.subarray(1), elements, isPrefix }
 }
 
-function begins(list: Int32Array, chain: Int32Array): boolean {
+function isPrefixOf(list: Int32Array, chain: Int32Array): boolean {
   return list.length <= chain.length && list.every((element, i) => element === chain[i])
 }
 

@@ -8,11 +8,11 @@ import { type Facts, initialSlot } from '../facts.ts'
 import { tableOf, transactionOf } from '../table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../table/transaction.ts'
 import { transactionsArb } from '../testing/generate.ts'
-import { nonsense } from '../testing/nonsense.ts'
+import { unconstrainedHistories } from '../testing/nonsense.ts'
 import { observe } from '../testing/reference-observations.ts'
 import { dependencies, ordersOf } from '../testing/reference-orders.ts'
 import { closure, compose, has, isAcyclic, optional, type Relation, relation, union } from '../testing/reference-relations.ts'
-import { happenedIn } from './happened.ts'
+import { inferCommitted } from './happened.ts'
 import { infer } from './infer.ts'
 
 const histories = (options: { readonly faults: boolean }): fc.Arbitrary<Transaction[]> =>
@@ -40,7 +40,7 @@ describe('non-cycle anomalies', () => {
       1500,
       ['internal', 'incompatible-order', 'non-repeatable-read', 'fractured-read', 'lost-update'],
     ],
-    ['with unconstrained reads', nonsense, 3000, [...same, 'G1b', 'dirty-update', 'fractured-read', 'cyclic-versions']],
+    ['with unconstrained reads', unconstrainedHistories, 3000, [...same, 'G1b', 'dirty-update', 'fractured-read', 'cyclic-versions']],
   ] as const)('match the reference in histories %s', (_, arbitrary, numRuns, common) => {
     const found = new Map<AnomalyName, number>()
     fc.assert(
@@ -113,7 +113,7 @@ describe('non-cycle anomalies', () => {
 describe('inferred dependencies', () => {
   it.each([
     ['of weak databases', histories({ faults: true }), 1200],
-    ['with unconstrained reads', nonsense, 1500],
+    ['with unconstrained reads', unconstrainedHistories, 1500],
   ])('are those common to all version orders consistent with the reads, in histories %s', (_, arbitrary, numRuns) => {
     let compared = 0
     fc.assert(
@@ -236,7 +236,7 @@ describe('the transactions that took effect', () => {
           before = happened.size
           for (const t of [...happened]) for (const seen of drawn[t]?.reads ?? []) if (drawn[seen]?.status === 'unknown') happened.add(seen)
         }
-        expect([...happenedIn(tableOf(transactions))]).toEqual(drawn.map((_, t) => (happened.has(t) ? 1 : 0)))
+        expect([...inferCommitted(tableOf(transactions))]).toEqual(drawn.map((_, t) => (happened.has(t) ? 1 : 0)))
       }),
       { numRuns: effort(1000) },
     )

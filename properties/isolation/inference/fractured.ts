@@ -8,11 +8,11 @@ import { precedes } from './slots.ts'
  * version is certainly older if it is the initial version, precedes the write in the known version order, or was read by the writer before
  * writing (the opposite order would be G1c). Only a transaction's first read of each key counts.
  */
-export function judgeFractured(context: InferContext, reads: InferredReads): void {
-  new FracturedReads(context, reads).run()
+export function findFracturedReads(context: InferContext, reads: InferredReads): void {
+  new FracturedReadFinder(context, reads).run()
 }
 
-class FracturedReads {
+class FracturedReadFinder {
   readonly #context: InferContext
   readonly #reads: InferredReads
   /** Each transaction's slots in ascending order, in CSR form, with their keys in a parallel array. */
@@ -40,7 +40,7 @@ class FracturedReads {
     const { table, slots } = this.#context
     const { from, key, slot } = this.#reads
     /** Per writer: the last reader checked against it, so that each pair is checked once. */
-    const together = new Int32Array(table.count).fill(-1)
+    const lastReader = new Int32Array(table.count).fill(-1)
     for (let reader = 0; reader < table.count; reader++) {
       const start = from[reader] as number
       const end = from[reader + 1] as number
@@ -53,9 +53,9 @@ class FracturedReads {
       for (let read = start; read < end; read++) {
         if (slot[read] === initialSlot || !this.#isFirst(read)) continue
         const writer = slots.writer[slot[read] as number] as number
-        if (together[writer] === reader) continue
-        together[writer] = reader
-        this.#judge(read, writer)
+        if (lastReader[writer] === reader) continue
+        lastReader[writer] = reader
+        this.#checkPair(read, writer)
       }
     }
   }
@@ -81,7 +81,7 @@ class FracturedReads {
   }
 
   /** Checks the current reader against one writer, iterating over the write set unless it is much larger than the read set. */
-  #judge(read: number, writer: number): void {
+  #checkPair(read: number, writer: number): void {
     const { from, key } = this.#reads
     const first = this.#slotsFrom[writer] as number
     const last = this.#slotsFrom[writer + 1] as number
@@ -91,7 +91,7 @@ class FracturedReads {
       for (let i = first; i < last; i++) {
         const k = this.#slotKeys[i] as number
         if (this.#stamp[k] === this.#reader && this.#isOlder(this.#first[k] as number, this.#slots[i] as number)) {
-          this.#found(read, this.#first[k] as number, this.#slots[i] as number)
+          this.#report(read, this.#first[k] as number, this.#slots[i] as number)
           return
         }
       }
@@ -101,7 +101,7 @@ class FracturedReads {
       if (!this.#isFirst(other)) continue
       const slot = this.#slotWithin(first, last, key[other] as number)
       if (slot !== -1 && this.#isOlder(other, slot)) {
-        this.#found(read, other, slot)
+        this.#report(read, other, slot)
         return
       }
     }
@@ -131,7 +131,7 @@ class FracturedReads {
     return low < last && (this.#slots[low] as number) < (from[k + 1] as number) ? (this.#slots[low] as number) : -1
   }
 
-  #found(read: number, olderRead: number, slot: number): void {
+  #report(read: number, olderRead: number, slot: number): void {
     const { slots, tally } = this.#context
     const { slot: seen, step, key } = this.#reads
     const transactions = [this.#reader, slots.writer[seen[read] as number] as number]

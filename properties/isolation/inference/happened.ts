@@ -4,7 +4,7 @@ import { committed, readListStep, readStep, type TransactionTable, unknownOutcom
  * Returns, per transaction, 1 if it took effect. This is the least set that contains the committed transactions and every indeterminate
  * transaction whose write was read by a member. Reads by aborted transactions prove nothing.
  */
-export function happenedIn(table: TransactionTable): Uint8Array {
+export function inferCommitted(table: TransactionTable): Uint8Array {
   const { count, status, stepsFrom, kind, key, version, versions, lists } = table
   const happened = new Uint8Array(count)
   /** A worklist of the transactions that took effect. The reads of the first `examined` have been processed. */

@@ -3,19 +3,19 @@ import { Budget } from '../../../core/budget.ts'
 import type { Edge } from '../edge.ts'
 import { withHiddenWrites } from '../table/hidden-writes.ts'
 import type { TransactionTable } from '../table/transaction-table.ts'
-import { judgeChainOrder } from './chain-order.ts'
-import { chainsOf } from './chains.ts'
+import { checkChainOrder } from './chain-order.ts'
+import { versionChainsOf } from './chains.ts'
 import type { InferContext } from './context.ts'
-import { judgeFractured } from './fractured.ts'
-import { happenedIn } from './happened.ts'
+import { findFracturedReads } from './fractured.ts'
+import { inferCommitted } from './happened.ts'
 import type { Inference, InferOptions } from './inference.ts'
-import { readsOf } from './reads.ts'
+import { inferReads } from './reads.ts'
 import { slotsOf } from './slots.ts'
 import { AnomalyTally } from './tally.ts'
 import { orderVersions } from './version-order.ts'
 
 /** The estimated memory that inference needs per transaction and per step. */
-const bytesEach = 32
+const bytesPerEntry = 32
 
 /**
  * Infers dependencies as Elle does (Kingsbury and Alvaro, VLDB 2020). A history may mix list and register keys.
@@ -31,21 +31,21 @@ const bytesEach = 32
  * The passes depend on each other in this order: committed transactions, chains, slots, reads, assumed version orders.
  * @throws LimitReached
  */
-export function infer(given: TransactionTable, options: InferOptions = {}, budget: Budget = new Budget()): Inference {
-  const table = options.neverWritten === 'ignored' ? withHiddenWrites(given) : given
-  budget.requireBytes(bytesEach * (table.count + table.kind.length))
-  const happened = happenedIn(table)
-  const chains = chainsOf(table, happened)
+export function infer(input: TransactionTable, options: InferOptions = {}, budget: Budget = new Budget()): Inference {
+  const table = options.neverWritten === 'ignored' ? withHiddenWrites(input) : input
+  budget.requireBytes(bytesPerEntry * (table.count + table.kind.length))
+  const happened = inferCommitted(table)
+  const chains = versionChainsOf(table, happened)
   budget.requireTime()
   const slots = slotsOf(table, happened, chains)
   const tally = new AnomalyTally()
   const extra: Edge[] = []
   const context: InferContext = { table, happened, chains, slots, tally, extra }
-  judgeChainOrder(context)
+  checkChainOrder(context)
   budget.requireTime()
-  const reads = readsOf(context)
+  const reads = inferReads(context)
   budget.requireTime()
-  if (options.fracturedReads !== false) judgeFractured(context, reads)
+  if (options.fracturedReads !== false) findFracturedReads(context, reads)
   budget.requireTime()
   if (options.versions) orderVersions(context, reads, options.versions)
   return {
@@ -67,7 +67,7 @@ export function infer(given: TransactionTable, options: InferOptions = {}, budge
 }
 
 /** Returns an empty inference, for use when the budget runs out before inference completes. */
-export function nothingInferred(table: TransactionTable): Inference {
+export function emptyInference(table: TransactionTable): Inference {
   const none = new Int32Array()
   return {
     facts: {

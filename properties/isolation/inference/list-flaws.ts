@@ -2,7 +2,7 @@ import { transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
 
 /** Checks the result of a list read for aborted, unwritten and duplicate elements, and for an order incompatible with the key's chain. */
-export class ListFlaws {
+export class ListReadChecker {
   readonly #context: InferContext
   /** Per key: the chain index of the first aborted, unwritten and duplicate element, or the chain's end if there is none. */
   readonly #abortedFrom: Int32Array
@@ -25,25 +25,25 @@ export class ListFlaws {
       }
   }
 
-  judge(reader: number, step: number): void {
+  check(reader: number, step: number): void {
     const { table, chains } = this.#context
     const list = table.version[step] as number
-    if (chains.isPrefix[list] === 1) this.#judgeBeginning(reader, step, list)
-    else this.#judgeOther(reader, step, list)
+    if (chains.isPrefix[list] === 1) this.#checkPrefix(reader, step, list)
+    else this.#checkNonPrefix(reader, step, list)
   }
 
-  #judgeBeginning(reader: number, step: number, list: number): void {
+  #checkPrefix(reader: number, step: number, list: number): void {
     const { table, chains } = this.#context
     const key = table.key[step] as number
     const to = (chains.from[key] as number) + (table.lists.length[list] as number)
     const aborted = this.#abortedFrom[key] as number
     const repeated = this.#repeatedFrom[key] as number
-    if (aborted < to) this.#foundAborted(reader, step, chains.elements[aborted] as number)
-    if ((this.#thinAirFrom[key] as number) < to) this.#foundThinAir(reader, step)
-    if (repeated < to) this.#foundTwice(reader, step, chains.elements[repeated] as number)
+    if (aborted < to) this.#reportAborted(reader, step, chains.elements[aborted] as number)
+    if ((this.#thinAirFrom[key] as number) < to) this.#reportThinAir(reader, step)
+    if (repeated < to) this.#reportDuplicate(reader, step, chains.elements[repeated] as number)
   }
 
-  #judgeOther(reader: number, step: number, list: number): void {
+  #checkNonPrefix(reader: number, step: number, list: number): void {
     const { table, chains, slots, tally } = this.#context
     const { versions } = table
     const key = table.key[step] as number
@@ -63,23 +63,23 @@ export class ListFlaws {
       } else if (slots.ofStep[write] === -1 && aborted === -1) aborted = element
       seen.add(element)
     }
-    if (aborted !== -1) this.#foundAborted(reader, step, aborted)
-    if (thinAir !== -1) this.#foundThinAir(reader, step)
-    if (repeated !== -1) this.#foundTwice(reader, step, repeated)
+    if (aborted !== -1) this.#reportAborted(reader, step, aborted)
+    if (thinAir !== -1) this.#reportThinAir(reader, step)
+    if (repeated !== -1) this.#reportDuplicate(reader, step, repeated)
   }
 
-  #foundAborted(reader: number, step: number, element: number): void {
+  #reportAborted(reader: number, step: number, element: number): void {
     const { table, tally } = this.#context
     const { writer, transaction } = table.versions
     tally.add('G1a', table.key[step] as number, [reader, transaction[element] as number], [step, writer[element] as number])
   }
 
-  #foundThinAir(reader: number, step: number): void {
+  #reportThinAir(reader: number, step: number): void {
     const { table, tally } = this.#context
     tally.add('thin-air-read', table.key[step] as number, [reader], [step])
   }
 
-  #foundTwice(reader: number, step: number, element: number): void {
+  #reportDuplicate(reader: number, step: number, element: number): void {
     const { table, tally } = this.#context
     const write = table.versions.writer[element] as number
     const key = table.key[step] as number

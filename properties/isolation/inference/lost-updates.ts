@@ -6,7 +6,7 @@ const unused = -1
 const reported = -2
 
 /** Finds lost updates: versions that two transactions both read and then overwrote. */
-export class LostUpdates {
+export class LostUpdateFinder {
   readonly #context: InferContext
   /** Per version, and per key for its initial version: the read by the first transaction that overwrote it, `unused` or `reported`. */
   readonly #read: Int32Array

@@ -9,8 +9,8 @@ import { rw } from '../edge.ts'
 import { initialSlot } from '../facts.ts'
 import { initialVersion, readListStep, readStep, unknownVersion } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
-import { ListFlaws } from './list-flaws.ts'
-import { LostUpdates } from './lost-updates.ts'
+import { ListReadChecker } from './list-flaws.ts'
+import { LostUpdateFinder } from './lost-updates.ts'
 import { isSameRead } from './same-read.ts'
 import { precedes } from './slots.ts'
 
@@ -29,14 +29,14 @@ export interface InferredReads {
 const noSlot = -2
 
 /** Infers the external reads. Also reports single-read anomalies and lost updates to `context.tally`. */
-export function readsOf(context: InferContext): InferredReads {
+export function inferReads(context: InferContext): InferredReads {
   return new ReadScan(context).run()
 }
 
 class ReadScan {
   readonly #context: InferContext
-  readonly #flaws: ListFlaws
-  readonly #lostUpdates: LostUpdates
+  readonly #listChecker: ListReadChecker
+  readonly #lostUpdates: LostUpdateFinder
 
   /** The external reads found so far, as parallel arrays. */
   readonly #slot: Int32Array
@@ -66,8 +66,8 @@ class ReadScan {
   constructor(context: InferContext) {
     const { kind, keys } = context.table
     this.#context = context
-    this.#flaws = new ListFlaws(context)
-    this.#lostUpdates = new LostUpdates(context)
+    this.#listChecker = new ListReadChecker(context)
+    this.#lostUpdates = new LostUpdateFinder(context)
     this.#slot = new Int32Array(kind.length)
     this.#key = new Int32Array(kind.length)
     this.#step = new Int32Array(kind.length)
@@ -104,7 +104,7 @@ class ReadScan {
           const k = key[step] as number
           if (kind[step] === readListStep) this.#readList(step)
           else if (kind[step] !== readStep) {
-            if (firstStamp[k] === t || longestStamp[k] === t) this.#wrote(step)
+            if (firstStamp[k] === t || longestStamp[k] === t) this.#recordWrite(step)
             else {
               write[k] = step
               writeStamp[k] = t
@@ -147,7 +147,7 @@ class ReadScan {
       this.#context.tally.add('internal', k, [this.#transaction], [step, own])
     }
     const slot = read === initialVersion ? initialSlot : this.#slotRead(step, k, read)
-    if (own === -1) this.#external(step, k, 0, slot)
+    if (own === -1) this.#recordExternalRead(step, k, 0, slot)
   }
 
   /** Returns the slot of a register version, or `noSlot`. Reports thin-air, future, aborted and intermediate reads. */
@@ -168,7 +168,7 @@ class ReadScan {
       tally.add('G1a', k, [this.#transaction, writer], [step, write])
       return noSlot
     }
-    if (this.#isIntermediate(write, slot)) this.#foundIntermediate(step, k, write, slot)
+    if (this.#isIntermediate(write, slot)) this.#reportIntermediate(step, k, write, slot)
     return slot
   }
 
@@ -181,9 +181,9 @@ class ReadScan {
     const elements = isPrefix ? chains.elements : lists.elements(list)
     const from = isPrefix ? (chains.from[k] as number) : 0
     const length = lists.length[list] as number
-    this.#flaws.judge(this.#transaction, step)
+    this.#listChecker.check(this.#transaction, step)
     if (isPrefix) this.#rememberLongest(step, k, length)
-    if (length > 0) this.#judgeLast(step, k, elements[from + length - 1] as number)
+    if (length > 0) this.#checkLastElement(step, k, elements[from + length - 1] as number)
 
     const lastOwn = this.#ownWrite(k)
     let end = from + length
@@ -201,15 +201,15 @@ class ReadScan {
     let slot = noSlot
     let last = end
     while (last > from && slot === noSlot) slot = this.#slotOfElement(elements[--last] as number)
-    if (slot !== noSlot && this.#isBeyond(elements[last] as number, slot)) {
-      this.#external(step, k, end - from, noSlot)
+    if (slot !== noSlot && this.#isAfterFinalAppend(elements[last] as number, slot)) {
+      this.#recordExternalRead(step, k, end - from, noSlot)
       return
     }
-    this.#external(step, k, end - from, slot === noSlot ? initialSlot : slot)
+    this.#recordExternalRead(step, k, end - from, slot === noSlot ? initialSlot : slot)
     const write = slot === noSlot ? -1 : (versions.writer[elements[last] as number] as number)
     if (slot === noSlot || !this.#isIntermediate(write, slot)) return
-    this.#beforeWriter(k, slot)
-    if (isPrefix) this.#beforeNext(k, slot, last)
+    this.#addRwToWriter(k, slot)
+    if (isPrefix) this.#addRwToNextAppender(k, slot, last)
   }
 
   /** Returns the slot of a list element, or `noSlot` unless another transaction that took effect appended it. */
@@ -225,7 +225,7 @@ class ReadScan {
    * Returns whether the chain has its writer's final append but not this element before it, which happens with `cyclic-versions`. The
    * slot's position is that of the final append, so a read that ends with this element reveals nothing about the order.
    */
-  #isBeyond(element: number, slot: number): boolean {
+  #isAfterFinalAppend(element: number, slot: number): boolean {
     const { table, chains, slots } = this.#context
     const at = chains.at[element] as number
     const lastAt = chains.at[table.version[slots.lastStep[slot] as number] as number] as number
@@ -233,10 +233,10 @@ class ReadScan {
   }
 
   /** Reports G1b if the last element of a list is an intermediate version. Earlier elements may be intermediate versions. */
-  #judgeLast(step: number, k: number, element: number): void {
+  #checkLastElement(step: number, k: number, element: number): void {
     const slot = this.#slotOfElement(element)
     const write = this.#context.table.versions.writer[element] as number
-    if (slot !== noSlot && this.#isIntermediate(write, slot)) this.#foundIntermediate(step, k, write, slot)
+    if (slot !== noSlot && this.#isIntermediate(write, slot)) this.#reportIntermediate(step, k, write, slot)
   }
 
   #rememberLongest(step: number, k: number, length: number): void {
@@ -246,7 +246,7 @@ class ReadScan {
     this.#longestLength[k] = length
   }
 
-  #wrote(step: number): void {
+  #recordWrite(step: number): void {
     const { table, chains, slots, tally } = this.#context
     const k = table.key[step] as number
     if (this.#longestStamp[k] === this.#transaction) {
@@ -275,7 +275,7 @@ class ReadScan {
       tally.add('internal', k, [this.#transaction], [step, latest])
   }
 
-  #external(step: number, k: number, length: number, slot: number): void {
+  #recordExternalRead(step: number, k: number, length: number, slot: number): void {
     const { table, chains, tally } = this.#context
     if (this.#firstStamp[k] !== this.#transaction) {
       this.#firstStamp[k] = this.#transaction
@@ -299,20 +299,20 @@ class ReadScan {
     return this.#context.slots.lastStep[slot] !== write
   }
 
-  #foundIntermediate(step: number, k: number, write: number, slot: number): void {
+  #reportIntermediate(step: number, k: number, write: number, slot: number): void {
     const { slots, tally } = this.#context
     const writer = slots.writer[slot] as number
     tally.add('G1b', k, [this.#transaction, writer], [step, write, slots.lastStep[slot] as number])
   }
 
   /** Adds an rw edge to the writer of an intermediate version, whose later write the reader missed. */
-  #beforeWriter(k: number, slot: number): void {
+  #addRwToWriter(k: number, slot: number): void {
     const { slots, extra } = this.#context
     extra.push({ from: this.#transaction, to: slots.writer[slot] as number, kind: rw, key: k })
   }
 
   /** Adds an rw edge to the next other appender after an intermediate version, if slot positions do not already imply it. */
-  #beforeNext(k: number, slot: number, last: number): void {
+  #addRwToNextAppender(k: number, slot: number, last: number): void {
     const { table, chains, slots, extra } = this.#context
     for (let i = last + 1; i < (chains.to[k] as number); i++) {
       const write = table.versions.writer[chains.elements[i] as number] as number

@@ -1,7 +1,7 @@
 import type { Anomaly, AnomalyName } from '../anomaly.ts'
 
 /** The maximum number of anomalies stored per name. All are counted. */
-const keptMax = 10
+const maxStoredPerName = 10
 
 /** Counts anomalies by name, and stores the first few of each. */
 export class AnomalyTally {
@@ -12,6 +12,6 @@ export class AnomalyTally {
   add(name: AnomalyName, key: number, transactions: readonly number[], steps: readonly number[]): void {
     const count = this.counts.get(name) ?? 0
     this.counts.set(name, count + 1)
-    if (count < keptMax) this.anomalies.push({ name, transactions, steps, key })
+    if (count < maxStoredPerName) this.anomalies.push({ name, transactions, steps, key })
   }
 }

@@ -34,7 +34,7 @@ export class VersionEdges {
   addBeforeInitial(slot: number, step: number): void {
     const { table, slots } = this.#context
     const write = slots.lastStep[slot] as number
-    this.#refuse(table.key[write] as number, [slots.writer[slot] as number, transactionOfStep(table, step)], [write, step])
+    this.#reportCyclic(table.key[write] as number, [slots.writer[slot] as number, transactionOfStep(table, step)], [write, step])
   }
 
   /** Reports a cycle in which each slot precedes the next, and the last precedes the first. */
@@ -42,7 +42,7 @@ export class VersionEdges {
     const { table, slots } = this.#context
     const writes = cycle.map((slot) => slots.lastStep[slot] as number)
     const transactions = cycle.map((slot) => slots.writer[slot] as number)
-    this.#refuse(table.key[writes[0] as number] as number, transactions, writes)
+    this.#reportCyclic(table.key[writes[0] as number] as number, transactions, writes)
   }
 
   /**
@@ -81,7 +81,7 @@ export class VersionEdges {
     }
   }
 
-  #refuse(key: number, transactions: readonly number[], steps: readonly number[]): void {
+  #reportCyclic(key: number, transactions: readonly number[], steps: readonly number[]): void {
     if (this.#isCyclic[key] === 1) return
     this.#isCyclic[key] = 1
     this.#context.tally.add('cyclic-versions', key, transactions, steps)

@@ -9,7 +9,7 @@
  * satisfy the assumption, so a cycle refutes the assumption for that key. The resulting order is partial, so it is stored as edges in
  * `Facts.extra` and slot positions do not change.
  */
-import { grouped } from '../graph/groups.ts'
+import { groupIndices } from '../graph/groups.ts'
 import { committed, readStep, writeStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
 import type { InferOptions } from './inference.ts'
@@ -26,10 +26,10 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
   /** Per key: the slot last accessed by the stamped transaction (`last`) and by a committed transaction of the stamped session (`left`). */
   const last = new Int32Array(table.keys.length)
   const stamp = new Int32Array(table.keys.length).fill(-1)
-  const left = new Int32Array(table.keys.length)
-  const leftStamp = new Int32Array(table.keys.length).fill(-1)
+  const sessionLast = new Int32Array(table.keys.length)
+  const sessionStamp = new Int32Array(table.keys.length).fill(-1)
   // Group by session so that one stamp per key suffices. Transactions without a session come first.
-  const { members } = grouped(
+  const { members } = groupIndices(
     session.map((one) => one + 1),
     table.sessions.length + 1,
   )
@@ -43,14 +43,14 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
       if (!(kind[step] === readStep && isRead) && !(kind[step] === writeStep && slots.lastStep[slot] === step)) continue
       const k = key[step] as number
       if (stamp[k] === t) edges.add(last[k] as number, slot, step)
-      else if (assumed === 'sequential' && session[t] !== -1 && leftStamp[k] === session[t]) edges.add(left[k] as number, slot, step)
+      else if (assumed === 'sequential' && session[t] !== -1 && sessionStamp[k] === session[t]) edges.add(sessionLast[k] as number, slot, step)
       stamp[k] = t
       last[k] = slot
       times?.add(t, slot, step)
       // An indeterminate transaction may take effect after later transactions of its session.
       if (status[t] !== committed) continue
-      left[k] = slot
-      leftStamp[k] = session[t] as number
+      sessionLast[k] = slot
+      sessionStamp[k] = session[t] as number
     }
   }
   times?.addTo(edges)

@@ -20,7 +20,7 @@ export class VersionTimes {
   readonly #initialBegin: Int32Array
   readonly #initialRead: Int32Array
   /** The sweep's frontier, as a queue sorted by first end: the ended versions that do not yet precede another ended version. */
-  readonly #current: Int32Array
+  readonly #frontier: Int32Array
   #head = 0
   #tail = 0
 
@@ -31,7 +31,7 @@ export class VersionTimes {
     this.#lastBegin = new Int32Array(slots.count).fill(-1)
     this.#initialBegin = new Int32Array(table.keys.length).fill(-1)
     this.#initialRead = new Int32Array(table.keys.length)
-    this.#current = new Int32Array(slots.count)
+    this.#frontier = new Int32Array(slots.count)
   }
 
   /** Records that a transaction which took effect read or wrote a register slot. */
@@ -84,34 +84,34 @@ export class VersionTimes {
       const isEnd = event < 0
       const slot = isEnd ? from - event - 1 : from + event
       const begin = this.#lastBegin[slot] as number
-      const isLong = (this.#firstEnd[slot] as number) < begin
+      const isForwardZone = (this.#firstEnd[slot] as number) < begin
       if (!isEnd) {
-        this.#addCurrent(slot, edges)
-        if (!isLong) continue
-        this.#replaceAll(slot)
+        this.#addEdgesFromFrontier(slot, edges)
+        if (!isForwardZone) continue
+        this.#resetFrontier(slot)
         inUse = -1
       } else if (inUse !== -1 && (this.#firstEnd[inUse] as number) < begin) {
         edges.addCycle([inUse, slot])
         return
-      } else if (isLong) {
-        this.#addCurrent(slot, edges)
-        this.#replaceAll(slot)
+      } else if (isForwardZone) {
+        this.#addEdgesFromFrontier(slot, edges)
+        this.#resetFrontier(slot)
         inUse = slot
       } else {
-        while (this.#head < this.#tail && (this.#firstEnd[this.#current[this.#head] as number] as number) < begin) this.#head++
-        this.#current[this.#tail++] = slot
+        while (this.#head < this.#tail && (this.#firstEnd[this.#frontier[this.#head] as number] as number) < begin) this.#head++
+        this.#frontier[this.#tail++] = slot
       }
     }
   }
 
-  #addCurrent(slot: number, edges: VersionEdges): void {
-    for (let i = this.#head; i < this.#tail; i++) edges.add(this.#current[i] as number, slot, -1)
+  #addEdgesFromFrontier(slot: number, edges: VersionEdges): void {
+    for (let i = this.#head; i < this.#tail; i++) edges.add(this.#frontier[i] as number, slot, -1)
   }
 
-  #replaceAll(slot: number): void {
+  #resetFrontier(slot: number): void {
     this.#head = 0
     this.#tail = 1
-    this.#current[0] = slot
+    this.#frontier[0] = slot
   }
 
   /**

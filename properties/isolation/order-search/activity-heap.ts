@@ -31,7 +31,7 @@ export class ActivityHeap {
     if (last !== top) {
       this.#heap[0] = last
       this.#at[last] = 0
-      this.#down(0)
+      this.#siftDown(0)
     }
     return top
   }
@@ -40,7 +40,7 @@ export class ActivityHeap {
     if (this.#at[variable] !== -1) return
     this.#heap[this.#length] = variable
     this.#at[variable] = this.#length
-    this.#up(this.#length++)
+    this.#siftUp(this.#length++)
   }
 
   bump(variable: number): void {
@@ -50,14 +50,14 @@ export class ActivityHeap {
       for (let v = 0; v < this.#activity.length; v++) this.#activity[v] = (this.#activity[v] as number) / activityMax
       this.#increment /= activityMax
     }
-    if (this.#at[variable] !== -1) this.#up(this.#at[variable] as number)
+    if (this.#at[variable] !== -1) this.#siftUp(this.#at[variable] as number)
   }
 
   decayAll(): void {
     this.#increment /= decay
   }
 
-  #up(start: number): void {
+  #siftUp(start: number): void {
     const variable = this.#heap[start] as number
     let at = start
     while (at > 0) {
@@ -70,7 +70,7 @@ export class ActivityHeap {
     this.#put(variable, at)
   }
 
-  #down(start: number): void {
+  #siftDown(start: number): void {
     const variable = this.#heap[start] as number
     let at = start
     for (;;) {

@@ -7,7 +7,7 @@ const levelsAt = 1
 const derivationAt = 2
 const header = 3
 
-export class Clauses {
+export class ClauseDatabase {
   #numbers: GrowingArray = new GrowingArray(Int32Array, 1 << 12)
   /** Per literal: the clauses that watch it. */
   readonly #watches: (GrowingArray | undefined)[] = []
@@ -48,7 +48,7 @@ export class Clauses {
    * @param onUnit called with each implied literal and the clause that implies it
    * @returns a clause whose literals are all false, or -1
    */
-  visit(falsified: number, value: Int8Array, follows: (literal: number, clause: number) => void): number {
+  propagate(falsified: number, value: Int8Array, onUnit: (literal: number, clause: number) => void): number {
     const watching = this.#watches[falsified]
     if (watching === undefined) return -1
     const literals = this.#numbers.array
@@ -77,7 +77,7 @@ export class Clauses {
           watching.length = kept
           return clause
         }
-        follows(other, clause)
+        onUnit(other, clause)
       }
       watching.array[kept++] = clause
     }
@@ -86,7 +86,7 @@ export class Clauses {
   }
 
   /** Deletes all clauses except these, and returns a map from their old IDs to their new ones. */
-  keep(clauses: readonly number[]): ReadonlyMap<number, number> {
+  retain(clauses: readonly number[]): ReadonlyMap<number, number> {
     const kept = clauses.map((clause) => [clause, this.literalsOf(clause), this.levelsOf(clause), this.derivationOf(clause)] as const)
     this.#numbers = new GrowingArray(Int32Array, this.#numbers.length)
     for (const watching of this.#watches) if (watching !== undefined) watching.length = 0

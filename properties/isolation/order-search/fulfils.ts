@@ -4,7 +4,7 @@ import { type Facts, initialSlot } from '../facts.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
 import type { LevelOrder } from '../level.ts'
 import { KnownGraph } from './known-graph.ts'
-import { transactionBetweenLayers } from './layer-walks.ts'
+import { findCrossLayerWalk } from './layer-walks.ts'
 import { type StrongBase, shapeOf } from './level-shape.ts'
 
 /**
@@ -12,10 +12,10 @@ import { type StrongBase, shapeOf } from './level-shape.ts'
  * @param ranks per slot, its position in its key's version order
  * @throws LimitReached
  */
-export function fulfils(facts: Facts, base: StrongBase, order: LevelOrder, ranks: Int32Array, budget: Budget): boolean {
+export function satisfiesLevel(facts: Facts, base: StrongBase, order: LevelOrder, ranks: Int32Array, budget: Budget): boolean {
   const graph = new KnownGraph(withOrders(facts, ranks), shapeOf(base), order)
   if (topologicalOrder(graph.arcs.toCsr(graph.nodes)) === null) return false
-  return !graph.shape.hasLayers || transactionBetweenLayers(graph, budget) === -1
+  return !graph.shape.hasLayers || findCrossLayerWalk(graph, budget) === -1
 }
 
 /** Returns a copy of the facts in which every slot has the position given by `ranks`. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
-import { GrowingGraph } from './growing-graph.ts'
+import { IncrementalDag } from './growing-graph.ts'
 
 const nodes = 9
 
@@ -28,7 +28,7 @@ describe('the incremental DAG', () => {
         const list = new BareEdgeList()
         for (const [tail, head] of known) list.add(tail, head)
         const order = topologicalOrder(list.toCsr(nodes)) as Int32Array
-        const graph = new GrowingGraph(list.toCsr(nodes), list.toReversedCsr(nodes), order)
+        const graph = new IncrementalDag(list.toCsr(nodes), list.toReversedCsr(nodes), order)
         const added: [number, number][] = []
         for (const one of changes) {
           if (one.kind === 'shrink') {
@@ -57,7 +57,7 @@ describe('the incremental DAG', () => {
   it('returns the labels of a cheapest path', () => {
     const list = new BareEdgeList()
     list.add(0, 1)
-    const graph = new GrowingGraph(list.toCsr(5), list.toReversedCsr(5), Int32Array.of(0, 1, 2, 3, 4))
+    const graph = new IncrementalDag(list.toCsr(5), list.toReversedCsr(5), Int32Array.of(0, 1, 2, 3, 4))
     for (const [i, [tail, head]] of (
       [
         [1, 2],
@@ -73,14 +73,14 @@ describe('the incremental DAG', () => {
 
   it('records repositioned nodes until they are cleared', () => {
     const list = new BareEdgeList()
-    const graph = new GrowingGraph(list.toCsr(3), list.toReversedCsr(3), Int32Array.of(0, 1, 2))
+    const graph = new IncrementalDag(list.toCsr(3), list.toReversedCsr(3), Int32Array.of(0, 1, 2))
     const moved = (): number[] => Array.from(graph.moved.array.subarray(0, graph.moved.length)).sort()
     graph.add(0, 1, 0)
     expect(moved()).toEqual([])
     graph.add(2, 0, 1)
     const first = moved()
     expect(first).toContain(2)
-    graph.forgetMoves()
+    graph.clearMoves()
     expect(moved()).toEqual([])
     graph.add(1, 2, 2)
     expect(graph.added).toBe(2)

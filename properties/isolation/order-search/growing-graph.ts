@@ -10,7 +10,7 @@ import { GrowingArray } from '../../../core/growing-array.ts'
 import type { BareCsr } from '../graph/edge-list.ts'
 
 /** The adjacency lists in one direction, and the state of a search along them. */
-interface Side {
+interface Adjacency {
   /** The initial arcs, which are never removed. */
   readonly rows: BareCsr
   /** Per node: the head of its linked list of added arcs, or -1. */
@@ -26,27 +26,27 @@ interface Side {
   expanded: number
 }
 
-function sideOf(rows: BareCsr, sign: 1 | -1): Side {
+function sideOf(rows: BareCsr, sign: 1 | -1): Adjacency {
   const { nodes } = rows
   const [latest, found] = [new Int32Array(nodes).fill(-1), new Int32Array(nodes)]
   return { rows, latest, before: new GrowingArray(Int32Array), end: new GrowingArray(Int32Array), sign, found, count: 0, expanded: 0 }
 }
 
-function append({ latest, before, end }: Side, from: number, to: number, arc: number): void {
+function append({ latest, before, end }: Adjacency, from: number, to: number, arc: number): void {
   before.push(latest[from] as number)
   end.push(to)
   latest[from] = arc
 }
 
-export class GrowingGraph {
+export class IncrementalDag {
   /** Per node: its index in the topological order. */
   readonly place: Int32Array
   /** The number of arcs examined so far, as a measure of work. */
   steps = 0
   /** The nodes that have been repositioned since the last call to `clearMoves`. */
   readonly moved: GrowingArray = new GrowingArray(Int32Array)
-  readonly #forward: Side
-  readonly #backward: Side
+  readonly #forward: Adjacency
+  readonly #backward: Adjacency
   readonly #label: GrowingArray = new GrowingArray(Int32Array)
   /** Per node: the ID of the last search that visited it. IDs increase, so marks never need clearing. */
   readonly #mark: Int32Array
@@ -100,7 +100,7 @@ export class GrowingGraph {
     for (const column of [forward.before, forward.end, backward.before, backward.end, this.#label]) column.length = count
   }
 
-  forgetMoves(): void {
+  clearMoves(): void {
     for (let i = 0; i < this.moved.length; i++) this.#isMoved[this.moved.array[i] as number] = 0
     this.moved.length = 0
   }
@@ -120,7 +120,7 @@ export class GrowingGraph {
   }
 
   /** Starts a search at `node` and returns its mark. */
-  #begin(side: Side, node: number): number {
+  #begin(side: Adjacency, node: number): number {
     side.found[0] = node
     side.count = 1
     side.expanded = 0
@@ -129,7 +129,7 @@ export class GrowingGraph {
   }
 
   /** Expands the next queued node, skipping nodes beyond position `limit`. Returns true on reaching a node marked `sought`. */
-  #expand(side: Side, limit: number, mark: number, sought: number): boolean {
+  #expand(side: Adjacency, limit: number, mark: number, sought: number): boolean {
     const node = side.found[side.expanded++] as number
     const { rows, latest, before, end } = side
     for (let arc = rows.from[node] as number; arc < (rows.from[node + 1] as number); arc++)
@@ -139,7 +139,7 @@ export class GrowingGraph {
     return false
   }
 
-  #visit(side: Side, node: number, limit: number, mark: number, sought: number): boolean {
+  #visit(side: Adjacency, node: number, limit: number, mark: number, sought: number): boolean {
     this.steps++
     const marked = this.#mark[node] as number
     if (marked === sought) return true
@@ -156,14 +156,14 @@ export class GrowingGraph {
   labelsOfWalk(from: number, to: number, cost: (label: number) => 0 | 1): number[] {
     const limit = this.place[to] as number
     this.#lastMark++
-    this.#approach(from, 0, -1, -1, limit)
+    this.#relax(from, 0, -1, -1, limit)
     // `near` holds the nodes at the current distance, and `far` those at the next.
     let near = [from]
     for (let distance = 0; near.length > 0; distance++) {
       const far: number[] = []
       for (let node = near.pop(); node !== undefined; node = near.pop()) {
         if (node === to) return this.#labelsTo(to)
-        if (this.#distance[node] === distance) this.#approachNext(node, limit, cost, near, far)
+        if (this.#distance[node] === distance) this.#relaxArcs(node, limit, cost, near, far)
       }
       near = far
     }
@@ -171,23 +171,23 @@ export class GrowingGraph {
   }
 
   /** Relaxes the arcs of a node, and queues each improved target in `near` or `far` according to the arc's cost. */
-  #approachNext(node: number, limit: number, cost: (label: number) => 0 | 1, near: number[], far: number[]): void {
+  #relaxArcs(node: number, limit: number, cost: (label: number) => 0 | 1, near: number[], far: number[]): void {
     const { rows, latest, before, end } = this.#forward
     const distance = this.#distance[node] as number
     for (let arc = rows.from[node] as number; arc < (rows.from[node + 1] as number); arc++) {
       const next = rows.to[arc] as number
-      if (this.#approach(next, distance, node, -1, limit)) near.push(next)
+      if (this.#relax(next, distance, node, -1, limit)) near.push(next)
     }
     for (let arc = latest[node] as number; arc !== -1; arc = before.array[arc] as number) {
       const next = end.array[arc] as number
       const label = this.#label.array[arc] as number
       const added = cost(label)
-      if (this.#approach(next, distance + added, node, label, limit)) (added === 0 ? near : far).push(next)
+      if (this.#relax(next, distance + added, node, label, limit)) (added === 0 ? near : far).push(next)
     }
   }
 
   /** Records a path to `node` and returns true, if it is the cheapest so far and the node is within `limit`. */
-  #approach(node: number, distance: number, parent: number, label: number, limit: number): boolean {
+  #relax(node: number, distance: number, parent: number, label: number, limit: number): boolean {
     if ((this.place[node] as number) > limit) return false
     if (this.#mark[node] === this.#lastMark && (this.#distance[node] as number) <= distance) return false
     this.#mark[node] = this.#lastMark
@@ -219,8 +219,8 @@ export class GrowingGraph {
     const moved = new Int32Array(before.length + after.length)
     moved.set(before)
     moved.set(after, before.length)
-    const places = moved.map((node) => place[node] as number).sort()
-    for (let i = 0; i < moved.length; i++) this.#move(moved[i] as number, places[i] as number)
+    const positions = moved.map((node) => place[node] as number).sort()
+    for (let i = 0; i < moved.length; i++) this.#move(moved[i] as number, positions[i] as number)
     return true
   }
 
@@ -232,7 +232,7 @@ export class GrowingGraph {
   }
 
   /** Returns the nodes reachable without passing position `limit`, sorted by position, or null if one is marked `sought`. */
-  #reachedBy(side: Side, node: number, limit: number, sought: number): Int32Array | null {
+  #reachedBy(side: Adjacency, node: number, limit: number, sought: number): Int32Array | null {
     const mark = this.#begin(side, node)
     while (side.expanded < side.count) if (this.#expand(side, limit, mark, sought)) return null
     const { place } = this

@@ -16,7 +16,7 @@ import { RunSources } from './run-sources.ts'
 import { sessionsAsChains } from './session-chains.ts'
 
 /** The derived orders, as parallel arrays: `run[i]` must precede `next[i]`. */
-export interface FoundOrders {
+export interface DerivedOrders {
   readonly run: number[]
   readonly next: number[]
   /** The justification: a walk from `walkFrom` to `walkTo` that uses only the first `arcsBefore` arcs. */
@@ -28,7 +28,7 @@ export interface FoundOrders {
 }
 
 /** The reachability data for one range of chains. */
-interface Block {
+interface ClockBlock {
   readonly sources: RunSources
   readonly clocks: Clocks
   /** The number of arcs when the clocks were computed. */
@@ -37,7 +37,7 @@ interface Block {
 
 export class OrderInference {
   readonly graph: KnownGraph
-  readonly found: FoundOrders = { run: [], next: [], walkFrom: [], walkTo: [], arcsBefore: [], firstArc: [] }
+  readonly found: DerivedOrders = { run: [], next: [], walkFrom: [], walkTo: [], arcsBefore: [], firstArc: [] }
   rounds = 0
   readonly #budget: Budget
   #chains: Chains | null = null
@@ -87,7 +87,7 @@ export class OrderInference {
   }
 
   /** Derives the runs that must precede `run`. A run that followed it would also follow its last writer and that version's readers. */
-  #inferBefore(run: number, block: Block): void {
+  #inferBefore(run: number, block: ClockBlock): void {
     const { facts, runs, shape, readsOnly } = this.graph
     const { from, to } = runs.readers
     const last = runs.last[run] as number
@@ -102,7 +102,7 @@ export class OrderInference {
    * Derives orders from the walks that end at `transaction`.
    * @param closings the node pairs of the walks that a dependency from `transaction` to the walk's start would make forbidden
    */
-  #inferByWalksTo(transaction: number, run: number, closings: NodePairs, block: Block): void {
+  #inferByWalksTo(transaction: number, run: number, closings: NodePairs, block: ClockBlock): void {
     const { sources, clocks } = block
     const key = this.graph.runs.keyOf[run] as number
     const firstTrack = sources.tracksFrom[key] as number
@@ -115,7 +115,7 @@ export class OrderInference {
       for (let track = firstTrack; track < endTrack; track++) {
         const chain = sources.chain[track] as number
         if (sources.offset[track] !== offset || sources.isDone(row, track) || !clocks.has(chain)) continue
-        const earlier = sources.advance(row, track, run, clocks.far(walkTo, chain))
+        const earlier = sources.advance(row, track, run, clocks.lastReaching(walkTo, chain))
         if (earlier !== -1 && !this.#isImplied(earlier, run, clocks)) this.#add(earlier, run, offset, walkTo, block.arcsBefore)
       }
     }

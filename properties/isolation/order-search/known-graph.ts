@@ -208,9 +208,9 @@ export class KnownGraph {
     }
   }
 
-  #readersOf(place: number): Int32Array {
+  #readersOf(version: number): Int32Array {
     const { from, to } = this.runs.readers
-    return to.subarray(from[place], from[place + 1])
+    return to.subarray(from[version], from[version + 1])
   }
 
   /** Adds session order. If the level distinguishes read-only transactions, each is also linked to the nearest writers in its session. */

@@ -13,29 +13,29 @@ import { sessionsAsChains } from './session-chains.ts'
  * so only the strongly connected components of the merged graph are searched.
  * @throws LimitReached
  */
-export function transactionBetweenLayers(graph: KnownGraph, budget: Budget): number {
+export function findCrossLayerWalk(graph: KnownGraph, budget: Budget): number {
   const { arcs, facts, shape } = graph
   const transactions = new BareEdgeList(arcs.length)
-  for (let arc = 0; arc < arcs.length; arc++) transactions.add(wholeOf(graph, arcs.from, arc), wholeOf(graph, arcs.to, arc))
+  for (let arc = 0; arc < arcs.length; arc++) transactions.add(ownerOf(graph, arcs.from, arc), ownerOf(graph, arcs.to, arc))
   const components = strongComponents(transactions.toCsr(graph.nodes / shape.stride))
   const { component } = components
-  const kept = new BareEdgeList()
+  const componentArcs = new BareEdgeList()
   for (let arc = 0; arc < arcs.length; arc++) {
     const from = transactions.from[arc] as number
     if (component[from] === component[transactions.to[arc] as number] && components.size(component[from] as number) > 1) {
-      kept.add(arcs.from[arc] as number, arcs.to[arc] as number)
+      componentArcs.add(arcs.from[arc] as number, arcs.to[arc] as number)
     }
   }
-  if (kept.length === 0) return -1
+  if (componentArcs.length === 0) return -1
   const isSource = new Uint8Array(graph.nodes)
   for (let t = 0; t < facts.table.count; t++) {
     if (components.size(component[t] as number) > 1 && !graph.readsOnly[t]) isSource[t * shape.stride] = 1
   }
   const successor = sessionsAsChains(graph).map((next, node) => {
-    const isKept = next !== -1 && component[Math.floor(next / shape.stride)] === component[Math.floor(node / shape.stride)]
-    return isKept ? next : -1
+    const isInComponent = next !== -1 && component[Math.floor(next / shape.stride)] === component[Math.floor(node / shape.stride)]
+    return isInComponent ? next : -1
   })
-  return firstBetween(graph, kept.toCsr(graph.nodes), isSource, successor, budget)
+  return firstBetween(graph, componentArcs.toCsr(graph.nodes), isSource, successor, budget)
 }
 
 function firstBetween(graph: KnownGraph, rows: BareCsr, isSource: Uint8Array, successor: Int32Array, budget: Budget): number {
@@ -58,6 +58,6 @@ function firstBetween(graph: KnownGraph, rows: BareCsr, isSource: Uint8Array, su
 }
 
 /** Returns the transaction or helper that owns one end of an arc. */
-function wholeOf({ shape }: KnownGraph, ends: Int32Array, arc: number): number {
+function ownerOf({ shape }: KnownGraph, ends: Int32Array, arc: number): number {
   return Math.floor((ends[arc] as number) / shape.stride)
 }

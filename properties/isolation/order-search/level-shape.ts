@@ -74,7 +74,7 @@ export function shapeOf(base: StrongBase): LevelShape {
 const always = (pairs: NodePairs): ByReadOnly => [pairs, pairs, pairs, pairs]
 const reversed = (pairs: NodePairs): NodePairs => pairs.map((_, i) => pairs[i ^ 1] as number)
 
-function plain(
+function unlayeredShape(
   shape: Pick<LevelShape, 'stride' | 'writeNode' | 'inner' | 'hasRuns' | 'isSource'>,
   dep: NodePairs,
   ww: NodePairs,
@@ -92,9 +92,9 @@ function plain(
   }
 }
 
-const serializable = plain({ stride: 1, writeNode: 0, inner: [], hasRuns: true, isSource: [true] }, [0, 0], [0, 0], [0, 0])
-const snapshot = plain({ stride: 2, writeNode: 0, inner: [0, 1], hasRuns: true, isSource: [true, true] }, [1, 0], [1, 0], [0, 1])
-const prefix = plain({ stride: 2, writeNode: 1, inner: [0, 1], hasRuns: false, isSource: [true, true] }, [1, 0], [1, 1], [0, 1])
+const serializable = unlayeredShape({ stride: 1, writeNode: 0, inner: [], hasRuns: true, isSource: [true] }, [0, 0], [0, 0], [0, 0])
+const snapshot = unlayeredShape({ stride: 2, writeNode: 0, inner: [0, 1], hasRuns: true, isSource: [true, true] }, [1, 0], [1, 0], [0, 1])
+const prefix = unlayeredShape({ stride: 2, writeNode: 1, inner: [0, 1], hasRuns: false, isSource: [true, true] }, [1, 0], [1, 1], [0, 1])
 
 const parallel: LevelShape = {
   stride: 2,

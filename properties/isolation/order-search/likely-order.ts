@@ -18,7 +18,7 @@ import type { KnownGraph } from './known-graph.ts'
  * @param rows the arcs of `graph`, which must be acyclic
  */
 export function likelyOrder(graph: KnownGraph, rows: BareCsr): Int32Array {
-  return new Run(graph, rows).order()
+  return new StoreSimulation(graph, rows).order()
 }
 
 /** Node states. A node starts at 0, is ready once its predecessors are done, and is parked while it waits for readers or a lock. */
@@ -26,7 +26,7 @@ const isReady = 1
 const isParked = 2
 const isDone = 3
 
-class Run {
+class StoreSimulation {
   readonly #graph: KnownGraph
   readonly #rows: BareCsr
   readonly #slots: WrittenSlots
@@ -82,10 +82,10 @@ class Run {
     for (let node = 0; node < nodes; node++) if (this.#incoming[node] === 0) this.#makeReady(node)
     while (this.#found < nodes) {
       const node = this.#ready.pop()
-      if (node === -1) this.#do(this.#firstParked())
+      if (node === -1) this.#emit(this.#firstParked())
       else {
         const obstacle = this.#obstacleTo(node)
-        if (obstacle === -1) this.#do(node)
+        if (obstacle === -1) this.#emit(node)
         else this.#park(node, obstacle)
       }
     }
@@ -166,7 +166,7 @@ class Run {
     this.#waiting[obstacle] = -1
   }
 
-  #do(node: number): void {
+  #emit(node: number): void {
     this.#state[node] = isDone
     this.#order[this.#found++] = node
     const t = this.#graph.transactionOf(node)

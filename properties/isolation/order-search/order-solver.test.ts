@@ -16,7 +16,7 @@ function setsOf(variables: number, seed: number): Sets {
   })
 }
 
-class Refusing implements Pick<OrderTheory, 'addOpenPairs' | 'assert' | 'shrinkTo' | 'likely'> {
+class StubTheory implements Pick<OrderTheory, 'addOpenPairs' | 'assert' | 'shrinkTo' | 'preferredLiteral'> {
   readonly graph = { steps: 0, bytes: 0 }
   readonly pairs = { count: 0 }
   readonly asserted: number[] = []
@@ -45,12 +45,12 @@ class Refusing implements Pick<OrderTheory, 'addOpenPairs' | 'assert' | 'shrinkT
     this.asserted.length = Math.min(this.asserted.length, count)
   }
 
-  likely(variable: number): number {
+  preferredLiteral(variable: number): number {
     return 2 * variable
   }
 }
 
-function hasWayOut(sets: Sets, variables: number): boolean {
+function isSatisfiable(sets: Sets, variables: number): boolean {
   const isTrue = (literal: number, all: number): boolean => ((all >> (literal >> 1)) & 1) !== (literal & 1)
   return Array.from({ length: 2 ** variables }, (_, all) => all).some((all) => !sets.some((set) => set.every((one) => isTrue(one, all))))
 }
@@ -59,20 +59,20 @@ it('solves satisfiable instances, and returns an unsatisfiable core for the othe
   const seen = { solved: 0, contradiction: 0 }
   for (let seed = 1; seed <= 60; seed++) {
     const sets = setsOf(10, seed)
-    const theory = new Refusing(sets, 10)
+    const theory = new StubTheory(sets, 10)
     const solver = new OrderSolver(theory as unknown as OrderTheory, new Budget())
     const end = solver.solve() as 'solved' | 'contradiction'
     seen[end]++
-    expect(end).toBe(hasWayOut(sets, 10) ? 'solved' : 'contradiction')
+    expect(end).toBe(isSatisfiable(sets, 10) ? 'solved' : 'contradiction')
     if (end === 'solved') expect(sets.filter((set) => set.every((one) => theory.asserted.includes(one)))).toEqual([])
-    else expect(hasWayOut(solver.lemmas() as Sets, 10)).toBe(false)
+    else expect(isSatisfiable(solver.lemmas() as Sets, 10)).toBe(false)
   }
   expect(Math.min(...Object.values(seen))).toBeGreaterThan(5)
 })
 
 it('solves an instance that requires deleting learned clauses', () => {
   const sets = setsOf(170, 8)
-  const theory = new Refusing(sets, 170)
+  const theory = new StubTheory(sets, 170)
   const solver = new OrderSolver(theory as unknown as OrderTheory, new Budget())
   expect(solver.solve()).toBe('solved')
   expect(solver.conflicts).toBeGreaterThan(4500)

@@ -17,18 +17,18 @@
 import type { Budget } from '../../../core/budget.ts'
 import { extended } from '../../../core/growing-array.ts'
 import { ActivityHeap } from './activity-heap.ts'
-import { Clauses } from './clauses.ts'
+import { ClauseDatabase } from './clauses.ts'
 import { Derivations } from './derivations.ts'
 import type { OrderTheory } from './order-theory.ts'
 
 /** The outcome of a search: satisfiable, unsatisfiable, work limit exceeded, or budget exhausted. */
-export type SolverEnd = 'solved' | 'contradiction' | 'given up' | 'time' | 'memory'
+export type SolverOutcome = 'solved' | 'contradiction' | 'given up' | 'time' | 'memory'
 
 const restartUnit = 10
-const learnedAtFirst = 4000
+const initialLearnedMax = 4000
 /** A backjump over more than this many decision levels is replaced by chronological backtracking. */
-const farLevels = 50
-const stepsBetweenLooks = 1 << 21
+const maxBackjump = 50
+const workBetweenLimitChecks = 1 << 21
 
 export class OrderSolver {
   conflicts = 0
@@ -47,10 +47,10 @@ export class OrderSolver {
   #propagated = 0
   #asserted = 0
   /** Per decision level: the trail index of its decision. */
-  readonly #decided: number[] = []
-  readonly #clauses: Clauses = new Clauses()
+  readonly #decisionStarts: number[] = []
+  readonly #clauses: ClauseDatabase = new ClauseDatabase()
   #learned: number[] = []
-  #learnedMax = learnedAtFirst
+  #learnedMax = initialLearnedMax
   readonly #heap: ActivityHeap = new ActivityHeap()
   readonly #derivations: Derivations
   /** The learned unit clauses and their derivations, by variable. */
@@ -58,8 +58,8 @@ export class OrderSolver {
   #contradiction = -1
   #seen = new Uint8Array(0)
   readonly #cost = (literal: number): 0 | 1 => (this.#level[literal >> 1] === 0 ? 0 : 1)
-  readonly #follows = (literal: number, clause: number): void => this.#enqueue(literal, clause)
-  #looksAt = 0
+  readonly #onUnit = (literal: number, clause: number): void => this.#enqueue(literal, clause)
+  #nextLimitCheck = 0
 
   constructor(theory: OrderTheory, budget: Budget) {
     this.#theory = theory
@@ -80,28 +80,28 @@ export class OrderSolver {
    * Searches with Luby restarts.
    * @param workMax the work limit, measured roughly in arcs examined and checked only at restarts
    */
-  solve(workMax: number = Number.POSITIVE_INFINITY): SolverEnd {
+  solve(workMax: number = Number.POSITIVE_INFINITY): SolverOutcome {
     for (let restarts = 0; ; restarts++) {
       if (this.#work() > workMax) return 'given up'
       const end = this.#searchFor(restartUnit * luby(restarts))
       if (end !== null) return end
-      this.#backTo(0)
+      this.#backtrackTo(0)
       this.#addUnits()
-      if (this.#learned.length > this.#learnedMax) this.#forgetHalf()
+      if (this.#learned.length > this.#learnedMax) this.#reduceLearned()
     }
   }
 
   /** Searches until there is a result, or returns null after `conflictsMax` conflicts. */
-  #searchFor(conflictsMax: number): SolverEnd | null {
+  #searchFor(conflictsMax: number): SolverOutcome | null {
     for (let conflicts = 0; conflicts < conflictsMax; ) {
-      if (this.#isTimeToLook()) {
+      if (this.#isLimitCheckDue()) {
         const limit = this.#limit()
         if (limit !== null) return limit
       }
       const conflict = this.#propagate()
       if (conflict === null) {
         if (!this.#decide()) return 'solved'
-      } else if (this.#decided.length === 0) {
+      } else if (this.#decisionStarts.length === 0) {
         this.conflicts++
         this.#contradiction = this.#derivations.addResolution([conflict.derivation, ...conflict.literals.map(asVariable)])
         return 'contradiction'
@@ -124,8 +124,8 @@ export class OrderSolver {
     }
     if (variable === -1) return false
     this.decisions++
-    this.#decided.push(this.#trailLength)
-    this.#enqueue(this.#units.get(variable)?.literal ?? this.#theory.likely(variable), -1)
+    this.#decisionStarts.push(this.#trailLength)
+    this.#enqueue(this.#units.get(variable)?.literal ?? this.#theory.preferredLiteral(variable), -1)
     return true
   }
 
@@ -149,10 +149,10 @@ export class OrderSolver {
     this.#variables = count
   }
 
-  #isTimeToLook(): boolean {
+  #isLimitCheckDue(): boolean {
     const work = this.#work()
-    if (work < this.#looksAt) return false
-    this.#looksAt = work + stepsBetweenLooks
+    if (work < this.#nextLimitCheck) return false
+    this.#nextLimitCheck = work + workBetweenLimitChecks
     return true
   }
 
@@ -160,7 +160,7 @@ export class OrderSolver {
     return this.#theory.graph.steps + 256 * (this.conflicts + this.decisions)
   }
 
-  #limit(): SolverEnd | null {
+  #limit(): SolverOutcome | null {
     const bytes = this.#clauses.bytes + this.#theory.graph.bytes + 64 * this.#variables
     return bytes > this.#budget.bytes / 2 ? 'memory' : this.#budget.exhausted()
   }
@@ -169,14 +169,14 @@ export class OrderSolver {
     const variable = literal >> 1
     this.#value[literal] = 1
     this.#value[literal ^ 1] = -1
-    this.#level[variable] = this.#decided.length
+    this.#level[variable] = this.#decisionStarts.length
     this.#reason[variable] = reason
     this.#trail[this.#trailLength++] = literal
   }
 
-  #backTo(level: number): void {
-    if (this.#decided.length <= level) return
-    const length = this.#decided[level] as number
+  #backtrackTo(level: number): void {
+    if (this.#decisionStarts.length <= level) return
+    const length = this.#decisionStarts[level] as number
     for (let i = this.#trailLength - 1; i >= length; i--) {
       const literal = this.#trail[i] as number
       this.#value[literal] = 0
@@ -184,7 +184,7 @@ export class OrderSolver {
       this.#heap.add(literal >> 1)
     }
     this.#trailLength = length
-    this.#decided.length = level
+    this.#decisionStarts.length = level
     this.#propagated = Math.min(this.#propagated, length)
     this.#asserted = Math.min(this.#asserted, length)
     this.#theory.shrinkTo(this.#asserted)
@@ -194,15 +194,15 @@ export class OrderSolver {
     for (;;) {
       while (this.#propagated < this.#trailLength) {
         const falsified = (this.#trail[this.#propagated++] as number) ^ 1
-        const clause = this.#clauses.visit(falsified, this.#value, this.#follows)
+        const clause = this.#clauses.propagate(falsified, this.#value, this.#onUnit)
         if (clause !== -1) return { literals: this.#clauses.literalsOf(clause), derivation: this.#clauses.derivationOf(clause) }
       }
       if (this.#asserted === this.#trailLength) return null
       const literal = this.#trail[this.#asserted] as number
-      const refused = this.#theory.assert(literal, this.#cost)
-      if (refused !== null) {
-        const together = refused.includes(literal) ? refused : [...refused, literal]
-        return { literals: together.map((other) => other ^ 1), derivation: this.#derivations.addLemma(together) }
+      const incompatible = this.#theory.assert(literal, this.#cost)
+      if (incompatible !== null) {
+        const lemma = incompatible.includes(literal) ? incompatible : [...incompatible, literal]
+        return { literals: lemma.map((other) => other ^ 1), derivation: this.#derivations.addLemma(lemma) }
       }
       this.#asserted++
     }
@@ -210,7 +210,7 @@ export class OrderSolver {
 
   /** Learns the first-UIP clause of a conflict, backtracks and asserts it. Returns false if that refutes the level. */
   #learn({ literals, derivation }: Conflict): boolean {
-    const level = this.#decided.length
+    const level = this.#decisionStarts.length
     const learned = [-1]
     const antecedents = [derivation]
     const touched: number[] = []
@@ -241,10 +241,10 @@ export class OrderSolver {
       antecedents.push(this.#clauses.derivationOf(reason))
       next = this.#clauses.literalsOf(reason).filter((other) => other !== literal)
     }
-    const kept = learned.filter((literal, i) => i === 0 || !this.#isRedundant(literal, antecedents))
+    const minimized = learned.filter((literal, i) => i === 0 || !this.#isRedundant(literal, antecedents))
     for (const variable of touched) this.#seen[variable] = 0
     this.#heap.decayAll()
-    return this.#follow(kept, this.#derivations.addResolution(antecedents))
+    return this.#assertLearned(minimized, this.#derivations.addResolution(antecedents))
   }
 
   /**
@@ -261,18 +261,18 @@ export class OrderSolver {
   }
 
   /** Stores a learned clause, backtracks and enqueues its first literal. Returns false if it contradicts an earlier unit clause. */
-  #follow(learned: number[], derivation: number): boolean {
+  #assertLearned(learned: number[], derivation: number): boolean {
     const literal = learned[0] as number
     if (learned.length === 1) {
-      const known = this.#units.get(literal >> 1)
-      if (known !== undefined && known.literal !== literal) {
-        this.#contradiction = this.#derivations.addResolution([derivation, known.derivation])
+      const existing = this.#units.get(literal >> 1)
+      if (existing !== undefined && existing.literal !== literal) {
+        this.#contradiction = this.#derivations.addResolution([derivation, existing.derivation])
         return false
       }
       this.#units.set(literal >> 1, { literal, derivation })
-      this.#backNear(0)
+      this.#backjump(0)
       // Above level 0, conflict analysis needs a reason for the literal, so store it as an unwatched unit clause.
-      if (this.#decided.length === 0) this.#addUnits()
+      if (this.#decisionStarts.length === 0) this.#addUnits()
       else this.#enqueue(literal, this.#clauses.add(learned, 1, derivation))
       return true
     }
@@ -282,7 +282,7 @@ export class OrderSolver {
     learned[latest] = learned[1] as number
     learned[1] = second
     const levels = new Set(learned.map((other) => this.#levelOf(other))).size
-    this.#backNear(this.#levelOf(second))
+    this.#backjump(this.#levelOf(second))
     const clause = this.#clauses.add(learned, levels, derivation)
     this.#learned.push(clause)
     this.#enqueue(literal, clause)
@@ -293,9 +293,9 @@ export class OrderSolver {
    * Backjumps to `level`, or undoes only one level if `level` is far away. Most decisions in between are unrelated to the conflict and
    * would be repeated (Nadel and Ryvchin, Chronological backtracking, SAT 2018).
    */
-  #backNear(level: number): void {
-    const previous = this.#decided.length - 1
-    this.#backTo(previous - level > farLevels ? previous : level)
+  #backjump(level: number): void {
+    const previous = this.#decisionStarts.length - 1
+    this.#backtrackTo(previous - level > maxBackjump ? previous : level)
   }
 
   /** Enqueues the unassigned unit clauses. Call only at level 0. */
@@ -310,18 +310,18 @@ export class OrderSolver {
   /**
    * Deletes the half of the learned clauses with the highest LBD, except reasons and those with an LBD of at most 2. Call only at level 0.
    */
-  #forgetHalf(): void {
+  #reduceLearned(): void {
     const clauses = this.#clauses
     const reasons = new Set(Array.from(this.#trail.subarray(0, this.#trailLength), (literal) => this.#reason[literal >> 1] as number))
     const sorted = this.#learned.toSorted((a, b) => clauses.levelsOf(a) - clauses.levelsOf(b) || b - a)
-    const kept = sorted.filter((clause, i) => i < sorted.length / 2 || clauses.levelsOf(clause) <= 2 || reasons.has(clause))
-    const moved = clauses.keep(kept)
+    const retained = sorted.filter((clause, i) => i < sorted.length / 2 || clauses.levelsOf(clause) <= 2 || reasons.has(clause))
+    const moved = clauses.retain(retained)
     this.#learned = [...moved.values()]
     for (let i = 0; i < this.#trailLength; i++) {
       const variable = (this.#trail[i] as number) >> 1
       this.#reason[variable] = moved.get(this.#reason[variable] as number) ?? -1
     }
-    this.#learnedMax = Math.max(this.#learnedMax * 1.1, 1.5 * kept.length)
+    this.#learnedMax = Math.max(this.#learnedMax * 1.1, 1.5 * retained.length)
   }
 
   /** Returns the antecedents of a variable assigned at level 0, encoded for `Derivations`. */

@@ -13,19 +13,19 @@
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
 import { type WrittenSlots, writtenSlots } from '../written-slots.ts'
-import { GrowingGraph } from './growing-graph.ts'
+import { IncrementalDag } from './growing-graph.ts'
 import type { KnownGraph } from './known-graph.ts'
 import { RunPairs } from './run-pairs.ts'
 
 export class OrderTheory {
-  readonly graph: GrowingGraph
+  readonly graph: IncrementalDag
   /** The pairs of runs that have become solver variables. */
   readonly pairs: RunPairs
   readonly #known: KnownGraph
   readonly #written: WrittenSlots
   /** The dirty keys: those not yet checked, or whose readers or writers have moved since. */
-  readonly #touched: GrowingArray
-  readonly #isTouched: Uint8Array
+  readonly #dirtyKeys: GrowingArray
+  readonly #isDirty: Uint8Array
   /** Per asserted literal: the number of added arcs before it, for backtracking. */
   readonly #addedBefore: number[] = []
   readonly #arcs = new BareEdgeList(16)
@@ -36,11 +36,11 @@ export class OrderTheory {
     const keys = known.runs.runsFrom.length - 1
     this.#known = known
     this.pairs = new RunPairs(known.runs.count)
-    this.graph = new GrowingGraph(known.arcs.toCsr(known.nodes), known.arcs.toReversedCsr(known.nodes), order)
+    this.graph = new IncrementalDag(known.arcs.toCsr(known.nodes), known.arcs.toReversedCsr(known.nodes), order)
     this.#written = writtenSlots(known.facts)
-    this.#touched = new GrowingArray(Int32Array, keys)
-    this.#isTouched = new Uint8Array(keys)
-    for (let key = 0; key < keys; key++) this.#touch(key)
+    this.#dirtyKeys = new GrowingArray(Int32Array, keys)
+    this.#isDirty = new Uint8Array(keys)
+    for (let key = 0; key < keys; key++) this.#markDirty(key)
   }
 
   /**
@@ -48,16 +48,16 @@ export class OrderTheory {
    * @returns false if there are none, in which case the topological order satisfies the level
    */
   addOpenPairs(): boolean {
-    this.#touchMoved()
+    this.#markMovedKeys()
     const open: [run: number, next: number][] = []
-    for (let i = 0; i < this.#touched.length; i++) {
-      const key = this.#touched.array[i] as number
-      this.#isTouched[key] = 0
+    for (let i = 0; i < this.#dirtyKeys.length; i++) {
+      const key = this.#dirtyKeys.array[i] as number
+      this.#isDirty[key] = 0
       this.#collectOpenPairsOf(key, open)
     }
-    this.#touched.length = 0
+    this.#dirtyKeys.length = 0
     // Number the variables in topological order, so that related pairs are decided consecutively.
-    open.sort(([a], [b]) => this.#placeOf(a) - this.#placeOf(b))
+    open.sort(([a], [b]) => this.#positionOf(a) - this.#positionOf(b))
     for (const [run, next] of open) this.pairs.add(run, next)
     return open.length > 0
   }
@@ -100,8 +100,8 @@ export class OrderTheory {
   }
 
   /** Returns the literal of a pair that agrees with the current topological order, as the solver's preferred phase. */
-  likely(pair: number): number {
-    return this.#placeOf(this.pairs.earlier(2 * pair)) < this.#placeOf(this.pairs.later(2 * pair)) ? 2 * pair : 2 * pair + 1
+  preferredLiteral(pair: number): number {
+    return this.#positionOf(this.pairs.earlier(2 * pair)) < this.#positionOf(this.pairs.later(2 * pair)) ? 2 * pair : 2 * pair + 1
   }
 
   /** Returns the nodes in a topological order of the known and asserted arcs. */
@@ -111,7 +111,7 @@ export class OrderTheory {
     return order
   }
 
-  #placeOf(run: number): number {
+  #positionOf(run: number): number {
     const { facts, runs, shape } = this.#known
     return this.graph.place[(facts.writer[runs.first[run] as number] as number) * shape.stride + shape.writeNode] as number
   }
@@ -120,7 +120,7 @@ export class OrderTheory {
     const { runsFrom } = this.#known.runs
     const start = runsFrom[key] as number
     const sorted = Array.from({ length: (runsFrom[key + 1] as number) - start }, (_, i) => start + i)
-    sorted.sort((a, b) => this.#placeOf(a) - this.#placeOf(b))
+    sorted.sort((a, b) => this.#positionOf(a) - this.#positionOf(b))
     for (let i = 1; i < sorted.length; i++) {
       const run = sorted[i - 1] as number
       const next = sorted[i] as number
@@ -142,24 +142,24 @@ export class OrderTheory {
   }
 
   /** Marks as dirty every key that a repositioned transaction reads or writes. */
-  #touchMoved(): void {
+  #markMovedKeys(): void {
     const { facts } = this.#known
     const { moved } = this.graph
     const { from, slot, keyOf } = this.#written
     for (let i = 0; i < moved.length; i++) {
       const t = this.#known.transactionOf(moved.array[i] as number)
       if (t === -1) continue
-      for (let at = from[t] as number; at < (from[t + 1] as number); at++) this.#touch(keyOf[slot[at] as number] as number)
+      for (let at = from[t] as number; at < (from[t + 1] as number); at++) this.#markDirty(keyOf[slot[at] as number] as number)
       for (let read = facts.readsFrom[t] as number; read < (facts.readsFrom[t + 1] as number); read++)
-        this.#touch(facts.readKey[read] as number)
+        this.#markDirty(facts.readKey[read] as number)
     }
-    this.graph.forgetMoves()
+    this.graph.clearMoves()
   }
 
-  #touch(key: number): void {
-    if (this.#isTouched[key] === 1) return
-    this.#isTouched[key] = 1
-    this.#touched.push(key)
+  #markDirty(key: number): void {
+    if (this.#isDirty[key] === 1) return
+    this.#isDirty[key] = 1
+    this.#dirtyKeys.push(key)
   }
 
   #conflict(from: number, to: number, before: number, cost: (literal: number) => 0 | 1): number[] {

@@ -14,7 +14,7 @@ import type { CycleProof } from './proof.ts'
 import { edgesOfOrder, knownEdges, type ProofEdge, type SlotOrder } from './proof-edges.ts'
 
 /** A derived order, with the forbidden cycle that the opposite order would close. */
-interface Forced {
+interface ForcedSlotOrder {
   readonly order: SlotOrder
   readonly otherwise: readonly ProofEdge[]
 }
@@ -25,7 +25,7 @@ interface Arc {
   readonly edge: ProofEdge | null
 }
 
-interface Context {
+interface ProofContext {
   readonly facts: Facts
   readonly shape: LevelShape
   readonly readsOnly: readonly boolean[]
@@ -37,13 +37,13 @@ interface Context {
 export class ProofState {
   /** The pairs of slots whose order is undecided, each listed once. */
   open: readonly SlotOrder[]
-  readonly #context: Context
-  #forced: readonly Forced[]
+  readonly #context: ProofContext
+  #forced: readonly ForcedSlotOrder[]
   #arcs: readonly (readonly Arc[])[]
   /** The cached transitive closure, as a bitset of reachable nodes per node, or null if it must be recomputed. */
   #reached: Int32Array | null = null
 
-  private constructor(context: Context, open: readonly SlotOrder[], forced: readonly Forced[], arcs: readonly (readonly Arc[])[]) {
+  private constructor(context: ProofContext, open: readonly SlotOrder[], forced: readonly ForcedSlotOrder[], arcs: readonly (readonly Arc[])[]) {
     this.#context = context
     this.open = open
     this.#forced = forced
@@ -102,7 +102,7 @@ export class ProofState {
   }
 
   /** Returns a short forbidden cycle that `order` would close, or null. The current graph must have no forbidden cycle. */
-  refusal(order: SlotOrder): readonly ProofEdge[] | null {
+  cycleClosedBy(order: SlotOrder): readonly ProofEdge[] | null {
     const { facts, readers, shape } = this.#context
     const reached = this.#closure()
     if (reached === null) return null

@@ -42,7 +42,7 @@ export interface SearchedProof {
 }
 
 /** Returns a copy of the proof with its transaction and key indices mapped through the given arrays. */
-export function renumbered(proof: OrderProof, transactions: Int32Array, keys: Int32Array): OrderProof {
+export function renumberProof(proof: OrderProof, transactions: Int32Array, keys: Int32Array): OrderProof {
   const transaction = (t: number): number => transactions[t] as number
   const key = (k: number): number => (k === -1 ? -1 : (keys[k] as number))
   const steps = (cycle: readonly CycleStep[]): CycleStep[] =>
@@ -65,8 +65,8 @@ export function renumbered(proof: OrderProof, transactions: Int32Array, keys: In
         key: key(proof.key),
         first: transaction(proof.first),
         second: transaction(proof.second),
-        ifBefore: renumbered(proof.ifBefore, transactions, keys),
-        ifAfter: renumbered(proof.ifAfter, transactions, keys),
+        ifBefore: renumberProof(proof.ifBefore, transactions, keys),
+        ifAfter: renumberProof(proof.ifAfter, transactions, keys),
       }
     case 'searched':
       return proof

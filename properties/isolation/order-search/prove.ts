@@ -22,13 +22,13 @@ export function prove(facts: Facts, shape: LevelShape, order: LevelOrder, budget
   return 'value' in proof ? proof.value : null
 }
 
-interface Effort {
+interface ProofBudget {
   cases: number
   readonly budget: Budget
 }
 
-function refute(state: ProofState, facts: Facts, effort: Effort, depth: number): OrderProof | null {
-  const done = follow(state, facts, effort)
+function refute(state: ProofState, facts: Facts, effort: ProofBudget, depth: number): OrderProof | null {
+  const done = propagate(state, facts, effort)
   if (done !== null) return done
   if (depth === 0) return null
   const split = bestSplit(state, facts, effort)
@@ -40,18 +40,18 @@ function refute(state: ProofState, facts: Facts, effort: Effort, depth: number):
 }
 
 /** Adds forced orders until a contradiction arises, and returns its proof. Returns null at a fixed point or when the budget runs out. */
-function follow(state: ProofState, facts: Facts, effort: Effort): OrderProof | null {
+function propagate(state: ProofState, facts: Facts, effort: ProofBudget): OrderProof | null {
   for (;;) {
     const cycle = state.forbiddenCycle()
     if (cycle !== null) return state.proof(cycle)
     const forced: { readonly order: SlotOrder; readonly otherwise: readonly ProofEdge[] }[] = []
     let shortest: readonly [SlotOrder, readonly ProofEdge[], readonly ProofEdge[]] | null = null
     for (const pair of state.open) {
-      const before = state.refusal(pair)
-      const after = state.refusal(turned(pair))
+      const before = state.cycleClosedBy(pair)
+      const after = state.cycleClosedBy(reverseOrder(pair))
       if (before !== null && after !== null) {
         if (shortest === null || before.length + after.length < shortest[1].length + shortest[2].length) shortest = [pair, before, after]
-      } else if (before !== null) forced.push({ order: turned(pair), otherwise: before })
+      } else if (before !== null) forced.push({ order: reverseOrder(pair), otherwise: before })
       else if (after !== null) forced.push({ order: pair, otherwise: after })
     }
     if (shortest !== null) return eitherOf(shortest[0], facts, state.proof(shortest[1]), state.proof(shortest[2]))
@@ -60,7 +60,7 @@ function follow(state: ProofState, facts: Facts, effort: Effort): OrderProof | n
   }
 }
 
-interface Split {
+interface CaseSplit {
   readonly pair: SlotOrder
   readonly states: readonly [ProofState, ProofState]
   /** Per case: its refutation if propagation alone found one, or null. */
@@ -71,25 +71,25 @@ interface Split {
  * Chooses a split by lookahead. Prefers one whose cases are both refuted by propagation, and otherwise minimizes the open pairs in the
  * harder case.
  */
-function bestSplit(state: ProofState, facts: Facts, effort: Effort): Split | null {
-  let best: Split | null = null
+function bestSplit(state: ProofState, facts: Facts, effort: ProofBudget): CaseSplit | null {
+  let best: CaseSplit | null = null
   for (const pair of state.open.slice(0, candidatesMax)) {
     if (--effort.cases < 0 || effort.budget.exhausted()) return null
     const states = [state.copy(), state.copy()] as const
     states[0].assume(pair)
-    states[1].assume(turned(pair))
-    const split: Split = { pair, states, proofs: [follow(states[0], facts, effort), follow(states[1], facts, effort)] }
+    states[1].assume(reverseOrder(pair))
+    const split: CaseSplit = { pair, states, proofs: [propagate(states[0], facts, effort), propagate(states[1], facts, effort)] }
     if (split.proofs[0] !== null && split.proofs[1] !== null) return split
     if (best === null || cost(split) < cost(best)) best = split
   }
   return best
 }
 
-function cost({ states, proofs }: Split): number {
+function cost({ states, proofs }: CaseSplit): number {
   return Math.max(...states.map(({ open }, i) => (proofs[i] === null ? open.length : 0))) + (proofs.includes(null) ? 1 : 0)
 }
 
-function turned({ key, first, second }: SlotOrder): SlotOrder {
+function reverseOrder({ key, first, second }: SlotOrder): SlotOrder {
   return { key, first: second, second: first }
 }
 

@@ -14,7 +14,7 @@ export interface RestrictedFacts {
 }
 
 /** Creates restrictions of one set of facts, sharing an index between them. */
-export class Restrictions {
+export class FactsRestrictor {
   readonly #facts: Facts
   readonly #written: WrittenSlots
 
@@ -34,7 +34,7 @@ export class Restrictions {
   }
 
   /** Restricts the facts to `transactions`, which must be in ascending order. */
-  to(transactions: Int32Array): RestrictedFacts {
+  restrictTo(transactions: Int32Array): RestrictedFacts {
     const facts = this.#facts
     const number = new Map(Array.from(transactions, (t, i) => [t, i]))
     const extra = facts.extra.filter(({ from, to }) => number.has(from) && number.has(to))

@@ -6,7 +6,7 @@ export class RunPairs {
   readonly #runs: number
   readonly #first: GrowingArray = new GrowingArray(Int32Array)
   readonly #second: GrowingArray = new GrowingArray(Int32Array)
-  readonly #names = new Set<number>()
+  readonly #pairKeys = new Set<number>()
 
   /** @param runs the total number of runs */
   constructor(runs: number) {
@@ -18,14 +18,14 @@ export class RunPairs {
   }
 
   has(run: number, other: number): boolean {
-    return this.#names.has(this.#nameOf(run, other))
+    return this.#pairKeys.has(this.#pairKey(run, other))
   }
 
   /** Adds a pair, unless it already exists in either order. */
   add(run: number, other: number): void {
-    const name = this.#nameOf(run, other)
-    if (this.#names.has(name)) return
-    this.#names.add(name)
+    const pairKey = this.#pairKey(run, other)
+    if (this.#pairKeys.has(pairKey)) return
+    this.#pairKeys.add(pairKey)
     this.#first.push(run)
     this.#second.push(other)
   }
@@ -39,7 +39,7 @@ export class RunPairs {
     return this.earlier(literal ^ 1)
   }
 
-  #nameOf(run: number, other: number): number {
+  #pairKey(run: number, other: number): number {
     return Math.min(run, other) * this.#runs + Math.max(run, other)
   }
 }

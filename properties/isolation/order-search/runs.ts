@@ -50,12 +50,12 @@ export function runsOf(facts: Facts, readsBind: boolean): Runs {
       isFirst[slot] = 0
     }
   }
-  if (readsBind) bind(facts, readers, after, isFirst, headFirst)
-  return { ...numbered(facts, after, isFirst, headFirst), after, headFirst, readers }
+  if (readsBind) linkReadModifyWrites(facts, readers, after, isFirst, headFirst)
+  return { ...numberRuns(facts, after, isFirst, headFirst), after, headFirst, readers }
 }
 
 /** Links each write directly after the version that its transaction read, unless that version already has a successor. */
-function bind({ slots, slotsFrom, writer }: Facts, readers: BareCsr, after: Int32Array, isFirst: Uint8Array, headFirst: Int32Array): void {
+function linkReadModifyWrites({ slots, slotsFrom, writer }: Facts, readers: BareCsr, after: Int32Array, isFirst: Uint8Array, headFirst: Int32Array): void {
   // Per transaction: its slot for the current key. Stale entries from other keys are detected by range.
   const own = new Int32Array(
     readers.to.reduce(
@@ -71,11 +71,11 @@ function bind({ slots, slotsFrom, writer }: Facts, readers: BareCsr, after: Int3
       const slot = own[transaction] as number
       return slot >= start && slot < end && isFirst[slot] ? slot : -1
     }
-    if (headFirst[key] === -1) headFirst[key] = firstOf(readers, slots + key, ownOf)
+    if (headFirst[key] === -1) headFirst[key] = firstOverwriter(readers, slots + key, ownOf)
     if (headFirst[key] !== -1) isFirst[headFirst[key] as number] = 0
     for (let slot = start; slot < end; slot++) {
       if (after[slot] !== -1) continue
-      const next = firstOf(readers, slot, ownOf)
+      const next = firstOverwriter(readers, slot, ownOf)
       if (next === -1) continue
       after[slot] = next
       isFirst[next] = 0
@@ -83,15 +83,15 @@ function bind({ slots, slotsFrom, writer }: Facts, readers: BareCsr, after: Int3
   }
 }
 
-function firstOf(readers: BareCsr, place: number, ownOf: (transaction: number) => number): number {
-  for (let i = readers.from[place] as number; i < (readers.from[place + 1] as number); i++) {
+function firstOverwriter(readers: BareCsr, version: number, ownOf: (transaction: number) => number): number {
+  for (let i = readers.from[version] as number; i < (readers.from[version + 1] as number); i++) {
     const slot = ownOf(readers.to[i] as number)
     if (slot !== -1) return slot
   }
   return -1
 }
 
-function numbered(
+function numberRuns(
   { slots, slotsFrom }: Facts,
   after: Int32Array,
   isFirst: Uint8Array,

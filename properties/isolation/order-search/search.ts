@@ -12,9 +12,9 @@ import { type Budget, LimitReached, withinLimits } from '../../../core/budget.ts
 import type { Facts } from '../facts.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
 import type { LevelOrder } from '../level.ts'
-import { type FoundOrders, OrderInference } from './infer-orders.ts'
+import { type DerivedOrders, OrderInference } from './infer-orders.ts'
 import { KnownGraph } from './known-graph.ts'
-import { transactionBetweenLayers } from './layer-walks.ts'
+import { findCrossLayerWalk } from './layer-walks.ts'
 import { type StrongBase, shapeOf } from './level-shape.ts'
 import { likelyOrder } from './likely-order.ts'
 import { OrderSolver } from './order-solver.ts'
@@ -22,7 +22,7 @@ import { OrderTheory } from './order-theory.ts'
 import type { OrderViolation } from './support.ts'
 
 /** Switches that disable stages of the search, for tests and for nested attempts. */
-export interface SearchOptions {
+export interface OrderSearchOptions {
   /** Whether to give up after the work-limited solver run. Defaults to false. */
   readonly isAttempt?: boolean
   /** Whether to run the work-limited solver before deriving orders. Defaults to true. */
@@ -37,7 +37,7 @@ export interface SearchOptions {
 const strongerShare = 0.2
 const strongerSeconds = 5
 
-export type SearchEnd = SearchHolds | SearchViolated | SearchUnknown
+export type OrderSearchResult = SearchHolds | SearchViolated | SearchUnknown
 
 export interface SearchHolds {
   readonly verdict: 'holds'
@@ -50,7 +50,7 @@ export interface SearchViolated {
   readonly verdict: 'violated'
   readonly algorithm: string
   readonly graph: KnownGraph
-  readonly found: FoundOrders
+  readonly found: DerivedOrders
   /** The cause of the violation, or null if the solver's derivation log overflowed. */
   readonly violation: OrderViolation | null
   readonly conflicts: number
@@ -64,10 +64,10 @@ export interface SearchUnknown {
   readonly reached: string
 }
 
-const known = 'dependency cycles'
-const likely = 'likely order of writes'
-const inferred = 'inference of write orders'
-const searched = 'search of write orders'
+const knownGraphStage = 'dependency cycles'
+const heuristicStage = 'likely order of writes'
+const inferenceStage = 'inference of write orders'
+const solverStage = 'search of write orders'
 
 /** The work limit of the first solver run: a constant plus an amount per arc. */
 const earlyWork = 1 << 22
@@ -82,54 +82,54 @@ const strongerBases: Partial<Readonly<Record<StrongBase, StrongBase>>> = {
 }
 
 /** Searches for a version order that satisfies the level. Returns `unknown` if the budget runs out. */
-export function searchOrders(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: SearchOptions = {}): SearchEnd {
-  const reached: Reached = { algorithm: known, text: `nothing: the dependencies of ${facts.table.count} transactions were being collected` }
+export function searchOrders(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: OrderSearchOptions = {}): OrderSearchResult {
+  const reached: OrderSearchProgress = { algorithm: knownGraphStage, text: `nothing: the dependencies of ${facts.table.count} transactions were being collected` }
   const end = withinLimits(() => search(facts, base, order, budget, options, reached))
   if ('value' in end) return end.value
   return { verdict: 'unknown', algorithm: reached.algorithm, limit: end.limit, reached: reached.text }
 }
 
 /** The current stage and progress, reported if a limit interrupts the search. */
-interface Reached {
+interface OrderSearchProgress {
   algorithm: string
   text: string
 }
 
-function search(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: SearchOptions, reached: Reached): SearchEnd {
+function search(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: OrderSearchOptions, reached: OrderSearchProgress): OrderSearchResult {
   const shape = shapeOf(base)
   budget.requireTime()
   budget.requireBytes(32 * shape.stride * (facts.table.count + facts.slots + facts.readSlot.length))
   const graph = new KnownGraph(facts, shape, order)
   const inference = new OrderInference(graph, budget)
-  const violated = (algorithm: string, violation: OrderViolation | null, conflicts = 0): SearchEnd => {
+  const violated = (algorithm: string, violation: OrderViolation | null, conflicts = 0): OrderSearchResult => {
     return { verdict: 'violated', algorithm, graph, found: inference.found, violation, conflicts }
   }
-  const betweenLayers = (): number => (shape.hasLayers ? transactionBetweenLayers(graph, budget) : -1)
-  const solve = (workMax?: number): SearchEnd | null => {
+  const betweenLayers = (): number => (shape.hasLayers ? findCrossLayerWalk(graph, budget) : -1)
+  const solve = (workMax?: number): OrderSearchResult | null => {
     const theory = new OrderTheory(graph, likelyOrder(graph, graph.arcs.toCsr(graph.nodes)))
     const solver = new OrderSolver(theory, budget)
     const end = solver.solve(workMax)
-    const algorithm = solver.conflicts > 0 ? searched : inference.rounds > 0 ? inferred : likely
+    const algorithm = solver.conflicts > 0 ? solverStage : inference.rounds > 0 ? inferenceStage : heuristicStage
     if (end === 'solved') return { verdict: 'holds', algorithm, ranks: graph.ranksBy(theory.order()) }
     if (end === 'given up') return null
     if (end === 'contradiction') {
       const lemmas = solver.lemmas()
-      return violated(searched, lemmas && { kind: 'lemmas', lemmas, pairs: theory.pairs }, solver.conflicts)
+      return violated(solverStage, lemmas && { kind: 'lemmas', lemmas, pairs: theory.pairs }, solver.conflicts)
     }
     const text = `${theory.pairs.count} pairs of writes with an open order, ${solver.conflicts} conflicts`
-    return { verdict: 'unknown', algorithm: searched, limit: end, reached: text }
+    return { verdict: 'unknown', algorithm: solverStage, limit: end, reached: text }
   }
 
   const first = topologicalOrder(graph.arcs.toCsr(graph.nodes))
-  if (first === null) return violated(known, { kind: 'cycle' })
+  if (first === null) return violated(knownGraphStage, { kind: 'cycle' })
   reached.text = 'dependencies without cycles'
   const early = betweenLayers()
-  if (early !== -1) return violated(known, { kind: 'layers', transaction: early })
-  if (graph.isOrdered()) return { verdict: 'holds', algorithm: known, ranks: graph.ranksBy(first) }
+  if (early !== -1) return violated(knownGraphStage, { kind: 'layers', transaction: early })
+  if (graph.isOrdered()) return { verdict: 'holds', algorithm: knownGraphStage, ranks: graph.ranksBy(first) }
   const hasStronger = options.strengthens !== false
   const hasSessions = order === 'none' && facts.table.sessions.length > 0
   const tryStronger = (stronger: StrongBase, variant: LevelOrder): SearchHolds | null => {
-    const attempt: SearchOptions = { infers: false, strengthens: false, isAttempt: true }
+    const attempt: OrderSearchOptions = { infers: false, strengthens: false, isAttempt: true }
     const end = searchOrders(facts, stronger, variant, budget.part(strongerShare, strongerSeconds), attempt)
     return end.verdict === 'holds' ? end : null
   }
@@ -146,14 +146,14 @@ function search(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budge
   const ofSessions = hasStronger && hasSessions ? tryStronger(base, 'session') : null
   if (ofSessions !== null) return ofSessions
   if (options.infers !== false) {
-    reached.algorithm = inferred
+    reached.algorithm = inferenceStage
     const isPossible = withinLimits(() => inference.run())
     reached.text = `${inference.found.run.length} orders of writes found in ${inference.rounds} rounds of inference`
     if ('limit' in isPossible) throw new LimitReached(isPossible.limit)
-    if (!isPossible.value) return violated(inferred, { kind: 'cycle' })
+    if (!isPossible.value) return violated(inferenceStage, { kind: 'cycle' })
     const late = betweenLayers()
-    if (late !== -1) return violated(inferred, { kind: 'layers', transaction: late })
+    if (late !== -1) return violated(inferenceStage, { kind: 'layers', transaction: late })
   }
-  reached.algorithm = searched
-  return solve() as SearchEnd
+  reached.algorithm = solverStage
+  return solve() as OrderSearchResult
 }

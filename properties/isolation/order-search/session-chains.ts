@@ -17,11 +17,11 @@ export function sessionsAsChains({ facts, nodes, order, shape, readsOnly }: Know
   }
   for (let offset = 0; offset < shape.stride; offset++) {
     if (!shape.isSource[offset]) continue
-    const isPassedOver = (t: number): boolean => offset === 0 && readsOnly[t] === 1
+    const isSkipped = (t: number): boolean => offset === 0 && readsOnly[t] === 1
     for (const t of happened.keys()) if (happened[t]) link(shape.inner, t, t, offset)
     if (order === 'none') continue
-    for (const [t, previous] of previousInSession(facts, (other) => !isPassedOver(other)).entries())
-      if (previous !== -1 && !isPassedOver(t)) link(shape.dep[0], previous, t, offset)
+    for (const [t, previous] of previousInSession(facts, (other) => !isSkipped(other)).entries())
+      if (previous !== -1 && !isSkipped(t)) link(shape.dep[0], previous, t, offset)
   }
   return successor
 }

@@ -5,8 +5,8 @@ import { effort } from '../../../core/testing/effort.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
 import { arbitraryFacts } from '../testing/arbitrary-facts.ts'
-import { fulfilsLiterally, literalOrders } from '../testing/literal-levels.ts'
-import type { SearchOptions } from './search.ts'
+import { satisfiesByDefinition, literalOrders } from '../testing/literal-levels.ts'
+import type { OrderSearchOptions } from './search.ts'
 import { decideStrong, type StrongBase, type StrongDecision } from './strong-levels.ts'
 import { checkEvidence, isProven } from './testing/check-evidence.ts'
 import { arbitraryCrossing, crossingFacts } from './testing/crossing-facts.ts'
@@ -22,11 +22,11 @@ const bases: readonly StrongBase[] = [
 const orders: readonly LevelOrder[] = ['none', 'session', 'real-time']
 const variants = bases.flatMap((base) => orders.map((order) => ({ base, order })))
 
-function decide(facts: Facts, base: StrongBase, order: LevelOrder, options: SearchOptions = {}): StrongDecision {
+function decide(facts: Facts, base: StrongBase, order: LevelOrder, options: OrderSearchOptions = {}): StrongDecision {
   return decideStrong(facts, base, order, new Budget({ seconds: 60 }), options)
 }
 
-const searches: readonly (readonly [string, SearchOptions])[] = [
+const searches: readonly (readonly [string, OrderSearchOptions])[] = [
   ['with all parts', {}],
   ['without a likely order', { guesses: false }],
   ['without inference', { infers: false, guesses: false }],
@@ -70,7 +70,7 @@ describe('strong levels', () => {
         const [{ verdict }] = decisions as [StrongDecision]
         expect(decisions.map((decision) => decision.verdict)).toEqual(searches.map(() => verdict))
         for (const decision of decisions) {
-          if (decision.verdict === 'holds') expect(fulfilsLiterally(facts, base, order, decision.orders)).toBe(true)
+          if (decision.verdict === 'holds') expect(satisfiesByDefinition(facts, base, order, decision.orders)).toBe(true)
           if (decision.verdict !== 'violated') continue
           const evidence = decision.evidence()
           expect(isProven(facts, base, order, evidence)).toBe(true)

@@ -8,12 +8,12 @@ import { invariant } from '../../../core/invariant.ts'
 import { shrink } from '../../../core/shrink.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
-import { fulfils } from './fulfils.ts'
+import { satisfiesLevel } from './fulfils.ts'
 import { type StrongBase, shapeOf } from './level-shape.ts'
-import { type OrderProof, renumbered } from './proof.ts'
+import { type OrderProof, renumberProof } from './proof.ts'
 import { prove } from './prove.ts'
-import { type RestrictedFacts, Restrictions } from './restrict-facts.ts'
-import { type SearchOptions, type SearchViolated, searchOrders } from './search.ts'
+import { type RestrictedFacts, FactsRestrictor } from './restrict-facts.ts'
+import { type OrderSearchOptions, type SearchViolated, searchOrders } from './search.ts'
 import { supportOf } from './support.ts'
 
 export type { StrongBase } from './level-shape.ts'
@@ -71,13 +71,13 @@ export function decideStrong(
   base: StrongBase,
   order: LevelOrder,
   budget: Budget,
-  options: SearchOptions = {},
+  options: OrderSearchOptions = {},
 ): StrongDecision {
   const started = clock.now()
   const end = searchOrders(facts, base, order, budget, options)
   switch (end.verdict) {
     case 'holds': {
-      const checked = withinLimits(() => fulfils(facts, base, order, end.ranks, budget))
+      const checked = withinLimits(() => satisfiesLevel(facts, base, order, end.ranks, budget))
       invariant('limit' in checked || checked.value, 'the search ends with orders that close no forbidden walk')
       return { verdict: 'holds', algorithm: end.algorithm, orders: end.ranks }
     }
@@ -86,7 +86,7 @@ export function decideStrong(
       return {
         verdict: 'violated',
         algorithm: end.algorithm,
-        evidence: () => evidence(facts, base, order, budget, seconds, end),
+        evidence: () => buildEvidence(facts, base, order, budget, seconds, end),
       }
     }
     case 'unknown':
@@ -94,26 +94,26 @@ export function decideStrong(
   }
 }
 
-function evidence(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, seconds: number, end: SearchViolated): StrongEvidence {
-  const whole = new Restrictions(facts)
+function buildEvidence(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, seconds: number, end: SearchViolated): StrongEvidence {
+  const whole = new FactsRestrictor(facts)
   const coreBudget = budget.part(evidenceShare, seconds)
   const isViolated = (part: RestrictedFacts): boolean => searchOrders(part.facts, base, order, coreBudget).verdict === 'violated'
   const all = Int32Array.from(facts.happened.keys()).filter((t) => facts.happened[t] === 1)
   const searched: OrderProof = { kind: 'searched', conflicts: end.conflicts }
   const { violation } = end
-  const found = violation && withinLimits(() => whole.to(supportOf(end.graph, end.found, whole, violation, coreBudget)))
+  const found = violation && withinLimits(() => whole.restrictTo(supportOf(end.graph, end.found, whole, violation, coreBudget)))
   const support = found !== null && 'value' in found && isViolated(found.value) ? found.value : null
   if (support === null && all.length > wholeMax) return { core: all, isMinimal: false, proof: searched }
-  const start = support ?? whole.to(all)
-  const parts = new Restrictions(start.facts)
+  const start = support ?? whole.restrictTo(all)
+  const parts = new FactsRestrictor(start.facts)
   const { kept, isMinimal } = shrink(
     [...start.transactions.keys()],
-    (transactions) => isViolated(parts.to(Int32Array.from(transactions))),
+    (transactions) => isViolated(parts.restrictTo(Int32Array.from(transactions))),
     () => coreBudget.exhausted() === null,
   )
-  const core = parts.to(Int32Array.from(kept))
+  const core = parts.restrictTo(Int32Array.from(kept))
   const transactions = core.transactions.map((t) => start.transactions[t] as number)
   const keys = core.keys.map((key) => start.keys[key] as number)
   const proof = prove(core.facts, shapeOf(base), order, budget.part(evidenceShare, seconds))
-  return { core: transactions, isMinimal, proof: proof === null ? searched : renumbered(proof, transactions, keys) }
+  return { core: transactions, isMinimal, proof: proof === null ? searched : renumberProof(proof, transactions, keys) }
 }

@@ -6,11 +6,11 @@ import { firstWhere } from '../../../core/bisect.ts'
 import type { Budget } from '../../../core/budget.ts'
 import { initialSlot } from '../facts.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
-import { type Groups, grouped } from '../graph/groups.ts'
+import { type Groups, groupIndices } from '../graph/groups.ts'
 import { strongComponents } from '../graph/strong-components.ts'
-import type { FoundOrders } from './infer-orders.ts'
+import type { DerivedOrders } from './infer-orders.ts'
 import type { KnownGraph } from './known-graph.ts'
-import type { Restrictions } from './restrict-facts.ts'
+import type { FactsRestrictor } from './restrict-facts.ts'
 import type { RunPairs } from './run-pairs.ts'
 
 /** The cause of a violation that the search found. */
@@ -31,12 +31,12 @@ const startsMax = 64
  */
 export function supportOf(
   graph: KnownGraph,
-  found: FoundOrders,
-  slots: Restrictions,
+  found: DerivedOrders,
+  slots: FactsRestrictor,
   violation: OrderViolation,
   budget: Budget,
 ): Int32Array {
-  const support = new Support(graph, found, slots, budget)
+  const support = new SupportCollector(graph, found, slots, budget)
   switch (violation.kind) {
     case 'cycle':
       support.addCycle()
@@ -50,10 +50,10 @@ export function supportOf(
   return support.transactions()
 }
 
-class Support {
+class SupportCollector {
   readonly #graph: KnownGraph
-  readonly #found: FoundOrders
-  readonly #slots: Restrictions
+  readonly #found: DerivedOrders
+  readonly #slots: FactsRestrictor
   readonly #members = new Set<number>()
   readonly #explained = new Set<number>()
   readonly #open: number[] = []
@@ -63,7 +63,7 @@ class Support {
 
   readonly #budget: Budget
 
-  constructor(graph: KnownGraph, found: FoundOrders, slots: Restrictions, budget: Budget) {
+  constructor(graph: KnownGraph, found: DerivedOrders, slots: FactsRestrictor, budget: Budget) {
     this.#budget = budget
     this.#graph = graph
     this.#found = found
@@ -219,7 +219,7 @@ class Support {
     if (this.#rows?.before === before) return this.#rows
     const { arcs, nodes } = this.#graph
     this.#budget.spend(nodes + 3 * before)
-    this.#rows = { before, ...grouped(arcs.from.subarray(0, before), nodes) }
+    this.#rows = { before, ...groupIndices(arcs.from.subarray(0, before), nodes) }
     return this.#rows
   }
 }

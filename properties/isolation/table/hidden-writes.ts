@@ -23,25 +23,25 @@ export function withHiddenWrites(table: TransactionTable): TransactionTable {
     ...table,
     count: count + hidden.length,
     recorded: count,
-    session: joined(table.session, same(-1)),
-    status: joined(table.status, same(unknownOutcome)),
-    began: joined(table.began, same(hasTimes ? 0 : -1)),
-    ended: joined(table.ended, same(-1)),
-    stepsFrom: joined(
+    session: concatTyped(table.session, same(-1)),
+    status: concatTyped(table.status, same(unknownOutcome)),
+    began: concatTyped(table.began, same(hasTimes ? 0 : -1)),
+    ended: concatTyped(table.ended, same(-1)),
+    stepsFrom: concatTyped(
       table.stepsFrom,
       Int32Array.from(hidden.keys(), (i) => kind.length + i + 1),
     ),
-    kind: joined(
+    kind: concatTyped(
       kind,
       key.map((k) => (isList[k] === 1 ? appendStep : writeStep)),
     ),
-    key: joined(table.key, key),
-    version: joined(table.version, hidden),
+    key: concatTyped(table.key, key),
+    version: concatTyped(table.version, hidden),
     versions: { count: versions.count, key: versions.key, writer, transaction, value: (version) => versions.value(version) },
   }
 }
 
-export function joined<T extends Int32Array | Uint8Array>(first: T, second: Int32Array): T {
+export function concatTyped<T extends Int32Array | Uint8Array>(first: T, second: Int32Array): T {
   const all = new (first.constructor as new (length: number) => T)(first.length + second.length)
   all.set(first)
   all.set(second, first.length)

@@ -8,7 +8,7 @@ import { aborted, initialVersion, type TransactionTable, writeStep } from './tra
  * @param reads the candidate steps in ascending order, each with the written version; those resolved otherwise get `initialVersion`
  * @returns the reads that remain ambiguous
  */
-export function settleInitialReads(table: TransactionTable, reads: Int32Array): Int32Array {
+export function resolveInitialReads(table: TransactionTable, reads: Int32Array): Int32Array {
   if (reads.length === 0) return reads
   const { count, keys, stepsFrom, kind, key, status, version, versions } = table
   const reader = new Int32Array(reads.length)

@@ -27,18 +27,18 @@ export function withReadsBeforeWrites(table: TransactionTable): TransactionTable
     version,
     versions: {
       count: versions.count + written.length,
-      key: joined(
+      key: concat(
         versions.key,
         written.map((one) => versions.key[one] as number),
       ),
-      writer: joined(versions.writer, none),
-      transaction: joined(versions.transaction, none),
+      writer: concat(versions.writer, none),
+      transaction: concat(versions.transaction, none),
       value: (one) => versions.value(written[one - versions.count] ?? one),
     },
   }
 }
 
-function joined(first: Int32Array, second: Int32Array): Int32Array {
+function concat(first: Int32Array, second: Int32Array): Int32Array {
   const all = new Int32Array(first.length + second.length)
   all.set(first)
   all.set(second, first.length)

@@ -13,20 +13,20 @@ const positionMax = 2 ** 31 - 1
  */
 export function requireTransaction({ status, steps, began, ended }: Transaction, number: number): void {
   const where = began === null ? `transaction ${number}` : `the transaction that began at ${began}`
-  if (!statuses.includes(status)) refuse('history-operation', where, `its status is ${shown(status)}, expected ${statuses.join(', ')}`)
+  if (!statuses.includes(status)) throwInvalid('history-operation', where, `its status is ${formatValue(status)}, expected ${statuses.join(', ')}`)
   for (const { f } of steps)
-    if (!kinds.includes(f)) refuse('history-operation', where, `it has a step ${shown(f)}, expected ${kinds.join(', ')}`)
+    if (!kinds.includes(f)) throwInvalid('history-operation', where, `it has a step ${formatValue(f)}, expected ${kinds.join(', ')}`)
   for (const position of [began, ended])
     if (position !== null && !(Number.isInteger(position) && position >= 0 && position <= positionMax))
-      refuse('history-events', where, `${position} is not a position in a history; number the beginnings and ends from 0, ordered by time`)
+      throwInvalid('history-events', where, `${position} is not a position in a history; number the beginnings and ends from 0, ordered by time`)
   if (began !== null && ended !== null && ended <= began)
-    refuse('history-events', where, `it ended at ${ended}; the end comes after the beginning`)
+    throwInvalid('history-events', where, `it ended at ${ended}; the end comes after the beginning`)
 }
 
-function refuse(code: 'history-events' | 'history-operation', where: string, what: string): never {
+function throwInvalid(code: 'history-events' | 'history-operation', where: string, what: string): never {
   throw new HistoryError(code, `${where}: ${what}`)
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value) : showValue((value ?? null) as Value)
 }

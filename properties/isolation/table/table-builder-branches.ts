@@ -17,14 +17,14 @@ export interface Branch {
 const comparedMax = 8
 
 /** Returns a branch of which `list` is a prefix or an extension, extending it if necessary, or undefined if none is found. */
-export function extendedBranch(branches: readonly Branch[], list: readonly Value[], since: number): Branch | undefined {
+export function extendMatchingBranch(branches: readonly Branch[], list: readonly Value[], since: number): Branch | undefined {
   const compared = Math.min(branches.length, comparedMax)
   for (let i = 0; i < compared; i++) {
     // Try the oldest branches and the newest, which are the most likely to match.
     const branch = branches[i === comparedMax - 1 ? branches.length - 1 : i] as Branch
     const { elements } = branch
     const length = Math.min(elements.length, list.length)
-    if (commonLength(elements, list) < length) continue
+    if (commonPrefixLength(elements, list) < length) continue
     if (list.length > elements.length) {
       branch.elements = list
       branch.since = since
@@ -44,7 +44,7 @@ export function longestBranch(branches: readonly Branch[]): Branch | undefined {
   return longest
 }
 
-export function commonLength(a: readonly Value[], b: readonly Value[]): number {
+export function commonPrefixLength(a: readonly Value[], b: readonly Value[]): number {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) if (a[i] !== b[i] && !equal(a[i], b[i])) return i
   return length

@@ -7,9 +7,9 @@ import { keyOf, type Value } from '../../../core/value.ts'
 const ownCodeMax = 0x7fffffff
 
 /** The minimum length at which V8 represents a substring as a slice of its parent. */
-const cutFrom = 13
+const minSlicedLength = 13
 
-export class Codes {
+export class ValueCodes {
   readonly #values: Value[] = []
   readonly #ofScalar = new Map<Value, number>()
   readonly #ofObject = new Map<string, number>()
@@ -19,12 +19,12 @@ export class Codes {
     if (typeof value === 'number' && value >= 0 && value <= ownCodeMax && Number.isInteger(value)) return value
     if (typeof value === 'string') return this.#ofScalar.get(value) ?? this.#codeOfNew(value)
     if (typeof value === 'bigint') return this.#codeOfInteger(value)
-    if (value === null || typeof value === 'boolean') return this.#coded(this.#ofScalar, value, value)
+    if (value === null || typeof value === 'boolean') return this.#intern(this.#ofScalar, value, value)
     if (typeof value === 'number' && Number.isFinite(value)) {
       const isLarge = Number.isInteger(value) && !Number.isSafeInteger(value)
-      return this.#coded(this.#ofScalar, isLarge ? BigInt(value) : value, value)
+      return this.#intern(this.#ofScalar, isLarge ? BigInt(value) : value, value)
     }
-    return this.#coded(this.#ofObject, keyOf(value), value)
+    return this.#intern(this.#ofObject, keyOf(value), value)
   }
 
   value(code: number): Value {
@@ -33,18 +33,18 @@ export class Codes {
 
   /** Interns a copy of the string, because a slice would keep the whole input text alive. */
   #codeOfNew(text: string): number {
-    const copy = text.length < cutFrom ? text : ` ${text}`.slice(1)
-    return this.#coded(this.#ofScalar, copy, copy)
+    const copy = text.length < minSlicedLength ? text : ` ${text}`.slice(1)
+    return this.#intern(this.#ofScalar, copy, copy)
   }
 
   /** Interns a bigint. One in the safe integer range gets the code of the equal number. */
   #codeOfInteger(value: bigint): number {
     const number = Number(value)
-    if (!Number.isSafeInteger(number)) return this.#coded(this.#ofScalar, value, value)
-    return number >= 0 && number <= ownCodeMax ? number : this.#coded(this.#ofScalar, number, value)
+    if (!Number.isSafeInteger(number)) return this.#intern(this.#ofScalar, value, value)
+    return number >= 0 && number <= ownCodeMax ? number : this.#intern(this.#ofScalar, number, value)
   }
 
-  #coded<K>(codes: Map<K, number>, key: K, value: Value): number {
+  #intern<K>(codes: Map<K, number>, key: K, value: Value): number {
     const known = codes.get(key)
     if (known !== undefined) return known
     const code = ~this.#values.length

@@ -3,7 +3,7 @@
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { GrowingArray } from '../../../core/growing-array.ts'
 import type { Value } from '../../../core/value.ts'
-import { type Branch, commonLength, extendedBranch, longestBranch } from './table-builder-branches.ts'
+import { type Branch, commonPrefixLength, extendMatchingBranch, longestBranch } from './table-builder-branches.ts'
 import type { Lists } from './transaction-table.ts'
 
 /** Marks a list that is empty because the read returned null. */
@@ -21,7 +21,7 @@ export class ListReads {
   add(key: number, list: readonly Value[]): number {
     const number = this.#branch.length
     const branches = getOrMake(this.#branchesOf, key, () => [])
-    let branch = extendedBranch(branches, list, number)
+    let branch = extendMatchingBranch(branches, list, number)
     if (branch === undefined) {
       branch = { number: this.#branches.length, key, elements: list, since: number }
       branches.push(branch)
@@ -47,9 +47,9 @@ export class ListReads {
   finish(key: Int32Array, read: Int32Array, keys: number, versionOf: (key: number, value: Value) => number): Lists {
     const length = new Int32Array(key.length)
     const isPrefix = new Uint8Array(key.length).fill(1)
-    const concerned = new Uint8Array(keys)
-    for (const of of key) concerned[of] = 1
-    const { chainFrom, chain, common, apartFrom, apart } = this.#chains(concerned, versionOf)
+    const isListKey = new Uint8Array(keys)
+    for (const of of key) isListKey[of] = 1
+    const { chainFrom, chain, common, apartFrom, apart } = this.#chains(isListKey, versionOf)
     /** Per list that is not a prefix of its key's chain: its offset in `apart`. */
     const from = new Map<number, number>()
     for (let list = 0; list < key.length; list++) {
@@ -77,30 +77,30 @@ export class ListReads {
   }
 
   /** Stores each key's longest branch in `chain` and its other branches in `apart`. */
-  #chains(concerned: Uint8Array, versionOf: (key: number, value: Value) => number): Chains {
-    const chainFrom = new Int32Array(concerned.length + 1)
+  #chains(isListKey: Uint8Array, versionOf: (key: number, value: Value) => number): BranchLayout {
+    const chainFrom = new Int32Array(isListKey.length + 1)
     const chain = new GrowingArray(Int32Array)
     const common = new Int32Array(this.#branches.length)
     const apartFrom = new Int32Array(this.#branches.length)
     const apart = new GrowingArray(Int32Array)
-    for (let key = 0; key < concerned.length; key++) {
+    for (let key = 0; key < isListKey.length; key++) {
       chainFrom[key] = chain.length
-      const branches = (concerned[key] === 1 && this.#branchesOf.get(key)) || []
+      const branches = (isListKey[key] === 1 && this.#branchesOf.get(key)) || []
       const longest = longestBranch(branches)
       for (const { number, elements } of branches) {
         const isLongest = number === longest?.number
         const column = isLongest ? chain : apart
-        common[number] = isLongest ? elements.length : commonLength(elements, longest?.elements ?? [])
+        common[number] = isLongest ? elements.length : commonPrefixLength(elements, longest?.elements ?? [])
         apartFrom[number] = apart.length
         for (const element of elements) column.push(versionOf(key, element))
       }
     }
-    chainFrom[concerned.length] = chain.length
+    chainFrom[isListKey.length] = chain.length
     return { chainFrom, chain: chain.take(), common, apartFrom, apart: apart.take() }
   }
 }
 
-interface Chains {
+interface BranchLayout {
   readonly chainFrom: Int32Array
   readonly chain: Int32Array
   /** Per branch: the length of its common prefix with the key's chain, and its offset in `apart`. */

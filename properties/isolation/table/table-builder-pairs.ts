@@ -2,12 +2,12 @@
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { hashPair } from '../../../core/pair-table.ts'
 
-export class Pairs {
+export class PairInterner {
   /** The components of each pair, indexed by ID. */
   readonly left: GrowingArray = new GrowingArray(Int32Array)
   readonly right: GrowingArray = new GrowingArray(Int32Array)
   /** The hash buckets. Each holds a pair's ID plus one, or 0 if empty. */
-  #places = new Int32Array(64)
+  #buckets = new Int32Array(64)
 
   get count(): number {
     return this.left.length
@@ -15,44 +15,44 @@ export class Pairs {
 
   /** Returns the ID of a pair, or -1 if it is absent. */
   find(left: number, right: number): number {
-    return (this.#places[this.#placeOf(left, right)] as number) - 1
+    return (this.#buckets[this.#bucketOf(left, right)] as number) - 1
   }
 
   /** Returns the ID of a pair, assigning the next one if it is new. */
-  number(left: number, right: number): number {
-    let place = this.#placeOf(left, right)
-    const known = this.#places[place] as number
+  intern(left: number, right: number): number {
+    let bucket = this.#bucketOf(left, right)
+    const known = this.#buckets[bucket] as number
     if (known !== 0) return known - 1
-    if (2 * this.count >= this.#places.length) {
+    if (2 * this.count >= this.#buckets.length) {
       this.#grow()
-      place = this.#placeOf(left, right)
+      bucket = this.#bucketOf(left, right)
     }
     this.left.push(left)
     this.right.push(right)
-    this.#places[place] = this.count
+    this.#buckets[bucket] = this.count
     return this.count - 1
   }
 
-  #placeOf(left: number, right: number): number {
-    const places = this.#places
-    const mask = places.length - 1
+  #bucketOf(left: number, right: number): number {
+    const buckets = this.#buckets
+    const mask = buckets.length - 1
     const lefts = this.left.array
     const rights = this.right.array
-    let place = hashPair(left, right) & mask
+    let bucket = hashPair(left, right) & mask
     for (;;) {
-      const number = places[place] as number
-      if (number === 0 || (rights[number - 1] === right && lefts[number - 1] === left)) return place
-      place = (place + 1) & mask
+      const number = buckets[bucket] as number
+      if (number === 0 || (rights[number - 1] === right && lefts[number - 1] === left)) return bucket
+      bucket = (bucket + 1) & mask
     }
   }
 
   #grow(): void {
-    this.#places = new Int32Array(2 * this.#places.length)
-    const mask = this.#places.length - 1
+    this.#buckets = new Int32Array(2 * this.#buckets.length)
+    const mask = this.#buckets.length - 1
     for (let number = 0; number < this.count; number++) {
-      let place = hashPair(this.left.array[number] as number, this.right.array[number] as number) & mask
-      while (this.#places[place] !== 0) place = (place + 1) & mask
-      this.#places[place] = number + 1
+      let bucket = hashPair(this.left.array[number] as number, this.right.array[number] as number) & mask
+      while (this.#buckets[bucket] !== 0) bucket = (bucket + 1) & mask
+      this.#buckets[bucket] = number + 1
     }
   }
 }

@@ -3,11 +3,11 @@ import { GrowingArray } from '../../../core/growing-array.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { requireOptions } from '../../../core/history-options.ts'
 import { isList, showValue, type Value } from '../../../core/value.ts'
-import { settleInitialReads } from './initial-reads.ts'
+import { resolveInitialReads } from './initial-reads.ts'
 import { requireTransaction } from './require-transaction.ts'
-import { Codes } from './table-builder-codes.ts'
+import { ValueCodes } from './table-builder-codes.ts'
 import { ListReads, nullRead } from './table-builder-lists.ts'
-import { Pairs } from './table-builder-pairs.ts'
+import { PairInterner } from './table-builder-pairs.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from './transaction.ts'
 import {
   aborted,
@@ -104,7 +104,7 @@ function stepOf(
  * const result = judgeIsolation(builder.finish())
  */
 export class TableBuilder {
-  readonly #codes = new Codes()
+  readonly #codes = new ValueCodes()
   readonly #initialCode: number | null
   readonly #explicitSetup: boolean
   readonly #sessions = new Map<number | string, number>()
@@ -117,10 +117,10 @@ export class TableBuilder {
   readonly #key = new GrowingArray(Int32Array)
   readonly #version = new GrowingArray(Int32Array)
   /** Interns each key as the pair (0, value code). */
-  readonly #keys = new Pairs()
+  readonly #keys = new PairInterner()
   readonly #keyFlags = new GrowingArray(Uint8Array)
   /** Interns each version as the pair (key, value code). */
-  readonly #versions = new Pairs()
+  readonly #versions = new PairInterner()
   readonly #writer = new GrowingArray(Int32Array)
   readonly #writerTransaction = new GrowingArray(Int32Array)
   readonly #lists = new ListReads()
@@ -161,9 +161,9 @@ export class TableBuilder {
   /** Returns the table. The builder must not be used afterwards. */
   finish(): TransactionTable {
     this.#stepsFrom.push(this.#kind.length)
-    this.#tellListKeys()
-    this.#settleRegisters()
-    const lists = this.#finishedLists()
+    this.#markListKeys()
+    this.#resolveRegisterReads()
+    const lists = this.#buildLists()
     const count = this.#status.length
     const table: TransactionTable = {
       count,
@@ -179,9 +179,9 @@ export class TableBuilder {
       version: this.#version.take(),
       lists,
       keys: Array.from({ length: this.#keys.count }, (_, key) => this.#keyValue(key)),
-      versions: this.#finishedVersions(),
+      versions: this.#buildVersions(),
     }
-    return { ...table, initialReads: settleInitialReads(table, this.#initialReads.take()) }
+    return { ...table, initialReads: resolveInitialReads(table, this.#initialReads.take()) }
   }
 
   #sessionOf(process: number | string): number {
@@ -193,7 +193,7 @@ export class TableBuilder {
   }
 
   #keyOf(value: Value): number {
-    const key = this.#keys.number(0, this.#codes.codeOf(value))
+    const key = this.#keys.intern(0, this.#codes.codeOf(value))
     if (key === this.#keyFlags.length) this.#keyFlags.push(0)
     return key
   }
@@ -203,7 +203,7 @@ export class TableBuilder {
   }
 
   #versionOf(key: number, code: number): number {
-    const version = this.#versions.number(key, code)
+    const version = this.#versions.intern(key, code)
     if (version === this.#writer.length) {
       this.#writer.push(-1)
       this.#writerTransaction.push(-1)
@@ -232,9 +232,9 @@ export class TableBuilder {
 
   #addWrite(f: 'write' | 'append', key: number, value: Value, transaction: number): void {
     const flags = this.#flag(key, f === 'write' ? isWritten : isAppended)
-    if ((flags & (isWritten | isAppended)) === (isWritten | isAppended)) throw this.#twoKinds(key, f, transaction)
+    if ((flags & (isWritten | isAppended)) === (isWritten | isAppended)) throw this.#mixedKindsError(key, f, transaction)
     const version = this.#versionOf(key, this.#codes.codeOf(value))
-    if (this.#writer.array[version] !== -1) throw this.#writtenTwice(f, version, transaction)
+    if (this.#writer.array[version] !== -1) throw this.#duplicateWriteError(f, version, transaction)
     this.#writer.array[version] = this.#kind.length
     this.#writerTransaction.array[version] = transaction
     this.#addStep(f === 'write' ? writeStep : appendStep, key, version)
@@ -246,7 +246,7 @@ export class TableBuilder {
     return flags
   }
 
-  #tellListKeys(): void {
+  #markListKeys(): void {
     for (let key = 0; key < this.#keys.count; key++) {
       const flags = this.#keyFlags.array[key] as number
       if (flags & isAppended || (flags & (isWritten | isReadAsList | isReadAsScalar)) === isReadAsList) this.#flag(key, isListKey)
@@ -254,7 +254,7 @@ export class TableBuilder {
   }
 
   /** Resolves the register reads that could not be classified until all writes had been added. */
-  #settleRegisters(): void {
+  #resolveRegisterReads(): void {
     const nullCode = this.#codes.codeOf(null)
     const kind = this.#kind.array
     const version = this.#version.array
@@ -266,7 +266,7 @@ export class TableBuilder {
       if (kind[step] === readStep) {
         const read = version[step] as number
         if (isOfList) {
-          if (read >= 0 || read === initialValue) throw this.#noList(step)
+          if (read >= 0 || read === initialValue) throw this.#notAListError(step)
         } else if (read === initialVersion) version[step] = this.#initialRead(step, nullCode)
         else if (read === initialValue) version[step] = this.#initialRead(step, this.#initialCode as number)
       } else if (kind[step] === readListStep && !isOfList) {
@@ -289,7 +289,7 @@ export class TableBuilder {
     return version
   }
 
-  #finishedLists(): Lists {
+  #buildLists(): Lists {
     const kind = this.#kind.array
     const version = this.#version.array
     const flags = this.#keyFlags.array
@@ -309,7 +309,7 @@ export class TableBuilder {
     return this.#lists.finish(keys.take(), reads.take(), this.#keys.count, versionOf)
   }
 
-  #finishedVersions(): Versions {
+  #buildVersions(): Versions {
     const codes = this.#codes
     const { count } = this.#versions
     const codeOfVersion = this.#versions.right.take()
@@ -322,28 +322,28 @@ export class TableBuilder {
     }
   }
 
-  #writtenTwice(f: 'write' | 'append', version: number, transaction: number): HistoryError {
+  #duplicateWriteError(f: 'write' | 'append', version: number, transaction: number): HistoryError {
     const key = showValue(this.#keyValue(this.#versions.left.array[version] as number), 40)
     const value = showValue(this.#codes.value(this.#versions.right.array[version] as number), 40)
     const first = this.#writerTransaction.array[version] as number
     const done = f === 'write' ? 'written' : 'appended'
     const by =
-      first === transaction ? `twice by ${this.#place(first)}` : `by ${this.#place(first)} and again by ${this.#place(transaction)}`
+      first === transaction ? `twice by ${this.#describeTransaction(first)}` : `by ${this.#describeTransaction(first)} and again by ${this.#describeTransaction(transaction)}`
     return new HistoryError(
       'history-events',
       `${value} is ${done} to key ${key} ${by}; written values must be unique per key, because a read identifies its write by the value`,
     )
   }
 
-  #twoKinds(key: number, f: 'write' | 'append', transaction: number): HistoryError {
+  #mixedKindsError(key: number, f: 'write' | 'append', transaction: number): HistoryError {
     const [now, before] = f === 'write' ? ['writes', 'appended'] : ['appends', 'written']
     return new HistoryError(
       'history-events',
-      `${this.#place(transaction)} ${now} to key ${showValue(this.#keyValue(key), 40)}, which others have ${before} to; a key is either a register or a list: use two keys`,
+      `${this.#describeTransaction(transaction)} ${now} to key ${showValue(this.#keyValue(key), 40)}, which others have ${before} to; a key is either a register or a list: use two keys`,
     )
   }
 
-  #noList(step: number): HistoryError {
+  #notAListError(step: number): HistoryError {
     let transaction = 0
     while ((this.#stepsFrom.array[transaction + 1] as number) <= step) transaction++
     const key = this.#key.array[step] as number
@@ -351,11 +351,11 @@ export class TableBuilder {
     const code = read === initialValue ? (this.#initialCode as number) : (this.#versions.right.array[read] as number)
     return new HistoryError(
       'history-events',
-      `${this.#place(transaction)} reads ${showValue(this.#codes.value(code), 40)} of key ${showValue(this.#keyValue(key), 40)}, expected a list, because the key is appended to`,
+      `${this.#describeTransaction(transaction)} reads ${showValue(this.#codes.value(code), 40)} of key ${showValue(this.#keyValue(key), 40)}, expected a list, because the key is appended to`,
     )
   }
 
-  #place(transaction: number): string {
+  #describeTransaction(transaction: number): string {
     const began = this.#began.array[transaction] as number
     return began === -1 ? `transaction ${transaction}` : `the transaction of event ${began}`
   }

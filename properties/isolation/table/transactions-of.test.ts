@@ -13,12 +13,12 @@ function events(rows: readonly Row[]): HistoryEvent<Value>[] {
 }
 
 /** Formats a transaction, such as `0 committed 0-1: read x 1, write y 2`. */
-function shortly({ process, status, steps, began, ended }: Transaction): string {
+function formatTransaction({ process, status, steps, began, ended }: Transaction): string {
   return `${process} ${status} ${began}-${ended ?? ''}: ${steps.map(({ f, key, value }) => `${f} ${showValue(key)} ${showValue(value)}`).join(', ')}`
 }
 
 function read(...rows: readonly Row[]): string[] {
-  return [...transactionsOf(events(rows))].map(shortly)
+  return [...transactionsOf(events(rows))].map(formatTransaction)
 }
 
 function errorOf(...rows: readonly Row[]): string {
@@ -86,7 +86,7 @@ describe('transactionsOf', () => {
   })
 
   it('yields each transaction without consuming later events', () => {
-    const asked: number[] = []
+    const consumed: number[] = []
     function* watched(): Generator<HistoryEvent<Value>> {
       for (const event of events([
         [0, 'invoke', []],
@@ -94,13 +94,13 @@ describe('transactionsOf', () => {
         [1, 'ok', []],
         [0, 'ok', []],
       ])) {
-        asked.push(event.index)
+        consumed.push(event.index)
         yield event
       }
     }
     const found = transactionsOf(watched())
     expect(found.next().value?.process).toBe(1)
-    expect(asked).toEqual([0, 1, 2])
+    expect(consumed).toEqual([0, 1, 2])
   })
 
   it('yields one transaction per invocation, in completion order', () => {

@@ -4,7 +4,7 @@
  */
 import { HistoryError } from '../../../core/history-error.ts'
 import { equal, isList, showValue, type Value } from '../../../core/value.ts'
-import { type HistoryEvent, requireEvent } from '../../history.ts'
+import { type HistoryEvent, validateEvent } from '../../history.ts'
 import type { Transaction, TransactionOperation } from './transaction.ts'
 
 /**
@@ -27,34 +27,34 @@ export function* transactionsOf(events: Iterable<HistoryEvent<Value>>): Generato
   const open = new Map<number | string, HistoryEvent<Value>>()
   const crashed = new Set<number | string>()
   for (const event of events) {
-    requireEvent(event)
+    validateEvent(event)
     const { process, type } = event
     const call = open.get(process)
     if (type === 'invoke') {
       if (call !== undefined)
-        throw misplaced(event, `process ${process} begins a transaction while that of event ${call.index} is open; give it another process`)
+        throw invalidEventError(event, `process ${process} begins a transaction while that of event ${call.index} is open; give it another process`)
       if (crashed.has(process))
-        throw misplaced(event, `process ${process} begins a transaction after one that ended in info; give it a new process`)
+        throw invalidEventError(event, `process ${process} begins a transaction after one that ended in info; give it a new process`)
       open.set(process, event)
       continue
     }
     if (call === undefined)
-      throw misplaced(
+      throw invalidEventError(
         event,
         `process ${process} completes a transaction that it did not invoke; add the invocation before it, or remove this event`,
       )
     open.delete(process)
     if (type === 'info') crashed.add(process)
-    yield type === 'ok' ? committed(call, event) : uncertain(call, event)
+    yield type === 'ok' ? committedTransaction(call, event) : uncommittedTransaction(call, event)
   }
-  for (const call of open.values()) yield uncertain(call, null)
+  for (const call of open.values()) yield uncommittedTransaction(call, null)
 }
 
-function committed(call: HistoryEvent<Value>, event: HistoryEvent<Value>): Transaction {
+function committedTransaction(call: HistoryEvent<Value>, event: HistoryEvent<Value>): Transaction {
   const parts = partsOf(event)
   const steps: TransactionOperation[] = []
   for (const part of parts) steps.push(stepOf(event, part, true))
-  if (call.value !== null) checkSame(call, event, parts)
+  if (call.value !== null) requireSameSteps(call, event, parts)
   return { process: event.process, status: 'committed', steps, began: call.index, ended: event.index }
 }
 
@@ -62,7 +62,7 @@ function committed(call: HistoryEvent<Value>, event: HistoryEvent<Value>): Trans
  * Builds an aborted or indeterminate transaction.
  * @param end the `fail` or `info` event, or null if there is none
  */
-function uncertain(call: HistoryEvent<Value>, end: HistoryEvent<Value> | null): Transaction {
+function uncommittedTransaction(call: HistoryEvent<Value>, end: HistoryEvent<Value> | null): Transaction {
   const { process, index: began } = call
   const steps = partsOf(call).map((part) => stepOf(call, part, false))
   if (end?.type === 'fail') return { process, status: 'aborted', steps, began, ended: end.index }
@@ -78,7 +78,7 @@ function withResult(step: TransactionOperation, part: Value | undefined): Transa
 
 function partsOf(event: HistoryEvent<Value>): readonly Value[] {
   if (isList(event.value)) return event.value
-  throw noTransaction(event, showValue(event.value, 40), 'a transaction such as [[r x null] [w y 1]]')
+  throw invalidValueError(event, showValue(event.value, 40), 'a transaction such as [[r x null] [w y 1]]')
 }
 
 function stepOf(event: HistoryEvent<Value>, part: Value, hasReturned: boolean): TransactionOperation {
@@ -88,7 +88,7 @@ function stepOf(event: HistoryEvent<Value>, part: Value, hasReturned: boolean): 
     if (key !== undefined && name === 'read') return { f: name, key, value: hasReturned ? (value ?? null) : undefined }
     if (key !== undefined && value !== undefined && name !== null) return { f: name, key, value }
   }
-  throw noTransaction(event, `the step ${showValue(part, 40)}`, '[r key value], [w key value] or [append key value]')
+  throw invalidValueError(event, `the step ${showValue(part, 40)}`, '[r key value], [w key value] or [append key value]')
 }
 
 function nameOf(f: Value | undefined): TransactionOperation['f'] | null {
@@ -112,7 +112,7 @@ function nameOf(f: Value | undefined): TransactionOperation['f'] | null {
 }
 
 /** Throws unless the completion has the same steps as the invocation, to catch logs that mix up two transactions. */
-function checkSame(call: HistoryEvent<Value>, event: HistoryEvent<Value>, parts: readonly Value[]): void {
+function requireSameSteps(call: HistoryEvent<Value>, event: HistoryEvent<Value>, parts: readonly Value[]): void {
   const called = partsOf(call)
   for (let i = 0; i < Math.max(called.length, parts.length); i++) {
     const before = called[i]
@@ -121,7 +121,7 @@ function checkSame(call: HistoryEvent<Value>, event: HistoryEvent<Value>, parts:
       const isRead = nameOf(before[0]) === 'read'
       if (before[0] === after[0] && same(before[1], after[1]) && (isRead || same(before[2], after[2]))) continue
     }
-    throw misplaced(
+    throw invalidEventError(
       event,
       `the completion has ${i < parts.length ? `the step ${showValue(after, 40)}` : `${parts.length} steps`}, but the invocation (event ${call.index}) has ${i < called.length ? showValue(before, 40) : `only ${called.length}`}; both must have the same steps`,
     )
@@ -132,10 +132,10 @@ function same(a: Value | undefined, b: Value | undefined): boolean {
   return a === b || equal(a ?? null, b ?? null)
 }
 
-function noTransaction({ index }: HistoryEvent<Value>, found: string, expected: string): HistoryError {
+function invalidValueError({ index }: HistoryEvent<Value>, found: string, expected: string): HistoryError {
   return new HistoryError('history-operation', `event ${index}: found ${found}, expected ${expected}`)
 }
 
-function misplaced({ index }: HistoryEvent<Value>, what: string): HistoryError {
+function invalidEventError({ index }: HistoryEvent<Value>, what: string): HistoryError {
   return new HistoryError('history-events', `event ${index}: ${what}`)
 }

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
-import { factsOf, type WrittenRead, type WrittenTransaction } from './facts-of.ts'
+import { factsOf, type ReadFixture, type TransactionFixture } from './facts-of.ts'
 
 export interface FactsShape {
   readonly count: number
@@ -48,10 +48,10 @@ export function arbitraryFacts({ count, keys, readsMax, writesMax, heavy = 0, ha
       })
       const nameOf = (k: number): string => `k${k}`
       return factsOf({
-        transactions: timed(fates, sessions, lengths),
+        transactions: assignTimes(fates, sessions, lengths),
         keys: Object.fromEntries(written.map((own, k) => [nameOf(k), own])),
         reads: reads.flatMap((own, reader) =>
-          own.flatMap(({ key: k, choice, isWild }): WrittenRead[] => {
+          own.flatMap(({ key: k, choice, isWild }): ReadFixture[] => {
             const { order, unplaced } = written[k] as { order: number[]; unplaced: number[] }
             const seen = [...order, ...unplaced].filter((t) => (isWild === 0 ? t !== reader : t < reader))
             const writer = isWild === 1 ? null : (seen[choice % seen.length] ?? null)
@@ -64,11 +64,11 @@ export function arbitraryFacts({ count, keys, readsMax, writesMax, heavy = 0, ha
 }
 
 /** Assigns times. Transactions begin in index order, after their session predecessor ends. Some have no end. */
-function timed(
+function assignTimes(
   fates: readonly number[],
   sessions: readonly number[],
   lengths: readonly (readonly [number, number])[],
-): WrittenTransaction[] {
+): TransactionFixture[] {
   const free = [0, 0, 0]
   let now = 0
   return fates.map((fate, t) => {

@@ -4,12 +4,12 @@
  */
 import type { InferOptions } from '../inference/inference.ts'
 import type { Observations, Write } from './reference-observations.ts'
-import type { Orders } from './reference-orders.ts'
+import type { VersionOrders } from './reference-orders.ts'
 import { has, isAcyclic, type Relation, relation } from './reference-relations.ts'
 
 export interface AssumedOrders {
   /** Returns whether the version orders are consistent with the assumption. */
-  readonly allow: (orders: Orders) => boolean
+  readonly allow: (orders: VersionOrders) => boolean
   /** Whether some register contradicts the assumption. `allow` ignores such registers. */
   readonly isRefuted: boolean
 }

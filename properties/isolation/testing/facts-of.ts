@@ -4,7 +4,7 @@ import type { Edge } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import { committed, initialVersion, readStep, type TransactionTable, unknownOutcome, writeStep } from '../table/transaction-table.ts'
 
-export interface WrittenTransaction {
+export interface TransactionFixture {
   readonly session?: number | string
   /** The position in the history. The table has times if any transaction has a position. */
   readonly began?: number
@@ -13,7 +13,7 @@ export interface WrittenTransaction {
   readonly fate?: 'committed' | 'unknown' | 'never happened'
 }
 
-export interface WrittenKey {
+export interface KeyFixture {
   /** The writers with known positions, in version order. */
   readonly order?: readonly number[]
   /** The writers that follow those in `order`, in unknown order. */
@@ -21,20 +21,20 @@ export interface WrittenKey {
 }
 
 /** A read of the version that `writer` wrote, or of the initial version if `writer` is null. */
-export type WrittenRead = readonly [reader: number, key: string, writer: number | null]
+export type ReadFixture = readonly [reader: number, key: string, writer: number | null]
 
-export interface WrittenFacts {
+export interface FactsFixture {
   /** The number of transactions, or a description of each. */
-  readonly transactions: number | readonly WrittenTransaction[]
-  readonly keys?: Readonly<Record<string, WrittenKey>>
+  readonly transactions: number | readonly TransactionFixture[]
+  readonly keys?: Readonly<Record<string, KeyFixture>>
   /** The reads, in program order within each transaction. */
-  readonly reads?: readonly WrittenRead[]
+  readonly reads?: readonly ReadFixture[]
   readonly extra?: readonly Edge[]
 }
 
 /** Builds the facts and a matching table, in which each transaction's reads precede its writes and version IDs equal slot indices. */
-export function factsOf({ transactions, keys = {}, reads = [], extra = [] }: WrittenFacts): Facts {
-  const all: readonly WrittenTransaction[] =
+export function factsOf({ transactions, keys = {}, reads = [], extra = [] }: FactsFixture): Facts {
+  const all: readonly TransactionFixture[] =
     typeof transactions === 'number' ? Array.from({ length: transactions }, () => ({})) : transactions
   const names = [...new Set([...Object.keys(keys), ...reads.map(([, key]) => key)])]
   const ofKeys = names.map((name) => slotsOf(keys[name] ?? {}))
@@ -78,7 +78,7 @@ interface Slot {
   readonly place: number
 }
 
-function slotsOf({ order = [], unplaced = [] }: WrittenKey): Slot[] {
+function slotsOf({ order = [], unplaced = [] }: KeyFixture): Slot[] {
   return [...order.map((writer, place) => ({ writer, place })), ...unplaced.map((writer) => ({ writer, place: -1 }))]
 }
 
@@ -89,7 +89,7 @@ function bounds(lengths: readonly number[]): Int32Array {
 }
 
 function tableOf(
-  all: readonly WrittenTransaction[],
+  all: readonly TransactionFixture[],
   names: readonly string[],
   writers: readonly number[],
   slotKey: readonly number[],

@@ -40,7 +40,7 @@ interface Key {
   written: number
 }
 
-interface Planned {
+interface PlannedStep {
   readonly key: Key
   /** The value to write, or 0 for a read. */
   readonly value: number
@@ -48,7 +48,7 @@ interface Planned {
 
 interface Session {
   process: number
-  steps: Planned[]
+  steps: PlannedStep[]
   done: TransactionOperation[]
   began: number
   snapshot: number
@@ -87,7 +87,7 @@ export function* generateTransactions(options: LargeOptions): Generator<Transact
     client.snapshot = isolation === 'stale' && isReader ? Math.max(0, commits - below(2 * sessions)) : commits
   }
 
-  function plan(earlier: readonly Planned[]): Planned {
+  function plan(earlier: readonly PlannedStep[]): PlannedStep {
     const slot = below(keys)
     const key = inUse[slot] as Key
     // Under read committed, avoid reading a list after appending to it, since other appends could still commit ahead of this one.
@@ -99,14 +99,14 @@ export function* generateTransactions(options: LargeOptions): Generator<Transact
 
   /** Executes the next step against the commits up to `until` and the transaction's own writes. */
   function perform({ steps, done }: Session, until: number): void {
-    const { key, value } = steps[done.length] as Planned
+    const { key, value } = steps[done.length] as PlannedStep
     if (value > 0) {
       done.push(kind === 'list' ? { f: 'append', key: key.name, value } : { f: 'write', key: key.name, value })
       return
     }
     let length = key.values.length
     while (length > 0 && (key.commits[length - 1] as number) > until) length--
-    const isOwn = (step: Planned, i: number): boolean => i < done.length && step.key === key && step.value > 0
+    const isOwn = (step: PlannedStep, i: number): boolean => i < done.length && step.key === key && step.value > 0
     if (kind === 'register') {
       const own = steps.findLast(isOwn)?.value
       done.push({ f: 'read', key: key.name, value: own ?? (length === 0 ? null : (key.values[length - 1] as number)) })
@@ -122,11 +122,11 @@ export function* generateTransactions(options: LargeOptions): Generator<Transact
     const isReader = steps.every(({ value }) => value === 0)
     const until = isolation === 'snapshot' || (isolation === 'stale' && isReader) ? snapshot : commits
     while (client.done.length < steps.length) perform(client, until)
-    const isRefused = isolation === 'snapshot' && steps.some(({ key, value }) => value > 0 && (key.commits.at(-1) ?? 0) > snapshot)
+    const hasWriteConflict = isolation === 'snapshot' && steps.some(({ key, value }) => value > 0 && (key.commits.at(-1) ?? 0) > snapshot)
     const draw = abortedPerMille + unknownPerMille === 0 ? 1000 : below(1000)
     const status: TransactionStatus =
-      draw < unknownPerMille ? 'unknown' : isRefused || draw < unknownPerMille + abortedPerMille ? 'aborted' : 'committed'
-    if (!isRefused && (status === 'committed' || (status === 'unknown' && below(2) === 0))) install(steps)
+      draw < unknownPerMille ? 'unknown' : hasWriteConflict || draw < unknownPerMille + abortedPerMille ? 'aborted' : 'committed'
+    if (!hasWriteConflict && (status === 'committed' || (status === 'unknown' && below(2) === 0))) install(steps)
     client.began = -1
     // As in Jepsen, a client continues under a new process ID after an indeterminate transaction.
     if (status === 'unknown') client.process += sessions
@@ -138,7 +138,7 @@ export function* generateTransactions(options: LargeOptions): Generator<Transact
     return { process, status, steps: results, began, ended: status === 'unknown' ? null : ended }
   }
 
-  function install(steps: readonly Planned[]): void {
+  function install(steps: readonly PlannedStep[]): void {
     commits++
     for (const { key, value } of steps) {
       if (value === 0) continue

@@ -31,7 +31,7 @@ export interface TransactionsOptions {
 export function transactionsArb(options: TransactionsOptions): fc.Arbitrary<Transaction[]> {
   const { transactionsMax = 6, stepsMax = 4, keys = 3, sessions = 4 } = options
   const bits = fc.nat(2 ** transactionsMax - 1)
-  const step = fc.record({ act: fc.nat(9), key: fc.nat(keys - 1), whim: fc.nat(399), choice: bits })
+  const step = fc.record({ act: fc.nat(9), key: fc.nat(keys - 1), faultCode: fc.nat(399), choice: bits })
   const plan = fc.record({
     presence: fc.nat(7),
     role: fc.nat(5),
@@ -51,7 +51,7 @@ export function transactionsArb(options: TransactionsOptions): fc.Arbitrary<Tran
     namesSessions: fc.nat(39).map((draw) => draw < 39),
     tellsTimes: fc.nat(39).map((draw) => draw < 39),
   })
-  return fc.noBias(script).map((drawn) => play(drawn, options))
+  return fc.noBias(script).map((drawn) => simulate(drawn, options))
 }
 
 function exactly<T>(length: number, item: fc.Arbitrary<T>): fc.Arbitrary<T[]> {
@@ -121,13 +121,13 @@ interface PlannedStep {
   readonly act: number
   readonly key: number
   /** Selects a fault for a read. Most values select none. */
-  readonly whim: number
+  readonly faultCode: number
   readonly choice: number
 }
 
 /** A transaction in the simulation. */
-interface Actor {
-  readonly steps: readonly Act[]
+interface SimulatedTransaction {
+  readonly steps: readonly SimulatedStep[]
   readonly lag: number
   readonly unseen: number
   readonly number: number
@@ -140,28 +140,28 @@ interface Actor {
   readonly tookEffect: boolean
 }
 
-interface Act extends PlannedStep {
+interface SimulatedStep extends PlannedStep {
   readonly isWrite: boolean
 }
 
 interface Element {
-  readonly actor: Actor
+  readonly actor: SimulatedTransaction
   readonly step: number
   readonly value: number
   readonly isLast: boolean
 }
 
-function play(script: Script, { kind, ordersMax = 150, faults = false }: TransactionsOptions): Transaction[] {
+function simulate(script: Script, { kind, ordersMax = 150, faults = false }: TransactionsOptions): Transaction[] {
   const isList = (key: number): boolean => kind === 'list' || (kind === 'mixed' && key % 2 === 0)
-  const actors = scheduled(script, actsOf(script, ordersMax))
-  const sees = new Map<Actor, ReadonlySet<Actor>>()
-  const effects: Actor[] = []
-  const refused = new Set<Actor>()
+  const actors = schedule(script, actsOf(script, ordersMax))
+  const sees = new Map<SimulatedTransaction, ReadonlySet<SimulatedTransaction>>()
+  const effects: SimulatedTransaction[] = []
+  const conflicted = new Set<SimulatedTransaction>()
   for (const actor of actors.filter(({ tookEffect }) => tookEffect).sort((a, b) => a.at - b.at)) {
     const visible = visibleTo(script, actor, effects, sees)
     sees.set(actor, visible)
     const isConflict = effects.some((other) => !visible.has(other) && writeSameKey(actor, other))
-    if (script.database === 'snapshot' && isConflict) refused.add(actor)
+    if (script.database === 'snapshot' && isConflict) conflicted.add(actor)
     else effects.push(actor)
   }
 
@@ -176,7 +176,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
   )
   const contents = (key: number): Element[] => {
     const isDirty = script.database === 'dirty'
-    const place = ({ actor, step }: Element): number => effects.indexOf(actor) + (isDirty ? ((actor.steps[step] as Act).choice % 4) - 2 : 0)
+    const place = ({ actor, step }: Element): number => effects.indexOf(actor) + (isDirty ? ((actor.steps[step] as SimulatedStep).choice % 4) - 2 : 0)
     const installed = written.filter((element) => element.key === key && effects.includes(element.actor))
     return installed.filter(({ isLast: isFinal }) => isFinal || isList(key)).sort((a, b) => place(a) - place(b))
   }
@@ -184,7 +184,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
   return [...actors]
     .sort((a, b) => a.ended - b.ended)
     .map((actor): Transaction => {
-      const status = refused.has(actor) ? 'aborted' : actor.status
+      const status = conflicted.has(actor) ? 'aborted' : actor.status
       return {
         process: script.namesSessions ? actor.session : null,
         status,
@@ -194,7 +194,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
       }
     })
 
-  function stepsOf(actor: Actor, status: TransactionStatus): TransactionOperation[] {
+  function stepsOf(actor: SimulatedTransaction, status: TransactionStatus): TransactionOperation[] {
     const view = new Set(sees.get(actor))
     const found = new Map<number, readonly Element[]>()
     return actor.steps.map((planned, step): TransactionOperation => {
@@ -204,17 +204,17 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
         const value = written.find((element) => element.actor === actor && element.step === step)?.value ?? 0
         return { f: isList(planned.key) ? 'append' : 'write', key, value }
       }
-      if (status === 'aborted' || planned.whim === 399) return { f: 'read', key, value: undefined }
+      if (status === 'aborted' || planned.faultCode === 399) return { f: 'read', key, value: undefined }
       const others = own.length === 0 ? othersSeen(actor, planned, view) : othersBeforeOwn(actor, planned, found.get(planned.key))
       found.set(planned.key, others)
       const saw = [...others, ...own]
       const values = saw.map(({ value }) => value)
-      return { f: 'read', key, value: shown(faults ? spoiled(actor, planned, step, values, own.length) : values, isList(planned.key)) }
+      return { f: 'read', key, value: readResult(faults ? corruptRead(actor, planned, step, values, own.length) : values, isList(planned.key)) }
     })
   }
 
   /** Returns the elements that a read observes before its transaction has written the key. */
-  function othersSeen(actor: Actor, { key, whim, choice }: Act, view: Set<Actor>): Element[] {
+  function othersSeen(actor: SimulatedTransaction, { key, faultCode: whim, choice }: SimulatedStep, view: Set<SimulatedTransaction>): Element[] {
     const all = contents(key)
     const { database } = script
     const drawn = effects.filter((other) => other.at < actor.at && ((choice >> other.number) & 1) === 1)
@@ -231,7 +231,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
   }
 
   /** Returns the prefix before a transaction's own writes: either the one that it read earlier, or the actual one. */
-  function othersBeforeOwn(actor: Actor, { key, choice }: Act, found: readonly Element[] | undefined): readonly Element[] {
+  function othersBeforeOwn(actor: SimulatedTransaction, { key, choice }: SimulatedStep, found: readonly Element[] | undefined): readonly Element[] {
     if (found !== undefined && choice % 2 === 0) return found
     const all = contents(key)
     const mine = all.findIndex((element) => element.actor === actor)
@@ -239,7 +239,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
   }
 
   /** Applies the step's fault, if any, to a read's result. */
-  function spoiled(actor: Actor, { key, whim }: Act, step: number, values: readonly number[], own: number): readonly number[] {
+  function corruptRead(actor: SimulatedTransaction, { key, faultCode: whim }: SimulatedStep, step: number, values: readonly number[], own: number): readonly number[] {
     const ofOthers = written.filter((element) => element.key === key && element.actor !== actor)
     const add = (element: Element | undefined, at = values.length): readonly number[] =>
       element === undefined ? values : values.toSpliced(at, 0, element.value)
@@ -275,14 +275,14 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
   }
 }
 
-function shown(values: readonly number[], isList: boolean): Value {
+function readResult(values: readonly number[], isList: boolean): Value {
   return isList ? values : (values.at(-1) ?? null)
 }
 
 /** Returns the earlier transactions that are visible when a transaction starts. */
-function visibleTo(script: Script, actor: Actor, effects: readonly Actor[], sees: ReadonlyMap<Actor, ReadonlySet<Actor>>): Set<Actor> {
+function visibleTo(script: Script, actor: SimulatedTransaction, effects: readonly SimulatedTransaction[], sees: ReadonlyMap<SimulatedTransaction, ReadonlySet<SimulatedTransaction>>): Set<SimulatedTransaction> {
   const { database, delay, seesItsSession } = script
-  const isOfSession = (other: Actor): boolean => seesItsSession && other.session === actor.session && other.ended < actor.began
+  const isOfSession = (other: SimulatedTransaction): boolean => seesItsSession && other.session === actor.session && other.ended < actor.began
   const drawn = effects.filter((other) => ((actor.unseen >> other.number) & 1) === 0 || isOfSession(other))
   switch (database) {
     case 'serial':
@@ -290,13 +290,13 @@ function visibleTo(script: Script, actor: Actor, effects: readonly Actor[], sees
       return new Set(effects)
     case 'snapshot':
     case 'prefix': {
-      const isDue = (other: Actor): boolean => isOfSession(other) || (delay === 0 && other.ended < actor.began)
+      const isDue = (other: SimulatedTransaction): boolean => isOfSession(other) || (delay === 0 && other.ended < actor.began)
       return new Set(effects.slice(0, Math.max(effects.length - actor.lag, effects.findLastIndex(isDue) + 1)))
     }
     case 'parallel':
-      return withWhatTheySee([...drawn, ...effects.filter((other) => writeSameKey(other, actor))])
+      return causalClosure([...drawn, ...effects.filter((other) => writeSameKey(other, actor))])
     case 'causal':
-      return withWhatTheySee(drawn)
+      return causalClosure(drawn)
     case 'atomic':
     case 'dirty':
       return new Set(drawn)
@@ -305,18 +305,18 @@ function visibleTo(script: Script, actor: Actor, effects: readonly Actor[], sees
       return new Set(effects.filter(isOfSession))
   }
 
-  function withWhatTheySee(some: readonly Actor[]): Set<Actor> {
+  function causalClosure(some: readonly SimulatedTransaction[]): Set<SimulatedTransaction> {
     return new Set(some.flatMap((other) => [...(sees.get(other) ?? []), other]))
   }
 }
 
-function writeSameKey(a: Actor, b: Actor): boolean {
+function writeSameKey(a: SimulatedTransaction, b: SimulatedTransaction): boolean {
   return a.steps.some((step) => step.isWrite && b.steps.some((other) => other.isWrite && other.key === step.key))
 }
 
 /** Assigns each transaction its session, start, end, outcome and time of effect. */
-function scheduled({ plans, turns, delay, seesItsSession }: Script, acts: readonly (readonly Act[])[]): Actor[] {
-  const actors: Actor[] = []
+function schedule({ plans, turns, delay, seesItsSession }: Script, acts: readonly (readonly SimulatedStep[])[]): SimulatedTransaction[] {
+  const actors: SimulatedTransaction[] = []
   const open = new Map<number, { readonly number: number; readonly began: number }>()
   let position = 0
   let begun = 0
@@ -350,13 +350,13 @@ function scheduled({ plans, turns, delay, seesItsSession }: Script, acts: readon
 }
 
 /** Returns each transaction's steps, turning writes into reads to stay within `ordersMax`. */
-function actsOf({ plans, keys, isDivided }: Script, ordersMax: number): Act[][] {
+function actsOf({ plans, keys, isDivided }: Script, ordersMax: number): SimulatedStep[][] {
   const writers = new Map<number, Set<Plan>>()
   let orders = 1
   return plans.map((plan) =>
     plan.steps
       .filter(({ act }) => plan.presence > 0 && act > 1)
-      .map((step, i): Act => {
+      .map((step, i): SimulatedStep => {
         const first = plan.steps[0] as PlannedStep
         const isReader = first.act < 5
         const key = (isDivided ? first.key + (isReader ? i : 0) : step.key) % keys

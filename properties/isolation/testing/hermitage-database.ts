@@ -42,10 +42,10 @@ export function runScript(mode: Mode, script: readonly ScriptStep[]): Transactio
 
 interface Element {
   readonly value: number
-  readonly by: Actor
+  readonly by: ScriptTransaction
 }
 
-interface Actor {
+interface ScriptTransaction {
   readonly name: string
   readonly began: number
   /** The number of commits before its first step. */
@@ -65,7 +65,7 @@ interface Actor {
 
 class Database {
   readonly #mode: Mode
-  readonly #actors = new Map<string, Actor>()
+  readonly #actors = new Map<string, ScriptTransaction>()
   readonly #lists = new Map<string, Element[]>()
   #clock = 0
   #commits = 0
@@ -93,14 +93,14 @@ class Database {
     if (actor.status !== 'running') return
     actor.waiting.push(step)
     this.#proceed()
-    if (actor.waiting.length > 0 && this.#waitsForItself(actor)) this.#end(actor, 'aborted')
+    if (actor.waiting.length > 0 && this.#isDeadlocked(actor)) this.#end(actor, 'aborted')
     this.#proceed()
   }
 
-  #actor(name: string): Actor {
+  #actor(name: string): ScriptTransaction {
     const known = this.#actors.get(name)
     if (known !== undefined) return known
-    const actor: Actor = {
+    const actor: ScriptTransaction = {
       name,
       began: this.#clock++,
       snapshot: this.#commits,
@@ -125,13 +125,13 @@ class Database {
         const [step] = actor.waiting
         if (step === undefined || this.#blockers(actor, step).length > 0) continue
         actor.waiting.shift()
-        this.#do(actor, step)
+        this.#execute(actor, step)
         isDone = false
       }
     }
   }
 
-  #do(actor: Actor, step: ScriptStep): void {
+  #execute(actor: ScriptTransaction, step: ScriptStep): void {
     switch (step[1]) {
       case 'append': {
         const [, , key, value] = step
@@ -157,7 +157,7 @@ class Database {
     }
   }
 
-  #read(actor: Actor, key: string): number[] {
+  #read(actor: ScriptTransaction, key: string): number[] {
     const seen = this.#list(key).filter((element) => this.#sees(actor, element, key))
     actor.looked.add(key)
     if (seen.length > 0) actor.locked.add(key)
@@ -165,7 +165,7 @@ class Database {
     return [...seen.map(({ value }) => value), ...own]
   }
 
-  #sees(actor: Actor, { by }: Element, key: string): boolean {
+  #sees(actor: ScriptTransaction, { by }: Element, key: string): boolean {
     if (by === actor) return true
     const isPublished = !by.publishedLater.includes(key)
     switch (this.#mode) {
@@ -184,7 +184,7 @@ class Database {
   }
 
   /** Returns the transactions whose locks block a step. */
-  #blockers(actor: Actor, step: ScriptStep): Actor[] {
+  #blockers(actor: ScriptTransaction, step: ScriptStep): ScriptTransaction[] {
     if (this.#mode === 'none' || this.#hasSnapshots || (step[1] !== 'append' && step[1] !== 'read')) return []
     const [, does, ...rest] = step
     const keys = does === 'append' ? rest.slice(0, 1).map(String) : rest.map(String)
@@ -196,9 +196,9 @@ class Database {
     })
   }
 
-  #waitsForItself(actor: Actor): boolean {
-    const reached = new Set<Actor>()
-    const follow = (waiting: Actor): void => {
+  #isDeadlocked(actor: ScriptTransaction): boolean {
+    const reached = new Set<ScriptTransaction>()
+    const follow = (waiting: ScriptTransaction): void => {
       const [step] = waiting.waiting
       if (step === undefined) return
       for (const other of this.#blockers(waiting, step)) {
@@ -211,14 +211,14 @@ class Database {
     return reached.has(actor)
   }
 
-  #mayCommit(actor: Actor): boolean {
+  #mayCommit(actor: ScriptTransaction): boolean {
     if (!this.#hasSnapshots) return true
     const written = new Set(actor.steps.filter(({ f }) => f === 'append').map(({ key }) => String(key)))
     const mustBeSame = this.#mode === 'serializable' && written.size > 0 ? [...written, ...actor.looked] : [...written]
     return mustBeSame.every((key) => this.#list(key).every(({ by }) => by.commit <= actor.snapshot))
   }
 
-  #end(actor: Actor, status: 'committed' | 'aborted'): void {
+  #end(actor: ScriptTransaction, status: 'committed' | 'aborted'): void {
     actor.status = status
     actor.ended = this.#clock++
     actor.waiting.length = 0
@@ -246,6 +246,6 @@ class Database {
   }
 }
 
-function appended(actor: Actor, key: string): number[] {
+function appended(actor: ScriptTransaction, key: string): number[] {
   return actor.steps.filter((step) => step.f === 'append' && step.key === key).map(({ value }) => Number(value))
 }

@@ -5,19 +5,19 @@ import type { InferOptions } from '../inference/inference.ts'
 import { tableOf } from '../table/table-builder.ts'
 import type { TransactionTable } from '../table/transaction-table.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
-import { written } from './written-transactions.ts'
+import { parseTransactions } from './written-transactions.ts'
 
 /** Infers the anomalies of a textual history, formatted as `name key: transactions | steps`. Each step is `transaction.step`. */
 export function anomaliesIn(text: string, options: InferOptions = {}): string[] {
-  const table = tableOf(written(text))
+  const table = tableOf(parseTransactions(text))
   return infer(table, options).anomalies.map(
     ({ name, key, transactions, steps = [] }) =>
-      `${name} ${table.keys[key]}: ${transactions.join(' ')} | ${steps.map((step) => shownStep(table, step)).join(' ')}`,
+      `${name} ${table.keys[key]}: ${transactions.join(' ')} | ${steps.map((step) => formatStep(table, step)).join(' ')}`,
   )
 }
 
 export function factsIn(text: string, options: InferOptions = {}): Facts {
-  return infer(tableOf(written(text)), options).facts
+  return infer(tableOf(parseTransactions(text)), options).facts
 }
 
 /** Formats a key's writers in version order, followed by the unordered ones in parentheses. */
@@ -44,7 +44,7 @@ export function extraOf({ table, extra }: Facts): string[] {
   return extra.map(({ from, to, kind, key }) => `${from} ${names[kind]} ${table.keys[key]} ${to}`)
 }
 
-function shownStep(table: TransactionTable, step: number): string {
+function formatStep(table: TransactionTable, step: number): string {
   const transaction = transactionOfStep(table, step)
   return `${transaction}.${step - (table.stepsFrom[transaction] as number)}`
 }

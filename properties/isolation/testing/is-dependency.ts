@@ -5,7 +5,7 @@ import type { LevelOrder } from '../level.ts'
 import { isOrdered } from './literal-levels.ts'
 
 /** States that transaction `first` wrote `key` before `second` did. */
-export interface WriteOrder {
+export interface AssumedWriteOrder {
   readonly key: number
   readonly first: number
   readonly second: number
@@ -15,14 +15,14 @@ export interface WriteOrder {
  * Returns whether the facts imply an edge.
  * @param assumed write orders to treat as known
  */
-export function isDependency(facts: Facts, order: LevelOrder, edge: Edge, given: readonly WriteOrder[] = []): boolean {
+export function isDependency(facts: Facts, order: LevelOrder, edge: Edge, assumed: readonly AssumedWriteOrder[] = []): boolean {
   const { from, to, kind, key } = edge
   const { writer, place, extra } = facts
   if (from === to) return false
   if (extra.some((one) => one.from === from && one.to === to && one.kind === kind && one.key === key)) return true
   const isBefore = (first: number, second: number): boolean =>
     (place[first] !== -1 && (place[second] === -1 || (place[first] as number) < (place[second] as number))) ||
-    given.some((one) => one.key === key && one.first === writer[first] && one.second === writer[second])
+    assumed.some((one) => one.key === key && one.first === writer[first] && one.second === writer[second])
   const written = slotOf(facts, to, key)
   switch (kind) {
     case so:

@@ -2,7 +2,7 @@
 import type { LevelBase } from '../level.ts'
 import { closure, compose, isAcyclic, isIrreflexive, optional, type Relation, union, within } from './reference-relations.ts'
 
-export interface Situation {
+export interface LevelRelations {
   readonly WW: Relation
   readonly WR: Relation
   readonly RW: Relation
@@ -16,10 +16,10 @@ export interface Situation {
 /** The levels that are defined by a condition on dependencies. */
 export type DependencyBase = Exclude<LevelBase, 'item-cut-isolation'>
 
-const committed = ({ WR, WW, O }: Situation): Relation => union(WR, WW, O)
-const isSerializable = (s: Situation): boolean => isAcyclic(union(committed(s), s.RW))
+const committed = ({ WR, WW, O }: LevelRelations): Relation => union(WR, WW, O)
+const isSerializable = (s: LevelRelations): boolean => isAcyclic(union(committed(s), s.RW))
 
-const conditions: Readonly<Record<Exclude<DependencyBase, 'read-uncommitted'>, (situation: Situation) => boolean>> = {
+const conditions: Readonly<Record<Exclude<DependencyBase, 'read-uncommitted'>, (relations: LevelRelations) => boolean>> = {
   'read-committed': () => true,
   'monotonic-atomic-view': (s) => !s.hasStaleRead(),
   'read-atomic': (s) => isIrreflexive(compose(union(s.WR, s.O), s.RW)),
@@ -36,7 +36,7 @@ const conditions: Readonly<Record<Exclude<DependencyBase, 'read-uncommitted'>, (
   serializable: isSerializable,
 }
 
-export function fulfils(base: DependencyBase, situation: Situation): boolean {
-  if (base === 'read-uncommitted') return isAcyclic(union(situation.WW, situation.O))
-  return isAcyclic(committed(situation)) && conditions[base](situation)
+export function meetsCondition(base: DependencyBase, relations: LevelRelations): boolean {
+  if (base === 'read-uncommitted') return isAcyclic(union(relations.WW, relations.O))
+  return isAcyclic(committed(relations)) && conditions[base](relations)
 }

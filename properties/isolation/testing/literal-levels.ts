@@ -2,7 +2,7 @@
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
-import { type DependencyBase, fulfils } from './level-conditions.ts'
+import { type DependencyBase, meetsCondition } from './level-conditions.ts'
 import { permutations } from './reference-orders.ts'
 import { type Relation, relation } from './reference-relations.ts'
 
@@ -22,13 +22,13 @@ export interface FactsRead {
 
 /** Returns a version order that satisfies the level, as each slot's position within its key, or null if there is none. */
 export function literalOrders(facts: Facts, base: DependencyBase, order: LevelOrder): Int32Array | null {
-  for (const ranks of allRanks(facts)) if (fulfilsLiterally(facts, base, order, ranks)) return ranks
+  for (const ranks of allRanks(facts)) if (satisfiesByDefinition(facts, base, order, ranks)) return ranks
   return null
 }
 
-export function fulfilsLiterally(facts: Facts, base: DependencyBase, order: LevelOrder, ranks: Int32Array): boolean {
+export function satisfiesByDefinition(facts: Facts, base: DependencyBase, order: LevelOrder, ranks: Int32Array): boolean {
   const dependencies = literalDependencies(facts, orderOf(base, order), ranks)
-  return isFulfilled(dependencies, facts.table.count, updatesOf(facts), base, () => hasStaleRead(facts, ranks))
+  return allowsDependencies(dependencies, facts.table.count, updatesOf(facts), base, () => hasStaleRead(facts, ranks))
 }
 
 /** Returns the effective client order. Causal consistency always includes session order. */
@@ -41,7 +41,7 @@ export function updatesOf({ writer }: Facts): ReadonlySet<number> {
 }
 
 /** Returns whether a level allows these dependencies. */
-export function isFulfilled(
+export function allowsDependencies(
   dependencies: readonly Dependency[],
   count: number,
   updates: ReadonlySet<number>,
@@ -49,7 +49,7 @@ export function isFulfilled(
   isStale: () => boolean = () => false,
 ): boolean {
   const of = (kinds: number): Relation => relationOf(dependencies, count, kinds)
-  return fulfils(base, { WW: of(ww), WR: of(wr), RW: of(rw), O: of(so | rt), isUpdate: (t) => updates.has(t), hasStaleRead: isStale })
+  return meetsCondition(base, { WW: of(ww), WR: of(wr), RW: of(rw), O: of(so | rt), isUpdate: (t) => updates.has(t), hasStaleRead: isStale })
 }
 
 export function relationOf(dependencies: readonly Dependency[], count: number, kinds: number): Relation {

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../table/transaction.ts'
 
 /** Histories with unconstrained read results, most of which are invalid. */
-export const nonsense: fc.Arbitrary<Transaction[]> = fc
+export const unconstrainedHistories: fc.Arbitrary<Transaction[]> = fc
   .array(
     fc.record({
       process: fc.constantFrom(1, 2, 3, null),

@@ -60,13 +60,13 @@ export function observe(transactions: readonly Transaction[]): Observations {
     f !== 'read' || value === undefined ? [] : [{ transaction: t, step: s, key: name, saw: elements(value, isListKey(name)) }],
   )
 
-  const happenings = new Set([...transactions.keys()].filter((t) => transactions[t]?.status === 'committed'))
+  const effective = new Set([...transactions.keys()].filter((t) => transactions[t]?.status === 'committed'))
   // Set iteration also visits elements added during the loop.
-  for (const reader of happenings)
+  for (const reader of effective)
     for (const { key, saw } of allReads.filter(({ transaction }) => transaction === reader))
       for (const writer of saw.flatMap((value) => writeOf(key, value)?.transaction ?? []))
-        if (transactions[writer]?.status === 'unknown') happenings.add(writer)
-  const happened = (t: number): boolean => happenings.has(t)
+        if (transactions[writer]?.status === 'unknown') effective.add(writer)
+  const happened = (t: number): boolean => effective.has(t)
 
   const writes = allWrites.filter(({ transaction }) => happened(transaction))
   const reads = allReads.filter(({ transaction }) => happened(transaction))
@@ -99,11 +99,11 @@ export function observe(transactions: readonly Transaction[]): Observations {
     if (firstAborted >= 0 && written.slice(firstAborted).some(({ transaction }) => happened(transaction))) anomalies.add('dirty-update')
     if (written.some(({ transaction, step }) => transaction === read.transaction && step > read.step)) anomalies.add('future-read')
     const others = reads.filter(({ key }) => key === read.key && isListKey(key))
-    if (others.some(({ saw }) => !isBeginning(read.saw, saw) && !isBeginning(saw, read.saw))) anomalies.add('incompatible-order')
+    if (others.some(({ saw }) => !isPrefix(read.saw, saw) && !isPrefix(saw, read.saw))) anomalies.add('incompatible-order')
   }
 
   for (const key of listKeys) {
-    const order = believed(reads, key).flatMap((value) => writes.find((write) => write.key === key && write.value === value) ?? [])
+    const order = longestListRead(reads, key).flatMap((value) => writes.find((write) => write.key === key && write.value === value) ?? [])
     const isOutOfOrder = order.some((later, i) =>
       writes.some(
         (write) =>
@@ -138,7 +138,7 @@ export function observe(transactions: readonly Transaction[]): Observations {
 }
 
 /** Returns the first longest list read from a key. Its order is taken as the version order, even if other reads contradict it. */
-export function believed(reads: readonly Read[], key: string): readonly string[] {
+export function longestListRead(reads: readonly Read[], key: string): readonly string[] {
   const lists = reads.filter((read) => read.key === key).map(({ saw }) => saw)
   return lists.find((list) => lists.every(({ length }) => length <= list.length)) ?? []
 }
@@ -149,9 +149,9 @@ function elements(value: Value, isOfList: boolean): string[] {
 }
 
 function isSame(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && isBeginning(a, b)
+  return a.length === b.length && isPrefix(a, b)
 }
 
-function isBeginning(short: readonly string[], long: readonly string[]): boolean {
+function isPrefix(short: readonly string[], long: readonly string[]): boolean {
   return short.every((value, i) => long[i] === value)
 }

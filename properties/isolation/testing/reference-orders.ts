@@ -1,9 +1,9 @@
 /** Enumerates the version orders consistent with the reads of a small history, and computes the dependencies under each. */
-import { believed, type Observations, type Read, type Write } from './reference-observations.ts'
+import { longestListRead, type Observations, type Read, type Write } from './reference-observations.ts'
 import { type Relation, relation } from './reference-relations.ts'
 
 /** The version order (≪) of each key. For a register it includes only each transaction's final write. */
-export type Orders = ReadonlyMap<string, readonly Write[]>
+export type VersionOrders = ReadonlyMap<string, readonly Write[]>
 
 export interface Dependencies {
   readonly WR: Relation
@@ -14,7 +14,7 @@ export interface Dependencies {
 }
 
 /** Enumerates every combination of per-key version orders. */
-export function* ordersOf(observations: Observations): Generator<Orders> {
+export function* ordersOf(observations: Observations): Generator<VersionOrders> {
   const keys = [...new Set(observations.writes.map(({ key }) => key))]
   const choices = keys.map((key) => [...ordersOfKey(observations, key)])
   for (const choice of product(choices)) yield new Map(keys.map((key, i) => [key, choice[i] as readonly Write[]]))
@@ -38,7 +38,7 @@ export function realTimeOrder({ transactions, happened }: Observations): Relatio
   })
 }
 
-export function dependencies(observations: Observations, orders: Orders): Dependencies {
+export function dependencies(observations: Observations, orders: VersionOrders): Dependencies {
   const { transactions, externalReads, source } = observations
   const size = transactions.length
   const unseenBy = (read: Read): readonly Write[] => {
@@ -46,8 +46,8 @@ export function dependencies(observations: Observations, orders: Orders): Depend
     const saw = source(read)
     if (saw === undefined) return []
     // An intermediate register version takes the position of its transaction's final write.
-    const place = order.findIndex((write) => write === saw || (!observations.isListKey(read.key) && write.transaction === saw?.transaction))
-    return order.slice(place + 1)
+    const position = order.findIndex((write) => write === saw || (!observations.isListKey(read.key) && write.transaction === saw?.transaction))
+    return order.slice(position + 1)
   }
   const sources = externalReads.map((read) => ({ reader: read.transaction, writer: source(read)?.transaction }))
   const overwriters = externalReads.flatMap((read) => unseenBy(read).map(({ transaction }) => ({ reader: read.transaction, transaction })))
@@ -82,7 +82,7 @@ export function* ordersOfKey(observations: Observations, key: string): Generator
 
 function seenWrites({ reads, writes, isListKey }: Observations, key: string): Write[] {
   if (!isListKey(key)) return []
-  return [...new Set(believed(reads, key))].flatMap((value) => writes.filter((write) => write.key === key && write.value === value))
+  return [...new Set(longestListRead(reads, key))].flatMap((value) => writes.filter((write) => write.key === key && write.value === value))
 }
 
 function freeWrites(observations: Observations, key: string): Write[] {

@@ -6,7 +6,7 @@ import { type IsolationLevel, type LevelBase, type LevelOrder, levelBases } from
 import type { Transaction, TransactionStatus } from '../table/transaction.ts'
 import { transactionsArb } from './generate.ts'
 import { referenceAnomalies, referenceLevels, referenceVariants } from './reference.ts'
-import { written } from './written-transactions.ts'
+import { parseTransactions } from './written-transactions.ts'
 
 describe('the reference', () => {
   it('defines every variant of the twelve base levels', () => {
@@ -99,37 +99,37 @@ describe('the base levels that the reference finds violated', () => {
     ['write skew', 's1: r x nil, w y 1\n s2: r y nil, w x 1', serializability],
     ['blind writes that some version order explains', 's1: w x 1, w y 2\n s2: w x 2, w y 1\n s3: r x 2\n s3: r y 1', []],
   ])('%s', (_, text, violated) => {
-    const levels = referenceLevels(written(text))
+    const levels = referenceLevels(parseTransactions(text))
     expect(levelBases.filter((base) => !levels[base] && base !== 'causal')).toEqual(
       levelBases.filter((base) => violated.includes(base) && base !== 'causal'),
     )
     // Remove the sessions, because causal consistency always includes session order.
-    const unordered = referenceLevels(written(text).map((transaction) => ({ ...transaction, process: null })))
+    const unordered = referenceLevels(parseTransactions(text).map((transaction) => ({ ...transaction, process: null })))
     expect(unordered.causal).toBe(!violated.includes('causal'))
   })
 })
 
 describe('an indeterminate transaction', () => {
   it('takes effect if a committed transaction read from it', () => {
-    expect(referenceLevels(written('s1 unknown 0-: w x 1\n s2 1-2: r x 1'))['strict-serializable']).toBe(true)
-    expect(referenceLevels(written('s1 unknown 0-: w x 1, w y 1\n s2 1-2: r x 1, r y nil'))['read-atomic']).toBe(false)
+    expect(referenceLevels(parseTransactions('s1 unknown 0-: w x 1\n s2 1-2: r x 1'))['strict-serializable']).toBe(true)
+    expect(referenceLevels(parseTransactions('s1 unknown 0-: w x 1, w y 1\n s2 1-2: r x 1, r y nil'))['read-atomic']).toBe(false)
   })
 
   it('has its reads checked only if it took effect', () => {
     const thinAir = (seen: string): boolean =>
-      referenceLevels(written(`s1 unknown 0-: r x 99, w y 1\n s2 1-2: r y ${seen}`))['read-committed']
+      referenceLevels(parseTransactions(`s1 unknown 0-: r x 99, w y 1\n s2 1-2: r y ${seen}`))['read-committed']
     expect([thinAir('1'), thinAir('nil')]).toEqual([false, true])
     const chain = 's1 unknown 0-: r x 99, w y 1\n s2 unknown 1-: r y 1, w z 1\n s3 2-3: r z'
-    expect([`${chain} 1`, `${chain} nil`].map((text) => referenceLevels(written(text))['read-committed'])).toEqual([false, true])
+    expect([`${chain} 1`, `${chain} nil`].map((text) => referenceLevels(parseTransactions(text))['read-committed'])).toEqual([false, true])
   })
 
   it('does not take effect if no committed transaction read from it', () => {
-    expect(referenceLevels(written('s1 unknown 0-: w x 1\n s2 1-2: r x nil'))['strict-serializable']).toBe(true)
-    expect(referenceLevels(written('s1 unknown 0-: a x 1\n s2 aborted 1-2: r x [1]\n s3 3-4: r x []'))['strict-serializable']).toBe(true)
+    expect(referenceLevels(parseTransactions('s1 unknown 0-: w x 1\n s2 1-2: r x nil'))['strict-serializable']).toBe(true)
+    expect(referenceLevels(parseTransactions('s1 unknown 0-: a x 1\n s2 aborted 1-2: r x [1]\n s3 3-4: r x []'))['strict-serializable']).toBe(true)
   })
 
   it('precedes nothing in real time, even if it has an end position', () => {
-    const [first, ...others] = written('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
+    const [first, ...others] = parseTransactions('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
     const history = (status: TransactionStatus): Transaction[] => [{ ...(first as Transaction), status }, ...others]
     expect(referenceLevels(history('unknown'))['strict-serializable']).toBe(true)
     expect(referenceLevels(history('committed'))['strict-serializable']).toBe(false)
@@ -140,7 +140,7 @@ describe('the client orders of variants', () => {
   const stale = (sessions: string, times: string): ReturnType<typeof referenceLevels> => {
     const [first, second] = sessions.split(' ')
     const [a, b] = times.split(' ')
-    return referenceLevels(written(`${first} ${a}: w x 1\n ${second} ${b}: r x nil`))
+    return referenceLevels(parseTransactions(`${first} ${a}: w x 1\n ${second} ${b}: r x nil`))
   }
   const variantsOf = (levels: Readonly<Record<IsolationLevel, boolean>>): boolean[] => [
     levels.serializable,
@@ -156,7 +156,7 @@ describe('the client orders of variants', () => {
   })
 
   it('are empty if the history has no sessions or times', () => {
-    expect(variantsOf(referenceLevels(written(': w x 1\n: r x nil')))).toEqual([true, true, true])
+    expect(variantsOf(referenceLevels(parseTransactions(': w x 1\n: r x nil')))).toEqual([true, true, true])
   })
 
   it('include session order for plain causal consistency', () => {
@@ -166,10 +166,10 @@ describe('the client orders of variants', () => {
   })
 
   it('constrain the version order at read uncommitted', () => {
-    const levels = referenceLevels(written('s1 0-1: a x 1\n s1 2-3: a x 2\n s2 4-5: a y 1\n s3 6-7: a y 2\n s4 8-9: r x [2 1], r y [1 2]'))
+    const levels = referenceLevels(parseTransactions('s1 0-1: a x 1\n s1 2-3: a x 2\n s2 4-5: a y 1\n s3 6-7: a y 2\n s4 8-9: r x [2 1], r y [1 2]'))
     expect(levels['read-uncommitted']).toBe(true)
     expect(levels['strong-session-read-uncommitted']).toBe(false)
-    const others = referenceLevels(written('s1 0-1: a x 1\n s2 2-3: a x 2\n s3 4-5: r x [2 1]'))
+    const others = referenceLevels(parseTransactions('s1 0-1: a x 1\n s2 2-3: a x 2\n s3 4-5: r x [2 1]'))
     expect([others['strong-session-read-uncommitted'], others['strong-read-uncommitted']]).toEqual([true, false])
   })
 })
@@ -200,7 +200,7 @@ describe('the reference anomalies', () => {
     ['s1: a x 1\n s2: r x [1 1]', ['duplicate-elements'], []],
     ['s1: a x 1\n s2: a x 2\n s3: r x [1]\n s4: r x [2]', ['incompatible-order'], []],
   ])('of %j are certainly %j and possibly %j', (text, certain, possible) => {
-    const found = referenceAnomalies(written(text))
+    const found = referenceAnomalies(parseTransactions(text))
     expect([...found.certain].sort()).toEqual(certain)
     expect([...found.possible].filter((name) => !found.certain.has(name)).sort()).toEqual(possible)
   })

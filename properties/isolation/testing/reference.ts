@@ -7,7 +7,7 @@ import type { InferOptions } from '../inference/inference.ts'
 import { type IsolationLevel, type LevelBase, type LevelMeaning, type LevelOrder, levelBases } from '../level.ts'
 import type { Transaction } from '../table/transaction.ts'
 import { assumedOrders } from './assumed-orders.ts'
-import { fulfils } from './level-conditions.ts'
+import { meetsCondition } from './level-conditions.ts'
 import { type Observations, observe } from './reference-observations.ts'
 import { type Dependencies, dependencies, ordersOf, realTimeOrder, sessionOrder } from './reference-orders.ts'
 import { type Relation, relation, union } from './reference-relations.ts'
@@ -36,7 +36,7 @@ export function referenceLevels(
     session,
     'real-time': union(session, realTimeOrder(observations)),
   }
-  const readable = [...referenceVariants].filter(([, { base }]) => isReadable(base, observations))
+  const readable = [...referenceVariants].filter(([, { base }]) => hasValidReads(base, observations))
   const holding = new Set<IsolationLevel>()
   for (const orders of ordersOf(observations)) {
     if (assumed?.allow(orders) === false) continue
@@ -44,14 +44,14 @@ export function referenceLevels(
     const isUpdate = (t: number): boolean => observations.writes.some(({ transaction }) => transaction === t)
     const situation = { ...dependent, isUpdate, hasStaleRead: () => hasStaleRead(observations, dependent) }
     for (const [level, { base, order }] of readable)
-      if (!holding.has(level) && (base === 'item-cut-isolation' || fulfils(base, { ...situation, O: added[order] }))) holding.add(level)
+      if (!holding.has(level) && (base === 'item-cut-isolation' || meetsCondition(base, { ...situation, O: added[order] }))) holding.add(level)
     if (holding.size === readable.length) break
   }
   return Object.fromEntries([...referenceVariants.keys()].map((level) => [level, holding.has(level)])) as Record<IsolationLevel, boolean>
 }
 
 /** Returns whether the history is free of the non-cycle anomalies that the level forbids. */
-function isReadable(base: LevelBase, { anomalies }: Observations): boolean {
+function hasValidReads(base: LevelBase, { anomalies }: Observations): boolean {
   const uncommitted: readonly AnomalyName[] = ['duplicate-elements', 'cyclic-versions']
   const committed: readonly AnomalyName[] = [
     ...uncommitted,

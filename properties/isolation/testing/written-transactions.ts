@@ -6,7 +6,7 @@ import type { Transaction, TransactionOperation, TransactionStatus } from '../ta
  * Parses the tests' notation, with one transaction per line: `s1 aborted 3-7: a x 1, r x [1 2], w y 3, r y nil, r y ?`. The session, status
  * (committed by default) and positions before the colon are all optional. `3-` has no end, and `?` is an unknown result.
  */
-export function written(text: string): Transaction[] {
+export function parseTransactions(text: string): Transaction[] {
   return text
     .split('\n')
     .map((line) => line.trim())

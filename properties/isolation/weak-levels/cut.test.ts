@@ -15,11 +15,11 @@ function append(key: string, value: number): TransactionOperation {
 }
 
 /** Checks committed transactions. Item cut isolation needs only the table, so the other facts are empty. */
-function decided(...all: readonly (readonly TransactionOperation[])[]): WeakDecision {
-  return decidedOf(all.map((steps) => ({ steps, status: 'committed' })))
+function checkCommitted(...all: readonly (readonly TransactionOperation[])[]): WeakDecision {
+  return checkTransactions(all.map((steps) => ({ steps, status: 'committed' })))
 }
 
-function decidedOf(all: readonly Pick<Transaction, 'steps' | 'status'>[]): WeakDecision {
+function checkTransactions(all: readonly Pick<Transaction, 'steps' | 'status'>[]): WeakDecision {
   const table = tableOf(all.map((transaction) => ({ ...transaction, process: null, began: null, ended: null })))
   const happened = Uint8Array.from(all, ({ status }) => (status === 'committed' ? 1 : 0))
   const none = new Int32Array()
@@ -42,45 +42,45 @@ const holds: WeakDecision = { holds: true }
 
 describe('item cut isolation', () => {
   it('is violated when a transaction reads two versions of a register', () => {
-    expect(decided([write('x', 1)], [write('x', 2)], [read('x', 1), read('y', null), read('x', 2)])).toEqual({
+    expect(checkCommitted([write('x', 1)], [write('x', 2)], [read('x', 1), read('y', null), read('x', 2)])).toEqual({
       holds: false,
       proof: 'reads',
       transaction: 2,
       key: 0,
       steps: [2, 4],
     })
-    expect(decided([write('x', 1)], [read('x', null), read('x', 1)]).holds).toBe(false)
+    expect(checkCommitted([write('x', 1)], [read('x', null), read('x', 1)]).holds).toBe(false)
   })
 
   it('is violated by reading an intermediate and a final version of one writer', () => {
-    expect(decided([write('x', 1), write('x', 2)], [read('x', 1), read('x', 2)]).holds).toBe(false)
-    expect(decided([append('x', 1), append('x', 2)], [read('x', [1]), read('x', [1, 2])]).holds).toBe(false)
+    expect(checkCommitted([write('x', 1), write('x', 2)], [read('x', 1), read('x', 2)]).holds).toBe(false)
+    expect(checkCommitted([append('x', 1), append('x', 2)], [read('x', [1]), read('x', [1, 2])]).holds).toBe(false)
   })
 
   it('holds when repeated reads are equal or unknown', () => {
-    expect(decided([write('x', 1)], [read('x', 1), read('x', undefined), read('x', 1)])).toEqual(holds)
-    expect(decided([append('x', 1)], [read('x', [1]), read('x', [1])], [read('x', null), read('x', [])])).toEqual(holds)
+    expect(checkCommitted([write('x', 1)], [read('x', 1), read('x', undefined), read('x', 1)])).toEqual(holds)
+    expect(checkCommitted([append('x', 1)], [read('x', [1]), read('x', [1])], [read('x', null), read('x', [])])).toEqual(holds)
   })
 
   it('holds when different transactions read different versions', () => {
-    expect(decided([write('x', 1)], [read('x', null)], [read('x', 1)])).toEqual(holds)
+    expect(checkCommitted([write('x', 1)], [read('x', null)], [read('x', 1)])).toEqual(holds)
   })
 
   it("ignores reads of the transaction's own writes", () => {
-    expect(decided([read('x', null), write('x', 1), read('x', 1)])).toEqual(holds)
-    expect(decided([append('x', 1)], [read('x', [1]), append('x', 2), append('x', 3), read('x', [1, 2, 3])])).toEqual(holds)
+    expect(checkCommitted([read('x', null), write('x', 1), read('x', 1)])).toEqual(holds)
+    expect(checkCommitted([append('x', 1)], [read('x', [1]), append('x', 2), append('x', 3), read('x', [1, 2, 3])])).toEqual(holds)
   })
 
   it("ignores list reads after the transaction's own appends", () => {
-    expect(decided([append('x', 1)], [read('x', [1]), append('x', 2), read('x', [])])).toEqual(holds)
-    expect(decided([append('x', 1)], [read('x', []), append('x', 2), read('x', [1, 2])])).toEqual(holds)
+    expect(checkCommitted([append('x', 1)], [read('x', [1]), append('x', 2), read('x', [])])).toEqual(holds)
+    expect(checkCommitted([append('x', 1)], [read('x', []), append('x', 2), read('x', [1, 2])])).toEqual(holds)
   })
 
   it('ignores aborted transactions', () => {
     const steps = [read('x', null), read('x', 1)]
     const status: TransactionStatus = 'aborted'
     expect(
-      decidedOf([
+      checkTransactions([
         { steps: [write('x', 1)], status: 'committed' },
         { steps, status },
       ]),

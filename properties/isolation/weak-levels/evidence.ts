@@ -8,14 +8,14 @@ import type { BareCsr } from '../graph/edge-list.ts'
 import { strongComponents } from '../graph/strong-components.ts'
 import type { WrittenSlots } from '../written-slots.ts'
 import type { ForcedOrder, WeakBase, WeakDecision } from './decision.ts'
-import { ForcedOrders, type Missed, readerOf } from './forced-orders.ts'
-import { type PathStep, VisibilityPaths, type Within } from './paths.ts'
+import { ForcedOrders, type MissedWrite, readerOf } from './forced-orders.ts'
+import { type PathStep, VisibilityPaths, type ComponentFilter } from './paths.ts'
 
 /** The number of node visits after which the search for a shorter cycle stops. */
-const patience = 4_000_000
+const maxVisits = 4_000_000
 
 /** The inputs of one weak-level check. */
-export interface Judged {
+export interface WeakCheckContext {
   readonly facts: Facts
   readonly written: WrittenSlots
   readonly base: WeakBase
@@ -29,38 +29,38 @@ export interface Judged {
  * Builds the proof for a cyclic graph.
  * @param graph has the transactions as its first nodes, and the same reachability as the edges in `kinds` plus the forced orders
  */
-export function evidenceOfCycle(judged: Judged, graph: BareCsr, orders: ForcedOrders): WeakDecision {
-  const { facts, written, kinds, budget } = judged
+export function evidenceOfCycle(context: WeakCheckContext, graph: BareCsr, orders: ForcedOrders): WeakDecision {
+  const { facts, written, kinds, budget } = context
   const paths = new VisibilityPaths(facts, written, kinds, orders)
   const { within, members } = smallestComponent(graph, facts.table.count)
   let shortest: readonly PathStep[] | null = null
   for (const t of members) {
-    if (shortest !== null && (shortest.length === 2 || paths.looks > patience || budget.exhausted())) break
+    if (shortest !== null && (shortest.length === 2 || paths.visits > maxVisits || budget.exhausted())) break
     const cycle = paths.shortest(t, t, within)
     if (cycle !== null && (shortest === null || cycle.length < shortest.length)) shortest = cycle
   }
   invariant(shortest !== null, 'a strong component of several nodes has a cycle through each of its transactions')
-  const causes = causesOf(judged)
-  const forced = shortest.filter(({ forcedBy }) => forcedBy !== -1).map((step) => forcedOrder(judged, causes, step))
+  const causes = causesOf(context)
+  const forced = shortest.filter(({ forcedBy }) => forcedBy !== -1).map((step) => forcedOrder(context, causes, step))
   return { holds: false, proof: 'cycle', cycle: shortest.map(plainStep), forced }
 }
 
 /** Builds the proof that a reader missed a visible write: the visibility path, closed by an rw edge. */
-export function evidenceOfMissed(judged: Judged, { by, reader, key, read }: Missed): WeakDecision {
-  const cycle = [...visibility(judged, causesOf(judged), by, reader, read), { transaction: reader, kind: rw, key } as const]
+export function evidenceOfMissed(context: WeakCheckContext, { by, reader, key, read }: MissedWrite): WeakDecision {
+  const cycle = [...visibility(context, causesOf(context), by, reader, read), { transaction: reader, kind: rw, key } as const]
   return { holds: false, proof: 'cycle', cycle, forced: [] }
 }
 
-function forcedOrder(judged: Judged, causes: VisibilityPaths, { transaction: before, key, forcedBy }: PathStep): ForcedOrder {
-  const { facts } = judged
+function forcedOrder(context: WeakCheckContext, causes: VisibilityPaths, { transaction: before, key, forcedBy }: PathStep): ForcedOrder {
+  const { facts } = context
   const reader = readerOf(facts, forcedBy)
   const after = facts.writer[facts.readSlot[forcedBy] as number] as number
-  return { before, after, key, reader, because: visibility(judged, causes, before, reader, forcedBy) }
+  return { before, after, key, reader, because: visibility(context, causes, before, reader, forcedBy) }
 }
 
 /** Returns the path that makes a transaction visible to a reader at one of its reads. */
 function visibility(
-  { facts, base }: Judged,
+  { facts, base }: WeakCheckContext,
   causes: VisibilityPaths,
   transaction: number,
   reader: number,
@@ -82,7 +82,7 @@ function keyReadFrom({ writer, readsFrom, readSlot, readKey }: Facts, transactio
 }
 
 /** Returns a path finder over the edges that confer visibility: wr and the level's client order. */
-function causesOf({ facts, written, kinds }: Judged): VisibilityPaths {
+function causesOf({ facts, written, kinds }: WeakCheckContext): VisibilityPaths {
   return new VisibilityPaths(facts, written, kinds & ~ww, new ForcedOrders(facts))
 }
 
@@ -91,7 +91,7 @@ function plainStep({ transaction, kind, key }: PathStep): CycleStep {
 }
 
 /** Returns the smallest cyclic component and its transactions. */
-function smallestComponent(graph: BareCsr, transactions: number): { readonly within: Within; readonly members: Int32Array } {
+function smallestComponent(graph: BareCsr, transactions: number): { readonly within: ComponentFilter; readonly members: Int32Array } {
   const components = strongComponents(graph)
   const number = components.smallestCyclic()
   invariant(number !== -1, 'a graph without loops that has a cycle has a strong component of several nodes')

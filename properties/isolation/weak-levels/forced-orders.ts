@@ -9,7 +9,7 @@ import { type Facts, initialSlot } from '../facts.ts'
 import type { BareEdgeList } from '../graph/edge-list.ts'
 
 /** A violation: transaction `by` is visible to a reader that observed an older version of `key`. */
-export interface Missed {
+export interface MissedWrite {
   readonly by: number
   readonly reader: number
   readonly key: number
@@ -19,7 +19,7 @@ export interface Missed {
 
 export class ForcedOrders {
   /** The first violation found, or null. */
-  missed: Missed | null = null
+  missed: MissedWrite | null = null
   /** The number of forced orders stored. */
   length = 0
   /** Per forced order: the earlier slot, and the read that observed the later one. */

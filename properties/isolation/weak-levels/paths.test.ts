@@ -72,6 +72,6 @@ describe('the shortest-path search', () => {
     const facts = factsOf({ transactions, keys: { x: { order: [...transactions.keys()] } } })
     const paths = new VisibilityPaths(facts, writtenSlots(facts), ww | wr | so | rt, new ForcedOrders(facts))
     expect(paths.shortest(0, 0)).toBeNull()
-    expect(paths.looks).toBeLessThan(4 * count)
+    expect(paths.visits).toBeLessThan(4 * count)
   })
 })

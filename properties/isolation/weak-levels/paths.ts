@@ -19,14 +19,14 @@ export interface PathStep extends CycleStep {
 }
 
 /** Restricts a path to the nodes whose `component` entry equals `number`. */
-export interface Within {
+export interface ComponentFilter {
   readonly component: Int32Array
   readonly number: number
 }
 
 export class VisibilityPaths {
   /** The total number of node visits by all searches. */
-  looks = 0
+  visits = 0
   readonly #facts: Facts
   readonly #written: WrittenSlots
   readonly #kinds: number
@@ -46,7 +46,7 @@ export class VisibilityPaths {
   #found = 0
   #search = 0
   #target = -1
-  #within: Within | null = null
+  #within: ComponentFilter | null = null
   /** Per sequence: the start of the suffix already scanned in this search. */
   readonly #seen = new Map<number, number>()
 
@@ -56,7 +56,7 @@ export class VisibilityPaths {
     this.#facts = facts
     this.#written = written
     this.#kinds = kinds
-    this.#edges = listedEdges(facts, kinds, orders)
+    this.#edges = explicitEdges(facts, kinds, orders)
     this.#sessions = sessionsOf(facts)
     this.#member = new Int32Array(count)
     for (const [member, t] of this.#sessions.members.entries()) this.#member[t] = member
@@ -69,7 +69,7 @@ export class VisibilityPaths {
   }
 
   /** Returns a shortest non-empty path, or null. */
-  shortest(source: number, target: number, within: Within | null = null): readonly PathStep[] | null {
+  shortest(source: number, target: number, within: ComponentFilter | null = null): readonly PathStep[] | null {
     this.#search++
     this.#found = 0
     this.#target = target
@@ -88,18 +88,18 @@ export class VisibilityPaths {
       for (let i = slotsOf[t] as number; i < (slotsOf[t + 1] as number); i++) {
         const slot = slots[i] as number
         const key = keyOf[slot] as number
-        if (place[slot] !== -1 && this.#later(t, key, writer, slot + 1, slotsFrom[key + 1] as number, ww, key)) return true
+        if (place[slot] !== -1 && this.#visitSuffix(t, key, writer, slot + 1, slotsFrom[key + 1] as number, ww, key)) return true
       }
     }
     const keys = slotsFrom.length - 1
     const session = table.session[t] as number
     if (this.#kinds & so && session !== -1) {
       const { from, members } = this.#sessions
-      if (this.#later(t, keys + session, members, (this.#member[t] as number) + 1, from[session + 1] as number, so, -1)) return true
+      if (this.#visitSuffix(t, keys + session, members, (this.#member[t] as number) + 1, from[session + 1] as number, so, -1)) return true
     }
     const begun = this.#begun
     const start = firstWhere(0, begun.length, (i) => endedBefore(this.#facts, t, begun[i] as number))
-    if (this.#later(t, keys + table.sessions.length, begun, start, begun.length, rt, -1)) return true
+    if (this.#visitSuffix(t, keys + table.sessions.length, begun, start, begun.length, rt, -1)) return true
     const { from, to, kind, key } = this.#edges
     for (let edge = from[t] as number; edge < (from[t + 1] as number); edge++) {
       if (this.#reach(to[edge] as number, t, kind[edge] as number, key[edge] as number)) return true
@@ -108,7 +108,7 @@ export class VisibilityPaths {
   }
 
   /** Visits the unscanned members of a sequence from `start` onwards, as successors of `t`. Returns true on reaching the target. */
-  #later(t: number, sequence: number, members: Int32Array, start: number, end: number, kind: number, key: number): boolean {
+  #visitSuffix(t: number, sequence: number, members: Int32Array, start: number, end: number, kind: number, key: number): boolean {
     const until = this.#seen.get(sequence) ?? end
     for (let i = start; i < until; i++) if (this.#reach(members[i] as number, t, kind, key)) return true
     if (start < until) this.#seen.set(sequence, start)
@@ -116,7 +116,7 @@ export class VisibilityPaths {
   }
 
   #reach(t: number, parent: number, kind: number, key: number): boolean {
-    this.looks++
+    this.visits++
     if (this.#reached[t] === this.#search || (this.#within !== null && this.#within.component[t] !== this.#within.number)) return false
     this.#reached[t] = this.#search
     this.#parent[t] = parent
@@ -147,7 +147,7 @@ export class VisibilityPaths {
 /** A private edge kind for forced orders. The edge's key holds the forcing read. */
 const forced = 32
 
-function listedEdges(facts: Facts, kinds: number, orders: ForcedOrders): Csr {
+function explicitEdges(facts: Facts, kinds: number, orders: ForcedOrders): Csr {
   const { table, writer, readSlot } = facts
   const edges = new EdgeList()
   if (kinds & wr) addReads(facts, edges)

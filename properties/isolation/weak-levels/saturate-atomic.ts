@@ -101,11 +101,11 @@ function forceBySessions(facts: Facts, written: WrittenSlots, orders: ForcedOrde
 }
 
 function forceByExtra(facts: Facts, written: WrittenSlots, kinds: number, orders: ForcedOrders): void {
-  const making = facts.extra.filter(({ kind }) => kind === wr || (kind & kinds) !== 0)
-  for (const { from, to } of making) forceOn(facts, written, from, to, orders)
+  const visibilityEdges = facts.extra.filter(({ kind }) => kind === wr || (kind & kinds) !== 0)
+  for (const { from, to } of visibilityEdges) forceOn(facts, written, from, to, orders)
   for (const { from, to, kind, key } of facts.extra) {
     if (kind !== rw) continue
-    if (isVisible(facts, kinds, to, from) || making.some((edge) => edge.from === to && edge.to === from)) orders.addMissed(to, from, key)
+    if (isVisible(facts, kinds, to, from) || visibilityEdges.some((edge) => edge.from === to && edge.to === from)) orders.addMissed(to, from, key)
   }
 }
 

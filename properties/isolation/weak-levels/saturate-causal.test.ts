@@ -11,7 +11,7 @@ import { topologicalOrder } from '../graph/topological-order.ts'
 import { arbitraryFacts } from '../testing/arbitrary-facts.ts'
 import { writtenSlots } from '../written-slots.ts'
 import { ForcedOrders } from './forced-orders.ts'
-import { causesOf, saturateCausal } from './saturate-causal.ts'
+import { buildHappensBefore, saturateCausal } from './saturate-causal.ts'
 
 function dependencies(facts: Facts, kinds: number): BareCsr {
   const edges = new BareEdgeList()
@@ -23,7 +23,7 @@ function forced(facts: Facts, kinds: number, ints: number): readonly string[] | 
   const graph = dependencies(facts, kinds)
   const order = topologicalOrder(graph)
   if (order === null) return 'cyclic'
-  const causes = causesOf(facts, graph, order, kinds & rt ? successorsInTime(facts) : successorsInSessions(facts))
+  const causes = buildHappensBefore(facts, graph, order, kinds & rt ? successorsInTime(facts) : successorsInSessions(facts))
   const orders = new ForcedOrders(facts)
   saturateCausal(facts, writtenSlots(facts), causes, orders, new Budget({ megabytes: (4 * 4 * ints) / 2 ** 20 }))
   if (orders.missed !== null) return 'missed'

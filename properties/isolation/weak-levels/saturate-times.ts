@@ -24,11 +24,11 @@ export function saturateTimes(facts: Facts, written: WrittenSlots, orders: Force
     for (let i = written.from[t] as number; i < (written.from[t + 1] as number); i++) {
       const slot = written.slot[i] as number
       const key = written.keyOf[slot] as number
-      const place = next[key] as number
-      next[key] = place + 1
-      byEnd[place] = slot
-      const latest = place === slotsFrom[key] ? t : (lastBegun[place - 1] as number)
-      lastBegun[place] = (began[t] as number) > (began[latest] as number) ? t : latest
+      const index = next[key] as number
+      next[key] = index + 1
+      byEnd[index] = slot
+      const latest = index === slotsFrom[key] ? t : (lastBegun[index - 1] as number)
+      lastBegun[index] = (began[t] as number) > (began[latest] as number) ? t : latest
     }
   }
 

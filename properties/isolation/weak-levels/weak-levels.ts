@@ -20,17 +20,17 @@ import type { LevelOrder } from '../level.ts'
 import { writtenSlots } from '../written-slots.ts'
 import { decideCut } from './cut.ts'
 import { type ForcedOrder, type WeakBase, type WeakDecision, weakBases } from './decision.ts'
-import { evidenceOfCycle, evidenceOfMissed, type Judged } from './evidence.ts'
+import { evidenceOfCycle, evidenceOfMissed, type WeakCheckContext } from './evidence.ts'
 import { ForcedOrders } from './forced-orders.ts'
 import { saturateAtomic } from './saturate-atomic.ts'
-import { causesOf, saturateCausal } from './saturate-causal.ts'
+import { buildHappensBefore, saturateCausal } from './saturate-causal.ts'
 import { saturateMonotonic } from './saturate-monotonic.ts'
 
 export type { ForcedOrder, WeakBase, WeakDecision }
 export { weakBases }
 
 /** The estimated memory of a level's graph per transaction, slot and read. */
-const bytesEach = 32
+const bytesPerEntry = 32
 
 /**
  * Decides whether some version order consistent with the reads satisfies the level's condition on dependencies (level.ts).
@@ -38,34 +38,34 @@ const bytesEach = 32
  */
 export function decideWeak(facts: Facts, base: WeakBase, order: LevelOrder, budget: Budget = new Budget()): WeakDecision {
   budget.requireTime()
-  budget.requireBytes(bytesEach * (facts.table.count + facts.slots + facts.readSlot.length))
+  budget.requireBytes(bytesPerEntry * (facts.table.count + facts.slots + facts.readSlot.length))
   if (base === 'item-cut-isolation') return decideCut(facts)
   const added = kindsOfOrder(order, facts) | (base === 'causal' ? so : 0)
-  const judged: Judged = { facts, written: writtenSlots(facts), base, kinds: ww | (base === 'read-uncommitted' ? 0 : wr) | added, budget }
+  const context: WeakCheckContext = { facts, written: writtenSlots(facts), base, kinds: ww | (base === 'read-uncommitted' ? 0 : wr) | added, budget }
   const orders = new ForcedOrders(facts, budget)
-  if (base === 'monotonic-atomic-view') saturateMonotonic(facts, judged.written, orders, budget)
-  if (base === 'read-atomic') saturateAtomic(facts, judged.written, added, orders, budget)
+  if (base === 'monotonic-atomic-view') saturateMonotonic(facts, context.written, orders, budget)
+  if (base === 'read-atomic') saturateAtomic(facts, context.written, added, orders, budget)
   if (base === 'causal') {
-    const violation = saturateByCauses(judged, orders)
+    const violation = saturateByCauses(context, orders)
     if (violation !== null) return violation
   }
-  if (orders.missed !== null) return evidenceOfMissed(judged, orders.missed)
+  if (orders.missed !== null) return evidenceOfMissed(context, orders.missed)
   const edges = new BareEdgeList(facts.readSlot.length + 2 * facts.table.count)
-  const nodes = addDependencies(facts, judged.kinds, edges)
+  const nodes = addDependencies(facts, context.kinds, edges)
   orders.addTo(edges)
   const graph = edges.toCsr(nodes)
-  return topologicalOrder(graph) !== null ? { holds: true } : evidenceOfCycle(judged, graph, orders)
+  return topologicalOrder(graph) !== null ? { holds: true } : evidenceOfCycle(context, graph, orders)
 }
 
 /** Adds the orders that causal consistency forces. Returns a violation if happens-before is itself cyclic, and null otherwise. */
-function saturateByCauses(judged: Judged, orders: ForcedOrders): WeakDecision | null {
-  const { facts, written } = judged
-  const kinds = judged.kinds & ~ww
+function saturateByCauses(context: WeakCheckContext, orders: ForcedOrders): WeakDecision | null {
+  const { facts, written } = context
+  const kinds = context.kinds & ~ww
   const edges = new BareEdgeList(facts.readSlot.length + 2 * facts.table.count)
   const graph = edges.toCsr(addDependencies(facts, kinds, edges))
   const order = topologicalOrder(graph)
-  if (order === null) return evidenceOfCycle({ ...judged, kinds }, graph, orders)
+  if (order === null) return evidenceOfCycle({ ...context, kinds }, graph, orders)
   const successor = kinds & rt ? successorsInTime(facts) : successorsInSessions(facts)
-  saturateCausal(facts, written, causesOf(facts, graph, order, successor), orders, judged.budget)
+  saturateCausal(facts, written, buildHappensBefore(facts, graph, order, successor), orders, context.budget)
   return null
 }

@@ -2,24 +2,24 @@
 import type { LevelBase } from '../level.ts'
 import type { WorkloadDecision, WorkloadFinding } from './workload.ts'
 
-export interface Evidence {
+export interface FindingEvidence {
   readonly sentence: string
   /** The relevant event indices, in any order. `Infinity` (no completion) and -1 (the initial state) are dropped. */
   readonly events: readonly number[]
 }
 
-const toldMax = 10
+const maxReportedPerName = 10
 
 /** The reason for an `unknown` verdict if no operation completed. */
 export const nothingCompleted = 'nothing was checked: no operation completed'
 
 export class WorkloadFindings {
   readonly counts: Map<string, number> = new Map()
-  readonly #told: WorkloadFinding[] = []
-  readonly #toldOf = new Map<string, number>()
+  readonly #reported: WorkloadFinding[] = []
+  readonly #reportedCounts = new Map<string, number>()
 
   get any(): boolean {
-    return this.#told.length > 0
+    return this.#reported.length > 0
   }
 
   count(name: string, times = 1): void {
@@ -27,18 +27,18 @@ export class WorkloadFindings {
   }
 
   /** Describes a finding without counting it. `evidence` is called only for the first few of each name. */
-  tell(name: string, violates: readonly LevelBase[], evidence: () => Evidence): void {
-    const told = this.#toldOf.get(name) ?? 0
-    if (told === toldMax) return
-    this.#toldOf.set(name, told + 1)
+  report(name: string, violates: readonly LevelBase[], evidence: () => FindingEvidence): void {
+    const reportedCount = this.#reportedCounts.get(name) ?? 0
+    if (reportedCount === maxReportedPerName) return
+    this.#reportedCounts.set(name, reportedCount + 1)
     const { sentence, events } = evidence()
-    const rising = [...new Set(events)].filter((event) => Number.isFinite(event) && event >= 0).sort((a, b) => a - b)
-    this.#told.push({ name, sentence, events: rising, violates })
+    const sorted = [...new Set(events)].filter((event) => Number.isFinite(event) && event >= 0).sort((a, b) => a - b)
+    this.#reported.push({ name, sentence, events: sorted, violates })
   }
 
-  add(name: string, violates: readonly LevelBase[], evidence: () => Evidence): void {
+  add(name: string, violates: readonly LevelBase[], evidence: () => FindingEvidence): void {
     this.count(name)
-    this.tell(name, violates, evidence)
+    this.report(name, violates, evidence)
   }
 
   /**
@@ -46,7 +46,7 @@ export class WorkloadFindings {
    * @param unknown the reason why the check was inconclusive, or null if it was conclusive
    */
   decision(operations: number, note: string, unknown: string | null): WorkloadDecision {
-    const shared = { findings: this.#told, counts: this.counts, operations }
+    const shared = { findings: this.#reported, counts: this.counts, operations }
     if (this.any) return { verdict: 'violated', ...shared, note }
     return unknown === null ? { verdict: 'holds', ...shared, note } : { verdict: 'unknown', ...shared, note: unknown }
   }

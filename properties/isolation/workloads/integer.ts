@@ -5,7 +5,7 @@ export type Integer = number | bigint
 
 /** Returns a value as a canonical integer, or null if it is not an integer. */
 export function integerOf(value: Value | undefined): Integer | null {
-  if (typeof value === 'bigint') return narrowed(value)
+  if (typeof value === 'bigint') return normalize(value)
   if (typeof value !== 'number' || !Number.isInteger(value)) return null
   return Number.isSafeInteger(value) ? value : BigInt(value)
 }
@@ -15,14 +15,14 @@ export function plus(a: Integer, b: Integer): Integer {
     const sum = a + b
     if (Number.isSafeInteger(sum)) return sum
   }
-  return narrowed(BigInt(a) + BigInt(b))
+  return normalize(BigInt(a) + BigInt(b))
 }
 
 export function minus(a: Integer, b: Integer): Integer {
   return plus(a, -b)
 }
 
-function narrowed(value: bigint): Integer {
+function normalize(value: bigint): Integer {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : value
 }

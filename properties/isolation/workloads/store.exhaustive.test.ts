@@ -6,7 +6,7 @@ import type { HistoryEvent } from '../../history.ts'
 import { judgeBank, judgeCounter, judgeLongFork, judgeSet, type WorkloadDecision } from './index.ts'
 import { counterErrors, isExplainedBySomeOrder, setOutcomes } from './testing/brute-force.ts'
 import { spans } from './testing/events.ts'
-import { type Lived, lived, type Store } from './testing/store.ts'
+import { type StoreRun, simulateStore, type Store } from './testing/store.ts'
 import { bankStore, bankTotal, counterStore, forkStore, setStore } from './testing/stores.ts'
 
 type History = HistoryEvent<Value>[]
@@ -14,10 +14,10 @@ type History = HistoryEvent<Value>[]
 interface Workload {
   readonly name: string
   readonly bugs: readonly string[]
-  readonly live: (numbers: readonly number[], bug: { readonly name: string; readonly after: number } | null) => Lived
+  readonly live: (numbers: readonly number[], bug: { readonly name: string; readonly after: number } | null) => StoreRun
   readonly judge: (history: History) => WorkloadDecision
   /** Returns whether brute force finds a violation in the history. */
-  readonly shows: (history: History) => boolean
+  readonly hasViolation: (history: History) => boolean
 }
 
 function workload<State>(
@@ -26,11 +26,11 @@ function workload<State>(
   judge: (history: History) => WorkloadDecision,
   shows: (history: History) => boolean,
 ): Workload {
-  return { name, bugs: Object.keys(store.bugs), live: (numbers, bug) => lived(store, numbers, bug), judge, shows }
+  return { name, bugs: Object.keys(store.bugs), live: (numbers, bug) => simulateStore(store, numbers, bug), judge, hasViolation: shows }
 }
 
 const workloads: readonly Workload[] = [
-  workload('bank', bankStore, (history) => judgeBank(history, { total: bankTotal }), misesTotal),
+  workload('bank', bankStore, (history) => judgeBank(history, { total: bankTotal }), hasWrongTotal),
   workload('counter', counterStore, judgeCounter, (history) => {
     const { tooLow, tooHigh } = counterErrors(history)
     return tooLow + tooHigh > 0
@@ -39,13 +39,13 @@ const workloads: readonly Workload[] = [
     const counts = setOutcomes(history)
     return ['lost-element', 'unexpected-element', 'G1a', 'duplicate-elements'].some((name) => name in counts)
   }),
-  workload('long fork', forkStore, judgeLongFork, forks),
+  workload('long fork', forkStore, judgeLongFork, hasForkOrAbortedRead),
 ]
 
 const ticks = fc.noBias(fc.array(fc.nat({ max: 9999 }), { minLength: 30, maxLength: 70 }))
 const after = fc.nat({ max: 3 })
 
-describe.each(workloads)('checking a simulated $name', ({ bugs, live, judge, shows }) => {
+describe.each(workloads)('checking a simulated $name', ({ bugs, live, judge, hasViolation: shows }) => {
   it('reports nothing for a correct store', () => {
     const verdicts = { holds: 0, unknown: 0, violated: 0 }
     fc.assert(
@@ -76,10 +76,10 @@ describe.each(workloads)('checking a simulated $name', ({ bugs, live, judge, sho
 
 describe('the diagnosis of a wrong total', () => {
   it.each(['lost credit', 'lost debit', 'doubled credit'])('blames the transfer into which a %s was injected', (name) => {
-    const told = { singled: 0, fitting: 0, none: 0 }
+    const diagnoses = { singled: 0, fitting: 0, none: 0 }
     fc.assert(
       fc.property(ticks, after, (numbers, operations) => {
-        const { history, planted } = lived(bankStore, numbers, { name, after: operations })
+        const { history, planted } = simulateStore(bankStore, numbers, { name, after: operations })
         for (const { name: found, sentence, events } of judgeBank(history, { total: bankTotal }).findings) {
           expect(found).toBe('wrong-total')
           const calls = [...sentence.matchAll(/the transfer of \d+ from . to . \(event (\d+)\)(?!, which ran)/g)].map(([, call]) =>
@@ -87,17 +87,17 @@ describe('the diagnosis of a wrong total', () => {
           )
           if (calls.length > 0) expect(calls).toEqual([planted])
           if (calls.length > 0) expect(events).toContain(planted)
-          told[sentence.includes(' shows the transfer') ? 'singled' : calls.length > 0 ? 'fitting' : 'none']++
+          diagnoses[sentence.includes(' shows the transfer') ? 'singled' : calls.length > 0 ? 'fitting' : 'none']++
         }
       }),
       { numRuns: effort(300) },
     )
-    expect(told.singled).toBeGreaterThan(50)
-    expect(told.none).toBeLessThan((told.singled + told.fitting) / 4)
+    expect(diagnoses.singled).toBeGreaterThan(50)
+    expect(diagnoses.none).toBeLessThan((diagnoses.singled + diagnoses.fitting) / 4)
   })
 })
 
-function misesTotal(history: History): boolean {
+function hasWrongTotal(history: History): boolean {
   return spans(history).some(({ f, completion, output }) => {
     if (f !== 'read' || completion !== 'ok' || !isRecord(output)) return false
     return Object.values(output).reduce<number>((sum, balance) => sum + (balance as number), 0) !== bankTotal
@@ -107,7 +107,7 @@ function misesTotal(history: History): boolean {
 type Steps = readonly (readonly [f: string, key: number, value: number | null])[]
 
 /** Returns whether the history has a long fork or a read of a failed write. */
-function forks(history: History): boolean {
+function hasForkOrAbortedRead(history: History): boolean {
   const all = spans(history)
   const written = new Set(
     all

@@ -1,17 +1,17 @@
 /** A test client for the explorer's JSON API. */
-import type { Questions, RefusedQuestion } from '../api.ts'
+import type { ExplorerRoutes, ExplorerErrorResponse } from '../api.ts'
 import type { RunningExplorer } from '../server.ts'
 
-export async function ask<N extends keyof Questions>(
+export async function callApi<N extends keyof ExplorerRoutes>(
   { url }: Pick<RunningExplorer, 'url'>,
   name: N,
-  question: Questions[N]['question'],
-): Promise<Questions[N]['answer'] | RefusedQuestion> {
+  question: ExplorerRoutes[N]['question'],
+): Promise<ExplorerRoutes[N]['answer'] | ExplorerErrorResponse> {
   const { origin, searchParams } = new URL(url)
   const response = await fetch(`${origin}/api/${name}`, {
     method: 'POST',
     headers: { authorization: `Bearer ${searchParams.get('token')}`, 'content-type': 'application/json' },
     body: JSON.stringify(question),
   })
-  return (await response.json()) as Questions[N]['answer'] | RefusedQuestion
+  return (await response.json()) as ExplorerRoutes[N]['answer'] | ExplorerErrorResponse
 }

@@ -4,7 +4,7 @@ import { expect } from 'vitest'
 import { type Model, type ProgramOptions, program } from '../../../checker/index.ts'
 import { type ExplorerOptions, type RunningExplorer, startExplorer } from '../server.ts'
 
-export interface Opened {
+export interface ExplorerFixture {
   readonly page: Page
   readonly context: BrowserContext
   readonly explorer: RunningExplorer
@@ -15,10 +15,10 @@ export interface ExploringOptions extends ProgramOptions, Pick<ExplorerOptions, 
 }
 
 /** Starts an explorer and passes its page to `use`. Fails if the page logs an error or warning, or contacts another origin. */
-export async function exploringIn(
+export async function withExplorerPage(
   browser: Browser,
   model: Model,
-  use: (opened: Opened) => Promise<void>,
+  use: (opened: ExplorerFixture) => Promise<void>,
   { hash = '', save, ...options }: ExploringOptions = {},
 ): Promise<void> {
   const explorer = await startExplorer(program(model, options), {
@@ -48,7 +48,7 @@ export async function exploringIn(
 }
 
 /** Waits until the page shows "step `step` of `last`" and has loaded the next steps. */
-export async function at(page: Page, step: number, last: number): Promise<void> {
+export async function waitForStep(page: Page, step: number, last: number): Promise<void> {
   await page.getByText(`step ${step} of ${last}`, { exact: true }).waitFor()
   await nextSteps(page).waitFor()
 }
@@ -58,14 +58,14 @@ function nextSteps(page: Page): Locator {
 }
 
 /** Locates the button of the first enabled step of process `who` that matches `step`. */
-export function by(page: Page, who: string, step: RegExp = /./): Locator {
+export function stepButton(page: Page, who: string, step: RegExp = /./): Locator {
   return nextSteps(page)
     .getByRole('region', { name: `by ${who}`, exact: true })
     .getByRole('button', { name: step })
     .first()
 }
 
-export function said(page: Page, text: RegExp): Promise<void> {
+export function waitForStatus(page: Page, text: RegExp): Promise<void> {
   return page.getByRole('status').getByText(text).waitFor()
 }
 

@@ -19,20 +19,20 @@ export function NextCommands({ next }: { readonly next: readonly NextCommand[] }
 }
 
 export function Command({ text, what }: { readonly text: string; readonly what?: string }): JSX.Element {
-  const [said, say] = useState('')
+  const [status, setStatus] = useState('')
   const copy = async (): Promise<void> => {
     const copied = await copyText(text)
-    say(copied ? 'copied' : 'select it to copy')
-    setTimeout(() => say(''), 2000)
+    setStatus(copied ? 'copied' : 'select it to copy')
+    setTimeout(() => setStatus(''), 2000)
   }
   return (
     <p class="command">
       <code>{unbroken(text)}</code>
       <button type="button" onClick={() => void copy()} aria-label={what === undefined ? 'copy the command' : `copy the command: ${what}`}>
-        {said === '' ? 'copy' : said}
+        {status === '' ? 'copy' : status}
       </button>
       <span class="unseen" role="status">
-        {said}
+        {status}
       </span>
     </p>
   )

@@ -6,12 +6,12 @@
 const retryMs = 500
 
 /** The hash that the browser rejected, and the one it kept instead. */
-let refused: { readonly wanted: string; readonly kept: string } | null = null
+let pending: { readonly wanted: string; readonly kept: string } | null = null
 let retry: number | undefined
 
 export function currentHash(): string {
   // If the hash has changed since, the user navigated, and that takes precedence.
-  return refused?.kept === location.hash ? refused.wanted : location.hash
+  return pending?.kept === location.hash ? pending.wanted : location.hash
 }
 
 export function setHash(wanted: string, how: 'pushState' | 'replaceState'): void {
@@ -21,6 +21,6 @@ export function setHash(wanted: string, how: 'pushState' | 'replaceState'): void
   } catch {
     // Safari and Firefox throw when rate-limited. Chromium ignores the call.
   }
-  refused = location.hash === new URL(wanted, location.href).hash ? null : { wanted, kept: location.hash }
-  if (refused !== null) retry = window.setTimeout(() => setHash(currentHash(), 'replaceState'), retryMs)
+  pending = location.hash === new URL(wanted, location.href).hash ? null : { wanted, kept: location.hash }
+  if (pending !== null) retry = window.setTimeout(() => setHash(currentHash(), 'replaceState'), retryMs)
 }

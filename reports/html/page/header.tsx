@@ -1,6 +1,6 @@
 /** The header and footer of a report: the verdict, facts and command. */
 import type { JSX } from 'preact'
-import type { Fact, Opening, ReportHeader } from '../document.ts'
+import type { Fact, ReportSummary, ReportHeader } from '../document.ts'
 import { toneSigns } from '../tone-signs.ts'
 import { Command } from './command.tsx'
 import { Folded } from './folded.tsx'
@@ -22,7 +22,7 @@ export function Header({ header }: { readonly header: ReportHeader }): JSX.Eleme
 /** Longer headlines use a smaller font. */
 const largeMax = 90
 
-function OpeningLines({ header, opening }: { readonly header: ReportHeader; readonly opening: Opening }): JSX.Element {
+function OpeningLines({ header, opening }: { readonly header: ReportHeader; readonly opening: ReportSummary }): JSX.Element {
   const { title, tone, warnings } = header
   const { what, bugs, headline, rule, about } = opening
   return (

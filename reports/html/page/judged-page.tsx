@@ -10,11 +10,11 @@ interface Properties {
   readonly children: ComponentChildren
 }
 
-export function JudgedPage({ of, view: { tone, verdict, sentence, notes }, header: { opening }, children }: Properties): JSX.Element {
-  const isSaid = [opening?.headline, opening?.rule?.text].includes(sentence)
+export function VerdictPage({ of, view: { tone, verdict, sentence, notes }, header: { opening }, children }: Properties): JSX.Element {
+  const isInHeader = [opening?.headline, opening?.rule?.text].includes(sentence)
   return (
     <div class={of}>
-      {!isSaid && (
+      {!isInHeader && (
         <p class={`oracle ${tone}`}>
           <span class="sign" role="img" aria-label={toneSigns[tone].word}>
             {toneSigns[tone].sign}

@@ -16,11 +16,11 @@ import './styles/explorer.css'
 import './styles/table.css'
 
 const data = document.getElementById('data')
-const place = document.getElementById('page')
+const root = document.getElementById('page')
 
-if (data !== null && place !== null) {
-  const given: unknown = JSON.parse(data.textContent)
-  if (data.dataset['kind'] === 'explorer') render(<Explorer document={given as ExplorerDocument} />, place)
-  else if (data.dataset['kind'] === 'table') render(<Table document={given as TableDocument} />, place)
-  else render(<Report document={given as ReportDocument} />, place)
+if (data !== null && root !== null) {
+  const content: unknown = JSON.parse(data.textContent)
+  if (data.dataset['kind'] === 'explorer') render(<Explorer document={content as ExplorerDocument} />, root)
+  else if (data.dataset['kind'] === 'table') render(<Table document={content as TableDocument} />, root)
+  else render(<Report document={content as ReportDocument} />, root)
 }

@@ -18,7 +18,7 @@ export interface PageLocation {
 }
 
 /** Parses a hash such as `#view=1&step=3`. Missing or invalid parts get their defaults. */
-export function readPlace(hash: string): PageLocation {
+export function parseLocation(hash: string): PageLocation {
   const given = new URLSearchParams(hash.replace(/^#/, ''))
   const maybe = (name: string): number | null => natural(given.get(name))
   return {
@@ -31,22 +31,22 @@ export function readPlace(hash: string): PageLocation {
   }
 }
 
-export function writePlace({ cell, view, step, compared, operation, edge }: PageLocation): string {
+export function formatLocation({ cell, view, step, compared, operation, edge }: PageLocation): string {
   const maybe = (name: string, value: number | null): string => (value === null ? '' : `&${name}=${value}`)
   return `#view=${view}${maybe('step', step)}${maybe('with', compared)}${maybe('operation', operation)}${maybe('edge', edge)}${maybe('cell', cell)}`
 }
 
 /** Returns the current location and a function that updates some of its fields. */
-export function usePlace(): readonly [PageLocation, (to: Partial<PageLocation>) => void] {
-  const [place, setPlace] = useState(() => readPlace(currentHash()))
+export function usePageLocation(): readonly [PageLocation, (to: Partial<PageLocation>) => void] {
+  const [place, setPlace] = useState(() => parseLocation(currentHash()))
   useLayoutEffect(() => {
-    const follow = (): void => setPlace(readPlace(currentHash()))
+    const follow = (): void => setPlace(parseLocation(currentHash()))
     addEventListener('hashchange', follow)
     return () => removeEventListener('hashchange', follow)
   }, [])
   const go = useCallback((to: Partial<PageLocation>) => {
-    const next = { ...readPlace(currentHash()), ...to }
-    setHash(writePlace(next), 'replaceState')
+    const next = { ...parseLocation(currentHash()), ...to }
+    setHash(formatLocation(next), 'replaceState')
     // Notify every component that uses this hook.
     dispatchEvent(new HashChangeEvent('hashchange'))
   }, [])

@@ -6,13 +6,13 @@ import { ExplorationPage } from './exploration/exploration-page.tsx'
 import { FindingsList } from './findings/findings-list.tsx'
 import { Foot, Header } from './header.tsx'
 import { HistoryPage } from './history/history-page.tsx'
-import { usePlace } from './place.ts'
+import { usePageLocation } from './place.ts'
 import { ReplayTable } from './replay/replay-table.tsx'
 import { TracePage } from './trace/trace-page.tsx'
 import { TransactionsPage } from './transactions/transactions-page.tsx'
 
 export function Report({ document: { header, views } }: { readonly document: ReportDocument }): JSX.Element {
-  const [place, go] = usePlace()
+  const [place, go] = usePageLocation()
   const shown = Math.min(place.view, views.length - 1)
   const view = views[shown]
   const isOfModel = views.some(({ kind }) => kind === 'trace' || kind === 'exploration')
@@ -61,7 +61,7 @@ export function Report({ document: { header, views } }: { readonly document: Rep
               />
             )}
           </div>
-          {!besideIt.has(view.kind) && header.opening !== undefined && <NextCommands next={header.opening.next} />}
+          {!viewsWithCommands.has(view.kind) && header.opening !== undefined && <NextCommands next={header.opening.next} />}
         </main>
       )}
       {header.opening !== undefined && (
@@ -72,7 +72,7 @@ export function Report({ document: { header, views } }: { readonly document: Rep
 }
 
 /** The views that render the follow-up commands themselves. */
-const besideIt: ReadonlySet<ReportView['kind']> = new Set(['trace', 'history', 'transactions', 'replay'])
+const viewsWithCommands: ReadonlySet<ReportView['kind']> = new Set(['trace', 'history', 'transactions', 'replay'])
 
 /** Returns a tab's label, which is its level if there are several views of its kind. */
 function tabName(view: ReportView, views: readonly ReportView[]): string {

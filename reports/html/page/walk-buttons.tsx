@@ -1,14 +1,14 @@
 /** First, previous, next and last buttons, and their keyboard shortcuts. */
 import type { ComponentChildren, JSX } from 'preact'
 
-export interface Walk {
+export interface StepCursor {
   /** The current 0-based position. */
   readonly at: number
   readonly last: number
   readonly goTo: (at: number) => void
 }
 
-interface Properties extends Walk {
+interface Properties extends StepCursor {
   /** The accessible labels of the four buttons. */
   readonly names: readonly [first: string, back: string, on: string, last: string]
   /** Tooltips that name the shortcuts for previous and next. */
@@ -35,7 +35,7 @@ export function WalkButtons({ at, last, goTo, names, keys, children }: Propertie
 }
 
 /** Returns the keyboard shortcuts for moving through the steps of a trace. */
-export function stepKeys({ at, last, goTo }: Walk): Readonly<Record<string, () => void>> {
+export function stepKeys({ at, last, goTo }: StepCursor): Readonly<Record<string, () => void>> {
   const to = (next: number): void => {
     if (next >= 0 && next <= last && next !== at) goTo(next)
   }

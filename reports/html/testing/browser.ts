@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url'
 import axe from 'axe-core'
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core'
 import { onTestFinished } from 'vitest'
-import { keepScreenshot } from './screenshots.ts'
+import { saveScreenshot } from './screenshots.ts'
 
 const programs = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
 
@@ -61,7 +61,7 @@ async function openFile(browser: Browser, name: string, content: string, hash: s
   const close = async (): Promise<void> => {
     if (!isOpen) return
     isOpen = false
-    await keepScreenshot(page)
+    await saveScreenshot(page)
     await context.close()
     await rm(folder, { recursive: true, force: true })
   }
@@ -70,13 +70,13 @@ async function openFile(browser: Browser, name: string, content: string, hash: s
 }
 
 /** Clicks a button and returns the file that it downloads. */
-export async function savedBy(page: Page, button: Locator): Promise<Buffer> {
+export async function downloadFrom(page: Page, button: Locator): Promise<Buffer> {
   const [download] = await Promise.all([page.waitForEvent('download'), button.click()])
   return readFileSync(await download.path())
 }
 
 /** Returns axe's serious and critical accessibility violations, as `rule: elements`. */
-export async function seriousFaults(page: Page): Promise<string[]> {
+export async function accessibilityViolations(page: Page): Promise<string[]> {
   // Evaluating through the debugger bypasses the page's content security policy.
   await page.evaluate(axe.source)
   // Collect only violations. Listing the passes would take longer than the check.
@@ -89,7 +89,7 @@ export async function seriousFaults(page: Page): Promise<string[]> {
 }
 
 /** Makes the History API throw, as Safari does after too many calls. Returns a function that restores it. */
-export async function refuseHistory(page: Page): Promise<() => Promise<unknown>> {
+export async function blockHistoryApi(page: Page): Promise<() => Promise<unknown>> {
   await page.evaluate("void (history.pushState = history.replaceState = () => { throw new DOMException('too often', 'SecurityError') })")
   return () => page.evaluate('delete history.pushState; delete history.replaceState')
 }

@@ -6,7 +6,7 @@ import { expect } from 'vitest'
 const taken = new Map<string, number>()
 
 /** Saves a screenshot named after the current test to $SCREENSHOTS. Does nothing if that is unset. */
-export async function keepScreenshot(page: Page): Promise<void> {
+export async function saveScreenshot(page: Page): Promise<void> {
   const folder = process.env['SCREENSHOTS']
   if (folder === undefined || folder === '') return
   const { testPath = '', currentTestName = '' } = expect.getState()

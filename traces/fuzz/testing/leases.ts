@@ -52,41 +52,41 @@ export class Lease {
   #left = 0
   #served = new Map<number, number>()
   readonly #term: number
-  readonly #mistake: PlantedBug
+  readonly #bug: PlantedBug
 
-  constructor(term: number, mistake: PlantedBug) {
+  constructor(term: number, bug: PlantedBug) {
     this.#term = term
-    this.#mistake = mistake
+    this.#bug = bug
   }
 
   acquire(client: number): boolean {
-    const isFree = this.holder === null || (this.#mistake === 'takes-what-is-held' && this.#left === 1)
+    const isFree = this.holder === null || (this.#bug === 'takes-what-is-held' && this.#left === 1)
     const served = (this.#served.get(client) ?? 0) + (isFree ? 1 : 0)
-    if (this.#mistake === 'third-time-unlucky' && served === 3) return false
+    if (this.#bug === 'third-time-unlucky' && served === 3) return false
     this.#served.set(client, served)
     if (!isFree) return false
     this.holder = client
-    this.#left = this.#mistake === 'release-keeps-the-clock' && this.#left > 0 ? this.#left : this.#term
+    this.#left = this.#bug === 'release-keeps-the-clock' && this.#left > 0 ? this.#left : this.#term
     return true
   }
 
   release(): void {
     this.holder = null
-    if (this.#mistake !== 'release-keeps-the-clock') this.#left = 0
+    if (this.#bug !== 'release-keeps-the-clock') this.#left = 0
   }
 
   tick(): void {
     this.#left -= 1
-    if (this.#left === 0 && this.#mistake !== 'never-expires') this.holder = null
+    if (this.#left === 0 && this.#bug !== 'never-expires') this.holder = null
   }
 }
 
-export function lease(mistake: PlantedBug = 'none', onStart: (lease: Lease) => void = () => {}): Target {
+export function lease(bug: PlantedBug = 'none', onStart: (lease: Lease) => void = () => {}): Target {
   return implementation<Lease, LeaseState>({
-    name: mistake,
+    name: bug,
     model: leases,
     start: ({ term }) => {
-      const started = new Lease(Number(term), mistake)
+      const started = new Lease(Number(term), bug)
       onStart(started)
       return started
     },

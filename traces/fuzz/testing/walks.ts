@@ -21,7 +21,7 @@ import type { Target } from '../../replay/target.ts'
 import { targetNamed } from '../../replay/targets.ts'
 import type { StatePath } from '../path.ts'
 
-export interface Walks {
+export interface TargetWalks {
   readonly title: string
   readonly target: Target
   /** Installation instructions, or null if the target is available. */
@@ -37,7 +37,7 @@ const lostUpdate = { control: 'mvcc-read-committed', workload: 'lost-update' }
 const locks = { isHeld: true, prompt: true }
 
 /** Target name, model, constants and maximum walk length. */
-const all: readonly (readonly [name: string, model: Model, constants: Constants, steps: number])[] = [
+const configurations: readonly (readonly [name: string, model: Model, constants: Constants, steps: number])[] = [
   ['liferaft', raft, { maxLog: 0, crashes: 0 }, 15],
   ['coaty-raft', raft, { maxLog: 0, maxTerm: 1 }, 15],
   ['yjs', growOnlyCounter, {}, 15],
@@ -56,7 +56,7 @@ const all: readonly (readonly [name: string, model: Model, constants: Constants,
   ['zookeeper', chubby, locks, 20],
 ]
 
-export const walksOnAll: readonly Walks[] = all.map(([name, model, constants, steps]) => {
+export const walksOnAll: readonly TargetWalks[] = configurations.map(([name, model, constants, steps]) => {
   const target = targetNamed(name)
   const missing = target.missing()
   const sim = simulation(program(model, { constants, bugs: [], properties: [] }))
@@ -69,7 +69,7 @@ export const walksOnAll: readonly Walks[] = all.map(([name, model, constants, st
 })
 
 /** Returns the first set of walks for the named target. */
-export function walksOn(name: string): Walks {
+export function walksOn(name: string): TargetWalks {
   const found = walksOnAll.find(({ target }) => target.name === name)
   if (found === undefined) throw new Error(`there are no walks on ${name}`)
   return found
@@ -87,7 +87,7 @@ export function withAdapter(target: Target, change: (adapter: Adapter) => Adapte
 }
 
 /** Returns a proxy of the adapter with some members overridden. */
-export function changed(adapter: Adapter, changes: { readonly [name in keyof Adapter]?: Adapter[name] | undefined }): Adapter {
+export function overrideAdapter(adapter: Adapter, changes: { readonly [name in keyof Adapter]?: Adapter[name] | undefined }): Adapter {
   return new Proxy(adapter, {
     get: (of, name) => {
       if (name in changes) return changes[name as keyof Adapter]

@@ -1,5 +1,5 @@
 /** The `memcached` target, which replays traces of the `cache-aside` model. */
-import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { cachePlan } from './cache-plan.ts'
 import { memcachedProgram, memcachedRemedy, startMemcached } from './memcached.ts'
 import { MemcachedCache } from './memcached-cache.ts'
@@ -15,9 +15,9 @@ export const memcachedTarget: Target = {
   plan: cachePlan,
   open: (options, _, { trace }) =>
     openInSandbox('memcached', options, async ({ sandbox }) => {
-      refuseToKeep('memcached', options)
+      rejectKeepOption('memcached', options)
       requirePrivate(options, 'memcached runs as a private server')
-      const { port } = await startMemcached(sandbox(), required(memcachedProgram(), memcachedRemedy))
+      const { port } = await startMemcached(sandbox(), requireInstalled(memcachedProgram(), memcachedRemedy))
       const hasLeases = options.level === leases || trace.constants['leases'] === true
       return { adapter: new MemcachedCache(port, hasLeases), where: 'a server' }
     }),

@@ -1,6 +1,6 @@
 /** Starts a private memcached server and provides a minimal client for its meta protocol. */
 import { connect, type Socket } from 'node:net'
-import { findProgram, unprivileged } from '../../../io/programs.ts'
+import { findProgram, findUnprivilegedUser } from '../../../io/programs.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
 
 export const memcachedRemedy = "install Debian's package memcached"
@@ -10,13 +10,13 @@ export function memcachedProgram(): string | null {
 }
 
 /** @throws ServerError if the server does not start */
-export async function startMemcached(place: ServerSandbox, program: string): Promise<DatabaseServer> {
-  const port = await place.freePort()
-  const server = await place.start({
+export async function startMemcached(sandbox: ServerSandbox, program: string): Promise<DatabaseServer> {
+  const port = await sandbox.freePort()
+  const server = await sandbox.start({
     name: 'memcached',
     command: program,
     args: ['-l', '127.0.0.1', '-p', String(port), '-U', '0', '-m', '8', '-t', '1'],
-    owner: unprivileged('memcache'),
+    owner: findUnprivilegedUser('memcache'),
     isReady: async () => {
       const connection = await MemcachedConnection.open(port)
       connection.close()

@@ -6,7 +6,7 @@ import { EtcdClient } from './etcd-client.ts'
 let server: Server | undefined
 afterEach(() => server?.close())
 
-async function answering(status: number, body: object): Promise<EtcdClient> {
+async function clientForResponse(status: number, body: object): Promise<EtcdClient> {
   const started = createServer((_, response) => response.writeHead(status).end(JSON.stringify(body)))
   server = started
   await new Promise<void>((listening) => started.listen(0, '127.0.0.1', listening))
@@ -17,10 +17,10 @@ it.each([
   ['before 3.5.16', { error: 'etcdserver: no leader', message: 'etcdserver: no leader', code: 14 }],
   ['since 3.5.16', { message: 'etcdserver: no leader', code: 14 }],
 ])('throws EtcdError for an error response in the format used %s', async (_, body) => {
-  const client = await answering(503, body)
+  const client = await clientForResponse(503, body)
   await expect(client.put('x', '1')).rejects.toMatchObject({ name: 'EtcdError', message: 'etcdserver: no leader', code: 14 })
 })
 
 it('parses a successful response', async () => {
-  await expect((await answering(200, { header: { revision: '7' } })).revision()).resolves.toBe(7)
+  await expect((await clientForResponse(200, { header: { revision: '7' } })).revision()).resolves.toBe(7)
 })

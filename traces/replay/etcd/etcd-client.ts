@@ -19,7 +19,7 @@ export interface EtcdEntry {
   readonly createRevision: number
 }
 
-export interface Status {
+export interface EtcdStatus {
   readonly member: string
   /** The ID of the member's current leader, or null if it has none. */
   readonly leader: string | null
@@ -60,7 +60,7 @@ export class EtcdClient {
     }
   }
 
-  async status(): Promise<Status> {
+  async status(): Promise<EtcdStatus> {
     const { header, leader, raftAppliedIndex, version } = await this.#call<RawStatus>('maintenance/status', {})
     return {
       member: header.member_id,
@@ -76,20 +76,20 @@ export class EtcdClient {
   }
 
   async put(key: string, value: string, signal?: AbortSignal): Promise<void> {
-    await this.#call('kv/put', { key: base64(key), value: base64(value) }, signal)
+    await this.#call('kv/put', { key: toBase64(key), value: toBase64(value) }, signal)
   }
 
   /** Reads a key. A serializable read is served from the member's local state and may be stale. */
   async get(key: string, options: { readonly serializable?: boolean; readonly signal?: AbortSignal } = {}): Promise<EtcdEntry | null> {
     const { serializable = false, signal } = options
-    const { kvs = [] } = await this.#call<RawRange>('kv/range', { key: base64(key), serializable }, signal)
+    const { kvs = [] } = await this.#call<RawRange>('kv/range', { key: toBase64(key), serializable }, signal)
     const [found] = kvs
-    return found === undefined ? null : { value: text(found.value ?? ''), createRevision: Number(found.create_revision) }
+    return found === undefined ? null : { value: fromBase64(found.value ?? ''), createRevision: Number(found.create_revision) }
   }
 
   /** Returns the store revision that this member has applied. */
   async revision(): Promise<number> {
-    const { header } = await this.#call<RawRange>('kv/range', { key: base64('\0'), serializable: true })
+    const { header } = await this.#call<RawRange>('kv/range', { key: toBase64('\0'), serializable: true })
     return Number(header.revision)
   }
 
@@ -102,15 +102,15 @@ export class EtcdClient {
     put: { readonly key: string; readonly value: string; readonly lease?: string },
   ): Promise<number | null> {
     const { succeeded = false, header } = await this.#call<RawTransaction>('kv/txn', {
-      compare: [{ key: base64(compared.key), target: 'CREATE', result: 'EQUAL', create_revision: String(compared.createRevision) }],
-      success: [{ requestPut: { key: base64(put.key), value: base64(put.value), ...(put.lease !== undefined && { lease: put.lease }) } }],
+      compare: [{ key: toBase64(compared.key), target: 'CREATE', result: 'EQUAL', create_revision: String(compared.createRevision) }],
+      success: [{ requestPut: { key: toBase64(put.key), value: toBase64(put.value), ...(put.lease !== undefined && { lease: put.lease }) } }],
     })
     return succeeded ? Number(header.revision) : null
   }
 
   async removePrefix(prefix: string): Promise<void> {
     const end = `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}`
-    await this.#call('kv/deleterange', { key: base64(prefix), range_end: base64(end) })
+    await this.#call('kv/deleterange', { key: toBase64(prefix), range_end: toBase64(end) })
   }
 
   /** Grants a lease with the given TTL and returns its ID. */
@@ -180,10 +180,10 @@ interface RawTransaction {
   readonly succeeded?: boolean
 }
 
-function base64(value: string): string {
+function toBase64(value: string): string {
   return Buffer.from(value).toString('base64')
 }
 
-function text(value: string): string {
+function fromBase64(value: string): string {
   return Buffer.from(value, 'base64').toString()
 }

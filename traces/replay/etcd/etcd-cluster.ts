@@ -3,8 +3,8 @@
 import { findProgram } from '../../../io/programs.ts'
 import { LinkProxies } from '../servers/mesh.ts'
 import type { PrivateServer, ServerSandbox } from '../servers/server-sandbox.ts'
-import { clusterBecomes } from '../servers/wait.ts'
-import { EtcdClient, type Status } from './etcd-client.ts'
+import { waitForCluster } from '../servers/wait.ts'
+import { EtcdClient, type EtcdStatus } from './etcd-client.ts'
 import { SocksProxy } from './socks-front.ts'
 
 export const etcdRemedy = "install Debian's package etcd-server"
@@ -18,18 +18,18 @@ export class EtcdCluster {
   readonly clients: readonly EtcdClient[]
   readonly servers: readonly PrivateServer[]
   readonly mesh: LinkProxies
-  readonly #fronts: readonly SocksProxy[]
+  readonly #socksProxies: readonly SocksProxy[]
   readonly #members: readonly string[]
 
   private constructor(
     started: Pick<EtcdCluster, 'clients' | 'servers' | 'mesh'>,
     fronts: readonly SocksProxy[],
-    statuses: readonly Status[],
+    statuses: readonly EtcdStatus[],
   ) {
     this.clients = started.clients
     this.servers = started.servers
     this.mesh = started.mesh
-    this.#fronts = fronts
+    this.#socksProxies = fronts
     this.#members = statuses.map(({ member }) => member)
     this.version = statuses[0]?.version ?? ''
   }
@@ -39,9 +39,9 @@ export class EtcdCluster {
    *
    * @throws ServerError if a member does not start
    */
-  static async start(place: ServerSandbox, program: string, count: number): Promise<EtcdCluster> {
+  static async start(sandbox: ServerSandbox, program: string, count: number): Promise<EtcdCluster> {
     const all = Array.from({ length: count }, (_, i) => i)
-    const ports = async (): Promise<readonly number[]> => Promise.all(all.map(() => place.freePort()))
+    const ports = async (): Promise<readonly number[]> => Promise.all(all.map(() => sandbox.freePort()))
     const [peerPorts, clientPorts] = [await ports(), await ports()]
     const mesh = await LinkProxies.between(peerPorts.map((port) => [port]))
     const fronts = all.map((i) => new SocksProxy((port) => mesh.port(i, peerPorts.indexOf(port))))
@@ -54,13 +54,13 @@ export class EtcdCluster {
         const client = `http://127.0.0.1:${clientPorts[i]}`
         const settings = {
           name: `n${i}`,
-          'data-dir': place.makeFolder(`etcd-${clientPorts[i]}`),
+          'data-dir': sandbox.makeFolder(`etcd-${clientPorts[i]}`),
           'listen-client-urls': client,
           'advertise-client-urls': client,
           'listen-peer-urls': `http://127.0.0.1:${peerPorts[i]}`,
           'initial-advertise-peer-urls': peer(i),
           'initial-cluster': all.map((j) => `n${j}=${peer(j)}`).join(','),
-          'initial-cluster-token': place.folder,
+          'initial-cluster-token': sandbox.folder,
           'heartbeat-interval': '100',
           // A long timeout avoids spurious elections on a busy machine.
           'election-timeout': '4000',
@@ -68,7 +68,7 @@ export class EtcdCluster {
           'log-level': 'error',
         }
         const args = [...Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]), '--unsafe-no-fsync', '--pre-vote']
-        return place.start({
+        return sandbox.start({
           name: `etcd-${clientPorts[i]}`,
           command: program,
           args,
@@ -83,7 +83,7 @@ export class EtcdCluster {
 
   /** Heals all links, resumes all servers, makes server 0 the leader and waits until all have caught up. */
   async ready(): Promise<void> {
-    this.mesh.mend()
+    this.mesh.heal()
     for (const server of this.servers) server.resume()
     await this.elect(0)
     for (const i of this.clients.keys()) await this.catchUp(i)
@@ -96,7 +96,7 @@ export class EtcdCluster {
    */
   async elect(server: number): Promise<void> {
     const connected = [...this.clients.keys()].filter((i) => !this.mesh.isCut(server, i))
-    await clusterBecomes(`server ${server} leads`, async () => {
+    await waitForCluster(`server ${server} leads`, async () => {
       const statuses = await Promise.all(connected.map((i) => this.#client(i).status()))
       const leaders = new Set(statuses.map(({ leader }) => leader))
       const [leader] = leaders
@@ -107,14 +107,14 @@ export class EtcdCluster {
       await this.#client(at).transferLeadership(this.#members[server] ?? '')
       return false
     })
-    await this.#followed(server, connected)
+    await this.#awaitReplication(server, connected)
   }
 
   /** Waits until a server has caught up and can serve a linearizable read through its leader. */
   async rejoin(server: number): Promise<void> {
     await this.catchUp(server)
-    await clusterBecomes(`the leader answers server ${server}`, async () => {
-      await this.#client(server).get(marker, { signal: AbortSignal.timeout(1000) })
+    await waitForCluster(`the leader answers server ${server}`, async () => {
+      await this.#client(server).get(markerKey, { signal: AbortSignal.timeout(1000) })
       return true
     })
   }
@@ -124,29 +124,29 @@ export class EtcdCluster {
     const connected = [...this.clients.keys()].filter((i) => !this.mesh.isCut(server, i))
     const revisions = await Promise.all(connected.map((i) => this.#client(i).revision()))
     const newest = Math.max(...revisions)
-    await clusterBecomes(`server ${server} has applied what the others have`, async () => (await this.#client(server).revision()) >= newest)
+    await waitForCluster(`server ${server} has applied what the others have`, async () => (await this.#client(server).revision()) >= newest)
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.mesh.close(), ...this.#fronts.map((front) => front.close())])
+    await Promise.all([this.mesh.close(), ...this.#socksProxies.map((front) => front.close())])
   }
 
   /**
    * Waits until the leader is replicating to all connected followers. A new leader sends a follower nothing further until its first message
    * is acknowledged. A follower must have sent that acknowledgement once it applies a write that was issued after it had caught up.
    */
-  async #followed(leader: number, connected: readonly number[]): Promise<void> {
+  async #awaitReplication(leader: number, connected: readonly number[]): Promise<void> {
     const applied = async (i: number): Promise<number> => (await this.#client(i).status()).applied
-    await clusterBecomes(`server ${leader} can write`, async () => {
-      await this.#client(leader).put(marker, 'leads', AbortSignal.timeout(1000))
+    await waitForCluster(`server ${leader} can write`, async () => {
+      await this.#client(leader).put(markerKey, 'leads', AbortSignal.timeout(1000))
       return true
     })
     for (const value of ['is followed', 'is acknowledged']) {
       const before = await applied(leader)
-      await clusterBecomes(`those that are connected follow server ${leader}`, async () =>
+      await waitForCluster(`those that are connected follow server ${leader}`, async () =>
         (await Promise.all(connected.map(applied))).every((index) => index >= before),
       )
-      await this.#client(leader).put(marker, value)
+      await this.#client(leader).put(markerKey, value)
     }
     for (const i of connected) await this.catchUp(i)
   }
@@ -157,4 +157,4 @@ export class EtcdCluster {
 }
 
 /** The key used for synchronization reads and writes. */
-const marker = 'counterpoint'
+const markerKey = 'counterpoint'

@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
-import { type LockOptions, LockPlace, type LockService, type StoredLock, turnOf } from '../locks/lock-service.ts'
+import { type LockOptions, LockConfig, type LockService, type StoredLock, serverIndexFor } from '../locks/lock-service.ts'
 import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
 import { withVersion } from '../versions.ts'
 import { type EtcdClient, type EtcdEntry, EtcdError, etcdCodes } from './etcd-client.ts'
@@ -17,7 +17,7 @@ const leaseSeconds = 3600
 export class EtcdLock implements LockService {
   readonly #clients: readonly EtcdClient[]
   readonly #root: string
-  readonly #place: LockPlace
+  readonly #config: LockConfig
   readonly #leases = new Map<number, string>()
   /** Every lease that this run was granted and has not revoked, including those whose lock request failed. */
   readonly #granted = new Set<string>()
@@ -29,24 +29,24 @@ export class EtcdLock implements LockService {
   constructor(clients: readonly EtcdClient[], options: LockOptions) {
     this.#clients = clients
     this.#root = options.root
-    this.#place = new LockPlace(options)
+    this.#config = new LockConfig(options)
   }
 
   get name(): string {
-    return this.#place.name(withVersion('etcd', this.#version))
+    return this.#config.name(withVersion('etcd', this.#version))
   }
 
   async ready(): Promise<void> {
-    this.#version = (await this.#at('').status()).version
+    this.#version = (await this.#clientFor('').status()).version
   }
 
   async acquire(client: string): Promise<number | null> {
-    const lease = await this.#at(client).grantLease(leaseSeconds)
+    const lease = await this.#clientFor(client).grantLease(leaseSeconds)
     this.#granted.add(lease)
     const hadKeys = this.#mayHaveKeys
     this.#mayHaveKeys = true
-    const token = await this.#at(client)
-      .putIf({ key: this.#place.lock, createRevision: 0 }, { key: this.#place.lock, value: client, lease })
+    const token = await this.#clientFor(client)
+      .putIf({ key: this.#config.lock, createRevision: 0 }, { key: this.#config.lock, value: client, lease })
       .catch((error: unknown) => {
         if (error instanceof EtcdError && !isTransient(error)) this.#mayHaveKeys = hadKeys
         throw error
@@ -57,42 +57,42 @@ export class EtcdLock implements LockService {
   }
 
   async release(client: string, token: number): Promise<boolean> {
-    const held = await this.#read(client, this.#place.lock)
+    const held = await this.#read(client, this.#config.lock)
     const isOwn = held?.createRevision === token
-    if (isOwn) await this.#end(client, token)
+    if (isOwn) await this.#endLease(client, token)
     return isOwn
   }
 
   async expire(_client: string, token: number): Promise<void> {
-    await this.#end('', token)
+    await this.#endLease('', token)
   }
 
   async use(client: string, token: number): Promise<string | null> {
-    const act = { key: this.#place.resource, value: String(token) }
-    if (!this.#place.isFenced) {
-      await this.#at(client).put(act.key, act.value)
+    const act = { key: this.#config.resource, value: String(token) }
+    if (!this.#config.isFenced) {
+      await this.#clientFor(client).put(act.key, act.value)
       return null
     }
-    const done = await this.#at(client).putIf({ key: this.#place.lock, createRevision: token }, act)
+    const done = await this.#clientFor(client).putIf({ key: this.#config.lock, createRevision: token }, act)
     if (done !== null) return null
-    const held = await this.#read(client, this.#place.lock)
+    const held = await this.#read(client, this.#config.lock)
     return `the lock was created at revision ${held?.createRevision ?? 'none'}, and not at ${token}`
   }
 
   async observe(): Promise<StoredLock> {
-    const [held, acted] = [await this.#read('', this.#place.lock), await this.#read('', this.#place.resource)]
+    const [held, acted] = [await this.#read('', this.#config.lock), await this.#read('', this.#config.resource)]
     return { holder: held?.value ?? null, acted: acted === null ? null : Number(acted.value) }
   }
 
   async clear(): Promise<void> {
-    if (this.#mayHaveKeys) await this.#at('').removePrefix(this.#root)
+    if (this.#mayHaveKeys) await this.#clientFor('').removePrefix(this.#root)
     this.#mayHaveKeys = false
     this.#leases.clear()
     for (const lease of this.#granted) await this.#revoke('', lease)
   }
 
   async remove(): Promise<void> {
-    if (!this.#place.isKept) await this.clear()
+    if (!this.#config.keepsData) await this.clear()
   }
 
   /** Reads a key, retrying the transient errors that occur during a leader change. */
@@ -101,7 +101,7 @@ export class EtcdLock implements LockService {
     const deadline = clock.wall() + (this.#clients.length > 1 ? privateTimeoutMs : targetTimeoutMs)
     for (;;) {
       try {
-        return await this.#at(client).get(key)
+        return await this.#clientFor(client).get(key)
       } catch (error) {
         if (!isTransient(error) || clock.wall() > deadline) throw error
         await sleep(10)
@@ -111,18 +111,18 @@ export class EtcdLock implements LockService {
 
   async #revoke(client: string, lease: string): Promise<void> {
     this.#granted.delete(lease)
-    await this.#at(client).revokeLease(lease)
+    await this.#clientFor(client).revokeLease(lease)
   }
 
   /** Revokes the lease for a token, which deletes the lock key. */
-  async #end(client: string, token: number): Promise<void> {
+  async #endLease(client: string, token: number): Promise<void> {
     const lease = this.#leases.get(token)
     this.#leases.delete(token)
     if (lease !== undefined) await this.#revoke(client, lease)
   }
 
-  #at(client: string): EtcdClient {
-    return this.#clients[turnOf(client, this.#clients.length)] as EtcdClient
+  #clientFor(client: string): EtcdClient {
+    return this.#clients[serverIndexFor(client, this.#clients.length)] as EtcdClient
   }
 }
 

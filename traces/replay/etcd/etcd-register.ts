@@ -1,6 +1,6 @@
 /** A register stored in an etcd key. Reads are either linearizable, or serializable and served locally by the contacted member. */
 import type { Json } from '../../../checker/index.ts'
-import { entryOf, RefusedError, type RegisterNodes, valueOf } from '../registers/register-nodes.ts'
+import { encodeEntry, RefusedError, type RegisterNodes, decodeEntry } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
 import { withVersion } from '../versions.ts'
 import { type EtcdClient, EtcdError } from './etcd-client.ts'
@@ -37,7 +37,7 @@ export class EtcdRegister implements RegisterNodes {
   /** Returns a member's local value. This works even if the member is partitioned. */
   async applied(server: number): Promise<Json> {
     const found = await this.#client(server).get(this.#key, { serializable: true })
-    return found === null ? null : valueOf(found.value)
+    return found === null ? null : decodeEntry(found.value)
   }
 
   elect(server: number): Promise<void> {
@@ -53,12 +53,12 @@ export class EtcdRegister implements RegisterNodes {
   }
 
   async write(_actor: string, server: number, value: Json, signal: AbortSignal): Promise<void> {
-    await refusing(this.#client(server).put(this.#key, entryOf(value), signal))
+    await mapRefusal(this.#client(server).put(this.#key, encodeEntry(value), signal))
   }
 
   async read(_actor: string, server: number, signal: AbortSignal): Promise<Json> {
-    const found = await refusing(this.#client(server).get(this.#key, { serializable: this.#reads === 'serializable', signal }))
-    return found === null ? null : valueOf(found.value)
+    const found = await mapRefusal(this.#client(server).get(this.#key, { serializable: this.#reads === 'serializable', signal }))
+    return found === null ? null : decodeEntry(found.value)
   }
 
   async probe(server: number): Promise<void> {
@@ -79,7 +79,7 @@ export class EtcdRegister implements RegisterNodes {
 }
 
 /** Converts server errors to `RefusedError`. Timeouts are not converted, because the request may still take effect. */
-async function refusing<T>(answer: Promise<T>): Promise<T> {
+async function mapRefusal<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer
   } catch (error) {

@@ -3,7 +3,7 @@ import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { registerPlan } from '../registers/register-plan.ts'
-import { levelFor, type OpenTarget, openInSandbox, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
+import { levelFor, type OpenTarget, openInSandbox, requireInstalled, requirePrivate, type Target, type TargetOptions } from '../target.ts'
 import { checkParameters, parseTargetUrl, urlError } from '../target-url.ts'
 import { EtcdClient, EtcdError } from './etcd-client.ts'
 import { EtcdCluster, etcdProgram, etcdRemedy } from './etcd-cluster.ts'
@@ -29,7 +29,7 @@ async function openLock(options: TargetOptions): Promise<OpenTarget> {
   const { url, keep = false } = options
   const level = levelFor('chubby', lockLevels, options)
   return openInSandbox('etcd', options, async ({ sandbox, name, closeLater }) => {
-    const start = async (): Promise<EtcdCluster> => EtcdCluster.start(sandbox(), required(etcdProgram(), etcdRemedy), 3)
+    const start = async (): Promise<EtcdCluster> => EtcdCluster.start(sandbox(), requireInstalled(etcdProgram(), etcdRemedy), 3)
     const { clients, warnings } = url === undefined ? { clients: closeLater(await start()).clients, warnings: [] } : await connect(url)
     const root = `/${name}/`
     const lock = new EtcdLock(clients, { level, isFenced: level === 'fenced', root, keep })
@@ -61,7 +61,7 @@ async function openRegister(options: TargetOptions, nodes: number): Promise<Open
   const reads = levelFor('raft-clients', readLevels, options)
   requirePrivate(options, 'etcd: this trace controls the messages between servers, which needs private ones')
   return openInSandbox('etcd', options, async ({ sandbox, name, closeLater }) => {
-    const cluster = closeLater(await EtcdCluster.start(sandbox(), required(etcdProgram(), etcdRemedy), nodes))
+    const cluster = closeLater(await EtcdCluster.start(sandbox(), requireInstalled(etcdProgram(), etcdRemedy), nodes))
     return { adapter: new RegisterAdapter(new EtcdRegister(cluster, name, reads), nodes), where: `key ${name}` }
   })
 }

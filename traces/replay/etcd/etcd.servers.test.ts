@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { chubby, raftClients } from '../../../models/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
-import { judgeRegister, registerPlan } from '../registers/register-plan.ts'
+import { checkRegister, registerPlan } from '../registers/register-plan.ts'
 import { lateHolders, localReads, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
-import { cutOff, isElected, lostWrite, reads, returns, scenario, waits, writes } from '../registers/testing/plain-scenario.ts'
+import { partitionStep, electStep, lostWrite, readStep, rejoinSteps, scenario, blockingReadStep, writeStep } from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
@@ -21,16 +21,16 @@ const deposed = registerPlan(traceOf(raftClients, 'linearizable', { bugs: ['stal
 const program = etcdProgram()
 
 describe.skipIf(program === null)(`three etcd servers${program === null ? ` (skipped: ${etcdRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let cluster: EtcdCluster
   let runs = 0
 
   beforeAll(async () => {
-    place = new ServerSandbox('etcd-test')
-    cluster = await EtcdCluster.start(place, program ?? '', 3)
+    sandbox = new ServerSandbox('etcd-test')
+    cluster = await EtcdCluster.start(sandbox, program ?? '', 3)
   })
   afterAll(async () => {
-    await place.close()
+    await sandbox.close()
     await cluster.close()
   })
 
@@ -67,14 +67,14 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
 
   it('a partitioned member serves stale reads or blocks linearizable ones until it rejoins', { repeats }, async () => {
     const steps = (level: EtcdReads) => [
-      writes('A', 0, 1),
-      cutOff(2),
-      writes('A', 0, 2),
-      level === 'serializable' ? reads('B', 2, 1) : waits('B', 2, 2),
-      ...returns(2),
-      reads('C', 2, 2),
+      writeStep('A', 0, 1),
+      partitionStep(2),
+      writeStep('A', 0, 2),
+      level === 'serializable' ? readStep('B', 2, 1) : blockingReadStep('B', 2, 2),
+      ...rejoinSteps(2),
+      readStep('C', 2, 2),
     ]
-    const judge: Scenario['judge'] = (history) => judgeRegister(history, 'linearizable')
+    const judge: Scenario['judge'] = (history) => checkRegister(history, 'linearizable')
     expect(await run(scenario('isolated', steps('serializable'), judge), 'serializable')).toMatchObject({ verdict: 'reproduced' })
     expect(await run(scenario('isolated', steps('linearizable'), judge), 'linearizable')).toMatchObject({
       verdict: 'diverged',
@@ -86,16 +86,16 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
 
   it('a write accepted by a partitioned leader is lost', { repeats }, async () => {
     const steps = [
-      writes('A', 0, 1),
-      cutOff(0),
-      writes('B', 0, 2, pending),
-      isElected(1),
-      reads('C', 1, 1),
-      writes('C', 1, 3),
-      reads('A', 0, 1),
-      ...returns(0),
-      reads('A', 0, 3),
-      reads('C', 1, 3),
+      writeStep('A', 0, 1),
+      partitionStep(0),
+      writeStep('B', 0, 2, pending),
+      electStep(1),
+      readStep('C', 1, 1),
+      writeStep('C', 1, 3),
+      readStep('A', 0, 1),
+      ...rejoinSteps(0),
+      readStep('A', 0, 3),
+      readStep('C', 1, 3),
     ]
     expect(await run(scenario('a lost write', steps, lostWrite(2)), 'serializable')).toMatchObject({
       verdict: 'reproduced',
@@ -104,7 +104,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
   })
 
   it('a write accepted by a connected leader survives an election', { repeats }, async () => {
-    const steps = [writes('A', 0, 1), writes('B', 0, 2), isElected(1), reads('C', 1, 2), writes('C', 1, 3), reads('C', 1, 3)]
+    const steps = [writeStep('A', 0, 1), writeStep('B', 0, 2), electStep(1), readStep('C', 1, 2), writeStep('C', 1, 3), readStep('C', 1, 3)]
     expect(await run(scenario('no lost write', steps, lostWrite(2)), 'linearizable')).toMatchObject({
       verdict: 'diverged',
       reason: expect.stringContaining('the write of 2 is not lost: it was answered'),

@@ -10,7 +10,7 @@ export class SocksProxy {
 
   /** @param route Maps the requested port to the loopback port to connect to. */
   constructor(route: (port: number) => number) {
-    this.#server = createServer((client) => this.#greet(client, route))
+    this.#server = createServer((client) => this.#handshake(client, route))
   }
 
   /** Starts listening on a free port and returns it. */
@@ -30,18 +30,18 @@ export class SocksProxy {
   }
 
   /** Performs the handshake. Supports only unauthenticated CONNECT requests for IPv4 addresses. */
-  #greet(client: Socket, route: (port: number) => number): void {
-    this.#keep(client)
+  #handshake(client: Socket, route: (port: number) => number): void {
+    this.#track(client)
     client.setNoDelay(true)
     client.once('data', () => {
       client.write(Buffer.from([5, 0]))
       client.once('data', (request) => {
-        if (request[1] !== connectCommand || request[3] !== addressOfFourBytes) {
+        if (request[1] !== connectCommand || request[3] !== ipv4AddressType) {
           client.destroy()
           return
         }
         const target = connect(route(request.readUInt16BE(8)), '127.0.0.1')
-        this.#keep(target)
+        this.#track(target)
         target.setNoDelay(true)
         client.write(Buffer.from([5, 0, 0, 1, 0, 0, 0, 0, 0, 0]))
         client.pipe(target)
@@ -52,7 +52,7 @@ export class SocksProxy {
     })
   }
 
-  #keep(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket)
     socket.once('close', () => this.#sockets.delete(socket))
     // Ignore errors; a `close` event always follows.
@@ -61,4 +61,4 @@ export class SocksProxy {
 }
 
 const connectCommand = 1
-const addressOfFourBytes = 1
+const ipv4AddressType = 1

@@ -1,15 +1,15 @@
 /** Creates a scratch database with InnoDB tables on a MariaDB or MySQL server. */
-import { type SqlPlace, sqlPlace } from '../sql/sql-place.ts'
+import { type ScratchSchema, scratchSchema } from '../sql/sql-place.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { plainEnd } from './innodb-sessions.ts'
 
 /** The MariaDB setting that makes repeatable read reject writes to rows committed after the snapshot. It is on by default since 11.6.2. */
-const detection = 'innodb_snapshot_isolation'
+const snapshotIsolationSetting = 'innodb_snapshot_isolation'
 
 /** The levels that explicitly turn `innodb_snapshot_isolation` on or off. */
 export const snapshotLevels: Readonly<Record<'ON' | 'OFF', string>> = {
-  ON: `repeatable read with ${detection}`,
-  OFF: `repeatable read without ${detection}`,
+  ON: `repeatable read with ${snapshotIsolationSetting}`,
+  OFF: `repeatable read without ${snapshotIsolationSetting}`,
 }
 
 /** The level at which a lock wait timeout rolls back the whole transaction. This option can only be set at server startup. */
@@ -28,12 +28,12 @@ export interface InnodbServer {
   readonly detects: keyof typeof snapshotLevels | null
 }
 
-export async function serverAt(connect: () => Promise<SqlSessions>): Promise<InnodbServer> {
+export async function queryServerInfo(connect: () => Promise<SqlSessions>): Promise<InnodbServer> {
   const sessions = await connect()
   try {
-    const first = async (statement: string): Promise<readonly string[] | undefined> => (await sessions.ask(statement))[0]?.map(String)
+    const first = async (statement: string): Promise<readonly string[] | undefined> => (await sessions.query(statement))[0]?.map(String)
     const [version = ''] = (await first('select version()')) ?? []
-    const [, detects = null] = (await first(`show variables like '${detection}'`)) ?? []
+    const [, detects = null] = (await first(`show variables like '${snapshotIsolationSetting}'`)) ?? []
     const [number = ''] = version.split('-')
     return { product: version.includes('MariaDB') ? 'MariaDB' : 'MySQL', version: number, detects: detects as InnodbServer['detects'] }
   } finally {
@@ -47,21 +47,21 @@ export async function serverAt(connect: () => Promise<SqlSessions>): Promise<Inn
  * @param name The server's display name.
  * @param database The name of a database that does not exist yet.
  */
-export function innodbPlace(connect: () => Promise<SqlSessions>, name: string, database: string): SqlPlace {
-  return sqlPlace({
+export function innodbScratchSchema(connect: () => Promise<SqlSessions>, name: string, database: string): ScratchSchema {
+  return scratchSchema({
     dialect: {
       name,
       // InnoDB has no SET LOCAL. Each setting is sent in one request with the start of the transaction, and undone in one with its end.
       begin: ({ level, lockTimeoutMs }, { item }) =>
         [
-          `set innodb_lock_wait_timeout = ${lockTimeoutMs === 0 ? longLockTimeoutSeconds : lockTimeoutMs / 1000}${assignDetection(level)}`,
+          `set innodb_lock_wait_timeout = ${lockTimeoutMs === 0 ? longLockTimeoutSeconds : lockTimeoutMs / 1000}${snapshotIsolationAssignment(level)}`,
           `set transaction isolation level ${isolationOf(level)}`,
           'start transaction',
           // The first read takes the snapshot.
           `select 1 from ${item} where k = 'none'`,
           'select connection_id()',
         ].join('; '),
-      end: (action, level) => `${action} ${plainEnd}; set innodb_lock_wait_timeout = default${assignDetection(level, 'default')}`,
+      end: (action, level) => `${action} ${plainEnd}; set innodb_lock_wait_timeout = default${snapshotIsolationAssignment(level, 'default')}`,
       // Cursors exist only in stored programs, so use a plain SELECT.
       fetch: (table, key) => `select v from ${table} where k = '${key}'`,
       update: (table, key, value) =>
@@ -73,7 +73,7 @@ export function innodbPlace(connect: () => Promise<SqlSessions>, name: string, d
     connect,
     // Depending on sql_mode, a server substitutes another engine with only a warning.
     verify: async (sessions) => {
-      const engines = await sessions.ask(`select engine from information_schema.tables where table_schema = '${database}'`)
+      const engines = await sessions.query(`select engine from information_schema.tables where table_schema = '${database}'`)
       const other = engines.flat().find((engine) => engine !== 'InnoDB')
       if (other !== undefined) throw new Error(`the server created the tables with the engine ${other}, but a replay needs InnoDB`)
     },
@@ -88,7 +88,7 @@ function isolationOf(level: string): string {
 }
 
 /** Returns an extra SET assignment for `innodb_snapshot_isolation`, or '' if the level does not specify it. */
-function assignDetection(level: string, value?: string): string {
+function snapshotIsolationAssignment(level: string, value?: string): string {
   const setting = Object.entries(snapshotLevels).find(([, one]) => one === level)?.[0]
-  return setting === undefined ? '' : `, ${detection} = ${value ?? setting}`
+  return setting === undefined ? '' : `, ${snapshotIsolationSetting} = ${value ?? setting}`
 }

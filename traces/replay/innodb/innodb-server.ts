@@ -2,7 +2,7 @@
 import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
-import { findProgram, unprivileged } from '../../../io/programs.ts'
+import { findProgram, findUnprivilegedUser } from '../../../io/programs.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
 import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
 
@@ -41,19 +41,19 @@ export const mysqlRemedy = "put MySQL's server, mysqld, into the PATH, such as t
  * @throws ServerError if the server does not start
  */
 export async function startInnodb(
-  place: ServerSandbox,
+  sandbox: ServerSandbox,
   { server: program, install, installOptions }: InnodbPrograms,
   options: readonly string[] = [],
 ): Promise<DatabaseServer> {
-  const owner = unprivileged('mysql')
-  const port = await place.freePort()
+  const owner = findUnprivilegedUser('mysql')
+  const port = await sandbox.freePort()
   const name = `innodb-${port}`
-  const folder = place.makeFolder(name, owner)
+  const folder = sandbox.makeFolder(name, owner)
   // The server's user may lack write access to the default temporary directory.
   const data = ['--no-defaults', `--datadir=${join(folder, 'data')}`, `--tmpdir=${folder}`]
   const init = join(folder, 'init.sql')
-  writeFileSync(init, admitUs)
-  const own = [
+  writeFileSync(init, createRootUserSql)
+  const instanceOptions = [
     `--port=${port}`,
     `--socket=${join(folder, 'socket')}`,
     `--pid-file=${join(folder, 'pid')}`,
@@ -61,13 +61,13 @@ export async function startInnodb(
     // Packaged builds default to a directory that exists only after a system-wide installation.
     `--secure-file-priv=${folder}`,
   ]
-  const server = await place.start({
+  const server = await sandbox.start({
     name,
     // Run both commands as one sandboxed process, because initialization is slow and must be killed if the run ends first.
     command: '/bin/sh',
     args: [
       '-c',
-      `${shellWords(install, ...data, ...installOptions)} && exec ${shellWords(program, ...data, ...settings, ...own, ...options)}`,
+      `${quoteForShell(install, ...data, ...installOptions)} && exec ${quoteForShell(program, ...data, ...settings, ...instanceOptions, ...options)}`,
     ],
     folder,
     owner,
@@ -80,12 +80,12 @@ export async function startInnodb(
   return { port, server }
 }
 
-function shellWords(...words: readonly string[]): string {
+function quoteForShell(...words: readonly string[]): string {
   return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
 }
 
 /** MySQL has no default account for TCP connections. */
-const admitUs = 'create user if not exists root@127.0.0.1;\ngrant all on *.* to root@127.0.0.1 with grant option;\n'
+const createRootUserSql = 'create user if not exists root@127.0.0.1;\ngrant all on *.* to root@127.0.0.1 with grant option;\n'
 
 /**
  * Settings for a small, loopback-only server. Product-specific options have the `--loose` prefix so that the other product ignores them.

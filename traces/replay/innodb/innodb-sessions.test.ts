@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isHeldUp, isWaitingIn } from './innodb-sessions.ts'
+import { isBlockedByActiveTransaction, isWaitingIn } from './innodb-sessions.ts'
 
 /** Sample output of SHOW ENGINE INNODB STATUS, with a deadlock report followed by the transaction list. */
 const status = (server: string): string => `LATEST DETECTED DEADLOCK
@@ -39,5 +39,5 @@ it.each([
   ],
   [false, 'nothing, while others wait', [[0, 8, 9]]],
 ] as const)('a MySQL statement counts as blocked (%s) if it waits for %s', (isHeld, _, waits) => {
-  expect(isHeldUp(waits)).toBe(isHeld)
+  expect(isBlockedByActiveTransaction(waits)).toBe(isHeld)
 })

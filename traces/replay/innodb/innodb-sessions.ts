@@ -30,7 +30,7 @@ export async function innodbSessions(open: () => Promise<Connection>, timeoutMs:
       await sleep(2)
       return (await isWaiting(monitor, thread)) ? 'a lock' : null
     },
-    ask: async (statement) => {
+    query: async (statement) => {
       // With autocommit off, the monitor's other queries leave a transaction open, in which the level cannot be set.
       const begin = `rollback ${plainEnd}; set transaction isolation level read committed; start transaction`
       const [result] = await monitor.query(`${begin}; ${statement}; commit ${plainEnd}`)
@@ -48,7 +48,7 @@ function connectionOf(connection: Connection): SqlConnection {
       connection
         .query(statement)
         .then(([result]): OperationResult => ({ kind: 'ok', value: lastRows(result as unknown as Json) }))
-        .catch(failure),
+        .catch(toErrorOutcome),
     close: () => closeConnection(connection),
   }
 }
@@ -89,7 +89,7 @@ async function isWaitingInMysql(monitor: Connection, thread: number): Promise<bo
     select requesting_thread_id = (select thread_id from performance_schema.threads where processlist_id = ${thread}),
       requesting_engine_transaction_id, blocking_engine_transaction_id
     from performance_schema.data_lock_waits`)
-  return isHeldUp(rows as unknown as readonly LockWait[])
+  return isBlockedByActiveTransaction(rows as unknown as readonly LockWait[])
 }
 
 /** An edge of the wait-for graph. The first element is 1 if the waiting transaction belongs to the thread being checked. */
@@ -99,7 +99,7 @@ type LockWait = readonly [isIts: 0 | 1, transaction: number, waitsFor: number]
  * Tests whether the queried thread transitively waits for a transaction that is not itself waiting. A pure cycle does not count: it is a
  * deadlock that MySQL has not detected yet.
  */
-export function isHeldUp(waits: readonly LockWait[]): boolean {
+export function isBlockedByActiveTransaction(waits: readonly LockWait[]): boolean {
   const reached = new Set(waits.flatMap(([isIts, , waitsFor]) => (isIts === 1 ? [waitsFor] : [])))
   const next = (of: number): readonly number[] => waits.flatMap(([, transaction, waitsFor]) => (transaction === of ? [waitsFor] : []))
   for (const one of reached) for (const other of next(one)) reached.add(other)
@@ -116,15 +116,15 @@ async function isWaitingInStatus(monitor: Connection, thread: number): Promise<b
  */
 export function isWaitingIn(text: string, thread: number): boolean {
   const [, list = ''] = text.split('LIST OF TRANSACTIONS FOR EACH SESSION:')
-  const own = new RegExp(`(?:MariaDB|MySQL) thread id ${thread},`)
-  return list.split('---TRANSACTION').some((one) => one.includes('LOCK WAIT') && own.test(one))
+  const threadPattern = new RegExp(`(?:MariaDB|MySQL) thread id ${thread},`)
+  return list.split('---TRANSACTION').some((transaction) => transaction.includes('LOCK WAIT') && threadPattern.test(transaction))
 }
 
 /**
  * Converts a driver error to an outcome. Server errors are definite, because the statement (and usually the transaction) was rolled back. A
  * lost connection is indefinite.
  */
-function failure(error: unknown): OperationResult {
+function toErrorOutcome(error: unknown): OperationResult {
   const { errno, message, fatal } = error as { errno?: number; message?: string; fatal?: boolean }
   const definite = errno !== undefined && errno > 0 && fatal !== true
   return {
@@ -132,7 +132,7 @@ function failure(error: unknown): OperationResult {
     code: String(errno ?? 'lost'),
     message: message ?? String(error),
     definite,
-    ...(definite && !refusals.has(errno) && { isUnrelated: true }),
+    ...(definite && !conflictErrorCodes.has(errno) && { isUnrelated: true }),
   }
 }
 
@@ -140,7 +140,7 @@ function failure(error: unknown): OperationResult {
  * Error codes caused by concurrency control: record changed since last read, duplicate key, lock wait timeout and deadlock. Other codes are
  * unrelated to the trace.
  */
-const refusals: ReadonlySet<number> = new Set([1020, 1062, 1205, 1213])
+const conflictErrorCodes: ReadonlySet<number> = new Set([1020, 1062, 1205, 1213])
 
 /** Returns the rows of the last statement that produced a result set. */
 function lastRows(result: Json): Json {

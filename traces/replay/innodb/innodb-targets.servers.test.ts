@@ -14,17 +14,17 @@ const unusualDefaults = ['--default-storage-engine=MyISAM', '--autocommit=0', '-
 
 function on(product: string, programs: InnodbPrograms | null, remedy: string, tests: (run: Run) => void): void {
   describe.skipIf(programs === null)(`a user's ${product}${programs === null ? ` (skipped: ${remedy})` : ''}`, () => {
-    const place = new ServerSandbox('innodb-test')
+    const sandbox = new ServerSandbox('innodb-test')
     let port = 0
     beforeAll(async () => {
-      port = (await startInnodb(place, programs as InnodbPrograms, unusualDefaults)).port
+      port = (await startInnodb(sandbox, programs as InnodbPrograms, unusualDefaults)).port
       const admin = await connectTo({ port })
       for (const user of ['app', 'limited'])
         await admin.query(`create user ${user}@127.0.0.1 identified by 'p@ss'; grant all on \`counterpoint%\`.* to ${user}@127.0.0.1`)
       await admin.query('grant process on *.* to app@127.0.0.1')
       await admin.end()
     })
-    afterAll(() => place.close())
+    afterAll(() => sandbox.close())
 
     tests(async (name, level) => {
       const options = { url: `mysql://root@127.0.0.1:${port}`, level }

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
-import { rollbackLevel, serverAt } from './innodb-place.ts'
-import { headingOf, levelInForce } from './innodb-targets.ts'
+import { rollbackLevel, queryServerInfo } from './innodb-place.ts'
+import { headingOf, effectiveLevel } from './innodb-targets.ts'
 
 type Recorded = readonly [version: string, ...settings: readonly (readonly string[])[]]
 
@@ -13,13 +13,13 @@ const recorded = {
   'MySQL 9.6': ['9.6.0'],
 } satisfies Readonly<Record<string, Recorded>>
 
-function server(name: keyof typeof recorded): ReturnType<typeof serverAt> {
+function server(name: keyof typeof recorded): ReturnType<typeof queryServerInfo> {
   const [version, ...settings]: Recorded = recorded[name]
-  const sessions: Pick<SqlSessions, 'ask' | 'close'> = {
-    ask: async (statement) => (statement === 'select version()' ? [[version]] : settings),
+  const sessions: Pick<SqlSessions, 'query' | 'close'> = {
+    query: async (statement) => (statement === 'select version()' ? [[version]] : settings),
     close: async () => {},
   }
-  return serverAt(async () => sessions as SqlSessions)
+  return queryServerInfo(async () => sessions as SqlSessions)
 }
 
 describe('the heading of a replay', () => {
@@ -38,7 +38,7 @@ describe('the heading of a replay', () => {
     ['MariaDB 11.8', 'serializable', 'serializable'],
     ['MySQL 9.6', 'repeatable read', 'repeatable read'],
   ] as const)('shows the effective level on %s for %s', async (name, level, inForce) => {
-    expect(levelInForce(level, await server(name))).toBe(inForce)
+    expect(effectiveLevel(level, await server(name))).toBe(inForce)
   })
 })
 
@@ -51,6 +51,6 @@ describe('the error message', () => {
   it('names a setting that the server lacks', async () => {
     const found = await server('MySQL 9.6')
     const level = 'repeatable read with innodb_snapshot_isolation'
-    expect(() => levelInForce(level, found)).toThrow(`--level ${level}: MySQL 9.6.0 has no such setting`)
+    expect(() => effectiveLevel(level, found)).toThrow(`--level ${level}: MySQL 9.6.0 has no such setting`)
   })
 })

@@ -4,10 +4,10 @@ import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
 import { sqlLevels } from '../sql/sql-place.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { type OpenTarget, openInSandbox, required, type Target, type TargetOptions } from '../target.ts'
+import { type OpenTarget, openInSandbox, requireInstalled, type Target, type TargetOptions } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { withVersion } from '../versions.ts'
-import { type InnodbServer, innodbPlace, rollbackLevel, serverAt, snapshotLevels, startOptions } from './innodb-place.ts'
+import { type InnodbServer, innodbScratchSchema, rollbackLevel, queryServerInfo, snapshotLevels, startOptions } from './innodb-place.ts'
 import {
   connect,
   connectTo,
@@ -21,8 +21,8 @@ import {
 import { innodbSessions } from './innodb-sessions.ts'
 import { parseInnodbUrl } from './innodb-url.ts'
 
-const usualLevel = 'repeatable read'
-const levels = [usualLevel, ...sqlLevels.filter((level) => level !== usualLevel)]
+const defaultLevel = 'repeatable read'
+const levels = [defaultLevel, ...sqlLevels.filter((level) => level !== defaultLevel)]
 
 export const mariadbTarget: Target = {
   name: 'mariadb',
@@ -32,7 +32,7 @@ export const mariadbTarget: Target = {
   acceptsUrl: true,
   missing: () => (mariadbPrograms() === null ? mariadbRemedy : null),
   plan: transactionsPlan,
-  open: (options) => openDatabase('mariadb', options, () => required(mariadbPrograms(), mariadbRemedy)),
+  open: (options) => openDatabase('mariadb', options, () => requireInstalled(mariadbPrograms(), mariadbRemedy)),
 }
 
 export const mysqlTarget: Target = {
@@ -43,24 +43,24 @@ export const mysqlTarget: Target = {
   acceptsUrl: true,
   missing: () => (mysqlPrograms() === null ? mysqlRemedy : null),
   plan: transactionsPlan,
-  open: (options) => openDatabase('mysql', options, () => required(mysqlPrograms(), mysqlRemedy)),
+  open: (options) => openDatabase('mysql', options, () => requireInstalled(mysqlPrograms(), mysqlRemedy)),
 }
 
 function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, programs: () => InnodbPrograms): Promise<OpenTarget> {
-  const { url, level = usualLevel, keep } = options
+  const { url, level = defaultLevel, keep } = options
   return openInSandbox(target, options, async ({ sandbox, name }) => {
-    const started = startOptions(level)
-    if (url !== undefined && started.length > 0)
-      throw new UserError('bad-option', `${level} is a start option of the server (${started.join(' ')}); remove --target`)
-    const own = url === undefined ? null : parseInnodbUrl(url)
-    const port = own === null ? (await startInnodb(sandbox(), programs(), started)).port : 0
+    const startupOptions = startOptions(level)
+    if (url !== undefined && startupOptions.length > 0)
+      throw new UserError('bad-option', `${level} is a start option of the server (${startupOptions.join(' ')}); remove --target`)
+    const external = url === undefined ? null : parseInnodbUrl(url)
+    const port = external === null ? (await startInnodb(sandbox(), programs(), startupOptions)).port : 0
     const openSessions = (): Promise<SqlSessions> =>
-      own === null
+      external === null
         ? innodbSessions(() => connectTo({ port }), privateTimeoutMs)
-        : innodbSessions(() => connect(own.config), targetTimeoutMs)
-    const server = await serverAt(openSessions)
-    const place = innodbPlace(openSessions, headingOf(target, server), name)
-    return { adapter: new SqlTransactions(place, levelInForce(level, server), keep), where: place.where, warnings: own?.warnings ?? [] }
+        : innodbSessions(() => connect(external.config), targetTimeoutMs)
+    const server = await queryServerInfo(openSessions)
+    const schema = innodbScratchSchema(openSessions, headingOf(target, server), name)
+    return { adapter: new SqlTransactions(schema, effectiveLevel(level, server), keep), where: schema.where, warnings: external?.warnings ?? [] }
   })
 }
 
@@ -81,9 +81,9 @@ export function headingOf(target: 'mariadb' | 'mysql', { product, version }: Inn
  *
  * @throws UserError `bad-option` if the level needs a setting that the server lacks
  */
-export function levelInForce(level: string, { product, version, detects }: InnodbServer): string {
-  if (detects !== null && level === usualLevel) return snapshotLevels[detects]
-  if (detects !== null) return level === rollbackLevel ? `${level}${snapshotLevels[detects].replace(usualLevel, ',')}` : level
+export function effectiveLevel(level: string, { product, version, detects }: InnodbServer): string {
+  if (detects !== null && level === defaultLevel) return snapshotLevels[detects]
+  if (detects !== null) return level === rollbackLevel ? `${level}${snapshotLevels[detects].replace(defaultLevel, ',')}` : level
   if (Object.values(snapshotLevels).some((one) => one === level))
     throw new UserError('bad-option', `--level ${level}: ${product} ${version} has no such setting`)
   return level

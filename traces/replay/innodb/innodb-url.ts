@@ -35,8 +35,8 @@ export function parseInnodbUrl(text: string): { readonly config: ConnectionOptio
     ...Object.fromEntries(pick(textParameters)),
     ...Object.fromEntries(pick(driverParameters).map(([name, value]) => [name, parseValue(value)])),
   }
-  const own = ['socket', 'unix_socket', 'database', 'ssl', ...(ssl === null ? [] : ['ssl-ca'])]
-  const supported = [...driverParameters, ...textParameters, ...modeParameters, ...own]
+  const handled = ['socket', 'unix_socket', 'database', 'ssl', ...(ssl === null ? [] : ['ssl-ca'])]
+  const supported = [...driverParameters, ...textParameters, ...modeParameters, ...handled]
   return { config, warnings: checkParameters(url, supported, ssl === null ? 'add ssl-mode=REQUIRED or ssl-mode=VERIFY_IDENTITY' : null) }
 }
 

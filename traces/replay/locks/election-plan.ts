@@ -10,7 +10,7 @@ import { type Envelope, type Json, type State, UserError } from '../../../checke
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { historyOfElection, judgeElection } from './judge-election.ts'
+import { historyOfElection, checkElection } from './judge-election.ts'
 import { clientName } from './lock-plan.ts'
 
 /** The fields of a model replica that correspond to client and server state. */
@@ -40,11 +40,11 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
 
   const grantsOf = (state: State | undefined, client: number): number => replicaIn(state, client).promised.filter((left) => left > 0).length
 
-  const answered = (client: number, server: number, i: number): PlannedStep => {
+  const replyStep = (client: number, server: number, i: number): PlannedStep => {
     const step: RealStep = { kind: 'deliver', from: serverName(server), to: clientName(client), message: 'answer' }
-    return counting(step, `${serverName(server)} → ${clientName(client)}`, i + 1, grantsOf(states[i + 1], client))
+    return grantCountStep(step, `${serverName(server)} → ${clientName(client)}`, i + 1, grantsOf(states[i + 1], client))
   }
-  const asked = (client: number, server: number, i: number): PlannedStep => {
+  const requestStep = (client: number, server: number, i: number): PlannedStep => {
     const [actor, node] = [clientName(client), serverName(server)]
     return {
       step: { kind: 'operation', actor, node, operation: 'ask', argument: null },
@@ -56,56 +56,56 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
     }
   }
   /** Returns the steps for the leases and grants that expire in model step `i`. */
-  const ended = (i: number): readonly PlannedStep[] =>
+  const expirySteps = (i: number): readonly PlannedStep[] =>
     all.flatMap((id) => {
       const [before, after] = [replicaIn(states[i], id), replicaIn(states[i + 1], id)]
       const lapsed = all.filter((other) => (before.promised[other] ?? 0) > 0 && after.promised[other] === 0)
       return [
-        ...(before.promise !== null && after.promise === null ? [expiry(id, i + 1)] : []),
-        ...lapsed.map((server, gone) => lapse(id, server, i + 1, grantsOf(states[i], id) - gone - 1)),
+        ...(before.promise !== null && after.promise === null ? [leaseExpiryStep(id, i + 1)] : []),
+        ...lapsed.map((server, gone) => grantExpiryStep(id, server, i + 1, grantsOf(states[i], id) - gone - 1)),
       ]
     })
 
-  const planned = (action: string, args: readonly Json[], i: number): readonly PlannedStep[] => {
+  const planStep = (action: string, args: readonly Json[], i: number): readonly PlannedStep[] => {
     const [id, envelope] = args as readonly [number, Envelope<{ readonly kind: 'ask' | 'promise' }> | undefined]
     switch (action) {
       case 'campaign':
-        return [asked(id, id, i), answered(id, id, i)]
+        return [requestStep(id, id, i), replyStep(id, id, i)]
       case 'receive':
-        if (envelope?.message.kind === 'ask') return [asked(envelope.from, id, i)]
-        return envelope === undefined ? [] : [answered(id, envelope.from, i)]
+        if (envelope?.message.kind === 'ask') return [requestStep(envelope.from, id, i)]
+        return envelope === undefined ? [] : [replyStep(id, envelope.from, i)]
       case 'crash':
         if (id < candidates)
           throw new UserError('bad-option', `in this trace replica ${id} crashes, which is a candidate, too; here they are apart`)
-        return [plain({ kind: 'crash', node: serverName(id) }, `${serverName(id)} crashes`, i + 1)]
+        return [simpleStep({ kind: 'crash', node: serverName(id) }, `${serverName(id)} crashes`, i + 1)]
       case 'restart':
-        return [plain({ kind: 'restart', node: serverName(id) }, `${serverName(id)} starts again`, i + 1)]
+        return [simpleStep({ kind: 'restart', node: serverName(id) }, `${serverName(id)} starts again`, i + 1)]
       default:
-        return ended(i)
+        return expirySteps(i)
     }
   }
   return {
     name: `${trace.property} of ${trace.model}`,
     nodes: replicas,
-    steps: trace.steps.flatMap(({ action, args }, i) => planned(action, args, i)),
+    steps: trace.steps.flatMap(({ action, args }, i) => planStep(action, args, i)),
     history: (taken) => historyOfElection(taken, replicas),
-    judge: judgeElection,
+    judge: checkElection,
   }
 }
 
-function expiry(server: number, of: number): PlannedStep {
-  return plain({ kind: 'expire', what: serverName(server) }, `the lease ends at ${serverName(server)}`, of)
+function leaseExpiryStep(server: number, of: number): PlannedStep {
+  return simpleStep({ kind: 'expire', what: serverName(server) }, `the lease ends at ${serverName(server)}`, of)
 }
 
-function lapse(client: number, server: number, of: number, left: number): PlannedStep {
+function grantExpiryStep(client: number, server: number, of: number, left: number): PlannedStep {
   const step: RealStep = { kind: 'timer', node: clientName(client), timer: serverName(server) }
-  return counting(step, `${clientName(client)} forgets ${serverName(server)}`, of, left)
+  return grantCountStep(step, `${clientName(client)} forgets ${serverName(server)}`, of, left)
 }
 
-function counting(step: RealStep, text: string, of: number, grants: number): PlannedStep {
+function grantCountStep(step: RealStep, text: string, of: number, grants: number): PlannedStep {
   return { step, text, of, allowed: [{ kind: 'ok', value: grants }], show: (value) => `counts ${value}` }
 }
 
-function plain(step: RealStep, text: string, of: number): PlannedStep {
+function simpleStep(step: RealStep, text: string, of: number): PlannedStep {
   return { step, text, of, allowed: [{ kind: 'ok', value: null }] }
 }

@@ -6,7 +6,7 @@
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { historyOfLock, judgeLock } from './judge-lock.ts'
+import { historyOfLock, checkFencedLock } from './judge-lock.ts'
 
 /**
  * The operations of a lock adapter. `acquire` returns the holder's 1-based generation, or null if the lock is held. `use` writes to the
@@ -22,8 +22,8 @@ interface ModelLock {
 type Message = { readonly kind: string; readonly epoch?: number }
 
 /** The names of two facts: the current holder (or null), and the generation that last used the resource (0 if none). */
-export const heldBy = 'lock: held by'
-export const actedFor = 'resource: has acted for holder'
+export const holderFact = 'lock: held by'
+export const lastUserFact = 'resource: has acted for holder'
 
 export const clientName = (id: number): string => `client ${id}`
 
@@ -40,7 +40,7 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const lockIn = (state: State | undefined): ModelLock => slot(state, 'lock') as ModelLock
   const paused = new Set<number>()
 
-  const planned = (action: string, args: readonly Json[], i: number): readonly PlannedStep[] => {
+  const planStep = (action: string, args: readonly Json[], i: number): readonly PlannedStep[] => {
     const [before, after] = [states[i], states[i + 1]]
     const [first, envelope] = args as [number, { readonly from: number; readonly message: Message } | undefined]
     const of = i + 1
@@ -50,26 +50,26 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
         const { from, message } = envelope
         const { generation, holder } = lockIn(after)
         if (message.kind === 'acquire' && generation > lockIn(before).generation)
-          return [operation(from, 'acquire', of, [{ kind: 'ok', value: generation }], [{ kind: 'ok', value: null }])]
+          return [operationStep(from, 'acquire', of, [{ kind: 'ok', value: generation }], [{ kind: 'ok', value: null }])]
         if (message.kind === 'release' && lockIn(before).holder === from && holder === null)
-          return [operation(from, 'release', of, [{ kind: 'ok', value: 1 }])]
+          return [operationStep(from, 'release', of, [{ kind: 'ok', value: 1 }])]
         return []
       }
       case 'act': {
         // No pause is needed if the request arrives in the next step.
         if (trace.steps[i + 1]?.action === 'arrive' && trace.steps[i + 1]?.args[0] === first) return []
         paused.add(first)
-        return [step({ kind: 'pause', node: clientName(first) }, `${clientName(first)}: pauses`, of)]
+        return [controlStep({ kind: 'pause', node: clientName(first) }, `${clientName(first)}: pauses`, of)]
       }
       case 'arrive': {
         const { generation } = slot(before, `request[${first}]`) as { readonly generation: number }
         const isRefused = generation < (slot(before, 'resource') as number) && slot(after, 'resource') !== generation
-        const use = operation(first, 'use', of, [isRefused ? { kind: 'error', codes: ['FENCED'] } : { kind: 'ok' }])
+        const use = operationStep(first, 'use', of, [isRefused ? { kind: 'error', codes: ['FENCED'] } : { kind: 'ok' }])
         if (!paused.delete(first)) return [use]
-        return [step({ kind: 'resume', node: clientName(first) }, `${clientName(first)}: goes on`, of), use]
+        return [controlStep({ kind: 'resume', node: clientName(first) }, `${clientName(first)}: goes on`, of), use]
       }
       case 'endSession':
-        return lockIn(before).holder === first ? [step({ kind: 'expire', what: 'lock' }, `the lease of ${clientName(first)} ends`, of)] : []
+        return lockIn(before).holder === first ? [controlStep({ kind: 'expire', what: 'lock' }, `the lease of ${clientName(first)} ends`, of)] : []
       case 'fail':
       case 'elect':
         throw new UserError('bad-option', 'this trace contains failures of the master; replay one with failovers=0')
@@ -81,23 +81,23 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const withFacts = (steps: readonly PlannedStep[], state: State | undefined): readonly PlannedStep[] =>
     steps.map((one, i) => (i + 1 < steps.length ? one : { ...one, facts: factsOf(lockIn(state), slot(state, 'resource') as number) }))
   const { holder, generation } = lockIn(states[0])
-  const held = holder === null ? [] : [operation(holder, 'acquire', 0, [{ kind: 'ok', value: generation }])]
+  const held = holder === null ? [] : [operationStep(holder, 'acquire', 0, [{ kind: 'ok', value: generation }])]
   return {
     name: `${trace.property} of ${trace.model}`,
     steps: [
       ...withFacts(held, states[0]),
-      ...trace.steps.flatMap(({ action, args }, i) => withFacts(planned(action, args, i), states[i + 1])),
+      ...trace.steps.flatMap(({ action, args }, i) => withFacts(planStep(action, args, i), states[i + 1])),
     ],
     history: historyOfLock,
-    judge: judgeLock,
+    judge: checkFencedLock,
   }
 }
 
 function factsOf({ holder }: ModelLock, resource: number): ExpectedFacts {
-  return { [heldBy]: { allowed: [holder === null ? null : clientName(holder)] }, [actedFor]: { allowed: [resource] } }
+  return { [holderFact]: { allowed: [holder === null ? null : clientName(holder)] }, [lastUserFact]: { allowed: [resource] } }
 }
 
-function operation(
+function operationStep(
   client: number,
   name: Exclude<LockOperation, 'delete'>,
   of: number,
@@ -112,12 +112,12 @@ function operation(
     of,
     allowed,
     refusals,
-    ...(name === 'acquire' && { show: shownHolder, showsNull: true }),
+    ...(name === 'acquire' && { show: formatHolder, showsNull: true }),
   }
 }
 
-function step(real: PlannedStep['step'], text: string, of: number): PlannedStep {
+function controlStep(real: PlannedStep['step'], text: string, of: number): PlannedStep {
   return { step: real, text, of, allowed: [{ kind: 'ok' }] }
 }
 
-const shownHolder = (value: unknown): string => (value === null ? 'another client holds it' : `holder ${value}`)
+const formatHolder = (value: unknown): string => (value === null ? 'another client holds it' : `holder ${value}`)

@@ -51,18 +51,18 @@ export interface LockOptions {
 }
 
 /** Resolved `LockOptions`, including the key names of the lock and the resource. */
-export class LockPlace {
+export class LockConfig {
   readonly lock: string
   readonly resource: string
   readonly isFenced: boolean
-  readonly isKept: boolean
+  readonly keepsData: boolean
   readonly #level: string
 
   constructor({ level, isFenced, root, keep = false }: LockOptions) {
     this.lock = `${root}lock`
     this.resource = `${root}resource`
     this.isFenced = isFenced
-    this.isKept = keep
+    this.keepsData = keep
     this.#level = level
   }
 
@@ -73,7 +73,7 @@ export class LockPlace {
 }
 
 /** Assigns a client to a server round-robin by the number in its name. A name without a number maps to server 0. */
-export function turnOf(client: string, servers: number, first = 0): number {
+export function serverIndexFor(client: string, servers: number, first = 0): number {
   const number = Number.parseInt(client.replace(/\D/g, ''), 10)
   return Number.isNaN(number) ? 0 : (number + first) % servers
 }

@@ -1,7 +1,7 @@
 /** A scratch schema in a PostgreSQL database. */
 import type { Client } from 'pg'
 import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
-import { type SqlPlace, sqlPlace } from '../sql/sql-place.ts'
+import { type ScratchSchema, scratchSchema } from '../sql/sql-place.ts'
 import { withVersion } from '../versions.ts'
 import { PostgresSessions } from './postgres-sessions.ts'
 
@@ -11,10 +11,10 @@ import { PostgresSessions } from './postgres-sessions.ts'
  * @param schema The name of a schema that does not exist yet.
  * @param isPrivate False for a server given with --target.
  */
-export async function postgresPlace(open: () => Promise<Client>, schema: string, isPrivate = true): Promise<SqlPlace> {
+export async function postgresScratchSchema(open: () => Promise<Client>, schema: string, isPrivate = true): Promise<ScratchSchema> {
   const connect = (): Promise<PostgresSessions> =>
     PostgresSessions.start(open, { timeoutMs: isPrivate ? privateTimeoutMs : targetTimeoutMs })
-  return sqlPlace({
+  return scratchSchema({
     dialect: {
       name: withVersion('PostgreSQL', await probeServer(await connect())),
       // Serializable transactions take predicate locks on whatever the query plan reads. Disabling sequential scans makes them lock rows,
@@ -37,7 +37,7 @@ export async function postgresPlace(open: () => Promise<Client>, schema: string,
 /** Returns the server's version and closes the sessions. Throws if a transaction cannot span several statements. */
 async function probeServer(sessions: PostgresSessions): Promise<string> {
   try {
-    const version = String((await sessions.ask('show server_version'))[0]?.[0])
+    const version = String((await sessions.query('show server_version'))[0]?.[0])
     const { outcome } = await sessions.run('probe', 'begin')
     if (outcome.kind === 'error')
       throw new Error(`cannot start a transaction: ${outcome.message}; connect directly, or through a pool in transaction or session mode`)

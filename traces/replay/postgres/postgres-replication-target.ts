@@ -3,7 +3,7 @@ import { UserError } from '../../../checker/index.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { replicationPlan } from '../replication/replication-plan.ts'
-import { openInSandbox, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { PostgresReplication } from './postgres-replication.ts'
 import { makeTemplate, postgresPrograms, postgresRemedy } from './postgres-server.ts'
 
@@ -34,7 +34,7 @@ export const postgresReplicationTarget: Target = {
           'PostgreSQL has no mode wait, because it shows no write before it is acknowledged; replay a trace of async, semi-sync or sync, or add --level',
         )
       const settings = settingsOf(trace, postgresReplicationLevels[level] ?? {})
-      const programs = required(postgresPrograms(), postgresRemedy)
+      const programs = requireInstalled(postgresPrograms(), postgresRemedy)
       const template = await makeTemplate(sandbox(), programs)
       const system = new PostgresReplication(sandbox(), programs, settings, template)
       return { adapter: new ReplicationGroup(system, settings, level), where: `${settings.servers} servers` }

@@ -13,29 +13,29 @@ import { PostgresReplication } from './postgres-replication.ts'
 import { postgresReplicationLevels, postgresReplicationTarget as target } from './postgres-replication-target.ts'
 import { makeTemplate, type PostgresPrograms, postgresPrograms, postgresRemedy } from './postgres-server.ts'
 
-const told = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
+const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
 
 /** Returns a function that replays a named trace on fresh copies of one data directory. */
 function replayer(
   programs: PostgresPrograms | null,
 ): (name: string, level?: string | ReplicationLevel, scenario?: Scenario) => Promise<string> {
-  let place: ServerSandbox
+  let templateSandbox: ServerSandbox
   let template = ''
   beforeAll(async () => {
-    place = new ServerSandbox('postgres-replication-test')
-    template = await makeTemplate(place, programs as PostgresPrograms)
+    templateSandbox = new ServerSandbox('postgres-replication-test')
+    template = await makeTemplate(templateSandbox, programs as PostgresPrograms)
   })
-  afterAll(() => place.close())
+  afterAll(() => templateSandbox.close())
   return async (name, level = asInTheTrace, scenario) => {
     const replayed = traceNamed(name)
     const settings = settingsOf(replayed.trace, typeof level === 'string' ? (postgresReplicationLevels[level] ?? {}) : level)
-    const own = new ServerSandbox('postgres-replication-test')
-    const system = new PostgresReplication(own, programs as PostgresPrograms, settings, template)
+    const sandbox = new ServerSandbox('postgres-replication-test')
+    const system = new PostgresReplication(sandbox, programs as PostgresPrograms, settings, template)
     const group = new ReplicationGroup(system, settings, typeof level === 'string' ? level : 'synchronous')
     try {
-      return told(await replayOn(group, scenario ?? target.plan(replayed)))
+      return formatVerdict(await replayOn(group, scenario ?? target.plan(replayed)))
     } finally {
-      await own.close()
+      await sandbox.close()
     }
   }
 }

@@ -3,32 +3,32 @@
  * the model applies replicated writes in a separate step, WAL replay is paused between steps.
  */
 import type { Client } from 'pg'
-import type { Completed, OperationResult } from '../adapter.ts'
+import type { CompletedOperation, OperationResult } from '../adapter.ts'
 import {
-  nothing,
+  emptyLogValue,
   type ReplicatedServer,
   type ReplicationSettings,
   type ReplicationSystem,
   serverName,
 } from '../replication/replicated-server.ts'
-import { tooFew } from '../replication/replication-plan.ts'
+import { tooFewReplicasCode } from '../replication/replication-plan.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
-import { become } from '../servers/wait.ts'
+import { waitOrThrow } from '../servers/wait.ts'
 import { withVersion } from '../versions.ts'
 import { connectTo, type PostgresPrograms, startPostgres } from './postgres-server.ts'
 import { PostgresSessions } from './postgres-sessions.ts'
 
 export class PostgresReplication implements ReplicationSystem {
   readonly canDemote = false
-  readonly #place: ServerSandbox
+  readonly #sandbox: ServerSandbox
   readonly #programs: PostgresPrograms
   readonly #settings: ReplicationSettings
   readonly #template: string
   #version = ''
 
   /** @param template The data directory that is copied for each server. */
-  constructor(place: ServerSandbox, programs: PostgresPrograms, settings: ReplicationSettings, template: string) {
-    this.#place = place
+  constructor(sandbox: ServerSandbox, programs: PostgresPrograms, settings: ReplicationSettings, template: string) {
+    this.#sandbox = sandbox
     this.#programs = programs
     this.#settings = settings
     this.#template = template
@@ -40,10 +40,10 @@ export class PostgresReplication implements ReplicationSystem {
 
   async start(name: string, follows: number | null): Promise<ReplicatedServer> {
     const source =
-      follows === null ? [] : [`primary_conninfo=host=127.0.0.1 port=${follows} user=postgres application_name=${nameOf(name)}`]
+      follows === null ? [] : [`primary_conninfo=host=127.0.0.1 port=${follows} user=postgres application_name=${applicationName(name)}`]
     const options = [...defaults, `synchronous_standby_names=${this.#standbysOf(name)}`, ...source]
     const template = { data: this.#template, isStandby: follows !== null }
-    const postgres = await startPostgres(this.#place, this.#programs, options, template)
+    const postgres = await startPostgres(this.#sandbox, this.#programs, options, template)
     const monitor = await connectTo(postgres.port)
     const { rows } = await monitor.query<{ server_version: string }>('show server_version')
     this.#version = rows[0]?.server_version.split(' ')[0] ?? ''
@@ -58,7 +58,7 @@ export class PostgresReplication implements ReplicationSystem {
   #standbysOf(name: string): string {
     const { acks, servers } = this.#settings
     const others = Array.from({ length: servers }, (_, id) => serverName(id)).filter((other) => other !== name)
-    return acks === 0 ? '' : `ANY ${acks} (${others.map(nameOf).join(', ')})`
+    return acks === 0 ? '' : `ANY ${acks} (${others.map(applicationName).join(', ')})`
   }
 }
 
@@ -82,7 +82,7 @@ class ReplicatedPostgres implements ReplicatedServer {
   readonly #settings: ReplicationSettings
   #sessions: PostgresSessions | null = null
   /** The ID of each client's latest write. */
-  readonly #asked = new Map<string, number>()
+  readonly #lastWrites = new Map<string, number>()
   #isUp = true
 
   constructor(name: string, postgres: DatabaseServer, monitor: Client, settings: ReplicationSettings) {
@@ -106,32 +106,32 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 
   async write(actor: string, id: number): Promise<OperationResult> {
-    this.#asked.set(actor, id)
+    this.#lastWrites.set(actor, id)
     const outcome = await this.#run(actor, `insert into log (v) values (${id})`)
     if (outcome.kind === 'ok' || outcome.kind === 'blocked') this.positions.set(id, await this.#position('pg_current_wal_flush_lsn()'))
-    return done(outcome)
+    return withoutValue(outcome)
   }
 
   async read(actor: string): Promise<OperationResult> {
     const outcome = await this.#run(actor, 'select v from log order by n desc limit 1')
     if (outcome.kind !== 'ok') return outcome
     const [row] = outcome.value as readonly (readonly number[])[]
-    return { kind: 'ok', value: row?.[0] ?? nothing }
+    return { kind: 'ok', value: row?.[0] ?? emptyLogValue }
   }
 
   async answer(actor: string): Promise<OperationResult> {
     const sessions = await this.#open()
     // The backend still appears to be waiting for a short time after the last required acknowledgement, so wait for it to finish.
-    if (await this.#isEnough(this.#asked.get(actor) ?? 0)) return done((await sessions.expire(actor)).outcome)
-    return done(await sessions.settle(actor))
+    if (await this.#hasEnoughAcks(this.#lastWrites.get(actor) ?? 0)) return withoutValue((await sessions.expire(actor)).outcome)
+    return withoutValue(await sessions.settle(actor))
   }
 
   /** Cancels the wait for standbys. The transaction is already committed locally, so PostgreSQL reports success with a warning. */
   async giveUp(actor: string): Promise<OperationResult> {
     const { outcome, warnings } = await (await this.#open()).cancel(actor)
     const [warning] = warnings
-    if (outcome.kind !== 'ok' || warning === undefined || this.#settings.ignoresTooFew) return done(outcome)
-    return { kind: 'error', code: tooFew, message: warning, definite: false }
+    if (outcome.kind !== 'ok' || warning === undefined || this.#settings.ignoresTooFew) return withoutValue(outcome)
+    return { kind: 'error', code: tooFewReplicasCode, message: warning, definite: false }
   }
 
   async log(): Promise<readonly number[]> {
@@ -139,27 +139,27 @@ class ReplicatedPostgres implements ReplicatedServer {
     return rows.map(({ v }) => v)
   }
 
-  received(): Promise<number> {
+  receivedPosition(): Promise<number> {
     return this.#position("coalesce(pg_last_wal_receive_lsn(), '0/0')")
   }
 
-  acknowledges(): Promise<number> {
-    return this.#settings.acksAre === 'of receipt' ? this.received() : this.#position(replayed)
+  ackPosition(): Promise<number> {
+    return this.#settings.acksAre === 'of receipt' ? this.receivedPosition() : this.#position(replayLsn)
   }
 
-  async knownOf({ name }: ReplicatedServer): Promise<number> {
+  async positionAckedBy({ name }: ReplicatedServer): Promise<number> {
     const { rows } = await this.#monitor.query<{ at: string }>(
-      `select ${this.#told} - '0/0'::pg_lsn as at from pg_stat_replication where application_name = $1`,
-      [nameOf(name)],
+      `select ${this.#ackColumn} - '0/0'::pg_lsn as at from pg_stat_replication where application_name = $1`,
+      [applicationName(name)],
     )
     return Number(rows[0]?.at ?? 0)
   }
 
   async execute(): Promise<void> {
     if (!this.#settings.isRelayed) return
-    const target = await this.received()
+    const target = await this.receivedPosition()
     await this.#monitor.query('select pg_wal_replay_resume()')
-    await become(`${this.name} has replayed what it has received`, async () => (await this.#position(replayed)) >= target)
+    await waitOrThrow(`${this.name} has replayed what it has received`, async () => (await this.#position(replayLsn)) >= target)
     await this.#pause()
   }
 
@@ -169,24 +169,24 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 
   async catchUp(primary: number): Promise<void> {
-    const its = await connectTo(primary)
+    const primaryClient = await connectTo(primary)
     try {
-      const { rows } = await its.query<{ at: string }>("select pg_current_wal_flush_lsn() - '0/0'::pg_lsn as at")
-      await become(`${this.name} has what its primary has`, async () => (await this.#position(replayed)) >= Number(rows[0]?.at))
+      const { rows } = await primaryClient.query<{ at: string }>("select pg_current_wal_flush_lsn() - '0/0'::pg_lsn as at")
+      await waitOrThrow(`${this.name} has what its primary has`, async () => (await this.#position(replayLsn)) >= Number(rows[0]?.at))
     } finally {
-      await its.end()
+      await primaryClient.end()
     }
     if (this.#settings.isRelayed) await this.#pause()
   }
 
-  async follow(): Promise<readonly Completed[]> {
+  async follow(): Promise<readonly CompletedOperation[]> {
     throw new Error('a standby that has another history cannot follow')
   }
 
-  async crash(): Promise<readonly Completed[]> {
+  async crash(): Promise<readonly CompletedOperation[]> {
     this.#isUp = false
     await this.#postgres.server.kill()
-    const lost = (await this.#sessions?.lost()) ?? []
+    const lost = (await this.#sessions?.drainAfterCrash()) ?? []
     // A commit may have been replicated even if its connection reports an error.
     return lost.map(({ actor, outcome }) => ({ actor, outcome: outcome.kind === 'error' ? { ...outcome, definite: false } : outcome }))
   }
@@ -198,13 +198,13 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 
   /** The column of `pg_stat_replication` that counts as an acknowledgement. */
-  get #told(): string {
+  get #ackColumn(): string {
     return this.#settings.acksAre === 'of receipt' ? 'flush_lsn' : 'replay_lsn'
   }
 
-  async #isEnough(id: number): Promise<boolean> {
+  async #hasEnoughAcks(id: number): Promise<boolean> {
     const { rows } = await this.#monitor.query<{ acks: number }>(
-      `select count(*)::int as acks from pg_stat_replication where ${this.#told} - '0/0'::pg_lsn >= $1`,
+      `select count(*)::int as acks from pg_stat_replication where ${this.#ackColumn} - '0/0'::pg_lsn >= $1`,
       [this.positions.get(id) ?? Number.MAX_SAFE_INTEGER],
     )
     return (rows[0]?.acks ?? 0) >= this.#settings.acks
@@ -232,7 +232,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     const { rows: versions } = await this.#monitor.query<{ number: number }>("select current_setting('server_version_num')::int as number")
     // Before version 14, servers report only that a pause was requested. That suffices, because they check the request before each record.
     const isPaused = (versions[0]?.number ?? 0) < 14_00_00 ? 'pg_is_wal_replay_paused()' : "pg_get_wal_replay_pause_state() = 'paused'"
-    await become(`the replay of ${this.name} is paused`, async () => {
+    await waitOrThrow(`the replay of ${this.name} is paused`, async () => {
       const { rows } = await this.#monitor.query<{ paused: boolean }>(`select ${isPaused} as paused`)
       return rows[0]?.paused === true
     })
@@ -245,12 +245,12 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 }
 
-const replayed = 'pg_last_wal_replay_lsn()'
+const replayLsn = 'pg_last_wal_replay_lsn()'
 
-function nameOf(server: string): string {
+function applicationName(server: string): string {
   return server.replace(' ', '_')
 }
 
-function done(outcome: OperationResult): OperationResult {
+function withoutValue(outcome: OperationResult): OperationResult {
   return outcome.kind === 'ok' ? { kind: 'ok', value: null } : outcome
 }

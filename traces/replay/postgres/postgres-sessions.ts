@@ -12,9 +12,9 @@ interface SessionOptions {
 }
 
 export class PostgresSessions extends SqlSessions {
-  readonly #server: Backends
+  readonly #server: PostgresBackends
 
-  private constructor(server: Backends, timeoutMs: number) {
+  private constructor(server: PostgresBackends, timeoutMs: number) {
     super(server, timeoutMs)
     this.#server = server
   }
@@ -22,12 +22,12 @@ export class PostgresSessions extends SqlSessions {
   /** @param open Opens a new connection. */
   static async start(open: () => Promise<Client>, options: SessionOptions = {}): Promise<PostgresSessions> {
     const { timeoutMs = privateTimeoutMs, reportsStandbyWaits = false } = options
-    return new PostgresSessions(new Backends(open, await open(), reportsStandbyWaits), timeoutMs)
+    return new PostgresSessions(new PostgresBackends(open, await open(), reportsStandbyWaits), timeoutMs)
   }
 
   /** Cancels an actor's blocked statement. Returns its outcome and the server's warnings since it was sent. */
   async cancel(actor: string): Promise<{ readonly outcome: OperationResult; readonly warnings: readonly string[] }> {
-    const id = this.waiting(actor)
+    const id = this.runningConnectionId(actor)
     await this.#server.cancel(id)
     // The backend briefly still appears blocked, so wait for the statement to finish.
     const { outcome } = await this.expire(actor)
@@ -35,7 +35,7 @@ export class PostgresSessions extends SqlSessions {
   }
 }
 
-class Backends implements SqlServer {
+class PostgresBackends implements SqlServer {
   readonly #open: () => Promise<Client>
   /** A separate connection for inspecting the other backends. */
   readonly #monitor: Client
@@ -58,22 +58,22 @@ class Backends implements SqlServer {
         this.#warnings.set(id, [])
         return client
           .query<Json[]>({ text: statement, rowMode: 'array' })
-          .then((result): OperationResult => answered(statement, result))
-          .catch(failure)
+          .then((result): OperationResult => toOutcome(statement, result))
+          .catch(toErrorOutcome)
       },
       close: () => closeClient(client),
     }
   }
 
   async waitsFor(pid: number, actors: ReadonlyMap<number, string>): Promise<string | null> {
-    const { rows } = await this.#monitor.query<Waiting>(
+    const { rows } = await this.#monitor.query<BackendActivity>(
       `select pid, state, wait_event_type as kind, wait_event as event, pg_catalog.pg_blocking_pids(pid) as by
        from pg_catalog.pg_stat_activity where pid in (${[pid, ...actors.keys()].join(', ')})`,
     )
     const row = rows.find((one) => one.pid === pid)
     if (row?.state !== 'active') return null
     if (row.event === 'SyncRep') return this.#reportsStandbyWaits ? 'a synchronous standby' : null
-    if (row.kind !== 'Lock' || !isHeldUp(pid, rows)) return null
+    if (row.kind !== 'Lock' || !isBlockedByIdleActor(pid, rows)) return null
     return `${row.by.map((by) => actors.get(by) ?? `process ${by}`).join(' and ')} (${row.event})`
   }
 
@@ -85,7 +85,7 @@ class Backends implements SqlServer {
    * Runs a query on the monitor connection at read committed. If the server's default were serializable, the monitor's reads could
    * otherwise cause serialization failures in the actors' transactions.
    */
-  async ask(statement: string): Promise<SqlRows> {
+  async query(statement: string): Promise<SqlRows> {
     const text = `begin isolation level read committed; ${statement}; commit`
     const results = (await this.#monitor.query({ text, rowMode: 'array' })) as unknown as readonly QueryArrayResult<Json[]>[]
     return results.at(-2)?.rows ?? []
@@ -107,7 +107,7 @@ async function closeClient(client: Client): Promise<void> {
 }
 
 /** A row of `pg_stat_activity`. `by` lists the blocking process IDs. */
-interface Waiting {
+interface BackendActivity {
   readonly pid: number
   readonly state: string | null
   readonly kind: string | null
@@ -119,8 +119,8 @@ interface Waiting {
  * Tests whether `pid` transitively waits for an actor that is idle in a transaction. Other waits resolve without further steps: a deadlock,
  * a wait for a deadlock victim, or a wait for an unrelated process such as a backup.
  */
-function isHeldUp(pid: number, rows: readonly Waiting[]): boolean {
-  const of = (one: number): Waiting | undefined => rows.find((row) => row.pid === one)
+function isBlockedByIdleActor(pid: number, rows: readonly BackendActivity[]): boolean {
+  const of = (one: number): BackendActivity | undefined => rows.find((row) => row.pid === one)
   const reached = new Set(of(pid)?.by)
   for (const next of reached) for (const other of of(next)?.by ?? []) reached.add(other)
   return [...reached].some((one) => of(one)?.state === 'idle in transaction')
@@ -129,7 +129,7 @@ function isHeldUp(pid: number, rows: readonly Waiting[]): boolean {
 /**
  * Converts a driver error to an outcome. Server errors are definite, because they abort the transaction. A lost connection is indefinite.
  */
-function failure(error: unknown): OperationResult {
+function toErrorOutcome(error: unknown): OperationResult {
   const { code, message, severity } = error as { code?: string; message?: string; severity?: string }
   const definite = severity !== undefined
   return {
@@ -137,7 +137,7 @@ function failure(error: unknown): OperationResult {
     code: code ?? 'lost',
     message: message ?? String(error),
     definite,
-    ...(definite && !refusals.test(code ?? '') && { isUnrelated: true }),
+    ...(definite && !conflictErrorCodes.test(code ?? '') && { isUnrelated: true }),
   }
 }
 
@@ -145,10 +145,10 @@ function failure(error: unknown): OperationResult {
  * SQLSTATE codes caused by concurrency control: unique violation, aborted transaction, serialization failure, deadlock and lock timeout.
  * Other errors, such as a read-only server, are unrelated to isolation.
  */
-const refusals = /^(?:23505|25P02|40001|40P01|55P03)$/
+const conflictErrorCodes = /^(?:23505|25P02|40001|40P01|55P03)$/
 
 /** Converts a query result to an outcome whose value is the rows of the last statement. */
-function answered(statement: string, result: QueryArrayResult<Json[]> | readonly QueryArrayResult<Json[]>[]): OperationResult {
+function toOutcome(statement: string, result: QueryArrayResult<Json[]> | readonly QueryArrayResult<Json[]>[]): OperationResult {
   const { rows, command } = lastOf(result)
   // COMMIT of an aborted transaction reports ROLLBACK instead of an error.
   if (statement === 'commit' && command === 'ROLLBACK')

@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from 'pg'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { findProgram, unprivileged } from '../../../io/programs.ts'
+import { findProgram, findUnprivilegedUser } from '../../../io/programs.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { required } from '../target.ts'
+import { requireInstalled } from '../target.ts'
 import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
-import { postgresPlace } from './postgres-place.ts'
+import { postgresScratchSchema } from './postgres-place.ts'
 import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 
 const programs = postgresPrograms()
@@ -26,7 +26,7 @@ describe.skipIf(programs === null)(`a user's PostgreSQL${programs === null ? ` (
 
   beforeAll(async () => {
     sandbox = new ServerSandbox('postgres-target-test')
-    port = (await startPostgres(sandbox, required(programs, postgresRemedy))).port
+    port = (await startPostgres(sandbox, requireInstalled(programs, postgresRemedy))).port
     admin = await connectTo(port)
     await admin.query('create table item as select 7 as n; create table rows_p as select 8 as n')
   })
@@ -70,7 +70,7 @@ describe.skipIf(programs === null)(`a user's PostgreSQL${programs === null ? ` (
   })
 
   it('does not drop a schema that already existed', async () => {
-    const adapter = new SqlTransactions(await postgresPlace(() => connectTo(port), 'public'), 'read committed')
+    const adapter = new SqlTransactions(await postgresScratchSchema(() => connectTo(port), 'public'), 'read committed')
     await expect(adapter.setup()).rejects.toThrow('already exists')
     await adapter.teardown()
   })
@@ -102,7 +102,7 @@ describe.skipIf(programs === null)(`a user's PostgreSQL${programs === null ? ` (
         const file = join(sandbox.folder, 'pgbouncer.ini')
         writeFileSync(file, settings.join('\n'), { mode: 0o644 })
         const isReady = async (): Promise<boolean> => (await inspectPool('transaction')).length > 0
-        await sandbox.start({ name: 'pgbouncer', command: pgbouncer ?? '', args: [file], owner: unprivileged(), isReady })
+        await sandbox.start({ name: 'pgbouncer', command: pgbouncer ?? '', args: [file], owner: findUnprivilegedUser(), isReady })
       })
 
       /** Returns the session-level settings of every pooled connection. It opens enough transactions to occupy the whole pool. */

@@ -1,32 +1,32 @@
 /** The `postgres` target, which replays traces of the `transactions` model. */
 import { sqlLevels } from '../sql/sql-place.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { openInSandbox, required, type Target } from '../target.ts'
+import { openInSandbox, requireInstalled, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
-import { postgresPlace } from './postgres-place.ts'
+import { postgresScratchSchema } from './postgres-place.ts'
 import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 import { parsePostgresUrl } from './postgres-url.ts'
 
-const usualLevel = 'read committed'
+const defaultLevel = 'read committed'
 
 export const postgresTarget: Target = {
   name: 'postgres',
   about: 'PostgreSQL: a private server, or your own',
   models: ['transactions'],
-  levels: [usualLevel, ...sqlLevels.filter((level) => level !== usualLevel)],
+  levels: [defaultLevel, ...sqlLevels.filter((level) => level !== defaultLevel)],
   acceptsUrl: true,
   missing: () => (postgresPrograms() === null ? postgresRemedy : null),
   plan: transactionsPlan,
   open: (options) =>
     openInSandbox('postgres', options, async ({ sandbox, name }) => {
-      const { url, level = usualLevel, keep } = options
+      const { url, level = defaultLevel, keep } = options
       if (url !== undefined) {
         const { config, warnings } = parsePostgresUrl(url)
-        const place = await postgresPlace(() => connect(config), name, false)
-        return { adapter: new SqlTransactions(place, level, keep), where: place.where, warnings }
+        const schema = await postgresScratchSchema(() => connect(config), name, false)
+        return { adapter: new SqlTransactions(schema, level, keep), where: schema.where, warnings }
       }
-      const { port } = await startPostgres(sandbox(), required(postgresPrograms(), postgresRemedy))
-      const place = await postgresPlace(() => connectTo(port), name)
-      return { adapter: new SqlTransactions(place, level, keep), where: place.where }
+      const { port } = await startPostgres(sandbox(), requireInstalled(postgresPrograms(), postgresRemedy))
+      const schema = await postgresScratchSchema(() => connectTo(port), name)
+      return { adapter: new SqlTransactions(schema, level, keep), where: schema.where }
     }),
 }

@@ -8,20 +8,20 @@ import { PostgresSessions } from './postgres-sessions.ts'
 const programs = postgresPrograms()
 
 describe.skipIf(programs === null)(`sessions of PostgreSQL${programs === null ? ` (skipped: ${postgresRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let server: DatabaseServer
   let sessions: SqlSessions
 
   beforeAll(async () => {
-    place = new ServerSandbox('postgres-test')
-    server = await startPostgres(place, programs as NonNullable<typeof programs>)
+    sandbox = new ServerSandbox('postgres-test')
+    server = await startPostgres(sandbox, programs as NonNullable<typeof programs>)
     sessions = await PostgresSessions.start(() => connectTo(server.port))
     await sessions.run('setup', "create table t (k text primary key, v int); insert into t values ('x', 0), ('y', 0)")
   })
 
   afterAll(async () => {
     await sessions.close()
-    await place.close()
+    await sandbox.close()
   })
 
   const run = (actor: string, statement: string): Promise<StepResult> => sessions.run(actor, statement)

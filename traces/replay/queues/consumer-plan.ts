@@ -5,7 +5,7 @@
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { effects, historyOfQueue, judgeQueue, send, take } from './judge-queue.ts'
+import { effectsFact, historyOfQueue, checkQueue, sendStep, consumerStep } from './judge-queue.ts'
 
 interface ModelState {
   readonly log: readonly number[]
@@ -31,39 +31,39 @@ export function consumerPlan({ trace, states, simulation: sim }: Replay): Scenar
   const old = 'consumer 0'
   let consumer = old
 
-  const planned = (action: string, at: number): readonly Omit<PlannedStep, 'of'>[] => {
+  const planStep = (action: string, at: number): readonly Omit<PlannedStep, 'of'>[] => {
     const { written, log, next, isHalf, zombie } = stateAt(at)
     const record = log[next] ?? null
-    const received = isHalf ? [] : [take(consumer, 'receive', record)]
+    const received = isHalf ? [] : [consumerStep(consumer, 'receive', record)]
     switch (action) {
       case 'send':
-        return [send(written + 1, isNumbered)]
+        return [sendStep(written + 1, isNumbered)]
       case 'resend':
-        return [send(written, isNumbered, true)]
+        return [sendStep(written, isNumbered, true)]
       case 'work':
-        return [...received, take(consumer, isTogether ? 'finish' : 'work', record)]
+        return [...received, consumerStep(consumer, isTogether ? 'finish' : 'work', record)]
       case 'commit':
-        return [...received, take(consumer, 'acknowledge', record)]
+        return [...received, consumerStep(consumer, 'acknowledge', record)]
       case 'replace':
         consumer = 'consumer 1'
         return [...received, { step: { kind: 'expire', what: old }, text: `${old}: is taken for dead`, allowed: [{ kind: 'ok' }] }]
       case 'finishLate':
-        return [take(old, 'finish', zombie)]
+        return [consumerStep(old, 'finish', zombie)]
       default:
         return [{ step: { kind: 'crash', node: consumer }, text: `${consumer}: crashes`, allowed: [{ kind: 'ok' }] }]
     }
   }
   const steps = trace.steps.flatMap(({ action }, at): PlannedStep[] =>
-    planned(action, at).map((one, i, all) => ({
+    planStep(action, at).map((one, i, all) => ({
       ...one,
       of: at + 1,
-      ...(i === all.length - 1 && { facts: { [effects]: { allowed: [stateAt(at + 1).effects] } } }),
+      ...(i === all.length - 1 && { facts: { [effectsFact]: { allowed: [stateAt(at + 1).effects] } } }),
     })),
   )
   return {
     name: `${property} of ${model}`,
-    steps: property === 'all' ? [...steps, { ...take(consumer, 'receive', null), of: trace.steps.length }] : steps,
+    steps: property === 'all' ? [...steps, { ...consumerStep(consumer, 'receive', null), of: trace.steps.length }] : steps,
     history: historyOfQueue,
-    judge: (history) => judgeQueue(history, property === 'all' ? 'all' : 'once'),
+    judge: (history) => checkQueue(history, property === 'all' ? 'all' : 'once'),
   }
 }

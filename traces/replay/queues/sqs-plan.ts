@@ -2,7 +2,7 @@
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { effects, historyOfQueue, judgeQueue, type QueuePromise, send, take } from './judge-queue.ts'
+import { effectsFact, historyOfQueue, checkQueue, type QueueGuarantee, sendStep, consumerStep } from './judge-queue.ts'
 
 interface ModelState {
   readonly sent: number
@@ -11,7 +11,7 @@ interface ModelState {
   readonly [worker: `worker[${number}]`]: number | null
 }
 
-const promises: Readonly<Record<string, QueuePromise>> = { once: 'once', ordered: 'ordered', atLeastOnce: 'all' }
+const guarantees: Readonly<Record<string, QueueGuarantee>> = { once: 'once', ordered: 'ordered', atLeastOnce: 'all' }
 
 /**
  * Builds the scenario for an `sqs` trace.
@@ -26,20 +26,20 @@ export function sqsPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const isEarly = bugs.includes('deleted-before-done')
   const stateAt = (at: number): ModelState => sim.record(states[at] ?? []) as unknown as ModelState
 
-  const planned = (action: string, [first, second]: readonly unknown[], at: number): readonly Omit<PlannedStep, 'of'>[] => {
+  const planStep = (action: string, [first, second]: readonly unknown[], at: number): readonly Omit<PlannedStep, 'of'>[] => {
     const before = stateAt(at)
     const worker = `worker ${first}`
     switch (action) {
       case 'send':
-        return [send(before.sent + 1, isNumbered)]
+        return [sendStep(before.sent + 1, isNumbered)]
       case 'resend':
-        return [send(before.sent, isNumbered, true)]
+        return [sendStep(before.sent, isNumbered, true)]
       case 'receive': {
         const message = before.queue[second as number]?.id ?? null
-        return [take(worker, 'receive', message), ...(isEarly ? [take(worker, 'acknowledge', message)] : [])]
+        return [consumerStep(worker, 'receive', message), ...(isEarly ? [consumerStep(worker, 'acknowledge', message)] : [])]
       }
       case 'finish':
-        return [take(worker, isEarly ? 'work' : 'finish', before[`worker[${first as number}]`] ?? null)]
+        return [consumerStep(worker, isEarly ? 'work' : 'finish', before[`worker[${first as number}]`] ?? null)]
       case 'timeout': {
         const late = `worker ${before.queue[first as number]?.hiddenFor}`
         return [{ step: { kind: 'expire', what: late }, text: `${late}: takes too long`, allowed: [{ kind: 'ok' }] }]
@@ -48,18 +48,18 @@ export function sqsPlan({ trace, states, simulation: sim }: Replay): Scenario {
         return [{ step: { kind: 'crash', node: worker }, text: `${worker}: crashes`, allowed: [{ kind: 'ok' }] }]
     }
   }
-  const promise = promises[property] ?? 'once'
+  const guarantee = guarantees[property] ?? 'once'
   const steps = trace.steps.flatMap(({ action, args }, at): PlannedStep[] =>
-    planned(action, args, at).map((one, i, all) => ({
+    planStep(action, args, at).map((one, i, all) => ({
       ...one,
       of: at + 1,
-      ...(i === all.length - 1 && { facts: { [effects]: { allowed: [stateAt(at + 1).done] } } }),
+      ...(i === all.length - 1 && { facts: { [effectsFact]: { allowed: [stateAt(at + 1).done] } } }),
     })),
   )
   return {
     name: `${property} of ${model}`,
-    steps: promise === 'all' ? [...steps, { ...take('another worker', 'receive', null), of: steps.length }] : steps,
+    steps: guarantee === 'all' ? [...steps, { ...consumerStep('another worker', 'receive', null), of: steps.length }] : steps,
     history: historyOfQueue,
-    judge: (history) => judgeQueue(history, promise),
+    judge: (history) => checkQueue(history, guarantee),
   }
 }

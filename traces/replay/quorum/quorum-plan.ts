@@ -10,8 +10,8 @@ import { type KeyVersions, merge, valueOf } from '../../../models/dynamo/version
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { type Ended, historyOfQuorum, judgeQuorum } from './judge-quorum.ts'
-import { refusedStep, requireReplayable } from './replayable.ts'
+import { type Ended, historyOfQuorum, checkQuorum } from './judge-quorum.ts'
+import { unsupportedStepError, requireReplayable } from './replayable.ts'
 
 export type QuorumMessage =
   /** A server's read reply to the coordinator of the named client. */
@@ -28,7 +28,7 @@ export const serverName = (id: number): string => `server ${id}`
 export const coordinatorName = (id: number): string => `coordinator ${id}`
 
 /** Returns the name of the fact that holds a server's own value, or the hint that it stores for `owner`. */
-export function storedName(id: number, owner: number | null): string {
+export function storedFactName(id: number, owner: number | null): string {
   return `${serverName(id)}: ${owner === null ? 'has' : `keeps for server ${owner}`}`
 }
 
@@ -44,20 +44,20 @@ export function quorumPlan(replayed: Replay): Scenario {
   requireReplayable(trace)
   const nodes = trace.constants['nodes'] as number
   const steps = trace.steps.flatMap((step, i) => {
-    const at = new PlannedAt(replayed, i)
-    return at.steps(step).map((planned) => ({ ...planned, facts: at.facts(nodes) }))
+    const planner = new QuorumStepPlanner(replayed, i)
+    return planner.steps(step).map((planned) => ({ ...planned, facts: planner.facts(nodes) }))
   })
   return {
     name: `${trace.property} of ${trace.model}`,
     nodes,
-    steps: trace.property === 'durability' ? [...steps, new PlannedAt(replayed, states.length - 1).audit(nodes)] : steps,
+    steps: trace.property === 'durability' ? [...steps, new QuorumStepPlanner(replayed, states.length - 1).audit(nodes)] : steps,
     history: historyOfQuorum,
-    judge: (history) => judgeQuorum(history, trace.property),
+    judge: (history) => checkQuorum(history, trace.property),
   }
 }
 
 /** Plans the real steps for the trace step at index `i`. */
-class PlannedAt {
+class QuorumStepPlanner {
   readonly #replayed: Replay
   readonly #i: number
 
@@ -69,62 +69,62 @@ class PlannedAt {
   steps({ action, args }: TraceStep): readonly PlannedStep[] {
     switch (action) {
       case 'ask':
-        return [this.#ask(args as unknown as readonly [number, { readonly operation: KeyOperation; readonly coordinator: number }])]
+        return [this.#requestStep(args as unknown as readonly [number, { readonly operation: KeyOperation; readonly coordinator: number }])]
       case 'answer':
-        return [this.#answer(args as readonly [number, number])]
+        return [this.#replyStep(args as readonly [number, number])]
       case 'receive':
-        return [this.#receive(args as unknown as readonly [number, Deliverable])]
+        return [this.#storeStep(args as unknown as readonly [number, Deliverable])]
       case 'handoff': {
         const [from, hint] = args as unknown as readonly [number, { readonly for: number }]
         const text = `${serverName(from)} hands over what is for ${hint.for}`
-        return [this.#plain(delivery(serverName(from), serverName(hint.for), { hint: true }), text)]
+        return [this.#simpleStep(delivery(serverName(from), serverName(hint.for), { hint: true }), text)]
       }
       case 'crash':
       case 'restart': {
         const node = serverName(args[0] as number)
-        return [this.#plain({ kind: action, node }, `${node} ${action === 'crash' ? 'crashes' : 'starts again'}`)]
+        return [this.#simpleStep({ kind: action, node }, `${node} ${action === 'crash' ? 'crashes' : 'starts again'}`)]
       }
       case 'suspect':
       case 'trust': {
         const [by, whom] = args[0] as readonly [number, number]
         const [from, to] = [coordinatorName(by), serverName(whom)]
         const [mode, words] = action === 'suspect' ? (['cut', 'failed'] as const) : (['pass', 'healthy'] as const)
-        return [this.#plain({ kind: 'link', from, to, mode }, `${from} takes ${to} for ${words}`)]
+        return [this.#simpleStep({ kind: 'link', from, to, mode }, `${from} takes ${to} for ${words}`)]
       }
       case 'sendLater': {
         const [id, { node }] = args as unknown as readonly [number, { readonly node: number }]
         const coordinator = coordinatorName(this.#client(id).request?.coordinator ?? 0)
         const step = delivery(coordinator, coordinator, { sendLater: clientName(id), server: node })
-        return [this.#plain(step, `${coordinator} sends it to ${serverName(node)}, too`)]
+        return [this.#simpleStep(step, `${coordinator} sends it to ${serverName(node)}, too`)]
       }
       case 'drop':
         // A dropped message needs no step: it is never delivered.
         return []
       default:
-        throw refusedStep(action)
+        throw unsupportedStepError(action)
     }
   }
 
   /** Returns the expected contents of the running servers after this step. */
   facts(nodes: number): ExpectedFacts {
     const ids = Array.from({ length: nodes }, (_, id) => id)
-    const known = ids.flatMap((id) => {
+    const entries = ids.flatMap((id) => {
       const { isUp, held, hints } = this.#node(id, 1)
       const hinted = (owner: number): KeyVersions => hints.find((hint) => hint.for === owner)?.versions ?? []
-      const all = [[storedName(id, null), held[0] ?? []] as const, ...ids.map((owner) => [storedName(id, owner), hinted(owner)] as const)]
+      const all = [[storedFactName(id, null), held[0] ?? []] as const, ...ids.map((owner) => [storedFactName(id, owner), hinted(owner)] as const)]
       return isUp ? all.map(([name, versions]) => [name, { allowed: [valueOf(versions)] }] as const) : []
     })
-    return Object.fromEntries(known)
+    return Object.fromEntries(entries)
   }
 
   /** Plans a final read of all servers. */
   audit(nodes: number): PlannedStep {
     const everything = Array.from({ length: nodes }, (_, id) => read(this.#node(id), 0)).reduce((all, some) => merge(all, some), [])
     const step: RealStep = { kind: 'operation', actor: 'auditor', operation: 'read', argument: null }
-    return { step, text: 'auditor: read all servers', of: this.#i, ...this.#ended('auditor', valueOf(everything)) }
+    return { step, text: 'auditor: read all servers', of: this.#i, ...this.#expectedCompletion('auditor', valueOf(everything)) }
   }
 
-  #ask([id, { operation, coordinator }]: readonly [
+  #requestStep([id, { operation, coordinator }]: readonly [
     number,
     { readonly operation: KeyOperation; readonly coordinator: number },
   ]): PlannedStep {
@@ -132,51 +132,51 @@ class PlannedAt {
     const argument = operation.f === 'write' ? operation.write : null
     const words = argument === null ? 'read' : `write ${argument}`
     const step: RealStep = { kind: 'operation', actor, node: coordinatorName(coordinator), operation: operation.f, argument }
-    return { step, text: `${actor}: ${words} at ${coordinator}`, of: this.#i + 1, ...this.#becomes(id, []) }
+    return { step, text: `${actor}: ${words} at ${coordinator}`, of: this.#i + 1, ...this.#expectedStatus(id, []) }
   }
 
-  #answer([id, from]: readonly [number, number]): PlannedStep {
+  #replyStep([id, from]: readonly [number, number]): PlannedStep {
     const { coordinator = 0 } = this.#client(id).request ?? {}
     const step = delivery(serverName(from), coordinatorName(coordinator), { answerTo: clientName(id) })
     const text = `${serverName(from)} answers ${clientName(id)}`
-    return { step, text, of: this.#i + 1, ...this.#becomes(id, read(this.#node(from), 0)) }
+    return { step, text, of: this.#i + 1, ...this.#expectedStatus(id, read(this.#node(from), 0)) }
   }
 
-  #receive([to, { from, message }]: readonly [number, Deliverable]): PlannedStep {
+  #storeStep([to, { from, message }]: readonly [number, Deliverable]): PlannedStep {
     const waits = this.#clients().find((id) => JSON.stringify(this.#client(id)) !== JSON.stringify(this.#client(id, 1)))
     const store = message.versions[0]?.write ?? 0
     if (waits === undefined)
-      return this.#plain(delivery(coordinatorName(from), serverName(to), { store, waits: null }), `${serverName(to)} stores ${store}`)
+      return this.#simpleStep(delivery(coordinatorName(from), serverName(to), { store, waits: null }), `${serverName(to)} stores ${store}`)
     const step = delivery(coordinatorName(from), serverName(to), { store, waits: clientName(waits) })
-    return { step, text: `${serverName(to)} stores for ${clientName(waits)}`, of: this.#i + 1, ...this.#becomes(waits, []) }
+    return { step, text: `${serverName(to)} stores for ${clientName(waits)}`, of: this.#i + 1, ...this.#expectedStatus(waits, []) }
   }
 
   /** Returns the expected status of a client's request after this step, in which its coordinator receives `answer`. */
-  #becomes(id: number, answer: KeyVersions): Pick<PlannedStep, 'allowed' | 'refusals' | 'show'> {
+  #expectedStatus(id: number, answer: KeyVersions): Pick<PlannedStep, 'allowed' | 'refusals' | 'show'> {
     const isOver = this.#client(id, 1).answers > this.#client(id).answers
-    if (!isOver) return { allowed: [{ kind: 'blocked' }], show: shown }
-    const { operation } = this.#asked(id)
-    if (operation.f === 'write') return this.#ended(clientName(id), operation.write)
+    if (!isOver) return { allowed: [{ kind: 'blocked' }], show: formatResult }
+    const { operation } = this.#lastRequest(id)
+    if (operation.f === 'write') return this.#expectedCompletion(clientName(id), operation.write)
     const { phase } = this.#client(id).request ?? {}
-    return this.#ended(clientName(id), valueOf(phase?.is === 'storing' ? phase.versions : merge(phase?.result ?? [], answer)))
+    return this.#expectedCompletion(clientName(id), valueOf(phase?.is === 'storing' ? phase.versions : merge(phase?.result ?? [], answer)))
   }
 
   /** Expects the request to complete with `value`. Returning a later write means that the system prevented the anomaly. */
-  #ended(client: string, value: number | null): Pick<PlannedStep, 'allowed' | 'refusals' | 'show'> {
+  #expectedCompletion(client: string, value: number | null): Pick<PlannedStep, 'allowed' | 'refusals' | 'show'> {
     const returns = (one: number | null): OutcomePattern => ({ kind: 'ok', value: { client, returns: one } satisfies Ended })
     const later = Array.from({ length: 9 }, (_, at) => at + 1).filter((write) => write > (value ?? 0))
-    return { allowed: [returns(value)], refusals: later.map(returns), show: shown }
+    return { allowed: [returns(value)], refusals: later.map(returns), show: formatResult }
   }
 
   /** Returns the client's most recent request. */
-  #asked(id: number): { readonly operation: KeyOperation } {
+  #lastRequest(id: number): { readonly operation: KeyOperation } {
     const { steps } = this.#replayed.trace
     const asked = steps.slice(0, this.#i + 1).findLast(({ action, args }) => action === 'ask' && args[0] === id)
     return asked?.args[1] as unknown as { readonly operation: KeyOperation }
   }
 
-  #plain(step: RealStep, text: string): PlannedStep {
-    return { step, text, of: this.#i + 1, allowed: [{ kind: 'ok', value: null }], show: shown }
+  #simpleStep(step: RealStep, text: string): PlannedStep {
+    return { step, text, of: this.#i + 1, allowed: [{ kind: 'ok', value: null }], show: formatResult }
   }
 
   #clients(): readonly number[] {
@@ -201,6 +201,6 @@ function delivery(from: string, to: string, message: QuorumMessage): RealStep {
   return { kind: 'deliver', from, to, message }
 }
 
-function shown(value: unknown): string {
+function formatResult(value: unknown): string {
   return value === null ? 'ok' : `${(value as Ended).returns ?? 'nothing'}`
 }

@@ -108,7 +108,7 @@ export class QuorumRequest {
   async begin(): Promise<void> {
     const { operation } = this
     const { stamps } = this.#options
-    this.#wait()
+    this.#updateWaiting()
     if (operation.f === 'write' && stamps === 'clock') await this.#write({ time: operation.clock, value: operation.value })
     if (operation.f === 'write' && stamps === 'query at once')
       for (const server of this.places.keys()) if (this.#version === null) await this.ask(server)
@@ -126,8 +126,8 @@ export class QuorumRequest {
       this.#holders = new Set()
     }
     if (isSame(found, this.#newest)) this.#holders.add(server)
-    this.#wait()
-    if (this.#answered.size >= this.#options.R) await this.#collected()
+    this.#updateWaiting()
+    if (this.#answered.size >= this.#options.R) await this.#onReadQuorum()
     return true
   }
 
@@ -151,7 +151,7 @@ export class QuorumRequest {
   /** Records that a server has stored the version. */
   learn(server: number): void {
     this.#stored.add(server)
-    this.#endIfStored()
+    this.#completeIfStored()
   }
 
   /** Marks the coordinator as crashed. An unfinished request never completes, but its writes may still be delivered. */
@@ -159,7 +159,7 @@ export class QuorumRequest {
     if (this.#answer.is === 'waiting') this.#isAbandoned = true
   }
 
-  async #collected(): Promise<void> {
+  async #onReadQuorum(): Promise<void> {
     const { operation } = this
     const { writeBack } = this.#options
     if (operation.f === 'write') return this.#write({ time: (this.#newest?.time ?? 0) + 1, value: operation.value })
@@ -175,8 +175,8 @@ export class QuorumRequest {
 
   /** Stores `version`, or the local server's version if that is newer. */
   async #write(version: QuorumVersion): Promise<void> {
-    const own = (await this.#replicas[this.coordinator]?.read()) ?? null
-    await this.#store(own !== null && isNewer(own, version) ? own : version)
+    const local = (await this.#replicas[this.coordinator]?.read()) ?? null
+    await this.#store(local !== null && isNewer(local, version) ? local : version)
   }
 
   /** Begins the store phase, writing to the coordinator's local server first. */
@@ -188,17 +188,17 @@ export class QuorumRequest {
       await this.#replicas[coordinator]?.keep(version, places.get(coordinator) ?? null)
       this.#stored.add(coordinator)
     }
-    this.#endIfStored()
+    this.#completeIfStored()
   }
 
-  #endIfStored(): void {
+  #completeIfStored(): void {
     if (this.#answer.is === 'done' || this.#isAbandoned) return
-    this.#wait()
+    this.#updateWaiting()
     if (this.#stored.size < this.#options.W) return
     this.#answer = { is: 'done', value: this.operation.f === 'read' ? (this.#version?.value ?? null) : this.operation.value }
   }
 
-  #wait(): void {
+  #updateWaiting(): void {
     const { R, W } = this.#options
     const what = this.#version === null ? `${R - this.#answered.size} more to answer` : `${W - this.#stored.size} more to store it`
     this.#answer = { is: 'waiting', for: what }

@@ -17,17 +17,17 @@ export class RedisClients {
   /** Returns a client's connection to the server at the given index, opening it on first use. */
   async of(client: string, server = 0): Promise<RedisConnection> {
     const key = `${server} ${client}`
-    const known = this.#connections.get(key)
-    if (known !== undefined) return known
+    const existing = this.#connections.get(key)
+    if (existing !== undefined) return existing
     const address = this.#addresses[server]
     if (address === undefined) throw new Error(`there is no server ${server}`)
-    const made = await RedisConnection.open(address)
-    this.#connections.set(key, made)
-    return made
+    const opened = await RedisConnection.open(address)
+    this.#connections.set(key, opened)
+    return opened
   }
 
   /** Closes all connections to a server, so that clients reconnect after it restarts. */
-  forget(server: number): void {
+  disconnectFrom(server: number): void {
     for (const [key, connection] of this.#connections) {
       if (!key.startsWith(`${server} `)) continue
       connection.close()

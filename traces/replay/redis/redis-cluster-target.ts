@@ -1,5 +1,5 @@
 /** The `redis-cluster` target, which replays traces of slot migration. */
-import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { clusterSettings, RedisCluster } from './redis-cluster.ts'
 import { redisClusterPlan } from './redis-cluster-plan.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
@@ -13,9 +13,9 @@ export const redisClusterTarget: Target = {
   plan: redisClusterPlan,
   open: (options) =>
     openInSandbox('redis-cluster', options, async ({ sandbox }) => {
-      refuseToKeep('redis-cluster', options)
+      rejectKeepOption('redis-cluster', options)
       requirePrivate(options, 'redis-cluster moves slots, which needs private servers')
-      const program = required(redisProgram(), redisRemedy)
+      const program = requireInstalled(redisProgram(), redisRemedy)
       const servers = [
         await RedisServer.start(sandbox(), program, clusterSettings(await sandbox().freePort())),
         await RedisServer.start(sandbox(), program, clusterSettings(await sandbox().freePort())),

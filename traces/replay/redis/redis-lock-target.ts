@@ -2,9 +2,9 @@
 import { UserError } from '../../../checker/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
-import { openInSandbox, refuseToKeep, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
 import { RedisLock } from './redis-lock.ts'
-import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
+import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 
 const [single, fenced, redlock] = ['SET NX PX', 'SET NX PX with fencing token', 'Redlock'] as const
 
@@ -18,14 +18,14 @@ export const redisLockTarget: Target = {
   plan: lockPlan,
   open: (options) =>
     openInSandbox('redis-lock', options, async ({ sandbox, name }) => {
-      refuseToKeep('redis-lock', options)
+      rejectKeepOption('redis-lock', options)
       const { url, level = single, keep = false } = options
       if (url !== undefined && level === redlock)
         throw new UserError('bad-option', `${redlock} needs five private servers; remove --target to start them`)
       const { address, warnings } = await redisFor(options, sandbox)
       const servers = [address]
       while (level === redlock && servers.length < 5) servers.push((await redisFor(options, sandbox)).address)
-      const lock = new RedisLock(servers, { level, root: keysOf(name), isFenced: level === fenced, keep })
+      const lock = new RedisLock(servers, { level, root: keyPrefixOf(name), isFenced: level === fenced, keep })
       return { adapter: new LockAdapter(lock), where: describeKeys(name, options), warnings }
     }),
 }

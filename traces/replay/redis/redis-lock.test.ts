@@ -30,15 +30,15 @@ const plans: readonly (readonly [string, Scenario])[] = [
 ]
 
 describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redisRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let servers: readonly RedisServer[] = []
   let runs = 0
 
   beforeAll(async () => {
-    place = new ServerSandbox('redis-lock-test')
-    servers = await Promise.all(Array.from({ length: 5 }, () => RedisServer.start(place, program ?? '')))
+    sandbox = new ServerSandbox('redis-lock-test')
+    servers = await Promise.all(Array.from({ length: 5 }, () => RedisServer.start(sandbox, program ?? '')))
   })
-  afterAll(() => place?.close())
+  afterAll(() => sandbox?.close())
 
   const run = async (scenario: Scenario, count: 1 | 5, isFenced = false): Promise<RealRun> => {
     const addresses = servers.slice(0, count).map(({ address }) => address)
@@ -123,7 +123,7 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
   it('leaves no keys behind', async () => {
     for (const { address } of servers) {
       const connection = await RedisConnection.open(address)
-      expect(await connection.ask('DBSIZE')).toBe(0)
+      expect(await connection.commandOrThrow('DBSIZE')).toBe(0)
       connection.close()
     }
   })

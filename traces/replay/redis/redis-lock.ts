@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../../checker/index.ts'
 import type { OperationResult } from '../adapter.ts'
-import { LockFailure, type LockOptions, LockPlace, type LockService, type StoredLock } from '../locks/lock-service.ts'
+import { LockFailure, type LockOptions, LockConfig, type LockService, type StoredLock } from '../locks/lock-service.ts'
 import { RedisClients } from './redis-clients.ts'
 import type { RedisAddress } from './redis-server.ts'
 
@@ -24,21 +24,21 @@ return redis.call('set', KEYS[1], ARGV[1])`
 
 export class RedisLock implements LockService {
   readonly #clients: RedisClients
-  readonly #place: LockPlace
-  readonly #token: string
+  readonly #config: LockConfig
+  readonly #tokenKey: string
   /** Counts acquisitions, to provide tokens when fencing is off. */
-  #holders = 0
+  #acquisitions = 0
   #product = 'Redis'
 
   /** @param servers One server, or several for Redlock. The first also holds the resource and the token counter. */
   constructor(servers: readonly RedisAddress[], options: LockOptions) {
     this.#clients = new RedisClients(servers)
-    this.#place = new LockPlace(options)
-    this.#token = `${options.root}token`
+    this.#config = new LockConfig(options)
+    this.#tokenKey = `${options.root}token`
   }
 
   get name(): string {
-    return this.#place.name(this.#product)
+    return this.#config.name(this.#product)
   }
 
   async ready(): Promise<void> {
@@ -46,60 +46,60 @@ export class RedisLock implements LockService {
   }
 
   async acquire(client: string): Promise<number | null> {
-    if (!this.#place.isFenced) return this.#acquire(client)
+    if (!this.#config.isFenced) return this.#acquire(client)
     const first = await this.#clients.of(client)
-    const token = granted(await first.command('EVAL', acquireScript, 2, this.#place.lock, this.#token, client, leaseMs))
+    const token = valueOrThrow(await first.command('EVAL', acquireScript, 2, this.#config.lock, this.#tokenKey, client, leaseMs))
     return token === null ? null : Number(token)
   }
 
   async release(client: string): Promise<boolean> {
-    const deleted = await this.#everywhere(client, 'EVAL', releaseScript, 1, this.#place.lock, client)
+    const deleted = await this.#onAllServers(client, 'EVAL', releaseScript, 1, this.#config.lock, client)
     return this.#isMajority(deleted, 1)
   }
 
   async delete(client: string): Promise<void> {
-    await this.#everywhere(client, 'DEL', this.#place.lock)
+    await this.#onAllServers(client, 'DEL', this.#config.lock)
   }
 
   async expire(): Promise<void> {
-    await this.#everywhere('monitor', 'PEXPIRE', this.#place.lock, 0)
+    await this.#onAllServers('monitor', 'PEXPIRE', this.#config.lock, 0)
   }
 
   async use(client: string, token: number): Promise<string | null> {
     const first = await this.#clients.of(client)
-    const used = this.#place.isFenced
-      ? await first.command('EVAL', useScript, 1, this.#place.resource, token)
-      : await first.command('SET', this.#place.resource, token)
+    const used = this.#config.isFenced
+      ? await first.command('EVAL', useScript, 1, this.#config.resource, token)
+      : await first.command('SET', this.#config.resource, token)
     if (used.kind === 'error' && used.code === 'FENCED') return used.message
-    granted(used)
+    valueOrThrow(used)
     return null
   }
 
   /** Reports as holder the client whose key is on a majority of servers. */
   async observe(): Promise<StoredLock> {
-    const found = await this.#everywhere('monitor', 'GET', this.#place.lock)
+    const found = await this.#onAllServers('monitor', 'GET', this.#config.lock)
     const names = found.filter((reply) => reply !== null).map(String)
-    const acted = await (await this.#clients.of('monitor')).ask('GET', this.#place.resource)
+    const acted = await (await this.#clients.of('monitor')).commandOrThrow('GET', this.#config.resource)
     return { holder: names.find((name) => this.#isMajority(found, name)) ?? null, acted: acted === null ? null : Number(acted) }
   }
 
   async clear(): Promise<void> {
-    await this.#everywhere('monitor', 'DEL', this.#place.lock, this.#token, this.#place.resource)
-    this.#holders = 0
+    await this.#onAllServers('monitor', 'DEL', this.#config.lock, this.#tokenKey, this.#config.resource)
+    this.#acquisitions = 0
   }
 
   async remove(): Promise<void> {
-    await this.#clients.closeAndDelete(this.#place.isKept ? [] : [this.#place.lock, this.#token, this.#place.resource])
+    await this.#clients.closeAndDelete(this.#config.keepsData ? [] : [this.#config.lock, this.#tokenKey, this.#config.resource])
   }
 
   /** Tries the servers in order, and releases any partial grants if it gets no majority. */
   async #acquire(client: string): Promise<number | null> {
-    const set = await this.#everywhere(client, 'SET', this.#place.lock, client, 'NX', 'PX', leaseMs)
+    const set = await this.#onAllServers(client, 'SET', this.#config.lock, client, 'NX', 'PX', leaseMs)
     if (this.#isMajority(set, 'OK')) {
-      this.#holders += 1
-      return this.#holders
+      this.#acquisitions += 1
+      return this.#acquisitions
     }
-    await this.#everywhere(client, 'EVAL', releaseScript, 1, this.#place.lock, client)
+    await this.#onAllServers(client, 'EVAL', releaseScript, 1, this.#config.lock, client)
     return null
   }
 
@@ -107,10 +107,10 @@ export class RedisLock implements LockService {
    * Sends a command to each server and returns the replies. An error ends the step, because treating it as a denial would look like a lock
    * held by another client.
    */
-  async #everywhere(client: string, command: string, ...args: readonly (string | number)[]): Promise<readonly Json[]> {
+  async #onAllServers(client: string, command: string, ...args: readonly (string | number)[]): Promise<readonly Json[]> {
     const replies: Json[] = []
     for (let server = 0; server < this.#clients.servers; server += 1)
-      replies.push(granted(await (await this.#clients.of(client, server)).command(command, ...args)))
+      replies.push(valueOrThrow(await (await this.#clients.of(client, server)).command(command, ...args)))
     return replies
   }
 
@@ -124,7 +124,7 @@ export class RedisLock implements LockService {
  *
  * @throws LockFailure for any other outcome
  */
-function granted(outcome: OperationResult): Json {
+function valueOrThrow(outcome: OperationResult): Json {
   if (outcome.kind === 'ok') return outcome.value
   throw new LockFailure(outcome)
 }

@@ -1,7 +1,7 @@
 import type { Replay } from '../../document/replay.ts'
 import { quorumPlan } from '../quorum/quorum-plan.ts'
 import type { QuorumOptions } from '../quorum/quorum-request.ts'
-import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { RedisQuorum, type RedisQuorumOptions } from './redis-quorum.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
@@ -14,7 +14,7 @@ const levels: Readonly<Record<string, (as: QuorumOptions) => Partial<QuorumOptio
   'strict quorum': () => ({ quorum: 'strict' }),
 }
 
-const [usualLevel = ''] = Object.keys(levels)
+const [defaultLevel = ''] = Object.keys(levels)
 
 /** Makes servers sync each write to disk before replying, so that a crash loses no data. */
 export const durableSettings: readonly string[] = ['--appendonly', 'yes', '--appendfsync', 'always']
@@ -29,10 +29,10 @@ export const redisQuorumTarget: Target = {
   plan: quorumPlan,
   open: (options, { nodes = 3 }, replayed) =>
     openInSandbox('redis-quorum', options, async ({ sandbox, name }) => {
-      refuseToKeep('redis-quorum', options)
-      const { level = usualLevel } = options
+      rejectKeepOption('redis-quorum', options)
+      const { level = defaultLevel } = options
       requirePrivate(options, 'redis-quorum crashes servers, which needs private ones')
-      const program = required(redisProgram(), redisRemedy)
+      const program = requireInstalled(redisProgram(), redisRemedy)
       const servers: RedisServer[] = []
       while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, durableSettings))
       return { adapter: new RedisQuorum(servers, quorumOptions(replayed, level, name)), where: `keys ${name}*` }
@@ -45,8 +45,8 @@ export function quorumOptions({ trace, states, simulation }: Replay, level: stri
   const first = simulation.record(states[0] ?? [])
   const ahead = Array.from({ length: nodes }, (_, i) => first[`ahead[${i}]`] as number)
   const writeBack = { none: 'none', async: 'after', sync: 'before' } as const
-  const as: QuorumOptions = { N, R, W, quorum, stamps, writeBack: writeBack[readRepair] }
-  return { ...as, ...levels[level]?.(as), level, isAsInTrace: level === usualLevel, key, ahead }
+  const traceOptions: QuorumOptions = { N, R, W, quorum, stamps, writeBack: writeBack[readRepair] }
+  return { ...traceOptions, ...levels[level]?.(traceOptions), level, isAsInTrace: level === defaultLevel, key, ahead }
 }
 
 interface Constants extends Pick<QuorumOptions, 'N' | 'R' | 'W' | 'quorum'> {

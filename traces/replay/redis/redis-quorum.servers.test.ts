@@ -46,15 +46,15 @@ const measured: Readonly<Record<string, string>> = {
 }
 
 describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgram() === null ? ` (${redisRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let servers: readonly RedisServer[] = []
   let runs = 0
 
   beforeAll(async () => {
-    place = new ServerSandbox('redis-quorum-test')
-    servers = await Promise.all(Array.from({ length: 4 }, () => RedisServer.start(place, redisProgram() ?? '', durableSettings)))
+    sandbox = new ServerSandbox('redis-quorum-test')
+    servers = await Promise.all(Array.from({ length: 4 }, () => RedisServer.start(sandbox, redisProgram() ?? '', durableSettings)))
   })
-  afterAll(() => place?.close())
+  afterAll(() => sandbox?.close())
 
   const run = async (replayed: Replay, level = 'as in the trace'): Promise<RealRun> => {
     const scenario = quorumPlan(replayed)
@@ -62,7 +62,7 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
     const adapter = new RedisQuorum(servers.slice(0, scenario.nodes), quorumOptions(replayed, level, `run${runs}`))
     const found = await replayOn(adapter, scenario)
     // Restart any server that the trace left crashed.
-    for (const server of servers) if (!(await answers(server))) await server.restart()
+    for (const server of servers) if (!(await isReachable(server))) await server.restart()
     return found
   }
 
@@ -114,7 +114,7 @@ function cellOf({ verdict, steps }: RealRun): string {
   return last === 'blocked' ? 'waits' : last === 'error' ? 'refused' : 'newer'
 }
 
-async function answers({ address }: RedisServer): Promise<boolean> {
+async function isReachable({ address }: RedisServer): Promise<boolean> {
   const connection = await RedisConnection.open(address).catch(() => null)
   connection?.close()
   return connection !== null
@@ -124,7 +124,7 @@ async function answers({ address }: RedisServer): Promise<boolean> {
 function walk(constants: Constants, seed: number): Replay {
   const instance = program(dynamo, { constants, properties: ['linearizable'] })
   const sim = simulation(instance)
-  const random = numbers(seed)
+  const random = seededRandom(seed)
   const starts = sim.initialStates()
   const states: State[] = [starts[random(starts.length)] as State]
   const transitions: Replay['transitions'][number][] = []
@@ -152,7 +152,7 @@ function walk(constants: Constants, seed: number): Replay {
 }
 
 /** A linear congruential generator (Numerical Recipes). */
-function numbers(seed: number): (below: number) => number {
+function seededRandom(seed: number): (below: number) => number {
   let state = seed
   return (below) => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0

@@ -3,7 +3,7 @@ import type { QuorumReplica, QuorumVersion } from '../quorum/quorum-request.ts'
 import type { RedisConnection } from './redis-server.ts'
 
 /** Stores a version if it is newer: the later timestamp wins, and ties go to the greater value. */
-const keepScript = `
+const storeIfNewerScript = `
 local time = tonumber(redis.call('hget', KEYS[1], 'time') or '0')
 local value = tonumber(redis.call('hget', KEYS[1], 'value') or '0')
 local newTime, newValue = tonumber(ARGV[1]), tonumber(ARGV[2])
@@ -38,7 +38,7 @@ export class RedisReplica implements QuorumReplica {
   async keep({ time, value }: QuorumVersion, owner: number | null): Promise<void> {
     if (owner !== null) this.#owners.add(owner)
     const key = owner === null ? this.#key : this.#keyFor(owner)
-    await (await this.#open()).ask('EVAL', keepScript, 1, key, time, value)
+    await (await this.#open()).commandOrThrow('EVAL', storeIfNewerScript, 1, key, time, value)
   }
 
   /** Performs a hinted handoff: stores the hint for `owner` on `to`, then deletes it here. */
@@ -46,7 +46,7 @@ export class RedisReplica implements QuorumReplica {
     const hint = await this.#get(this.#keyFor(owner))
     if (hint === null) throw new Error(`there is nothing here for server ${owner}`)
     await to.keep(hint, null)
-    await (await this.#open()).ask('DEL', this.#keyFor(owner))
+    await (await this.#open()).commandOrThrow('DEL', this.#keyFor(owner))
     this.#owners.delete(owner)
   }
 
@@ -59,7 +59,7 @@ export class RedisReplica implements QuorumReplica {
   }
 
   async clear(): Promise<void> {
-    await (await this.#open()).ask('DEL', ...this.keys)
+    await (await this.#open()).commandOrThrow('DEL', ...this.keys)
     this.#owners.clear()
   }
 
@@ -69,7 +69,7 @@ export class RedisReplica implements QuorumReplica {
   }
 
   async #get(key: string): Promise<QuorumVersion | null> {
-    return versionOf(await (await this.#open()).ask('HMGET', key, 'time', 'value'))
+    return versionOf(await (await this.#open()).commandOrThrow('HMGET', key, 'time', 'value'))
   }
 
   #keyFor(owner: number): string {

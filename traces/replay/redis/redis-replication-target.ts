@@ -3,7 +3,7 @@ import { UserError } from '../../../checker/index.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { replicationPlan } from '../replication/replication-plan.ts'
-import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { RedisReplication } from './redis-replication.ts'
 import { redisProgram, redisRemedy } from './redis-server.ts'
 
@@ -27,7 +27,7 @@ export const redisReplicationTarget: Target = {
   plan: replicationPlan,
   open: (options, _, { trace }) =>
     openInSandbox('redis-replication', options, async ({ sandbox }) => {
-      refuseToKeep('redis-replication', options)
+      rejectKeepOption('redis-replication', options)
       const { level = asInTheTrace } = options
       requirePrivate(options, 'redis-replication blocks links and promotes replicas, which needs private servers')
       const { mode } = trace.constants
@@ -37,7 +37,7 @@ export const redisReplicationTarget: Target = {
           `Redis has no mode ${mode}, because it shows a write at once; replay a trace of async or wait, or add --level`,
         )
       const settings = settingsOf(trace, levels[level] ?? {})
-      const system = new RedisReplication(sandbox(), required(redisProgram(), redisRemedy), settings)
+      const system = new RedisReplication(sandbox(), requireInstalled(redisProgram(), redisRemedy), settings)
       return { adapter: new ReplicationGroup(system, settings, level), where: `${settings.servers} servers` }
     }),
 }

@@ -18,7 +18,7 @@ async function run(name: string, level?: string): Promise<RealRun> {
   }
 }
 
-const told = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
+const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
 
 describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each<[string, string | undefined, RegExp]>([
@@ -35,8 +35,8 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
     ['a client that waits for a replica that is down', 'WAIT all', /client 0 waits for an answer to its write of 1/],
   ])('reproduces %s (level: %s)', { repeats }, async (name, level, reason) => {
     const done = await run(name, level)
-    expect(told(done)).toMatch(/^reproduced/)
-    expect(told(done)).toMatch(reason)
+    expect(formatVerdict(done)).toMatch(/^reproduced/)
+    expect(formatVerdict(done)).toMatch(reason)
   })
 
   it.each<[string, string, string]>([
@@ -54,11 +54,11 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
       'client 0: waits no longer: error too few replicas: 0 of 1 replicas have acknowledged',
     ],
   ])('prevents %s with %s', { repeats }, async (name, level, reason) => {
-    expect(told(await run(name, level))).toBe(`prevented: ${reason}`)
+    expect(formatVerdict(await run(name, level))).toBe(`prevented: ${reason}`)
   })
 
   it('makes a write visible on the primary before it is acknowledged, so no replica is ahead', { repeats }, async () => {
-    expect(told(await run('a write seen at a replica first', 'WAIT all'))).toBe('prevented: client 1: read at 0: 1')
+    expect(formatVerdict(await run('a write seen at a replica first', 'WAIT all'))).toBe('prevented: client 1: read at 0: 1')
   })
 })
 

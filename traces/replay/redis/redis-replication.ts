@@ -3,24 +3,24 @@
  * without a timeout, which returns when enough replicas have acknowledged or a step unblocks it.
  */
 import type { Json } from '../../../checker/index.ts'
-import type { Completed, OperationResult } from '../adapter.ts'
-import { nothing, type ReplicatedServer, type ReplicationSettings, type ReplicationSystem } from '../replication/replicated-server.ts'
-import { tooFew } from '../replication/replication-plan.ts'
+import type { CompletedOperation, OperationResult } from '../adapter.ts'
+import { emptyLogValue, type ReplicatedServer, type ReplicationSettings, type ReplicationSystem } from '../replication/replicated-server.ts'
+import { tooFewReplicasCode } from '../replication/replication-plan.ts'
 import type { ServerSandbox } from '../servers/server-sandbox.ts'
-import { become } from '../servers/wait.ts'
+import { waitOrThrow } from '../servers/wait.ts'
 import { RedisConnection, RedisServer } from './redis-server.ts'
 
 const key = 'log'
 
 export class RedisReplication implements ReplicationSystem {
   readonly canDemote = true
-  readonly #place: ServerSandbox
+  readonly #sandbox: ServerSandbox
   readonly #program: string
   readonly #settings: ReplicationSettings
   #product = 'Redis'
 
-  constructor(place: ServerSandbox, program: string, settings: ReplicationSettings) {
-    this.#place = place
+  constructor(sandbox: ServerSandbox, program: string, settings: ReplicationSettings) {
+    this.#sandbox = sandbox
     this.#program = program
     this.#settings = settings
   }
@@ -30,7 +30,7 @@ export class RedisReplication implements ReplicationSystem {
   }
 
   async start(name: string, follows: number | null): Promise<ReplicatedServer> {
-    const redis = await RedisServer.start(this.#place, this.#program)
+    const redis = await RedisServer.start(this.#sandbox, this.#program)
     const monitor = await RedisConnection.open(redis.address)
     this.#product = await monitor.product()
     const server = new ReplicatedRedis(name, redis, monitor, this.#settings)
@@ -40,7 +40,7 @@ export class RedisReplication implements ReplicationSystem {
 }
 
 /** A WAIT command in progress. `outcome` is null until it returns. */
-interface Waiting {
+interface PendingWait {
   outcome: OperationResult | null
   readonly ended: Promise<OperationResult>
 }
@@ -48,7 +48,7 @@ interface Waiting {
 interface Session {
   readonly connection: RedisConnection
   readonly id: number
-  waiting: Waiting | null
+  waiting: PendingWait | null
 }
 
 class ReplicatedRedis implements ReplicatedServer {
@@ -81,12 +81,12 @@ class ReplicatedRedis implements ReplicatedServer {
 
   async write(actor: string, id: number): Promise<OperationResult> {
     const session = await this.#session(actor)
-    if (session === null) return refused
+    if (session === null) return notConnected
     const { connection } = session
     const written = await connection.command('RPUSH', key, id)
     if (written.kind !== 'ok') return written
     this.positions.set(id, Number(await this.#info('master_repl_offset')))
-    return this.#wait(session, null)
+    return this.#waitForAcks(session, null)
   }
 
   /**
@@ -95,15 +95,15 @@ class ReplicatedRedis implements ReplicatedServer {
    */
   async read(actor: string): Promise<OperationResult> {
     const session = await this.#session(actor)
-    if (session === null) return refused
+    if (session === null) return notConnected
     const last = `redis.call('LINDEX', KEYS[1], -1)`
     const { readsWait } = this.#settings
     const found = readsWait
       ? await session.connection.command('EVAL', `redis.call('INCR', KEYS[2]) return ${last}`, 2, key, 'reads')
       : await session.connection.command('LINDEX', key, -1)
     if (found.kind !== 'ok') return found
-    const value = found.value === null ? nothing : Number(found.value)
-    return readsWait ? this.#wait(session, value) : { kind: 'ok', value }
+    const value = found.value === null ? emptyLogValue : Number(found.value)
+    return readsWait ? this.#waitForAcks(session, value) : { kind: 'ok', value }
   }
 
   async answer(actor: string): Promise<OperationResult> {
@@ -115,25 +115,25 @@ class ReplicatedRedis implements ReplicatedServer {
   async giveUp(actor: string): Promise<OperationResult> {
     const session = this.#sessions.get(actor)
     if (session?.waiting == null) throw new Error(`${actor} waits for nothing at ${this.name}`)
-    await this.#monitor.ask('CLIENT', 'UNBLOCK', session.id, 'TIMEOUT')
+    await this.#monitor.commandOrThrow('CLIENT', 'UNBLOCK', session.id, 'TIMEOUT')
     const outcome = await session.waiting.ended
     session.waiting = null
     return outcome
   }
 
   async log(): Promise<readonly number[]> {
-    return ((await this.#monitor.ask('LRANGE', key, 0, -1)) as string[]).map(Number)
+    return ((await this.#monitor.commandOrThrow('LRANGE', key, 0, -1)) as string[]).map(Number)
   }
 
-  async received(): Promise<number> {
+  async receivedPosition(): Promise<number> {
     return Number(await this.#info('slave_repl_offset'))
   }
 
-  acknowledges(): Promise<number> {
-    return this.received()
+  ackPosition(): Promise<number> {
+    return this.receivedPosition()
   }
 
-  knownOf({ port }: ReplicatedServer): Promise<number> {
+  positionAckedBy({ port }: ReplicatedServer): Promise<number> {
     return acknowledgedBy(this.#monitor, port)
   }
 
@@ -141,43 +141,43 @@ class ReplicatedRedis implements ReplicatedServer {
   async execute(): Promise<void> {}
 
   async promote(): Promise<void> {
-    await this.#monitor.ask('REPLICAOF', 'NO', 'ONE')
+    await this.#monitor.commandOrThrow('REPLICAOF', 'NO', 'ONE')
   }
 
-  async follow(port: number): Promise<readonly Completed[]> {
-    await this.#start()
-    await this.#monitor.ask('REPLICAOF', '127.0.0.1', port)
+  async follow(port: number): Promise<readonly CompletedOperation[]> {
+    await this.#restartIfDown()
+    await this.#monitor.commandOrThrow('REPLICAOF', '127.0.0.1', port)
     const primary = await RedisConnection.open({ host: '127.0.0.1', port })
     try {
-      await become(`${this.name} follows`, async () => (await this.#info('master_link_status')) === 'up')
+      await waitOrThrow(`${this.name} follows`, async () => (await this.#info('master_link_status')) === 'up')
       // After the initial sync, the primary streams nothing until the replica has acknowledged it. Write a marker and wait for that to
       // arrive.
-      await primary.ask('SET', 'followed by', this.name)
+      await primary.commandOrThrow('SET', 'followed by', this.name)
       const end = Number((await infoOf(primary))('master_repl_offset'))
-      await become(`${this.name} has what its primary has`, async () => {
+      await waitOrThrow(`${this.name} has what its primary has`, async () => {
         // WAIT makes replicas acknowledge immediately instead of once a second. 9 is more than the number of replicas.
-        await primary.ask('WAIT', 9, 1)
-        return (await this.received()) >= end && (await acknowledgedBy(primary, this.port)) >= end
+        await primary.commandOrThrow('WAIT', 9, 1)
+        return (await this.receivedPosition()) >= end && (await acknowledgedBy(primary, this.port)) >= end
       })
     } finally {
       primary.close()
     }
-    return this.#lost()
+    return this.#closeSessions()
   }
 
-  async crash(): Promise<readonly Completed[]> {
+  async crash(): Promise<readonly CompletedOperation[]> {
     this.#isUp = false
     await this.#redis.crash()
-    return this.#lost()
+    return this.#closeSessions()
   }
 
   async clear(): Promise<void> {
-    await this.#start()
+    await this.#restartIfDown()
     for (const { connection } of this.#sessions.values()) connection.close()
     this.#sessions.clear()
     this.positions.clear()
     await this.promote()
-    await this.#monitor.ask('FLUSHALL')
+    await this.#monitor.commandOrThrow('FLUSHALL')
   }
 
   async close(): Promise<void> {
@@ -188,7 +188,7 @@ class ReplicatedRedis implements ReplicatedServer {
   }
 
   /** Restarts the server if it has crashed. */
-  async #start(): Promise<void> {
+  async #restartIfDown(): Promise<void> {
     if (this.#isUp) return
     await this.#redis.restart()
     this.#isUp = true
@@ -196,7 +196,7 @@ class ReplicatedRedis implements ReplicatedServer {
   }
 
   /** Issues WAIT if acknowledgements are required. The operation yields `value` if it succeeds. */
-  async #wait(session: Session, value: Json): Promise<OperationResult> {
+  async #waitForAcks(session: Session, value: Json): Promise<OperationResult> {
     const { acks, ignoresTooFew } = this.#settings
     if (acks === 0) return { kind: 'ok', value }
     const ended = session.connection.command('WAIT', acks, 0).then((outcome): OperationResult => {
@@ -205,9 +205,9 @@ class ReplicatedRedis implements ReplicatedServer {
       if (outcome.kind !== 'ok') return outcome
       const isEnough = Number(outcome.value) >= acks || ignoresTooFew
       const message = `${outcome.value} of ${acks} replicas have acknowledged`
-      return isEnough ? { kind: 'ok', value } : { kind: 'error', code: tooFew, message, definite: false }
+      return isEnough ? { kind: 'ok', value } : { kind: 'error', code: tooFewReplicasCode, message, definite: false }
     })
-    const waiting: Waiting = { outcome: null, ended }
+    const waiting: PendingWait = { outcome: null, ended }
     session.waiting = waiting
     void ended.then((outcome) => {
       waiting.outcome = outcome
@@ -220,7 +220,7 @@ class ReplicatedRedis implements ReplicatedServer {
     const { waiting } = session
     if (waiting === null) throw new Error(`nothing waits at ${this.name}`)
     for (;;) {
-      const client = String(await this.#monitor.ask('CLIENT', 'LIST', 'ID', session.id))
+      const client = String(await this.#monitor.commandOrThrow('CLIENT', 'LIST', 'ID', session.id))
       if (waiting.outcome !== null) {
         session.waiting = null
         return waiting.outcome
@@ -230,8 +230,8 @@ class ReplicatedRedis implements ReplicatedServer {
   }
 
   /** Collects the outcomes of pending WAITs after a crash or role change has ended them, and closes all sessions. */
-  async #lost(): Promise<readonly Completed[]> {
-    const completed: Completed[] = []
+  async #closeSessions(): Promise<readonly CompletedOperation[]> {
+    const completed: CompletedOperation[] = []
     for (const [actor, { waiting }] of this.#sessions) {
       if (waiting !== null) completed.push({ actor, outcome: await waiting.ended })
     }
@@ -242,11 +242,11 @@ class ReplicatedRedis implements ReplicatedServer {
 
   /** Returns an actor's session, opening it on first use. Returns null if there is none and the server is down. */
   async #session(actor: string): Promise<Session | null> {
-    const known = this.#sessions.get(actor)
-    if (known !== undefined) return known
+    const existing = this.#sessions.get(actor)
+    if (existing !== undefined) return existing
     if (!this.#isUp) return null
     const connection = await RedisConnection.open(this.#redis.address)
-    const session: Session = { connection, id: Number(await connection.ask('CLIENT', 'ID')), waiting: null }
+    const session: Session = { connection, id: Number(await connection.commandOrThrow('CLIENT', 'ID')), waiting: null }
     this.#sessions.set(actor, session)
     return session
   }
@@ -257,7 +257,7 @@ class ReplicatedRedis implements ReplicatedServer {
 }
 
 async function infoOf(connection: RedisConnection): Promise<(name: string) => string> {
-  const text = String(await connection.ask('INFO', 'replication'))
+  const text = String(await connection.commandOrThrow('INFO', 'replication'))
   return (name) => new RegExp(`^${name}:(\\S+)`, 'm').exec(text)?.[1] ?? ''
 }
 
@@ -267,7 +267,7 @@ async function infoOf(connection: RedisConnection): Promise<(name: string) => st
  */
 async function acknowledgedBy(primary: RedisConnection, port: number): Promise<number> {
   const replica = new RegExp(`^slave\\d+:.*port=${port},state=online,offset=(\\d+)`, 'm')
-  return Number(replica.exec(String(await primary.ask('INFO', 'replication')))?.[1] ?? 0)
+  return Number(replica.exec(String(await primary.commandOrThrow('INFO', 'replication')))?.[1] ?? 0)
 }
 
-const refused: OperationResult = { kind: 'error', code: 'not connected', message: 'nobody listens there', definite: true }
+const notConnected: OperationResult = { kind: 'error', code: 'not connected', message: 'nobody listens there', definite: true }

@@ -6,14 +6,14 @@ import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis
 const program = redisProgram()
 
 describe.skipIf(program === null)(`a private Redis server${program === null ? ` (${redisRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let server: RedisServer
 
   beforeAll(async () => {
-    place = new ServerSandbox('redis-test')
-    server = await RedisServer.start(place, program ?? '')
+    sandbox = new ServerSandbox('redis-test')
+    server = await RedisServer.start(sandbox, program ?? '')
   })
-  afterAll(() => place?.close())
+  afterAll(() => sandbox?.close())
 
   it('returns command results, and errors with their codes', async () => {
     const connection = await RedisConnection.open(server.address)
@@ -22,13 +22,13 @@ describe.skipIf(program === null)(`a private Redis server${program === null ? ` 
     expect(await connection.command('SET', 'x', 2, 'NX')).toEqual({ kind: 'ok', value: null })
     expect(await connection.command('GET', 'x')).toEqual({ kind: 'ok', value: '1' })
     expect(await connection.command('LPUSH', 'x', 1)).toMatchObject({ kind: 'error', code: 'WRONGTYPE', definite: true })
-    await expect(connection.ask('NONE')).rejects.toThrow('unknown command')
+    await expect(connection.commandOrThrow('NONE')).rejects.toThrow('unknown command')
     connection.close()
   })
 
   it('loses its data in a crash, and connections do not reconnect', async () => {
     const connection = await RedisConnection.open(server.address)
-    await connection.ask('SET', 'y', 1)
+    await connection.commandOrThrow('SET', 'y', 1)
     const waiting = connection.command('BLPOP', 'nothing', 0)
     await server.crash()
     expect(await waiting).toMatchObject({ kind: 'error', code: 'lost', definite: false })
@@ -41,7 +41,7 @@ describe.skipIf(program === null)(`a private Redis server${program === null ? ` 
   })
 
   it('reports an unreachable server without revealing the password', async () => {
-    const port = await place.freePort()
+    const port = await sandbox.freePort()
     await expect(RedisConnection.open({ url: `redis://me:secret@127.0.0.1:${port}/0` })).rejects.toThrow(
       `no Redis server answers at redis://me@127.0.0.1:${port}/0`,
     )

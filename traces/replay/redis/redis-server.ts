@@ -7,7 +7,7 @@ import { findProgram } from '../../../io/programs.ts'
 import type { OperationResult } from '../adapter.ts'
 import type { PrivateServer, ServerSandbox } from '../servers/server-sandbox.ts'
 import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs, withTimeout } from '../servers/timeout.ts'
-import { required, type TargetOptions } from '../target.ts'
+import { requireInstalled, type TargetOptions } from '../target.ts'
 import { withVersion } from '../versions.ts'
 import { parseRedisUrl } from './redis-url.ts'
 
@@ -21,19 +21,19 @@ export const redisRemedy = "install Debian's package redis-server"
 export class RedisServer {
   readonly name: string
   readonly port: number
-  readonly #place: ServerSandbox
+  readonly #sandbox: ServerSandbox
   readonly #program: string
   readonly #folder: string
   readonly #settings: readonly string[]
   #server: PrivateServer | null = null
 
-  private constructor(place: ServerSandbox, program: string, port: number, settings: readonly string[]) {
+  private constructor(sandbox: ServerSandbox, program: string, port: number, settings: readonly string[]) {
     this.name = `redis-${port}`
     this.port = port
-    this.#place = place
+    this.#sandbox = sandbox
     this.#program = program
     this.#settings = settings
-    this.#folder = place.makeFolder(this.name)
+    this.#folder = sandbox.makeFolder(this.name)
   }
 
   /**
@@ -43,9 +43,9 @@ export class RedisServer {
    * @throws ServerError if the server does not start
    * @throws UserError `bad-option` if ioredis, which the readiness check needs, is not installed
    */
-  static async start(place: ServerSandbox, program: string, settings: readonly string[] = []): Promise<RedisServer> {
-    await client()
-    const server = new RedisServer(place, program, await place.freePort(), settings)
+  static async start(sandbox: ServerSandbox, program: string, settings: readonly string[] = []): Promise<RedisServer> {
+    await loadClient()
+    const server = new RedisServer(sandbox, program, await sandbox.freePort(), settings)
     await server.restart()
     return server
   }
@@ -68,7 +68,7 @@ export class RedisServer {
   /** Starts a new process with the same port and directory, killing the old one first. */
   async restart(): Promise<void> {
     await this.#server?.kill()
-    this.#server = await this.#place.start({
+    this.#server = await this.#sandbox.start({
       name: this.name,
       command: this.#program,
       args: ['--port', String(this.port), '--dir', this.#folder, ...defaults, ...this.#settings],
@@ -89,7 +89,7 @@ const defaults: readonly string[] = [
 ]
 
 /** Returns the key prefix for a run. The hash tag keeps all its keys on one cluster node. */
-export function keysOf(run: string): string {
+export function keyPrefixOf(run: string): string {
   return `{${run}}:`
 }
 
@@ -100,19 +100,19 @@ export type RedisAddress = { readonly host: string; readonly port: number } | { 
 export class RedisConnection {
   readonly #redis: Redis
   /** Whether the server was given with --target. No trace crashes or reconfigures such a server, so none of its errors is a verdict. */
-  readonly #isUsers: boolean
+  readonly #isExternal: boolean
 
-  private constructor(redis: Redis, isUsers: boolean) {
+  private constructor(redis: Redis, isExternal: boolean) {
     this.#redis = redis
-    this.#isUsers = isUsers
+    this.#isExternal = isExternal
   }
 
   /** @throws UserError `bad-option` if the client is not installed or the URL is invalid; Error if the server is unreachable or refuses */
   static async open(address: RedisAddress): Promise<RedisConnection> {
-    const Client = await client()
-    const isUsers = 'url' in address
-    const { options, database } = isUsers ? parseRedisUrl(address.url) : { options: address, database: 0 }
-    const redis = new Client({ ...options, ...unaided })
+    const Client = await loadClient()
+    const isExternal = 'url' in address
+    const { options, database } = isExternal ? parseRedisUrl(address.url) : { options: address, database: 0 }
+    const redis = new Client({ ...options, ...noRecoveryOptions })
     // A lost connection is reported by the next command. If connecting fails, the first error has the cause.
     let first: unknown
     redis.on('error', (error) => {
@@ -122,24 +122,24 @@ export class RedisConnection {
       await redis.connect()
       if (database !== 0) await redis.select(database)
       // Without a password or a database, nothing has been sent yet. An ACL may forbid PING, but that is a response too.
-      else if (isUsers) await redis.ping().catch((error: Error) => (error.message.startsWith('NOPERM') ? null : Promise.reject(error)))
+      else if (isExternal) await redis.ping().catch((error: Error) => (error.message.startsWith('NOPERM') ? null : Promise.reject(error)))
     }
     try {
-      await withTimeout(handshake(), isUsers ? targetTimeoutMs : privateTimeoutMs)
+      await withTimeout(handshake(), isExternal ? targetTimeoutMs : privateTimeoutMs)
     } catch (error) {
       redis.disconnect()
-      const where = isUsers ? redactUrl(address.url) : `${address.host}:${address.port}`
+      const where = isExternal ? redactUrl(address.url) : `${address.host}:${address.port}`
       const cause = first ?? error
       const problem = isReplyError(cause) ? `the Redis server at ${where} refuses the connection` : `no Redis server answers at ${where}`
       throw new Error(`${problem}: ${thrownText(cause)}`)
     }
-    return new RedisConnection(redis, isUsers)
+    return new RedisConnection(redis, isExternal)
   }
 
   /** Sends a command, and never rejects. On a private server there is no timeout, because traces block commands on purpose. */
   async command(name: string, ...args: readonly (string | number)[]): Promise<OperationResult> {
     const outcome = await this.#send(name, args)
-    return this.#isUsers && outcome.kind === 'error' ? { ...outcome, isUnrelated: true } : outcome
+    return this.#isExternal && outcome.kind === 'error' ? { ...outcome, isUnrelated: true } : outcome
   }
 
   async #send(name: string, args: readonly (string | number)[]): Promise<OperationResult> {
@@ -147,11 +147,11 @@ export class RedisConnection {
       return { kind: 'error', code: 'not connected', message: `${name} was not sent: the connection is lost`, definite: true }
     try {
       const reply = this.#redis.call(name, ...args)
-      return { kind: 'ok', value: ((await (this.#isUsers ? withTimeout(reply, targetTimeoutMs) : reply)) ?? null) as Json }
+      return { kind: 'ok', value: ((await (this.#isExternal ? withTimeout(reply, targetTimeoutMs) : reply)) ?? null) as Json }
     } catch (error) {
       // Later commands would queue behind the unanswered one.
       if (error instanceof ResponseTimeoutError) this.close()
-      return failure(error)
+      return toErrorOutcome(error)
     }
   }
 
@@ -160,7 +160,7 @@ export class RedisConnection {
    *
    * @throws Error if the server returns an error or the connection is lost
    */
-  async ask(name: string, ...args: readonly (string | number)[]): Promise<Json> {
+  async commandOrThrow(name: string, ...args: readonly (string | number)[]): Promise<Json> {
     const outcome = await this.command(name, ...args)
     if (outcome.kind === 'ok') return outcome.value
     throw new Error(outcome.kind === 'error' ? `${name}: ${outcome.message}` : `${name}: ${outcome.kind}`)
@@ -191,7 +191,7 @@ export class RedisConnection {
 }
 
 /** ioredis options that disable automatic reconnection, retries, queueing and handshake commands. */
-const unaided = {
+const noRecoveryOptions = {
   lazyConnect: true,
   retryStrategy: () => null,
   maxRetriesPerRequest: 0,
@@ -202,7 +202,7 @@ const unaided = {
   protocol: 2,
 } satisfies RedisOptions
 
-export interface RedisPlace {
+export interface RedisLocation {
   readonly address: RedisAddress
   readonly warnings: readonly string[]
 }
@@ -210,13 +210,13 @@ export interface RedisPlace {
 /** The keys of a run, for messages. Includes the `keyPrefix` of the URL, which ioredis adds to every key. */
 export function describeKeys(run: string, { url }: TargetOptions): string {
   const prefix = url === undefined ? '' : (parseRedisUrl(url).options.keyPrefix ?? '')
-  return `keys ${prefix}${keysOf(run)}*`
+  return `keys ${prefix}${keyPrefixOf(run)}*`
 }
 
 /** Checks that the server given with --target is usable, or starts a private one. */
-export async function redisFor({ url }: TargetOptions, sandbox: () => ServerSandbox): Promise<RedisPlace> {
+export async function redisFor({ url }: TargetOptions, sandbox: () => ServerSandbox): Promise<RedisLocation> {
   if (url === undefined)
-    return { address: (await RedisServer.start(sandbox(), required(redisProgram(), redisRemedy))).address, warnings: [] }
+    return { address: (await RedisServer.start(sandbox(), requireInstalled(redisProgram(), redisRemedy))).address, warnings: [] }
   const connection = await RedisConnection.open({ url })
   try {
     return { address: { url }, warnings: [...parseRedisUrl(url).warnings, ...warnOfEviction((await connection.info('memory')) ?? '')] }
@@ -231,7 +231,7 @@ function warnOfEviction(memoryInfo: string): readonly string[] {
   return [`The server evicts keys when its memory is full (maxmemory-policy ${policy}). An eviction during the run can change the verdict.`]
 }
 
-async function client(): Promise<typeof Redis> {
+async function loadClient(): Promise<typeof Redis> {
   try {
     return (await import('ioredis')).Redis
   } catch {
@@ -242,7 +242,7 @@ async function client(): Promise<typeof Redis> {
 async function isReady(address: RedisAddress): Promise<boolean> {
   const connection = await RedisConnection.open(address)
   try {
-    return (await connection.ask('PING')) === 'PONG'
+    return (await connection.commandOrThrow('PING')) === 'PONG'
   } finally {
     connection.close()
   }
@@ -256,7 +256,7 @@ function isReplyError(error: unknown): boolean {
 }
 
 /** Converts a client error to an outcome. A server reply is definite, and its first word is the code. A lost connection is indefinite. */
-function failure(error: unknown): OperationResult {
+function toErrorOutcome(error: unknown): OperationResult {
   const message = error instanceof Error ? error.message : String(error)
   const [, code = 'ERR', text = message] = /^([A-Z]+) (.*)$/s.exec(message) ?? []
   if (isReplyError(error))

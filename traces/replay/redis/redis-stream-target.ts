@@ -1,8 +1,8 @@
 /** The `redis-stream` target, which replays traces of the `sqs` and `consumer-offsets` models. */
 import { consumerPlan } from '../queues/consumer-plan.ts'
 import { sqsPlan } from '../queues/sqs-plan.ts'
-import { openInSandbox, refuseToKeep, type Target } from '../target.ts'
-import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
+import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
+import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisStream, streamLevels } from './redis-stream.ts'
 
 export const redisStreamTarget: Target = {
@@ -15,10 +15,10 @@ export const redisStreamTarget: Target = {
   plan: (replayed) => (replayed.trace.model === 'sqs' ? sqsPlan(replayed) : consumerPlan(replayed)),
   open: (options) =>
     openInSandbox('redis-stream', options, async ({ sandbox, name }) => {
-      refuseToKeep('redis-stream', options)
+      rejectKeepOption('redis-stream', options)
       const { keep = false } = options
       const level = streamLevels.find((one) => one === options.level) ?? streamLevels[0]
       const { address, warnings } = await redisFor(options, sandbox)
-      return { adapter: new RedisStream(address, { level, root: keysOf(name), keep }), where: describeKeys(name, options), warnings }
+      return { adapter: new RedisStream(address, { level, root: keyPrefixOf(name), keep }), where: describeKeys(name, options), warnings }
     }),
 }

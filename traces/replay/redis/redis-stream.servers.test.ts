@@ -15,14 +15,14 @@ const took = (order: string): string => `messages that took effect: ${order}`
 const refused = 'error XACK: another consumer has acknowledged it'
 
 describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let url = ''
   beforeAll(async () => {
-    place = new ServerSandbox('redis-stream-test')
-    const { port } = await RedisServer.start(place, redisProgram() ?? '')
+    sandbox = new ServerSandbox('redis-stream-test')
+    const { port } = await RedisServer.start(sandbox, redisProgram() ?? '')
     url = `redis://127.0.0.1:${port}`
   })
-  afterAll(() => place?.close())
+  afterAll(() => sandbox?.close())
 
   it.each([
     ['work that takes too long', sqs, 'ordered', { constants: { timeouts: 1 } }, plain, 'reproduced', took('1, 2, 1')],
@@ -57,8 +57,8 @@ describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` 
   })
 
   it('leaves no keys behind', async () => {
-    const own = await RedisConnection.open({ url })
-    expect(await own.ask('KEYS', '*')).toEqual([])
-    own.close()
+    const connection = await RedisConnection.open({ url })
+    expect(await connection.commandOrThrow('KEYS', '*')).toEqual([])
+    connection.close()
   })
 })

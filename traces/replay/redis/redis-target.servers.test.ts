@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sqs } from '../../../models/index.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
-import { ReadyTarget } from '../ready-target.ts'
+import { ReusableTarget } from '../ready-target.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { targetNamed } from '../targets.ts'
 import { lockTrace, lostUpdateTrace, replayOnUrl } from '../testing/user-servers.ts'
@@ -21,10 +21,10 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
     const server = await RedisServer.start(sandbox, program ?? '')
     host = `127.0.0.1:${server.port}`
     admin = await RedisConnection.open(server.address)
-    await admin.ask('SET', 'lock', 'mine')
+    await admin.commandOrThrow('SET', 'lock', 'mine')
   })
   afterEach(async () => {
-    const keys = await admin.ask('KEYS', '*')
+    const keys = await admin.commandOrThrow('KEYS', '*')
     admin.close()
     await sandbox.close()
     expect(keys).toEqual(['lock'])
@@ -39,10 +39,10 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
   })
 
   it.each([
-    [/maxmemory/, async () => admin.ask('CONFIG', 'SET', 'maxmemory', 1)],
-    [/read only replica/, async () => admin.ask('REPLICAOF', '127.0.0.1', await sandbox.freePort())],
-    [/good replicas/, async () => admin.ask('CONFIG', 'SET', 'min-replicas-to-write', 1)],
-    [/permissions|can't run this command/, async () => admin.ask('ACL', 'SETUSER', 'default', '-@write')],
+    [/maxmemory/, async () => admin.commandOrThrow('CONFIG', 'SET', 'maxmemory', 1)],
+    [/read only replica/, async () => admin.commandOrThrow('REPLICAOF', '127.0.0.1', await sandbox.freePort())],
+    [/good replicas/, async () => admin.commandOrThrow('CONFIG', 'SET', 'min-replicas-to-write', 1)],
+    [/permissions|can't run this command/, async () => admin.commandOrThrow('ACL', 'SETUSER', 'default', '-@write')],
   ])('is inconclusive if the server refuses writes: %s', async (error, configure) => {
     await configure()
     const url = `redis://${host}`
@@ -62,7 +62,7 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
   })
 
   it('works for a user without the INFO permission, and reports a wrong login', async () => {
-    await admin.ask('ACL', 'SETUSER', 'ada', 'on', '>s3@cret', '~*', '+@all', '-@dangerous')
+    await admin.commandOrThrow('ACL', 'SETUSER', 'ada', 'on', '>s3@cret', '~*', '+@all', '-@dangerous')
     expect(await replayOnUrl('redis-lock', locks, { url: `redis://ada@${host}?password=s3@cret` })).toMatch(/^reproduced: /)
     await expect(replayOnUrl('redis-lock', locks, { url: `redis://ada@${host}?password=wrong` })).rejects.toThrow(
       `the Redis server at redis://ada@${host} refuses the connection: WRONGPASS`,
@@ -70,15 +70,15 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
   })
 
   it('reports the keys that it lacks permission to delete', async () => {
-    await admin.ask('ACL', 'SETUSER', 'default', '-del')
+    await admin.commandOrThrow('ACL', 'SETUSER', 'default', '-del')
     await expect(replayOnUrl('redis-lock', locks, { url: `redis://${host}/1` })).rejects.toThrow(/could not remove .*keys \{counterpoint_/)
   })
 
   it('warns if the server evicts keys', async () => {
-    await admin.ask('CONFIG', 'SET', 'maxmemory', '1gb')
-    await admin.ask('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru')
+    await admin.commandOrThrow('CONFIG', 'SET', 'maxmemory', '1gb')
+    await admin.commandOrThrow('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru')
     const target = targetNamed('redis-lock')
-    const ready = new ReadyTarget(target, { url: `redis://${host}` })
+    const ready = new ReusableTarget(target, { url: `redis://${host}` })
     await ready.ready(target.plan(locks), locks)
     await ready.close()
     expect(ready.warnings).toEqual([expect.stringContaining('maxmemory-policy allkeys-lru')])

@@ -67,25 +67,25 @@ describe.skipIf(program === null)(`targets of Redis${program === null ? ` (${red
   })
 
   describe('with --target', () => {
-    let place: ServerSandbox
+    let sandbox: ServerSandbox
     let url = ''
     beforeAll(async () => {
-      place = new ServerSandbox('redis-targets-test')
-      const { port } = await RedisServer.start(place, program ?? '')
+      sandbox = new ServerSandbox('redis-targets-test')
+      const { port } = await RedisServer.start(sandbox, program ?? '')
       url = `redis://127.0.0.1:${port}/0`
     })
-    afterAll(() => place?.close())
+    afterAll(() => sandbox?.close())
 
     it.each([
       ['redis-lock', 'reproduced', twoHolders],
       ['redis-transactions', 'prevented', lostUpdate],
     ] as const)('%s leaves other keys untouched', async (name, verdict, replayed) => {
-      const own = await RedisConnection.open({ url })
-      await own.ask('SET', 'lock', 'mine')
+      const connection = await RedisConnection.open({ url })
+      await connection.commandOrThrow('SET', 'lock', 'mine')
       expect(await run(name, replayed, { url })).toMatchObject({ verdict })
-      expect(await own.ask('KEYS', '*')).toEqual(['lock'])
-      expect(await own.ask('GET', 'lock')).toBe('mine')
-      own.close()
+      expect(await connection.commandOrThrow('KEYS', '*')).toEqual(['lock'])
+      expect(await connection.commandOrThrow('GET', 'lock')).toBe('mine')
+      connection.close()
     })
 
     it.each([

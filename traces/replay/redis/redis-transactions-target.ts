@@ -1,7 +1,7 @@
 /** The `redis-transactions` target, which replays traces of the `transactions` model. */
-import { openInSandbox, refuseToKeep, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
-import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
+import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisTransactions, transactionLevels } from './redis-transactions.ts'
 
 export const redisTransactionsTarget: Target = {
@@ -14,10 +14,10 @@ export const redisTransactionsTarget: Target = {
   plan: transactionsPlan,
   open: (options) =>
     openInSandbox('redis-transactions', options, async ({ sandbox, name }) => {
-      refuseToKeep('redis-transactions', options)
+      rejectKeepOption('redis-transactions', options)
       const { keep = false } = options
       const level = transactionLevels.find((one) => one === options.level) ?? transactionLevels[0]
       const { address, warnings } = await redisFor(options, sandbox)
-      return { adapter: new RedisTransactions(address, { level, root: keysOf(name), keep }), where: describeKeys(name, options), warnings }
+      return { adapter: new RedisTransactions(address, { level, root: keyPrefixOf(name), keep }), where: describeKeys(name, options), warnings }
     }),
 }

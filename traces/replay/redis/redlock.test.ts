@@ -22,20 +22,20 @@ function planOf({ bugs = [], constants = {} }: Pick<Instance, 'bugs' | 'constant
 }
 
 describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   /** Servers without persistence. Those in `durable` sync every write to disk. */
-  let forgetful: readonly RedisServer[] = []
+  let volatile: readonly RedisServer[] = []
   let durable: readonly RedisServer[] = []
   let runs = 0
 
   beforeAll(async () => {
-    place = new ServerSandbox('redlock-test')
+    sandbox = new ServerSandbox('redlock-test')
     const five = (settings: readonly string[]): Promise<readonly RedisServer[]> =>
-      Promise.all(Array.from({ length: 5 }, () => RedisServer.start(place, program ?? '', settings)))
-    forgetful = await five([])
+      Promise.all(Array.from({ length: 5 }, () => RedisServer.start(sandbox, program ?? '', settings)))
+    volatile = await five([])
     durable = await five(['--appendonly', 'yes', '--appendfsync', 'always'])
   })
-  afterAll(() => place?.close())
+  afterAll(() => sandbox?.close())
 
   const run = (scenario: Scenario, servers: readonly RedisServer[]): Promise<RealRun> => {
     runs += 1
@@ -47,7 +47,7 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
     const scenario = planOf({ bugs: ['promise-forgotten'], constants: { replicas } })
 
     it(`a crash of one of ${replicas} servers without persistence causes two holders`, { repeats }, async () => {
-      expect(await run(scenario, forgetful)).toMatchObject(both)
+      expect(await run(scenario, volatile)).toMatchObject(both)
     })
 
     it(`a crash of one of ${replicas} servers with persistence does not cause two holders`, { repeats }, async () => {
@@ -56,7 +56,7 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
 
     it(`only one client gets a majority of ${replicas} servers if none crashes`, { repeats }, async () => {
       const steps = scenario.steps.filter(({ step }) => step.kind !== 'crash' && step.kind !== 'restart')
-      expect(await run({ ...scenario, steps }, forgetful)).toMatchObject({
+      expect(await run({ ...scenario, steps }, volatile)).toMatchObject({
         verdict: 'prevented',
         reason: 'client 1: asks server 2: refused',
       })
@@ -68,14 +68,14 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
   )
 
   it('excessive clock drift causes two holders, with or without persistence', { repeats }, async () => {
-    expect(await run(drifting, forgetful)).toMatchObject(both)
+    expect(await run(drifting, volatile)).toMatchObject(both)
     expect(await run(drifting, durable)).toMatchObject(both)
   })
 
   const late = planOf({ bugs: ['lease-from-receipt'] })
 
   it('measuring the lease from receipt of the reply causes two holders', { repeats }, async () => {
-    expect(await run(late, forgetful)).toMatchObject(both)
+    expect(await run(late, volatile)).toMatchObject(both)
   })
 
   it('rejects other properties and traces in which a candidate crashes', () => {

@@ -19,11 +19,11 @@ export interface RedlockOptions {
 const extendScript = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0"
 
 /** A client's view of the servers. */
-interface Answers {
+interface ClientGrants {
   /** Whether each server granted the latest request. The reply may not have been delivered yet. */
-  readonly said: Map<number, boolean>
+  readonly replies: Map<number, boolean>
   /** The servers whose grants the client has received and still considers valid. */
-  readonly counted: Set<number>
+  readonly grants: Set<number>
 }
 
 export class Redlock implements Adapter {
@@ -32,7 +32,7 @@ export class Redlock implements Adapter {
   readonly #options: RedlockOptions
   readonly #clients: RedisClients
   readonly #down = new Set<number>()
-  readonly #answers = new Map<string, Answers>()
+  readonly #grantsByClient = new Map<string, ClientGrants>()
   #product = 'Redis'
 
   constructor(servers: readonly RedisServer[], options: RedlockOptions) {
@@ -50,18 +50,18 @@ export class Redlock implements Adapter {
   }
 
   async step(step: RealStep): Promise<StepResult> {
-    return { outcome: await this.#take(step), completed: [] }
+    return { outcome: await this.#execute(step), completed: [] }
   }
 
   /** Restarts crashed servers and deletes the lock. */
   async reset(): Promise<boolean> {
     for (const server of this.#down) {
       await this.#servers[server]?.restart()
-      this.#clients.forget(server)
+      this.#clients.disconnectFrom(server)
     }
     this.#down.clear()
-    this.#answers.clear()
-    for (const server of this.#servers.keys()) await (await this.#clients.of('monitor', server)).ask('DEL', this.#options.key)
+    this.#grantsByClient.clear()
+    for (const server of this.#servers.keys()) await (await this.#clients.of('monitor', server)).commandOrThrow('DEL', this.#options.key)
     return true
   }
 
@@ -73,23 +73,23 @@ export class Redlock implements Adapter {
     this.#clients.close()
   }
 
-  async #take(step: RealStep): Promise<OperationResult> {
+  async #execute(step: RealStep): Promise<OperationResult> {
     switch (step.kind) {
       case 'operation':
-        return this.#ask(step.actor, this.#numberOf(step.node ?? ''))
+        return this.#request(step.actor, this.#numberOf(step.node ?? ''))
       case 'deliver': {
         const server = this.#numberOf(step.from)
-        const { said, counted } = this.#of(step.to)
+        const { replies: said, grants: counted } = this.#grantsOf(step.to)
         if (said.get(server) === true) counted.add(server)
         return { kind: 'ok', value: counted.size }
       }
       case 'timer': {
-        const { counted } = this.#of(step.node)
+        const { grants: counted } = this.#grantsOf(step.node)
         counted.delete(this.#numberOf(step.timer))
         return { kind: 'ok', value: counted.size }
       }
       case 'expire':
-        await (await this.#clients.of('monitor', this.#numberOf(step.what))).ask('PEXPIRE', this.#options.key, 0)
+        await (await this.#clients.of('monitor', this.#numberOf(step.what))).commandOrThrow('PEXPIRE', this.#options.key, 0)
         return done
       case 'crash':
         await this.#servers[this.#numberOf(step.node)]?.crash()
@@ -98,7 +98,7 @@ export class Redlock implements Adapter {
       case 'restart': {
         const server = this.#numberOf(step.node)
         await this.#servers[server]?.restart()
-        this.#clients.forget(server)
+        this.#clients.disconnectFrom(server)
         this.#down.delete(server)
         return done
       }
@@ -108,18 +108,18 @@ export class Redlock implements Adapter {
   }
 
   /** Acquires or extends the lock on one server. The outcome's value is true if it was granted. */
-  async #ask(client: string, server: number): Promise<OperationResult> {
+  async #request(client: string, server: number): Promise<OperationResult> {
     const { key } = this.#options
     const connection = await this.#clients.of(client, server)
     const set = await connection.command('SET', key, client, 'NX', 'PX', leaseMs)
     if (set.kind !== 'ok') return set
-    const isGranted = set.value === 'OK' || (await connection.ask('EVAL', extendScript, 1, key, client, leaseMs)) === 1
-    this.#of(client).said.set(server, isGranted)
+    const isGranted = set.value === 'OK' || (await connection.commandOrThrow('EVAL', extendScript, 1, key, client, leaseMs)) === 1
+    this.#grantsOf(client).replies.set(server, isGranted)
     return { kind: 'ok', value: isGranted }
   }
 
-  #of(client: string): Answers {
-    return getOrMake(this.#answers, client, () => ({ said: new Map(), counted: new Set() }))
+  #grantsOf(client: string): ClientGrants {
+    return getOrMake(this.#grantsByClient, client, () => ({ replies: new Map(), grants: new Set() }))
   }
 
   #numberOf(name: string): number {

@@ -57,13 +57,13 @@ export class RefusedError extends Error {
  */
 export const entryBytes = 16_384
 
-export function entryOf(value: Json): string {
+export function encodeEntry(value: Json): string {
   return JSON.stringify(value).padEnd(entryBytes)
 }
 
-export function valueOf(entry: string): Json {
+export function decodeEntry(entry: string): Json {
   return JSON.parse(entry) as Json
 }
 
 /** Returns the name of the fact that holds a server's applied value. */
-export const appliedName = (server: number): string => `server ${server}: has applied`
+export const appliedFactName = (server: number): string => `server ${server}: has applied`

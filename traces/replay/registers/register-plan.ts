@@ -10,9 +10,9 @@ import { type HistoryEvent, type LevelName, register, type Value, verify } from 
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { operationsSeen } from './operations-seen.ts'
-import { everybodyElse, type ReadResult, type RegisterMessage } from './register-adapter.ts'
-import { appliedName } from './register-nodes.ts'
+import { registerHistory } from './operations-seen.ts'
+import { allOtherServers, type ReadResult, type RegisterMessage } from './register-adapter.ts'
+import { appliedFactName } from './register-nodes.ts'
 
 /** The consistency level that corresponds to each model property. */
 const levels: Readonly<Record<string, LevelName>> = {
@@ -50,45 +50,45 @@ export function registerPlan(replayed: Replay): Scenario {
       `only traces of ${model} that violate ${Object.keys(levels).join(' or ')} can be replayed; this one violates ${trace.property}`,
     )
   const servers = constants['servers'] as number
-  const isKnownAgain = !bugs.includes('duplicated-command-on-retry')
+  const deduplicates = !bugs.includes('duplicated-command-on-retry')
   const slots = states.map((state) => sim.record(state))
   const server = (at: number, i: number): ModelServer => slots[at]?.[`server[${i}]`] as unknown as ModelServer
   const client = (at: number, i: number): ModelClient => slots[at]?.[`client[${i}]`] as unknown as ModelClient
   const deliveries = steps.map(({ action, args }) => (action === 'receive' ? linkOf(args) : null))
-  const meets = (from: number, i: number): boolean => deliveries.slice(from).some((link) => link?.includes(i))
+  const communicatesLater = (from: number, i: number): boolean => deliveries.slice(from).some((link) => link?.includes(i))
 
   const cut = new Set<number>()
   const held = new Set<string>()
   const planned: PlannedStep[] = []
   const plan = (of: number, step: RealStep, text: string, allowed: readonly OutcomePattern[] = [{ kind: 'ok' }]): void => {
     const isRead = step.kind === 'operation' && step.operation === 'read'
-    planned.push({ step, text, of, allowed, ...(isRead && { show: shownRead }) })
+    planned.push({ step, text, of, allowed, ...(isRead && { show: formatRead }) })
   }
   /**
    * Attaches expected applied values to the last planned step. They are predictable for partitioned servers, and for those in `also`, which
    * have just answered a client or received a commit.
    */
-  const know = (of: number, also: readonly number[]): void => {
+  const expectApplied = (of: number, also: readonly number[]): void => {
     const last = planned.at(-1)
     if (last?.of !== of) return
     const facts = [...cut, ...also].map((i) => {
       const { log, lastApplied } = server(of, i)
-      return [appliedName(i), { allowed: [registerAt(log, lastApplied, isKnownAgain)] }] as const
+      return [appliedFactName(i), { allowed: [registerAt(log, lastApplied, deduplicates)] }] as const
     })
     planned[planned.length - 1] = { ...last, facts: Object.fromEntries(facts) }
   }
   const cutOff = (of: number): void => {
     for (let i = 0; i < servers && servers > 1; i++) {
-      if (cut.has(i) || meets(of, i)) continue
+      if (cut.has(i) || communicatesLater(of, i)) continue
       cut.add(i)
-      plan(of, { kind: 'link', from: String(i), to: everybodyElse, mode: 'cut' }, `${i}: is cut off`)
+      plan(of, { kind: 'link', from: String(i), to: allOtherServers, mode: 'cut' }, `${i}: is cut off`)
     }
   }
   const readsAnsweredBy = (at: number): readonly (readonly [reader: number, server: number])[] =>
     Array.from({ length: constants['clients'] as number }, (_, i) => i).flatMap((reader) => {
       const [before, after] = [client(at, reader), client(at + 1, reader)]
       const isWrite = reader < (constants['writers'] as number) && before.answers < (constants['writes'] as number)
-      return after.answers > before.answers && !isWrite ? [[reader, answererOf(steps[at]?.args ?? [])] as const] : []
+      return after.answers > before.answers && !isWrite ? [[reader, actingServer(steps[at]?.args ?? [])] as const] : []
     })
 
   cutOff(0)
@@ -109,9 +109,9 @@ export function registerPlan(replayed: Replay): Scenario {
           held.add(`${i} ${leader}`)
           plan(of, { kind: 'link', from: String(i), to: String(leader), mode: 'hold' }, `${i} → ${leader}: is held`)
         }
-        const step: RealStep = { kind: 'operation', actor: nameOf(writer), node: String(leader), operation: 'write', argument: value }
+        const step: RealStep = { kind: 'operation', actor: clientName(writer), node: String(leader), operation: 'write', argument: value }
         const isWaiting = client(of, writer).isWaiting
-        plan(of, step, `${nameOf(writer)}: write ${value} at ${leader}`, [
+        plan(of, step, `${clientName(writer)}: write ${value} at ${leader}`, [
           ...(isWaiting ? [{ kind: 'blocked' } as const] : []),
           { kind: 'ok' },
         ])
@@ -124,7 +124,7 @@ export function registerPlan(replayed: Replay): Scenario {
         if (message.kind === 'acknowledgement') held.delete(`${from} ${to}`)
         const step: RealStep = { kind: 'deliver', from: String(from), to: String(to), message: message as unknown as Json }
         plan(of, step, `${from} → ${to}: ${message.kind}`)
-        know(of, message.kind === 'commit' || (message.kind === 'acknowledgement' && message.answers !== null) ? [to] : [])
+        expectApplied(of, message.kind === 'commit' || (message.kind === 'acknowledgement' && message.answers !== null) ? [to] : [])
         break
       }
       case 'replicate':
@@ -134,10 +134,10 @@ export function registerPlan(replayed: Replay): Scenario {
       default:
         throw new UserError('bad-option', `a step of ${model} that cannot be taken on real servers: ${action}`)
     }
-    for (const [reader, at_] of readsAnsweredBy(at)) {
-      const { log, lastApplied } = server(of, at_)
-      const step: RealStep = { kind: 'operation', actor: nameOf(reader), node: String(at_), operation: 'read', argument: null }
-      plan(of, step, `${nameOf(reader)}: read at ${at_}`, [{ kind: 'ok', value: { read: registerAt(log, lastApplied, isKnownAgain) } }])
+    for (const [reader, node] of readsAnsweredBy(at)) {
+      const { log, lastApplied } = server(of, node)
+      const step: RealStep = { kind: 'operation', actor: clientName(reader), node: String(node), operation: 'read', argument: null }
+      plan(of, step, `${clientName(reader)}: read at ${node}`, [{ kind: 'ok', value: { read: registerAt(log, lastApplied, deduplicates) } }])
     }
   }
   function writerAnswered(at: number): string | null {
@@ -145,31 +145,31 @@ export function registerPlan(replayed: Replay): Scenario {
     const answered = writers.find(
       (i) => client(at + 1, i).answers > client(at, i).answers && client(at, i).answers < (constants['writes'] as number),
     )
-    return answered === undefined ? null : nameOf(answered)
+    return answered === undefined ? null : clientName(answered)
   }
   return {
     name: `${trace.property} of ${model}`,
     nodes: servers,
     steps: planned,
-    history: operationsSeen,
-    judge: (history) => judgeRegister(history, level),
+    history: registerHistory,
+    judge: (history) => checkRegister(history, level),
   }
 }
 
 /** Verifies a register history at a consistency level. */
-export function judgeRegister(history: readonly HistoryEvent<Value>[], level: LevelName): HistoryFinding {
+export function checkRegister(history: readonly HistoryEvent<Value>[], level: LevelName): HistoryFinding {
   const { verdict, decision } = verify(history, register, { level })
   const why = decision.verdict === 'violated' ? `: ${decision.sentence}` : ''
   return { violated: verdict === 'violated', text: `${level} ${verdict}${why}` }
 }
 
 /** Formats a `ReadResult`. */
-export function shownRead(value: unknown): string {
+export function formatRead(value: unknown): string {
   const { read } = value as ReadResult
   return read === null ? 'nothing' : JSON.stringify(read)
 }
 
-export function nameOf(client: number): string {
+export function clientName(client: number): string {
   return `client ${client}`
 }
 
@@ -179,7 +179,7 @@ function linkOf(args: readonly Json[]): readonly [to: number, from: number] {
 }
 
 /** Returns the server that takes a step. */
-function answererOf(args: readonly Json[]): number {
+function actingServer(args: readonly Json[]): number {
   return [args[0]].flat()[0] as number
 }
 

@@ -8,9 +8,9 @@ import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { correctStates } from '../correct-model.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { judgeReplicas, seenByReplicas } from './judge-replicas.ts'
-import type { Kind } from './replica-group.ts'
-import { replicaName, shownName } from './replicated-data.ts'
+import { checkReplicas, replicaHistory } from './judge-replicas.ts'
+import type { ReplicatedType } from './replica-group.ts'
+import { replicaName, valueFactName } from './replicated-data.ts'
 
 interface Version {
   readonly value: number | null
@@ -28,44 +28,44 @@ export function replicasPlan(replayed: Replay): Scenario {
   const kind = kindOf(trace.model)
   const replicas = trace.constants['replicas'] as number
   const correct = correctStates(kind === 'register' ? lastWriterWinsRegister : growOnlyCounter, replayed)
-  const shownIn = (state: State | undefined, replica: number): Json => {
+  const valueIn = (state: State | undefined, replica: number): Json => {
     const { version, counts } = sim.record(state ?? [])[`replica[${replica}]`] as unknown as ModelReplica
-    return shownBy(version ?? counts ?? [])
+    return visibleValue(version ?? counts ?? [])
   }
 
   const factsIn = (state: State | undefined, alone: readonly State[]): ExpectedFacts =>
     Object.fromEntries(
       Array.from({ length: replicas }, (_, replica) => [
-        shownName(replica),
-        { allowed: [shownIn(state, replica)], refusals: alone.map((one) => shownIn(one, replica)) },
+        valueFactName(replica),
+        { allowed: [valueIn(state, replica)], refusals: alone.map((one) => valueIn(one, replica)) },
       ]),
     )
 
   const steps = trace.steps.flatMap(({ action, args }, i): PlannedStep[] => {
-    const taken = stepOf(action, args, (replica) => shownIn(states[i + 1], replica))
+    const taken = stepOf(action, args, (replica) => valueIn(states[i + 1], replica))
     if (taken === null) return []
     const { step, text, replica } = taken
-    const refusals = (correct[i] ?? []).map((state): OutcomePattern => ({ kind: 'ok', value: shownIn(state, replica) }))
-    const value = step.kind === 'duplicate' ? null : shownIn(states[i + 1], replica)
+    const refusals = (correct[i] ?? []).map((state): OutcomePattern => ({ kind: 'ok', value: valueIn(state, replica) }))
+    const value = step.kind === 'duplicate' ? null : valueIn(states[i + 1], replica)
     const facts = factsIn(states[i + 1], correct[i] ?? [])
-    return [{ step, text, of: i + 1, allowed: [{ kind: 'ok', value }], refusals, show: shown, facts }]
+    return [{ step, text, of: i + 1, allowed: [{ kind: 'ok', value }], refusals, show: formatValue, facts }]
   })
   const reads = Array.from({ length: replicas }, (_, replica): PlannedStep => {
     const node = replicaName(replica)
     const step: RealStep = { kind: 'operation', actor: node, node, operation: 'read', argument: null }
-    const value = shownIn(states.at(-1), replica)
-    return { step, text: `${node}: read`, of: trace.steps.length, allowed: [{ kind: 'ok', value }], show: shown }
+    const value = valueIn(states.at(-1), replica)
+    return { step, text: `${node}: read`, of: trace.steps.length, allowed: [{ kind: 'ok', value }], show: formatValue }
   })
   return {
     name: `${trace.property} of ${trace.model}`,
     nodes: replicas,
     steps: [...steps, ...reads],
-    history: seenByReplicas,
-    judge: (history) => judgeReplicas(history, kind, trace.property),
+    history: replicaHistory,
+    judge: (history) => checkReplicas(history, kind, trace.property),
   }
 }
 
-export function kindOf(model: string): Kind {
+export function kindOf(model: string): ReplicatedType {
   return model === lastWriterWinsRegister.name ? 'register' : 'counter'
 }
 
@@ -91,17 +91,17 @@ function stepOf(
     case 'duplicate': {
       const { from, message } = args[1] as unknown as { from: number; message: Version | Counts }
       const kind = action === 'receive' ? 'deliver' : action
-      const told = shownBy(message)
-      const step: RealStep = { kind, from: replicaName(from), to: node, message: told }
-      return { replica, step, text: `${from} ${kind === 'deliver' ? '→' : '⇉'} ${replica}: ${told}` }
+      const value = visibleValue(message)
+      const step: RealStep = { kind, from: replicaName(from), to: node, message: value }
+      return { replica, step, text: `${from} ${kind === 'deliver' ? '→' : '⇉'} ${replica}: ${value}` }
     }
     default:
       return null
   }
 }
 
-function shownBy(content: Version | Counts): number | null {
+function visibleValue(content: Version | Counts): number | null {
   return 'value' in content ? content.value : content.reduce((sum, count) => sum + count, 0)
 }
 
-const shown = (value: unknown): string => `shows ${value}`
+const formatValue = (value: unknown): string => `shows ${value}`

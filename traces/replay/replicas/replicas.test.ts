@@ -4,7 +4,7 @@ import { check } from '../../../checker/index.ts'
 import { growOnlyCounter, lastWriterWinsRegister } from '../../../models/index.ts'
 import { replay } from '../../document/replay.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
-import { judgeReplicas } from './judge-replicas.ts'
+import { checkReplicas } from './judge-replicas.ts'
 import { ReplicaGroup } from './replica-group.ts'
 import { kindOf, replicasPlan } from './replicas-plan.ts'
 import type { Replica, ReplicatedData } from './replicated-data.ts'
@@ -20,10 +20,10 @@ const run = async (library: ReplicatedData, bug: string, constants: Record<strin
   }).violations
   if (violation === undefined) throw new Error(`${bug} breaks nothing`)
   const plan = replicasPlan(replay(model, { ...violation.trace, part: violation.part }))
-  return told(await replayOn(new ReplicaGroup(library, kindOf(model.name), plan.nodes ?? 0), plan))
+  return formatVerdict(await replayOn(new ReplicaGroup(library, kindOf(model.name), plan.nodes ?? 0), plan))
 }
 
-const told = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
+const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
 
 describe.skipIf(!hasYjs())(`yjs (if it is missing, ${yjsRemedy})`, () => {
   it.each([
@@ -49,12 +49,12 @@ describe('replicas with an injected bug', () => {
     ['merge-by-sum', 'a replica counted 3 of 2 increments'],
     ['one-entry', 'at the end, the replicas count 1 and 1 of 2 increments'],
   ])('reproduce the counterexample for %s', async (bug, seen) => {
-    expect(await run(wrong(bug), bug)).toBe(`reproduced: ${seen}`)
-    expect(await run(wrong('none'), bug)).toMatch(/^prevented/)
+    expect(await run(buggyLibrary(bug), bug)).toBe(`reproduced: ${seen}`)
+    expect(await run(buggyLibrary('none'), bug)).toMatch(/^prevented/)
   })
 
   it('reproduce a counterexample with partitions and duplicates enabled', async () => {
-    expect(await run(wrong('ties-unbroken'), 'ties-unbroken', { partitions: 1, duplicates: 1 })).toMatch(/^reproduced/)
+    expect(await run(buggyLibrary('ties-unbroken'), 'ties-unbroken', { partitions: 1, duplicates: 1 })).toMatch(/^reproduced/)
   })
 })
 
@@ -64,16 +64,16 @@ describe('checkReplicas', () => {
       { index: 0, process: 'replica 0', type: 'ok', f: 'write', value: 1 },
       { index: 1, process: 'replica 1', type: 'ok', f: 'read', value: 1 },
     ] as const
-    for (const property of ['convergence', 'durability']) expect(judgeReplicas(history, 'register', property).violated).toBe(false)
+    for (const property of ['convergence', 'durability']) expect(checkReplicas(history, 'register', property).violated).toBe(false)
     const counted = history.map((event) => ({ ...event, f: event.f === 'write' ? 'increment' : 'read' }))
     for (const property of ['convergence', 'durability', 'noInventedCount'])
-      expect(judgeReplicas(counted, 'counter', property).violated).toBe(false)
+      expect(checkReplicas(counted, 'counter', property).violated).toBe(false)
   })
 })
 
 /** Returns a register and counter that follow the models, with one bug enabled. */
-function wrong(bug: string): ReplicatedData {
-  interface Told {
+function buggyLibrary(bug: string): ReplicatedData {
+  interface EncodedState {
     readonly version: Version
     readonly counts: readonly number[]
   }
@@ -95,9 +95,9 @@ function wrong(bug: string): ReplicatedData {
       },
       value: () => version[2],
       count: () => counts.reduce((sum, count) => sum + count, 0),
-      tell: () => new TextEncoder().encode(JSON.stringify({ version, counts })),
-      hear: (update) => {
-        const other = JSON.parse(new TextDecoder().decode(update)) as Told
+      encode: () => new TextEncoder().encode(JSON.stringify({ version, counts })),
+      merge: (update) => {
+        const other = JSON.parse(new TextDecoder().decode(update)) as EncodedState
         if (bug !== 'clock-not-advanced') clock = Math.max(clock, other.version[0])
         if (wins(other.version)) version = other.version
         counts = counts.map((count, i) => {

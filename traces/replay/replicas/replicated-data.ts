@@ -7,8 +7,8 @@ export interface Replica {
   value(): number | null
   count(): number
   /** Encodes the replica's full state for `merge` on another replica. */
-  tell(): Uint8Array
-  hear(told: Uint8Array): void
+  encode(): Uint8Array
+  merge(update: Uint8Array): void
 }
 
 export interface ReplicatedData {
@@ -22,4 +22,4 @@ export interface ReplicatedData {
 export const replicaName = (replica: number): string => `replica ${replica}`
 
 /** Returns the name of the fact that holds a replica's visible value. */
-export const shownName = (replica: number): string => `${replicaName(replica)}: shows`
+export const valueFactName = (replica: number): string => `${replicaName(replica)}: shows`

@@ -39,8 +39,8 @@ export function yjs(counter: string = yjsCounters[0]): ReplicatedData {
         increment: () => counts.set(entry, (counts.get(entry) ?? 0) + 1),
         value: () => register.get('value') ?? null,
         count: () => [...counts.values()].reduce((sum, count) => sum + count, 0),
-        tell: () => encodeStateAsUpdate(doc),
-        hear: (told) => applyUpdate(doc, told),
+        encode: () => encodeStateAsUpdate(doc),
+        merge: (update) => applyUpdate(doc, update),
       }
     },
   }

@@ -1,5 +1,5 @@
 /** The interface between `ReplicationGroup` and real primaries and replicas. Positions are log offsets in the system's own unit. */
-import type { Completed, OperationResult } from '../adapter.ts'
+import type { CompletedOperation, OperationResult } from '../adapter.ts'
 
 /** The replication mode and client behaviour for a run. */
 export interface ReplicationSettings {
@@ -39,11 +39,11 @@ export interface ReplicatedServer {
   /** Returns the IDs of all applied writes, in order. */
   log(): Promise<readonly number[]>
   /** Returns the position up to which this replica has received its primary's log. */
-  received(): Promise<number>
+  receivedPosition(): Promise<number>
   /** Returns the position that this replica can currently acknowledge. */
-  acknowledges(): Promise<number>
+  ackPosition(): Promise<number>
   /** Returns the position up to which this primary has received acknowledgements from `replica`. */
-  knownOf(replica: ReplicatedServer): Promise<number>
+  positionAckedBy(replica: ReplicatedServer): Promise<number>
   /** Applies all received writes, if that is a separate step. */
   execute(): Promise<void>
   promote(): Promise<void>
@@ -51,9 +51,9 @@ export interface ReplicatedServer {
    * Becomes a replica of the primary on `port`, restarting if necessary, and waits until it has caught up. Returns the operations that this
    * ended.
    */
-  follow(port: number): Promise<readonly Completed[]>
+  follow(port: number): Promise<readonly CompletedOperation[]>
   /** Kills the server and returns the outcomes of its blocked operations. */
-  crash(): Promise<readonly Completed[]>
+  crash(): Promise<readonly CompletedOperation[]>
   /** Resets the server to an empty primary without restarting it, if the system supports that. */
   clear?(): Promise<void>
   /** Closes its connections and stops the server. */
@@ -71,13 +71,13 @@ export interface ReplicationSystem {
 }
 
 /** The result of reading an empty log. */
-export const nothing = 'nothing'
+export const emptyLogValue = 'nothing'
 
 export function serverName(id: number): string {
   return `server ${id}`
 }
 
 /** Returns the name of the fact that holds a server's role. */
-export const roleName = (server: string): string => `${server}: role`
+export const roleFactName = (server: string): string => `${server}: role`
 /** Returns the name of the fact that lists a server's writes. */
-export const hasName = (server: string): string => `${server}: has`
+export const writesFactName = (server: string): string => `${server}: has`

@@ -4,14 +4,14 @@
  */
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import { programs } from '../../../models/replication/clients.ts'
-import { currentPrimary, held, type ReplicationServer, shown, sourceOf } from '../../../models/replication/server.ts'
+import { currentPrimary, storedEntries, type ReplicationServer, visibleValue, sourceOf } from '../../../models/replication/server.ts'
 import { isReplicated } from '../../../models/replication/shipping.ts'
 import type { ReplicationConstants } from '../../../models/replication/state.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { judgedProperties, judgeReplication, seenByClients } from './judge-replication.ts'
-import { hasName, nothing, roleName, serverName } from './replicated-server.ts'
+import { checkableProperties, checkReplication, replicationHistory } from './judge-replication.ts'
+import { writesFactName, emptyLogValue, roleFactName, serverName } from './replicated-server.ts'
 
 /** The fields of the model's state that planning uses. */
 interface ModelState {
@@ -20,7 +20,7 @@ interface ModelState {
 }
 
 /** The error code for a write that stopped waiting with too few acknowledgements. */
-export const tooFew = 'too few replicas'
+export const tooFewReplicasCode = 'too few replicas'
 
 /**
  * Builds the scenario for a `replication` trace.
@@ -30,10 +30,10 @@ export const tooFew = 'too few replicas'
 export function replicationPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const { model, property, steps } = trace
   const constants = trace.constants as unknown as ReplicationConstants
-  if (trace.kind !== 'path' && !judgedProperties.includes(property))
+  if (trace.kind !== 'path' && !checkableProperties.includes(property))
     throw new UserError(
       'bad-option',
-      `only traces of replication that violate ${judgedProperties.join(' or ')} can be replayed; this one violates ${property}`,
+      `only traces of replication that violate ${checkableProperties.join(' or ')} can be replayed; this one violates ${property}`,
     )
   if (trace.constants['failover'] === 'elected')
     throw new UserError(
@@ -52,7 +52,7 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
   /** For each demoted server, the writes copied by its initial sync. The model ships these in later steps. */
   const copied = new Map<number, readonly number[]>()
 
-  const planned = ({ action, args }: (typeof steps)[number], i: number): PlannedStep => {
+  const planStep = ({ action, args }: (typeof steps)[number], i: number): PlannedStep => {
     const [before, then] = [seen[i] as ModelState, after(i)]
     const taken = stepOf(action, args, before, then, constants, clients)
     const isLost = taken.waits === true && seen.slice(i + 2).some((state) => hasGivenUp(state, taken.client ?? 0))
@@ -68,17 +68,17 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
       of: i + 1,
       allowed: isLost ? [...taken.allowed, { kind: 'error' }] : taken.allowed,
       refusals: refusalsOf(action, then, acknowledged),
-      show: shownText,
+      show: formatValue,
       facts: factsIn(then, copied),
     }
   }
-  const all = steps.map(planned)
+  const all = steps.map(planStep)
   return {
     name: `${property} of ${model}`,
     nodes: constants.servers,
-    steps: [...all, ...lastLooks(property, after(steps.length - 1), steps.length, acknowledged)],
-    history: seenByClients,
-    judge: (history) => judgeReplication(history, property),
+    steps: [...all, ...finalLogReads(property, after(steps.length - 1), steps.length, acknowledged)],
+    history: replicationHistory,
+    judge: (history) => checkReplication(history, property),
   }
 
   /** Tests whether a client has stopped waiting without an answer, because its server was stopped or demoted. */
@@ -90,19 +90,19 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
 
 /** Returns the expected facts for running servers. A primary holds its applied writes, and a replica all that it has received. */
 function factsIn({ servers }: ModelState, copied: ReadonlyMap<number, readonly number[]>): ExpectedFacts {
-  const known = servers.flatMap((server, i) => {
-    const has = (server.role === 'primary' ? server.log : held(server)).map(({ id }) => id)
+  const entries = servers.flatMap((server, i) => {
+    const has = (server.role === 'primary' ? server.log : storedEntries(server)).map(({ id }) => id)
     const early = copied.get(i) ?? []
     const facts: readonly (readonly [string, readonly Json[]])[] = [
-      [roleName(serverName(i)), [server.role]],
-      [hasName(serverName(i)), [has, [...early, ...has.filter((id) => !early.includes(id))]]],
+      [roleFactName(serverName(i)), [server.role]],
+      [writesFactName(serverName(i)), [has, [...early, ...has.filter((id) => !early.includes(id))]]],
     ]
     return server.isUp ? facts : []
   })
-  return Object.fromEntries(known.map(([name, allowed]) => [name, { allowed }]))
+  return Object.fromEntries(entries.map(([name, allowed]) => [name, { allowed }]))
 }
 
-interface Taken {
+interface TranslatedStep {
   readonly step: RealStep
   readonly text: string
   readonly allowed: readonly OutcomePattern[]
@@ -120,11 +120,11 @@ function stepOf(
   then: ModelState,
   constants: ReplicationConstants,
   clients: ReturnType<typeof programs>,
-): Taken {
+): TranslatedStep {
   const [server = 0, client = 0] = [args[0]].flat() as number[]
   const node = serverName(server)
   const actor = `client ${client}`
-  const [own, later] = [before.servers[server] as ReplicationServer, then.servers[server] as ReplicationServer]
+  const [serverBefore, serverAfter] = [before.servers[server] as ReplicationServer, then.servers[server] as ReplicationServer]
   const holds = (entries: readonly { readonly id: number }[]): readonly OutcomePattern[] => [
     { kind: 'ok', value: entries.map(({ id }) => id) },
   ]
@@ -139,24 +139,24 @@ function stepOf(
     }
     case 'answer': {
       const id = clients[client]?.[before.clients[client]?.answers ?? 0]?.id ?? 0
-      const isDue = isReplicated(own, id, before.servers as unknown as Parameters<typeof isReplicated>[2], constants)
+      const isDue = isReplicated(serverBefore, id, before.servers as unknown as Parameters<typeof isReplicated>[2], constants)
       const text = `${actor}: ${isDue ? 'is answered' : 'waits no longer'}`
       return { step: operation(isDue ? 'answer' : 'giveUp'), text, allowed: [{ kind: 'ok', value: null }], acknowledges: id }
     }
     case 'read':
-      return { step: operation('read'), text: `${actor}: read at ${server}`, allowed: [{ kind: 'ok', value: shown(own) ?? nothing }] }
+      return { step: operation('read'), text: `${actor}: read at ${server}`, allowed: [{ kind: 'ok', value: visibleValue(serverBefore) ?? emptyLogValue }] }
     case 'ship': {
-      const source = before.servers.indexOf(sourceOf(own, before.servers as unknown as Parameters<typeof sourceOf>[1]) as ReplicationServer)
-      const id = held(later).find((entry) => !held(own).some((had) => had.id === entry.id))?.id ?? 0
+      const source = before.servers.indexOf(sourceOf(serverBefore, before.servers as unknown as Parameters<typeof sourceOf>[1]) as ReplicationServer)
+      const id = storedEntries(serverAfter).find((entry) => !storedEntries(serverBefore).some((had) => had.id === entry.id))?.id ?? 0
       const step: RealStep = { kind: 'deliver', from: serverName(source), to: node, message: id }
-      return { step, text: `${source} → ${server}: write ${id}`, allowed: holds(held(later)) }
+      return { step, text: `${source} → ${server}: write ${id}`, allowed: holds(storedEntries(serverAfter)) }
     }
     case 'execute':
-      return { step: { kind: 'settle', node }, text: `${node}: execute`, allowed: holds(later.log) }
+      return { step: { kind: 'settle', node }, text: `${node}: execute`, allowed: holds(serverAfter.log) }
     case 'fence':
       return { step: { kind: 'crash', node }, text: `${node}: stop it`, allowed: [{ kind: 'ok', value: null }] }
     case 'promote':
-      return { step: { kind: 'promote', node }, text: `${node}: promote`, allowed: holds(later.log) }
+      return { step: { kind: 'promote', node }, text: `${node}: promote`, allowed: holds(serverAfter.log) }
     case 'follow':
       return { step: { kind: 'demote', node }, text: `${node}: follow`, allowed: [{ kind: 'ok', value: null }] }
     default:
@@ -169,14 +169,14 @@ function stepOf(
  * return the primary's visible value, its latest write, or the latest acknowledged write.
  */
 function refusalsOf(action: string, { servers }: ModelState, acknowledged: readonly number[]): readonly OutcomePattern[] {
-  if (action === 'answer') return [{ kind: 'error', codes: [tooFew] }]
+  if (action === 'answer') return [{ kind: 'error', codes: [tooFewReplicasCode] }]
   if (action !== 'read') return []
   const primary = currentPrimary(servers as unknown as Parameters<typeof currentPrimary>[0])
-  return [shown(primary), held(primary).at(-1)?.value, acknowledged.at(-1)].map((value) => ({ kind: 'ok', value: value ?? nothing }))
+  return [visibleValue(primary), storedEntries(primary).at(-1)?.value, acknowledged.at(-1)].map((value) => ({ kind: 'ok', value: value ?? emptyLogValue }))
 }
 
 /** Plans final reads of the primaries' logs, for the properties that concern stored data. */
-function lastLooks(property: string, { servers }: ModelState, of: number, acknowledged: readonly number[]): readonly PlannedStep[] {
+function finalLogReads(property: string, { servers }: ModelState, of: number, acknowledged: readonly number[]): readonly PlannedStep[] {
   const leaders = [...servers.keys()].filter((i) => servers[i]?.role === 'primary' && servers[i]?.isUp)
   const newest = Math.max(...servers.map(({ epoch }) => epoch))
   const looked = property === 'onePrimary' ? leaders : property === 'durable' ? leaders.filter((i) => servers[i]?.epoch === newest) : []
@@ -190,12 +190,12 @@ function lastLooks(property: string, { servers }: ModelState, of: number, acknow
       of,
       allowed: [{ kind: 'ok', value: log }],
       ...(property === 'durable' && { refusals: [{ kind: 'ok', value: complete }] }),
-      show: shownText,
+      show: formatValue,
     }
   })
 }
 
-function shownText(value: unknown): string {
+function formatValue(value: unknown): string {
   if (!Array.isArray(value)) return String(value)
   return value.length === 0 ? 'has nothing' : `has ${value.join(', ')}`
 }

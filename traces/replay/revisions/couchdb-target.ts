@@ -1,5 +1,5 @@
 /** The `couchdb` target, which replays traces of the `revision-tree` model. */
-import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { CouchServer, couchdbProgram, couchdbRemedy } from './couchdb.ts'
 import { CouchReplicas, couchdbLevels } from './couchdb-replicas.ts'
 import { revisionsPlan } from './revisions-plan.ts'
@@ -13,10 +13,10 @@ export const couchdbTarget: Target = {
   plan: revisionsPlan,
   open: (options, { nodes = 2 }) =>
     openInSandbox('couchdb', options, async ({ sandbox }) => {
-      refuseToKeep('couchdb', options)
+      rejectKeepOption('couchdb', options)
       requirePrivate(options, 'couchdb runs as a private server')
       const level = couchdbLevels.find((one) => one === options.level) ?? couchdbLevels[0]
-      const server = await CouchServer.start(sandbox(), required(couchdbProgram(), couchdbRemedy))
+      const server = await CouchServer.start(sandbox(), requireInstalled(couchdbProgram(), couchdbRemedy))
       return { adapter: new CouchReplicas(server, nodes, level), where: `${nodes} databases` }
     }),
 }

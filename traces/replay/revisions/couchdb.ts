@@ -12,7 +12,7 @@ export function couchdbProgram(): string | null {
   return findProgram('couchdb')
 }
 
-export interface CouchAnswer {
+export interface CouchResponse {
   readonly status: number
   readonly body: Json
 }
@@ -31,15 +31,15 @@ export class CouchServer {
    *
    * @throws ServerError if the server does not start
    */
-  static async start(place: ServerSandbox, program: string): Promise<CouchServer> {
-    const [port, backPort] = [await place.freePort(), await place.freePort()]
-    const folder = place.makeFolder('couchdb')
+  static async start(sandbox: ServerSandbox, program: string): Promise<CouchServer> {
+    const [port, backPort] = [await sandbox.freePort(), await sandbox.freePort()]
+    const folder = sandbox.makeFolder('couchdb')
     const password = randomBytes(12).toString('hex')
     const [settings, args] = [join(folder, 'own.ini'), join(folder, 'vm.args')]
     writeFileSync(settings, settingsOf({ folder, port, backPort, password }))
     writeFileSync(args, '-kernel error_logger silent\n-sasl sasl_error_logger false\n+Bd -noinput\n')
     const server = new CouchServer(port, password)
-    await place.start({
+    await sandbox.start({
       name: 'couchdb',
       command: program,
       args: [],
@@ -53,7 +53,7 @@ export class CouchServer {
     return server
   }
 
-  async request(method: string, path: string, body?: Json): Promise<CouchAnswer> {
+  async request(method: string, path: string, body?: Json): Promise<CouchResponse> {
     const response = await fetch(`${this.#url}${path}`, {
       method,
       headers: { authorization: this.#authorization, accept: 'application/json', 'content-type': 'application/json' },
@@ -67,7 +67,7 @@ export class CouchServer {
    *
    * @throws Error if the status is 400 or higher
    */
-  async ask(method: string, path: string, body?: Json): Promise<Json> {
+  async requestOrThrow(method: string, path: string, body?: Json): Promise<Json> {
     const answer = await this.request(method, path, body)
     if (answer.status >= 400) throw new Error(`CouchDB: ${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`)
     return answer.body

@@ -6,20 +6,20 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
 /** `there` is from the connecting node to the target, and `back` is the reverse. */
-export type Direction = 'there' | 'back'
+export type LinkDirection = 'there' | 'back'
 export type LinkMode = 'pass' | 'hold' | 'drop'
 
 interface Connection {
-  readonly sockets: Readonly<Record<Direction, Socket>>
-  readonly held: Readonly<Record<Direction, Buffer[]>>
+  readonly sockets: Readonly<Record<LinkDirection, Socket>>
+  readonly held: Readonly<Record<LinkDirection, Buffer[]>>
 }
 
 export class Link {
   /** The number of bytes passed so far in each direction. `held` counts those currently buffered. */
-  readonly passed: Record<Direction, number> = { there: 0, back: 0 }
-  readonly held: Record<Direction, number> = { there: 0, back: 0 }
+  readonly passed: Record<LinkDirection, number> = { there: 0, back: 0 }
+  readonly held: Record<LinkDirection, number> = { there: 0, back: 0 }
   readonly #target: number
-  readonly #modes: Record<Direction, LinkMode> = { there: 'pass', back: 'pass' }
+  readonly #modes: Record<LinkDirection, LinkMode> = { there: 'pass', back: 'pass' }
   readonly #connections = new Set<Connection>()
   readonly #server: Server
   #isCut = false
@@ -42,7 +42,7 @@ export class Link {
   }
 
   /** Sets the mode of one direction. Switching to `pass` flushes held data, and switching to `drop` discards it. */
-  set(direction: Direction, mode: LinkMode): void {
+  set(direction: LinkDirection, mode: LinkMode): void {
     this.#modes[direction] = mode
     if (mode === 'hold') return
     for (const { sockets, held } of this.#connections) {
@@ -58,7 +58,7 @@ export class Link {
     this.held.there = this.held.back = 0
   }
 
-  mend(): void {
+  heal(): void {
     this.#isCut = false
   }
 
@@ -90,7 +90,7 @@ export class Link {
     }
   }
 
-  #receive({ sockets, held }: Connection, direction: Direction, chunk: Buffer): void {
+  #receive({ sockets, held }: Connection, direction: LinkDirection, chunk: Buffer): void {
     const mode = this.#modes[direction]
     if (mode === 'pass') this.#pass(sockets, direction, chunk)
     if (mode !== 'hold') return
@@ -98,7 +98,7 @@ export class Link {
     this.held[direction] += chunk.length
   }
 
-  #pass(sockets: Connection['sockets'], direction: Direction, chunk: Buffer): void {
+  #pass(sockets: Connection['sockets'], direction: LinkDirection, chunk: Buffer): void {
     this.passed[direction] += chunk.length
     sockets[direction].write(chunk)
   }

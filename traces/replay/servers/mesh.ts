@@ -1,5 +1,5 @@
 /** A full mesh of `Link` proxies between the nodes of a cluster, for delaying traffic and creating partitions. */
-import { type Direction, Link, type LinkMode } from './link.ts'
+import { type LinkDirection, Link, type LinkMode } from './link.ts'
 
 export class LinkProxies {
   /** Indexed by connecting node, target node and the target's port index. */
@@ -38,13 +38,13 @@ export class LinkProxies {
   set(from: number, to: number, mode: LinkMode): void {
     if (this.isCut(from, to)) {
       for (const pair of [`${from} ${to}`, `${to} ${from}`]) this.#cut.delete(pair)
-      for (const [link] of this.#between(from, to)) link.mend()
+      for (const [link] of this.#between(from, to)) link.heal()
     }
     for (const [link, direction] of this.#between(from, to)) link.set(direction, mode)
   }
 
   /** Returns the number of bytes sent from one node to another, including held bytes. */
-  carried(from: number, to: number): number {
+  bytesSent(from: number, to: number): number {
     return this.#between(from, to).reduce((sum, [link, direction]) => sum + link.passed[direction] + link.held[direction], 0)
   }
 
@@ -59,10 +59,10 @@ export class LinkProxies {
   }
 
   /** Heals all cuts and sets every link to `pass`. */
-  mend(): void {
+  heal(): void {
     this.#cut.clear()
     for (const link of this.#links.flat(2)) {
-      link.mend()
+      link.heal()
       for (const direction of ['there', 'back'] as const) link.set(direction, 'pass')
     }
   }
@@ -71,7 +71,7 @@ export class LinkProxies {
     await Promise.all(this.#links.flat(2).map((link) => link.close()))
   }
 
-  #between(from: number, to: number): readonly (readonly [Link, Direction])[] {
+  #between(from: number, to: number): readonly (readonly [Link, LinkDirection])[] {
     const there = (this.#links[from]?.[to] ?? []).map((link) => [link, 'there'] as const)
     const back = (this.#links[to]?.[from] ?? []).map((link) => [link, 'back'] as const)
     return [...there, ...back]

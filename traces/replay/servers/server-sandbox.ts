@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
 import { requirePosix } from '../../../io/posix.ts'
-import type { Owner } from '../../../io/programs.ts'
-import { Guard } from '../../../io/reaper.ts'
+import type { RunAsUser } from '../../../io/programs.ts'
+import { ProcessReaper } from '../../../io/reaper.ts'
 import { type ReservedPort, reservePort } from './ports.ts'
 
 export interface ServerOptions {
@@ -19,7 +19,7 @@ export interface ServerOptions {
   /** The working directory. Defaults to the sandbox's directory. */
   readonly folder?: string
   readonly env?: Readonly<Record<string, string>>
-  readonly owner?: Owner | null
+  readonly owner?: RunAsUser | null
   /** A file that identifies a shared memory segment to remove after the server is killed, such as PostgreSQL's `postmaster.pid`. */
   readonly segmentNote?: string
   /** Polled until it returns true. A rejection counts as false. */
@@ -45,21 +45,21 @@ export class ServerError extends Error {
  */
 export class ServerSandbox {
   readonly folder: string
-  readonly #guard: Guard
+  readonly #guard: ProcessReaper
   readonly #servers = new Set<PrivateServer>()
   readonly #ports = new Set<ReservedPort>()
 
   /** @throws UserError `bad-option` on Windows */
   constructor(name: string) {
     requirePosix(`a private ${name} server`)
-    this.#guard = new Guard()
+    this.#guard = new ProcessReaper()
     this.folder = mkdtempSync(join(tmpdir(), `counterpoint-${name}-`))
-    this.#guard.keep('folder', this.folder)
+    this.#guard.register('folder', this.folder)
     chmodSync(this.folder, 0o755)
   }
 
   /** Creates a subdirectory for one server, owned by `owner` if given, and returns its path. */
-  makeFolder(name: string, owner: Owner | null = null): string {
+  makeFolder(name: string, owner: RunAsUser | null = null): string {
     const folder = join(this.folder, name)
     mkdirSync(folder, { recursive: true, mode: 0o700 })
     if (owner !== null) chownSync(folder, owner.uid, owner.gid)
@@ -81,8 +81,8 @@ export class ServerSandbox {
   async start(options: ServerOptions): Promise<PrivateServer> {
     const server = new PrivateServer(options, this)
     this.#servers.add(server)
-    if (options.segmentNote !== undefined) this.#guard.keep('segment', options.segmentNote)
-    this.#guard.keep('pid', server.pid)
+    if (options.segmentNote !== undefined) this.#guard.register('segment', options.segmentNote)
+    this.#guard.register('pid', server.pid)
     server.begin()
     void server.ended.then(() => this.#guard.release('pid', server.pid))
     try {
@@ -120,7 +120,7 @@ export class PrivateServer {
     this.#options = options
     this.#log = join(sandbox.folder, `${name}.log`)
     const log = openSync(this.#log, 'a')
-    this.#child = spawn('/bin/sh', ['-c', held, 'sh', command, ...args], {
+    this.#child = spawn('/bin/sh', ['-c', waitThenExecScript, 'sh', command, ...args], {
       cwd: folder,
       env: { ...process.env, ...env },
       stdio: ['pipe', log, log],
@@ -151,7 +151,7 @@ export class PrivateServer {
   }
 
   /** The last five lines of output, excluding stack frames, which would crowd out the error message. */
-  get said(): string {
+  get recentOutput(): string {
     const lines = readFileSync(this.#log, 'utf8').trimEnd().split('\n')
     return lines
       .filter((line) => !/^\s+at /.test(line))
@@ -161,10 +161,10 @@ export class PrivateServer {
 
   async ready(): Promise<void> {
     const { name, isReady, readyWithinMs = 120_000 } = this.#options
-    const until = clock.wall() + readyWithinMs
+    const deadline = clock.wall() + readyWithinMs
     while (!(await isReady().catch(() => false))) {
-      if (this.#hasEnded) throw new ServerError(`${name} exited during startup: ${this.said}`)
-      if (clock.wall() > until) throw new ServerError(`${name} was not ready after ${readyWithinMs / 1000} s: ${this.said}`)
+      if (this.#hasEnded) throw new ServerError(`${name} exited during startup: ${this.recentOutput}`)
+      if (clock.wall() > deadline) throw new ServerError(`${name} was not ready after ${readyWithinMs / 1000} s: ${this.recentOutput}`)
       await sleep(5)
     }
   }
@@ -196,4 +196,4 @@ export class PrivateServer {
 }
 
 /** A shell script that waits for a line on stdin and then execs its arguments. It exits if stdin closes first. */
-const held = 'read -r _ && exec "$@" < /dev/null'
+const waitThenExecScript = 'read -r _ && exec "$@" < /dev/null'

@@ -208,7 +208,7 @@ describe('Link', () => {
         socket.on('connect', () => setTimeout(() => resolve(!socket.destroyed), 50))
       })
     expect(await connected()).toBe(false)
-    link.mend()
+    link.heal()
     expect(await connected()).toBe(true)
   })
 })

@@ -5,7 +5,7 @@ import { ServerError } from './server-sandbox.ts'
 import { privateTimeoutMs } from './timeout.ts'
 
 /** Polls until `isTrue` returns true. Returns false after `privateTimeoutMs`. */
-export async function until(isTrue: () => boolean | Promise<boolean>): Promise<boolean> {
+export async function pollUntil(isTrue: () => boolean | Promise<boolean>): Promise<boolean> {
   const end = clock.wall() + privateTimeoutMs
   while (!(await isTrue())) {
     if (clock.wall() > end) return false
@@ -20,11 +20,11 @@ export async function until(isTrue: () => boolean | Promise<boolean>): Promise<b
  * @param what The awaited condition, for the error message.
  * @throws ServerError on timeout
  */
-export async function become(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  if (!(await until(isTrue))) throw new ServerError(`timeout: after ${privateTimeoutMs / 1000} s it is still false that ${what}`)
+export async function waitOrThrow(what: string, isTrue: () => Promise<boolean>): Promise<void> {
+  if (!(await pollUntil(isTrue))) throw new ServerError(`timeout: after ${privateTimeoutMs / 1000} s it is still false that ${what}`)
 }
 
 /** Like `waitOrThrow`, but treats errors as false, because some cluster members may not be responding yet. */
-export function clusterBecomes(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  return become(what, () => isTrue().catch(() => false))
+export function waitForCluster(what: string, isTrue: () => Promise<boolean>): Promise<void> {
+  return waitOrThrow(what, () => isTrue().catch(() => false))
 }

@@ -33,7 +33,7 @@ export interface Dialect {
   createTable(table: string, columns: string): string
 }
 
-export interface SqlPlace {
+export interface ScratchSchema {
   readonly dialect: Dialect
   readonly tables: SqlTables
   /** A description for messages, such as `schema counterpoint_1`. */
@@ -49,7 +49,7 @@ export interface SqlPlace {
 /** The isolation levels of the SQL standard. */
 export const sqlLevels = ['read uncommitted', 'read committed', 'repeatable read', 'serializable'] as const
 
-interface PlaceOptions {
+interface ScratchSchemaOptions {
   readonly dialect: Dialect
   readonly kind: 'schema' | 'database'
   /** An identifier that needs no quoting. `prepare` fails if it is taken. */
@@ -61,7 +61,7 @@ interface PlaceOptions {
 
 const columns = 'k varchar(9) primary key, v int not null, was int not null default 0'
 
-export function sqlPlace({ dialect, kind, name, connect, verify }: PlaceOptions): SqlPlace {
+export function scratchSchema({ dialect, kind, name, connect, verify }: ScratchSchemaOptions): ScratchSchema {
   const tables: SqlTables = { item: `${name}.item`, rows: `${name}.rows_p` }
   const where = `${kind} ${name}`
   const insertItems = `insert into ${tables.item} (k, v) values ('x', 0), ('y', 0)`
@@ -74,14 +74,14 @@ export function sqlPlace({ dialect, kind, name, connect, verify }: PlaceOptions)
     prepare: async () => {
       const sessions = await connect()
       try {
-        await sessions.ask(`create ${where}`)
+        await sessions.query(`create ${where}`)
         created.push(where)
         for (const table of [tables.item, tables.rows]) {
-          await sessions.ask(dialect.createTable(table, columns))
+          await sessions.query(dialect.createTable(table, columns))
           created.push(`table ${table}`)
         }
         await verify?.(sessions)
-        await sessions.ask(insertItems)
+        await sessions.query(insertItems)
         return sessions
       } catch (error) {
         await sessions.close()
@@ -89,15 +89,15 @@ export function sqlPlace({ dialect, kind, name, connect, verify }: PlaceOptions)
       }
     },
     reset: async (sessions) => {
-      for (const table of [tables.item, tables.rows]) await sessions.ask(`truncate table ${table}`)
-      await sessions.ask(insertItems)
+      for (const table of [tables.item, tables.rows]) await sessions.query(`truncate table ${table}`)
+      await sessions.query(insertItems)
     },
     remove: async () => {
       if (created.length === 0) return
       const sessions = await connect()
       try {
         // No CASCADE: it would also drop other users' objects that depend on ours.
-        for (const object of created.splice(0).reverse()) await sessions.ask(`drop ${object}`)
+        for (const object of created.splice(0).reverse()) await sessions.query(`drop ${object}`)
       } finally {
         await sessions.close()
       }

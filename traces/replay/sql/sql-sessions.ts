@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Json } from '../../../checker/index.ts'
 import { clock } from '../../../core/clock.ts'
-import type { Completed, OperationResult, StepResult } from '../adapter.ts'
+import type { CompletedOperation, OperationResult, StepResult } from '../adapter.ts'
 import { ResponseTimeoutError, withTimeout } from '../servers/timeout.ts'
 
 /** Each row is a list of its columns. */
@@ -29,7 +29,7 @@ export interface SqlServer {
    */
   waitsFor(id: number, actors: ReadonlyMap<number, string>): Promise<string | null>
   /** Runs a statement on the monitoring connection, in a separate read committed transaction. */
-  ask(statement: string): Promise<SqlRows>
+  query(statement: string): Promise<SqlRows>
   close(): Promise<void>
 }
 
@@ -86,41 +86,41 @@ export class SqlSessions {
     void ended.then((outcome) => {
       open.outcome = outcome
     })
-    return { outcome: await this.#settle(session), completed: await this.#completed(actor) }
+    return { outcome: await this.#settle(session), completed: await this.#collectUnblocked(actor) }
   }
 
   /** Waits until the server ends a blocked statement, for example by a lock timeout. */
   async expire(actor: string): Promise<StepResult> {
     const session = await this.#session(actor)
-    const outcome = session.open === null ? null : await this.#bounded(session.open.ended).catch(() => null)
+    const outcome = session.open === null ? null : await this.#withTimeout(session.open.ended).catch(() => null)
     if (outcome === null) return { outcome: { kind: 'unknown' }, completed: [] }
     session.open = null
-    return { outcome, completed: await this.#completed(actor) }
+    return { outcome, completed: await this.#collectUnblocked(actor) }
   }
 
   /** Returns the current outcome of an actor's blocked statement. */
   settle(actor: string): Promise<OperationResult> {
-    this.waiting(actor)
+    this.runningConnectionId(actor)
     return this.#settle(this.#sessions.get(actor) as Session)
   }
 
   /** Returns the outcomes of the blocked statements after a server crash. */
-  async lost(): Promise<readonly Completed[]> {
-    const completed: Completed[] = []
+  async drainAfterCrash(): Promise<readonly CompletedOperation[]> {
+    const completed: CompletedOperation[] = []
     for (const [actor, { open }] of this.#sessions) if (open !== null) completed.push({ actor, outcome: await open.ended })
     for (const session of this.#sessions.values()) session.open = null
     return completed
   }
 
   /** Runs a statement on the monitoring connection, in a separate read committed transaction, with a timeout. */
-  ask(statement: string): Promise<SqlRows> {
-    return this.#bounded(this.#server.ask(statement))
+  query(statement: string): Promise<SqlRows> {
+    return this.#withTimeout(this.#server.query(statement))
   }
 
   /** Ends the transaction of every session with `rollback`. A session that is blocked, or in which that fails, is closed. */
   async rollBackAll(rollback: string): Promise<void> {
     for (const [actor, { connection, open }] of this.#sessions) {
-      if (open === null && (await this.#bounded(connection.run(rollback))).kind === 'ok') continue
+      if (open === null && (await this.#withTimeout(connection.run(rollback))).kind === 'ok') continue
       await connection.close()
       this.#sessions.delete(actor)
     }
@@ -134,15 +134,15 @@ export class SqlSessions {
   }
 
   /** Returns the server connection ID of an actor's running statement. Throws if it has none. */
-  protected waiting(actor: string): number {
+  protected runningConnectionId(actor: string): number {
     const session = this.#sessions.get(actor)
     if (session?.open == null || session.id === null) throw new Error(`${actor} waits for nothing`)
     return session.id
   }
 
   /** Collects the outcomes of other actors' statements that are no longer blocked. */
-  async #completed(actor: string): Promise<Completed[]> {
-    const completed: Completed[] = []
+  async #collectUnblocked(actor: string): Promise<CompletedOperation[]> {
+    const completed: CompletedOperation[] = []
     for (const [other, session] of this.#sessions) {
       if (other === actor || session.open === null) continue
       const outcome = await this.#settle(session)
@@ -161,14 +161,14 @@ export class SqlSessions {
         return ended
       }
       if (clock.wall() > deadline) throw new ResponseTimeoutError(this.#timeoutMs, poolHint)
-      const on = session.id === null ? null : await this.#bounded(this.#server.waitsFor(session.id, this.#actors))
+      const on = session.id === null ? null : await this.#withTimeout(this.#server.waitsFor(session.id, this.#actors))
       if (on !== null && session.open?.outcome === null) return { kind: 'blocked', on }
     }
   }
 
   async #session(actor: string): Promise<Session> {
-    const known = this.#sessions.get(actor)
-    if (known !== undefined) return known
+    const existing = this.#sessions.get(actor)
+    if (existing !== undefined) return existing
     const connection = await this.#server.connect()
     const session: Session = { connection, id: connection.id, open: null }
     this.#sessions.set(actor, session)
@@ -176,7 +176,7 @@ export class SqlSessions {
     return session
   }
 
-  #bounded<T>(request: Promise<T>): Promise<T> {
+  #withTimeout<T>(request: Promise<T>): Promise<T> {
     return withTimeout(request, this.#timeoutMs, poolHint)
   }
 }

@@ -3,7 +3,7 @@ import { check, type Model } from '../../../checker/index.ts'
 import { chubby, transactions } from '../../../models/index.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import type { Adapter } from '../adapter.ts'
-import { ReadyTarget } from '../ready-target.ts'
+import { ReusableTarget } from '../ready-target.ts'
 import { replayOn } from '../replayer.ts'
 import { targetNamed } from '../targets.ts'
 
@@ -45,7 +45,7 @@ interface UrlReplayOptions {
 export async function replayOnUrl(name: string, replayed: Replay, { runs = 1, afterStep, ...options }: UrlReplayOptions): Promise<string> {
   const target = targetNamed(name, options)
   const scenario = target.plan(replayed)
-  const ready = new ReadyTarget(target, options)
+  const ready = new ReusableTarget(target, options)
   const results = new Set<string>()
   try {
     for (let run = 0; run < runs; run++) {

@@ -16,7 +16,7 @@ export function isRow(key: string): boolean {
 }
 
 /** Returns the name of the fact that holds a key's committed value, which is null for a missing row. */
-export function committedName(key: string): string {
+export function committedFactName(key: string): string {
   return `${key}: committed`
 }
 
@@ -36,5 +36,5 @@ export function committedIn({ simulation }: Replay, after: State, correct: reado
     allowed: [valueIn(after, key)],
     refusals: correct.map((state) => valueIn(state, key)),
   })
-  return Object.fromEntries(keys.map((key) => [committedName(key), fact(key)]))
+  return Object.fromEntries(keys.map((key) => [committedFactName(key), fact(key)]))
 }

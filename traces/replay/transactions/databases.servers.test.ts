@@ -10,7 +10,7 @@ import { sqlLevels } from '../sql/sql-place.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { repeats } from '../testing/repeats.ts'
 import { mariadb, mysql, postgresDatabases, type RunningDatabase, type TestDatabase, titleOf } from './testing/databases.ts'
-import { anomalies, type Happens, plansOf, published, tracesOf } from './testing/hermitage.ts'
+import { anomalies, type AnomalyOccurrence, plansOf, published, tracesOf } from './testing/hermitage.ts'
 
 const plans = new Map(anomalies.map((anomaly) => [anomaly, plansOf(anomaly)]))
 const readOnlyAnomaly = plansOfSnapshots('read-only-anomaly')
@@ -22,13 +22,13 @@ function plansOfSnapshots(workload: string): readonly Scenario[] {
 }
 
 /** Measures which anomalies occur at each level. */
-async function survey(database: RunningDatabase, levels: readonly string[]): Promise<Readonly<Record<string, readonly Happens[]>>> {
-  const rows: [string, Happens[]][] = []
+async function survey(database: RunningDatabase, levels: readonly string[]): Promise<Readonly<Record<string, readonly AnomalyOccurrence[]>>> {
+  const rows: [string, AnomalyOccurrence[]][] = []
   for (const level of levels) {
-    const row: Happens[] = []
+    const row: AnomalyOccurrence[] = []
     for (const { reads, writes } of plans.values()) {
-      if (await happens(database, level, reads)) row.push('occurs')
-      else row.push((await happens(database, level, writes)) ? 'in writes' : 'prevented')
+      if (await isReproduced(database, level, reads)) row.push('occurs')
+      else row.push((await isReproduced(database, level, writes)) ? 'in writes' : 'prevented')
     }
     rows.push([level, row])
   }
@@ -36,13 +36,13 @@ async function survey(database: RunningDatabase, levels: readonly string[]): Pro
 }
 
 /** Tests whether any of the scenarios is reproduced. */
-async function happens(database: RunningDatabase, level: string, some: readonly Scenario[]): Promise<boolean> {
-  for (const plan of some) if ((await runOf(database, level, plan)).verdict === 'reproduced') return true
+async function isReproduced(database: RunningDatabase, level: string, scenarios: readonly Scenario[]): Promise<boolean> {
+  for (const plan of scenarios) if ((await runOf(database, level, plan)).verdict === 'reproduced') return true
   return false
 }
 
 async function runOf(database: RunningDatabase, level: string, plan: Scenario): Promise<RealRun> {
-  const run = await replayOn(new SqlTransactions(await database.place(), level), plan)
+  const run = await replayOn(new SqlTransactions(await database.newSchema(), level), plan)
   expect(run.verdict, run.reason).not.toBe('inconclusive')
   return run
 }
@@ -54,16 +54,16 @@ async function outcomes(database: RunningDatabase, levels: readonly string[], sh
     const runs: RealRun[] = []
     for (const plan of shortest) runs.push(await runOf(database, level, plan))
     const refusal = runs.flatMap(({ verdict, at, steps }) => (verdict === 'prevented' && at !== null ? [steps[at]?.outcome] : [])).at(-1)
-    const kept = refusal?.kind === 'error' ? refusal.code : (refusal?.kind ?? 'read otherwise')
-    cells.push(runs.some(({ verdict }) => verdict === 'reproduced') ? 'reproduced' : kept)
+    const prevention = refusal?.kind === 'error' ? refusal.code : (refusal?.kind ?? 'read otherwise')
+    cells.push(runs.some(({ verdict }) => verdict === 'reproduced') ? 'reproduced' : prevention)
   }
   return cells
 }
 
 /** Lists the cells in which two surveys differ. */
 function differences(
-  measured: Readonly<Record<string, readonly Happens[]>>,
-  expected: Readonly<Record<string, readonly Happens[]>>,
+  measured: Readonly<Record<string, readonly AnomalyOccurrence[]>>,
+  expected: Readonly<Record<string, readonly AnomalyOccurrence[]>>,
 ): readonly string[] {
   return Object.entries(expected).flatMap(([level, row]) =>
     anomalies.flatMap((anomaly, i) => {

@@ -24,7 +24,7 @@ function swappedForSecond(planned: PlannedStep): PlannedStep {
 }
 
 const run = async (database: RunningDatabase, level: string, scenario: Scenario): Promise<RealRun> =>
-  replayOn(new SqlTransactions(await database.place(), level), scenario)
+  replayOn(new SqlTransactions(await database.newSchema(), level), scenario)
 
 /** Returns all error codes in a run. */
 function codesOf({ steps }: RealRun): readonly string[] {

@@ -11,7 +11,7 @@ import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../s
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
 import { transactionHistory } from './history.ts'
-import { actorOf, answerIn, isAborted, nextOf, planned, type SqlRequest } from './requests.ts'
+import { actorOf, expectedOutcome, isAborted, nextRequest, requestStep, type SqlRequest } from './requests.ts'
 
 /**
  * Builds the scenario for a `transactions` trace.
@@ -35,35 +35,35 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
       const t = args[0] as number
       const [before, after] = [states[i], states[i + 1]] as [State, State]
       const facts = committedIn(replayed, after, correct[i] ?? [])
-      if (action === 'begin') return [...(limited.includes(t) ? [limitedWaits(t, i + 1)] : []), { ...planned(begin, t, i + 1), facts }]
-      const request = nextOf(replayed, before, t)
-      if (action === 'timeOut') return timedOut(request, t, i + 1)
-      const refusals = (correct[i] ?? []).map((state) => answerIn(replayed, before, state, t, request))
+      if (action === 'begin') return [...(limited.includes(t) ? [limitWaitsStep(t, i + 1)] : []), { ...requestStep(begin, t, i + 1), facts }]
+      const request = nextRequest(replayed, before, t)
+      if (action === 'timeOut') return lockTimeoutSteps(request, t, i + 1)
+      const refusals = (correct[i] ?? []).map((state) => expectedOutcome(replayed, before, state, t, request))
       // A walk must reproduce the model's aborts too. A counterexample does not depend on them.
       const isError = trace.kind === 'path' && isAborted(replayed, after, t, request)
-      const allowed: OutcomePattern = isError ? { kind: 'error' } : answerIn(replayed, before, after, t, request)
-      return [{ ...planned(request, t, i + 1), allowed: [allowed], refusals, facts }]
+      const allowed: OutcomePattern = isError ? { kind: 'error' } : expectedOutcome(replayed, before, after, t, request)
+      return [{ ...requestStep(request, t, i + 1), allowed: [allowed], refusals, facts }]
     }),
     history: transactionHistory,
-    judge: (history) => judged(history, level),
+    judge: (history) => checkIsolationLevel(history, level),
   }
   return trace.property === 'noWaitCircle' ? deadlockPlan(replayed, scenario) : scenario
 }
 
 const begin: SqlRequest = { is: 'begin', key: null }
 
-function limitedWaits(t: number, of: number): PlannedStep {
-  return { ...planned({ is: 'limitWaits', key: null }, t, of), text: `${actorOf(t)}: limits its waits` }
+function limitWaitsStep(t: number, of: number): PlannedStep {
+  return { ...requestStep({ is: 'limitWaits', key: null }, t, of), text: `${actorOf(t)}: limits its waits` }
 }
 
 /** The lock timeout error codes of MariaDB and PostgreSQL. */
 const timeoutCodes = ['1205', '55P03']
 
 /** Plans a request that blocks on a lock, followed by its timeout. */
-function timedOut(request: SqlRequest, t: number, of: number): readonly PlannedStep[] {
+function lockTimeoutSteps(request: SqlRequest, t: number, of: number): readonly PlannedStep[] {
   const actor = actorOf(t)
   return [
-    { ...planned(request, t, of), allowed: [{ kind: 'blocked' }] },
+    { ...requestStep(request, t, of), allowed: [{ kind: 'blocked' }] },
     {
       step: { kind: 'expire', what: actor },
       text: `${actor}: has waited too long`,
@@ -83,7 +83,7 @@ function levelOf({ trace: { constants, property } }: Replay): IsolationLevel {
   return judge === 'read-committed' || judge === 'snapshot-isolation' ? judge : 'serializable'
 }
 
-function judged(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
+function checkIsolationLevel(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
   const { levels, anomalies } = judgeIsolation(tableOf(transactionsOf(history)), { levels: [level], anomalies: true })
   const verdict = levels[0]?.verdict ?? 'unknown'
   const names = [...new Set(anomalies.map(({ name }) => name))]

@@ -1,6 +1,6 @@
 /** Converts transaction requests to planned steps, and derives their expected results from the model's state. */
 import type { State } from '../../../checker/index.ts'
-import { type TransactionProgram, torn, type WorkloadTextName, workloads, writesFrom } from '../../../models/transactions/workloads.ts'
+import { type TransactionProgram, splitUpdates, type WorkloadTextName, workloads, writesFrom } from '../../../models/transactions/workloads.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { OutcomePattern, PlannedStep } from '../scenario.ts'
 
@@ -18,10 +18,10 @@ export interface SqlRequest {
 interface TransactionState {
   readonly status: 'ready' | 'running' | 'committed' | 'aborted'
   readonly done: number
-  readonly reads: readonly Seen[]
+  readonly reads: readonly ModelRead[]
 }
 
-interface Seen {
+interface ModelRead {
   /** The index of the read in the transaction's program. */
   readonly step: number
   readonly key: string
@@ -34,7 +34,7 @@ export function actorOf(t: number): string {
 }
 
 /** Plans a request by transaction `t` that is expected to succeed with any value. */
-export function planned({ is, key, isDraft = false }: SqlRequest, t: number, of: number): PlannedStep {
+export function requestStep({ is, key, isDraft = false }: SqlRequest, t: number, of: number): PlannedStep {
   const actor = actorOf(t)
   const isWrite = is === 'write' || is === 'update'
   const value = valueOf(t, isDraft)
@@ -47,9 +47,9 @@ export function planned({ is, key, isDraft = false }: SqlRequest, t: number, of:
 }
 
 /** Returns the next request of transaction `t` in a model state. */
-export function nextOf({ trace: { constants }, simulation }: Replay, state: State, t: number): SqlRequest {
+export function nextRequest({ trace: { constants }, simulation }: Replay, state: State, t: number): SqlRequest {
   const program = workloads[constants['workload'] as WorkloadTextName][t] ?? []
-  const steps: TransactionProgram = constants['control'] === 'none' ? torn(program) : program
+  const steps: TransactionProgram = constants['control'] === 'none' ? splitUpdates(program) : program
   const { done } = transactionIn(simulation, state, t)
   const { is, key } = steps[done] as TransactionProgram[number]
   return { is: is as DatabaseOperation, key, isDraft: key !== null && writesFrom(steps, done + 1, key) }
@@ -60,7 +60,7 @@ export function nextOf({ trace: { constants }, simulation }: Replay, state: Stat
  *
  * @param before The state in which the request is issued.
  */
-export function answerIn({ simulation }: Replay, before: State, after: State, t: number, { is, key }: SqlRequest): OutcomePattern {
+export function expectedOutcome({ simulation }: Replay, before: State, after: State, t: number, { is, key }: SqlRequest): OutcomePattern {
   const { done } = transactionIn(simulation, before, t)
   const seen = transactionIn(simulation, after, t).reads.filter(({ step }) => step === done)
   const values = seen.flatMap(({ key: of, version, isDraft }) => (version === null ? [] : [[of, valueOf(version, isDraft)] as const]))

@@ -6,12 +6,12 @@ import { connect, type Socket } from 'node:net'
 import { JuteReader, JuteWriter } from './jute.ts'
 
 /** The credentials that let a connection take over a session. */
-export interface Session {
+export interface ZookeeperSession {
   readonly id: bigint
   readonly password: Buffer
 }
 
-export interface Stat {
+export interface ZnodeStat {
   /** The zxid of the transaction that created the node. */
   readonly created: number
   readonly version: number
@@ -25,7 +25,7 @@ export class ZookeeperError extends Error {
   readonly code: string
 
   constructor(code: string) {
-    super(meanings[code] ?? `the server has answered ${code}`)
+    super(errorMessages[code] ?? `the server has answered ${code}`)
     this.code = code
   }
 }
@@ -41,7 +41,7 @@ export class ZookeeperConnection {
   #rest: Buffer = Buffer.alloc(0)
   #requests = 0
   #isClosed = false
-  #session: Session | null = null
+  #session: ZookeeperSession | null = null
   #opened: Pending | null = null
 
   private constructor(port: number) {
@@ -59,7 +59,7 @@ export class ZookeeperConnection {
    * @param session A session to take over. By default, a new one is created.
    * @throws ZookeeperError if the connection is lost or the session has expired
    */
-  static async open(port: number, session: Session = { id: 0n, password: Buffer.alloc(16) }): Promise<ZookeeperConnection> {
+  static async open(port: number, session: ZookeeperSession = { id: 0n, password: Buffer.alloc(16) }): Promise<ZookeeperConnection> {
     const connection = new ZookeeperConnection(port)
     const answer = new Promise<JuteReader>((resolve, reject) => {
       connection.#opened = { resolve, reject }
@@ -70,14 +70,14 @@ export class ZookeeperConnection {
     return connection
   }
 
-  get session(): Session {
+  get session(): ZookeeperSession {
     if (this.#session === null) throw new Error('because a connection is only returned with its session')
     return this.#session
   }
 
   async create(path: string, data: string, options: { readonly isEphemeral?: boolean } = {}): Promise<void> {
     const { isEphemeral = false } = options
-    await this.#request(operations.create, (request) => everybodyMay(request.bytes(path).bytes(data)).int(isEphemeral ? ephemeral : 0))
+    await this.#request(operations.create, (request) => writeOpenAcl(request.bytes(path).bytes(data)).int(isEphemeral ? ephemeral : 0))
   }
 
   async remove(path: string): Promise<void> {
@@ -85,12 +85,12 @@ export class ZookeeperConnection {
   }
 
   /** Returns a node's metadata, or null if it does not exist. */
-  async stat(path: string): Promise<Stat | null> {
+  async stat(path: string): Promise<ZnodeStat | null> {
     const answer = await nullIfMissing(this.#request(operations.exists, (request) => request.bytes(path).boolean(false)))
     return answer === null ? null : statOf(answer)
   }
 
-  async get(path: string): Promise<{ readonly data: string; readonly stat: Stat }> {
+  async get(path: string): Promise<{ readonly data: string; readonly stat: ZnodeStat }> {
     const answer = await this.#request(operations.get, (request) => request.bytes(path).boolean(false))
     return { data: answer.bytes().toString(), stat: statOf(answer) }
   }
@@ -183,7 +183,7 @@ const codes: Readonly<Record<number, string>> = {
   [-118]: 'SESSIONMOVED',
 }
 
-const meanings: Readonly<Record<string, string>> = {
+const errorMessages: Readonly<Record<string, string>> = {
   [connectionLoss]: 'the server has closed the connection',
   NONODE: 'there is no such node',
   BADVERSION: 'the node has another version',
@@ -193,7 +193,7 @@ const meanings: Readonly<Record<string, string>> = {
 }
 
 /** Writes an ACL that grants all permissions to everyone. */
-function everybodyMay(request: JuteWriter): JuteWriter {
+function writeOpenAcl(request: JuteWriter): JuteWriter {
   return request.int(1).int(allPermissions).bytes('world').bytes('anyone')
 }
 
@@ -206,7 +206,7 @@ async function nullIfMissing<T>(answer: Promise<T>): Promise<T | null> {
   }
 }
 
-function statOf(answer: JuteReader): Stat {
+function statOf(answer: JuteReader): ZnodeStat {
   const created = Number(answer.long())
   for (const _ of ['modified', 'created at', 'modified at']) answer.long()
   const version = answer.int()

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { findProgram } from '../../../io/programs.ts'
 import { LinkProxies } from '../servers/mesh.ts'
 import { ServerError, type ServerSandbox } from '../servers/server-sandbox.ts'
-import { clusterBecomes } from '../servers/wait.ts'
+import { waitForCluster } from '../servers/wait.ts'
 import { ZookeeperConnection } from './zookeeper-connection.ts'
 
 export interface ZookeeperPrograms {
@@ -28,7 +28,7 @@ export const zookeeperRemedy =
 export function zookeeperPrograms(home: string | undefined = process.env['ZOOKEEPER_HOME']): ZookeeperPrograms | null {
   const { JAVA_HOME } = process.env
   const java = findProgram('java', JAVA_HOME ? [join(JAVA_HOME, 'bin')] : [])
-  const classPath = home ? unpacked(home) : packaged('/usr/share/java')
+  const classPath = home ? releaseClassPath(home) : debianClassPath('/usr/share/java')
   return java === null || classPath === null ? null : { java, classPath }
 }
 
@@ -48,13 +48,13 @@ export class ZookeeperEnsemble {
    *
    * @throws ServerError if a server does not start
    */
-  static async start(place: ServerSandbox, programs: ZookeeperPrograms, count: number): Promise<ZookeeperEnsemble> {
+  static async start(sandbox: ServerSandbox, programs: ZookeeperPrograms, count: number): Promise<ZookeeperEnsemble> {
     const all = Array.from({ length: count }, (_, i) => i)
-    const ports = async (): Promise<readonly number[]> => Promise.all(all.map(() => place.freePort()))
+    const ports = async (): Promise<readonly number[]> => Promise.all(all.map(() => sandbox.freePort()))
     const [clients, quorum, election] = [await ports(), await ports(), await ports()]
     const mesh = await LinkProxies.between(all.map((i) => [quorum[i] ?? 0, election[i] ?? 0]))
     const start = async (i: number): Promise<void> => {
-      const folder = place.makeFolder(`zookeeper-${clients[i]}`)
+      const folder = sandbox.makeFolder(`zookeeper-${clients[i]}`)
       const servers = all.map((j) => {
         const [leads, elects] = i === j ? [quorum[i], election[i]] : [mesh.port(i, j, 0), mesh.port(i, j, 1)]
         return `server.${j + 1}=127.0.0.1:${leads}:${elects}`
@@ -62,16 +62,16 @@ export class ZookeeperEnsemble {
       writeFileSync(join(folder, 'myid'), String(i + 1))
       writeFileSync(join(folder, 'zoo.cfg'), [...settings(folder, clients[i] ?? 0), ...servers, ''].join('\n'))
       const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
-      await place.start({
+      await sandbox.start({
         name: `zookeeper-${clients[i]}`,
         command: programs.java,
         args: [...javaSettings, '-cp', programs.classPath, main, join(folder, 'zoo.cfg')],
         folder,
-        isReady: async () => (await serverAt(clients[i] ?? 0)).mode !== null,
+        isReady: async () => (await queryServerState(clients[i] ?? 0)).mode !== null,
       })
     }
     await Promise.all(all.map(start))
-    const states = await Promise.all(clients.map((port) => serverAt(port)))
+    const states = await Promise.all(clients.map((port) => queryServerState(port)))
     const leader = Math.max(
       0,
       states.findIndex(({ mode }) => mode === 'leader'),
@@ -87,11 +87,11 @@ export class ZookeeperEnsemble {
    * @throws ServerError on timeout, or if server 0 is no longer the leader
    */
   async ready(): Promise<void> {
-    this.mesh.mend()
-    await clusterBecomes('all servers serve clients', async () => {
+    this.mesh.heal()
+    await waitForCluster('all servers serve clients', async () => {
       const isServing = (await this.#servers()).every(({ mode }) => mode !== null)
       // A server that has just rejoined may still drop connections, so test a complete session.
-      for (const port of isServing ? this.ports : []) await serve(port)
+      for (const port of isServing ? this.ports : []) await probeSession(port)
       return isServing
     })
     const [first] = await this.#servers()
@@ -101,22 +101,22 @@ export class ZookeeperEnsemble {
 
   /** Waits until a server has applied the latest transaction of the servers it can reach. */
   async catchUp(server: number): Promise<void> {
-    const own = this.ports[server] ?? 0
+    const serverPort = this.ports[server] ?? 0
     const connected = this.ports.filter((_, i) => !this.mesh.isCut(server, i))
-    const newest = Math.max(...(await Promise.all(connected.map(async (port) => (await serverAt(port)).applied))))
-    await clusterBecomes(`server ${server} has applied what the others have`, async () => (await serverAt(own)).applied >= newest)
+    const newest = Math.max(...(await Promise.all(connected.map(async (port) => (await queryServerState(port)).applied))))
+    await waitForCluster(`server ${server} has applied what the others have`, async () => (await queryServerState(serverPort)).applied >= newest)
   }
 
   async close(): Promise<void> {
     await this.mesh.close()
   }
 
-  #servers(): Promise<readonly ServerState[]> {
-    return Promise.all(this.ports.map((port) => serverAt(port)))
+  #servers(): Promise<readonly ZookeeperServerState[]> {
+    return Promise.all(this.ports.map((port) => queryServerState(port)))
   }
 }
 
-export interface ServerState {
+export interface ZookeeperServerState {
   /** Null while the server is not serving requests. */
   readonly mode: 'leader' | 'follower' | 'standalone' | null
   /** The zxid of the last applied transaction. */
@@ -125,7 +125,7 @@ export interface ServerState {
 }
 
 /** Opens a session, syncs and closes it. Throws if the server is not serving. */
-async function serve(port: number): Promise<void> {
+async function probeSession(port: number): Promise<void> {
   const connection = await ZookeeperConnection.open(port)
   try {
     await connection.sync('/')
@@ -136,29 +136,29 @@ async function serve(port: number): Promise<void> {
 }
 
 /** Queries a server's status with the `srvr` command. */
-export async function serverAt(port: number): Promise<ServerState> {
-  const said = await command(port, 'srvr')
-  const mode = /^Mode: (leader|follower|standalone)$/m.exec(said)?.[1] ?? null
+export async function queryServerState(port: number): Promise<ZookeeperServerState> {
+  const response = await command(port, 'srvr')
+  const mode = /^Mode: (leader|follower|standalone)$/m.exec(response)?.[1] ?? null
   return {
-    mode: mode as ServerState['mode'],
-    applied: transactions(Number(/^Zxid: (0x[0-9a-f]+)$/m.exec(said)?.[1] ?? 0)),
-    version: /^Zookeeper version: ([0-9.]+)/m.exec(said)?.[1] ?? '',
+    mode: mode as ZookeeperServerState['mode'],
+    applied: normalizeZxid(Number(/^Zxid: (0x[0-9a-f]+)$/m.exec(response)?.[1] ?? 0)),
+    version: /^Zookeeper version: ([0-9.]+)/m.exec(response)?.[1] ?? '',
   }
 }
 
 /** Maps the first zxid of an epoch to 0, because it denotes no transaction and followers do not report it. */
-function transactions(zxid: number): number {
+function normalizeZxid(zxid: number): number {
   return zxid % 2 ** 32 === 0 ? 0 : zxid
 }
 
 function command(port: number, word: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1')
-    let said = ''
+    let response = ''
     socket.on('data', (chunk) => {
-      said += chunk.toString()
+      response += chunk.toString()
     })
-    socket.on('end', () => resolve(said))
+    socket.on('end', () => resolve(response))
     socket.on('error', reject)
     socket.end(word)
   })
@@ -200,14 +200,14 @@ const javaSettings: readonly string[] = [
  * Returns the class path for an unpacked release, or null if there is none. Jars are in `lib` or, in old versions, the top directory.
  * `conf` has the logging configuration.
  */
-function unpacked(home: string): string | null {
+function releaseClassPath(home: string): string | null {
   const folders = [home, join(home, 'lib')]
   const isThere = folders.some((folder) => filesIn(folder).some((file) => /^zookeeper-\d[\w.-]*\.jar$/.test(file)))
   return isThere ? [join(home, 'conf'), ...folders.map((folder) => join(folder, '*'))].join(':') : null
 }
 
 /** Returns the class path for Debian's package, whose jars share a directory with other packages, or null if it is missing. */
-function packaged(folder: string): string | null {
+function debianClassPath(folder: string): string | null {
   const wanted =
     /^(zookeeper|zookeeper-jute|slf4j-api|slf4j-simple|netty-[a-z-]+|metrics-core|snappy-java|commons-(io|cli|lang)|jackson-[a-z]+|audience-annotations)\.jar$/
   const files = filesIn(folder)

@@ -2,18 +2,18 @@
  * A lock in ZooKeeper: an ephemeral node that is deleted when its owner's session ends. Its creation zxid is the fencing token. The
  * protected resource is a separate client that stores the last accepted token in another node.
  */
-import { type LockOptions, LockPlace, type LockService, type StoredLock, turnOf } from '../locks/lock-service.ts'
+import { type LockOptions, LockConfig, type LockService, type StoredLock, serverIndexFor } from '../locks/lock-service.ts'
 import { withVersion } from '../versions.ts'
 import { ZookeeperConnection, ZookeeperError } from './zookeeper-connection.ts'
-import { serverAt } from './zookeeper-ensemble.ts'
+import { queryServerState } from './zookeeper-ensemble.ts'
 
 export class ZookeeperLock implements LockService {
   readonly #ports: readonly number[]
   readonly #folder: string
-  readonly #place: LockPlace
+  readonly #config: LockConfig
   readonly #connections = new Map<string, ZookeeperConnection>()
   /** Clients whose sessions have been expired. */
-  readonly #ended = new Set<string>()
+  readonly #expiredClients = new Set<string>()
   #version = ''
 
   /**
@@ -23,84 +23,84 @@ export class ZookeeperLock implements LockService {
   constructor(ports: readonly number[], options: LockOptions) {
     this.#ports = ports
     this.#folder = options.root.slice(0, -1)
-    this.#place = new LockPlace(options)
+    this.#config = new LockConfig(options)
   }
 
   get name(): string {
-    return this.#place.name(withVersion('ZooKeeper', this.#version))
+    return this.#config.name(withVersion('ZooKeeper', this.#version))
   }
 
   async ready(): Promise<void> {
-    this.#version = (await serverAt(this.#ports[0] ?? 0)).version
-    const resource = await this.#of('resource')
+    this.#version = (await queryServerState(this.#ports[0] ?? 0)).version
+    const resource = await this.#connectionOf('resource')
     await resource.create(this.#folder, '')
-    await resource.create(this.#place.resource, unused)
+    await resource.create(this.#config.resource, initialToken)
   }
 
   async acquire(client: string): Promise<number | null> {
-    const connection = await this.#of(client)
+    const connection = await this.#connectionOf(client)
     try {
-      await connection.create(this.#place.lock, client, { isEphemeral: true })
+      await connection.create(this.#config.lock, client, { isEphemeral: true })
     } catch (error) {
       if (error instanceof ZookeeperError && error.code === 'NODEEXISTS') return null
       throw error
     }
-    return (await connection.stat(this.#place.lock))?.created ?? null
+    return (await connection.stat(this.#config.lock))?.created ?? null
   }
 
   async release(client: string, token: number): Promise<boolean> {
-    const connection = await this.#of(client)
+    const connection = await this.#connectionOf(client)
     await this.#catchUp(connection)
-    const isOwn = (await connection.stat(this.#place.lock))?.created === token
-    if (isOwn) await connection.remove(this.#place.lock)
+    const isOwn = (await connection.stat(this.#config.lock))?.created === token
+    if (isOwn) await connection.remove(this.#config.lock)
     return isOwn
   }
 
   /** Simulates session expiry by taking over the client's session from another connection and closing it. */
   async expire(client: string): Promise<void> {
-    const { session } = await this.#of(client)
+    const { session } = await this.#connectionOf(client)
     const taker = await ZookeeperConnection.open(this.#portOf('resource'), session)
     await taker.closeSession()
-    this.#ended.add(client)
+    this.#expiredClients.add(client)
   }
 
   async use(_client: string, token: number): Promise<string | null> {
-    const resource = await this.#of('resource')
-    const { data, stat } = await resource.get(this.#place.resource)
+    const resource = await this.#connectionOf('resource')
+    const { data, stat } = await resource.get(this.#config.resource)
     const seen = Number(data)
-    if (this.#place.isFenced && token < seen) return `the lock was created at zxid ${token}, and one at ${seen} has acted since`
-    await resource.set(this.#place.resource, String(token), stat.version)
+    if (this.#config.isFenced && token < seen) return `the lock was created at zxid ${token}, and one at ${seen} has acted since`
+    await resource.set(this.#config.resource, String(token), stat.version)
     return null
   }
 
   async observe(): Promise<StoredLock> {
-    const resource = await this.#of('resource')
+    const resource = await this.#connectionOf('resource')
     await this.#catchUp(resource)
-    const holder = (await resource.stat(this.#place.lock)) === null ? null : (await resource.get(this.#place.lock)).data
-    const { data } = await resource.get(this.#place.resource)
-    return { holder, acted: data === unused ? null : Number(data) }
+    const holder = (await resource.stat(this.#config.lock)) === null ? null : (await resource.get(this.#config.lock)).data
+    const { data } = await resource.get(this.#config.resource)
+    return { holder, acted: data === initialToken ? null : Number(data) }
   }
 
   /** Resets the lock and the resource. Sessions that have not expired are reused. */
   async clear(): Promise<void> {
-    for (const client of this.#ended) {
+    for (const client of this.#expiredClients) {
       this.#connections.get(client)?.drop()
       this.#connections.delete(client)
     }
-    this.#ended.clear()
-    const resource = await this.#of('resource')
+    this.#expiredClients.clear()
+    const resource = await this.#connectionOf('resource')
     await this.#catchUp(resource)
-    if ((await resource.stat(this.#place.lock)) !== null) await resource.remove(this.#place.lock)
-    await resource.set(this.#place.resource, unused)
+    if ((await resource.stat(this.#config.lock)) !== null) await resource.remove(this.#config.lock)
+    await resource.set(this.#config.resource, initialToken)
   }
 
   async remove(): Promise<void> {
     const connections = [...this.#connections.values()]
     if (connections.length === 0) return
     this.#connections.clear()
-    if (!this.#place.isKept) {
+    if (!this.#config.keepsData) {
       const janitor = await ZookeeperConnection.open(this.#portOf('resource'))
-      for (const path of [this.#place.lock, this.#place.resource, this.#folder])
+      for (const path of [this.#config.lock, this.#config.resource, this.#folder])
         if ((await janitor.stat(path)) !== null) await janitor.remove(path)
       await janitor.closeSession()
     }
@@ -115,18 +115,18 @@ export class ZookeeperLock implements LockService {
     return connection.set(this.#folder, '')
   }
 
-  async #of(who: string): Promise<ZookeeperConnection> {
-    const known = this.#connections.get(who)
-    if (known !== undefined) return known
-    const made = await ZookeeperConnection.open(this.#portOf(who))
-    this.#connections.set(who, made)
-    return made
+  async #connectionOf(actor: string): Promise<ZookeeperConnection> {
+    const existing = this.#connections.get(actor)
+    if (existing !== undefined) return existing
+    const opened = await ZookeeperConnection.open(this.#portOf(actor))
+    this.#connections.set(actor, opened)
+    return opened
   }
 
   /** Assigns clients to servers round-robin, starting at server 1. The resource uses server 0. */
-  #portOf(who: string): number {
-    return this.#ports[turnOf(who, this.#ports.length, 1)] ?? 0
+  #portOf(actor: string): number {
+    return this.#ports[serverIndexFor(actor, this.#ports.length, 1)] ?? 0
   }
 }
 
-const unused = '0'
+const initialToken = '0'

@@ -2,11 +2,11 @@
  * A register stored in a znode. Each server answers reads from its local state, which may be stale unless the client calls `sync` first.
  */
 import type { Json } from '../../../checker/index.ts'
-import { entryOf, RefusedError, type RegisterNodes, valueOf } from '../registers/register-nodes.ts'
+import { encodeEntry, RefusedError, type RegisterNodes, decodeEntry } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
 import { withVersion } from '../versions.ts'
 import { ZookeeperConnection, ZookeeperError } from './zookeeper-connection.ts'
-import { serverAt, type ZookeeperEnsemble } from './zookeeper-ensemble.ts'
+import { queryServerState, type ZookeeperEnsemble } from './zookeeper-ensemble.ts'
 
 export type ZookeeperReads = 'as the server has it' | 'after sync'
 
@@ -63,17 +63,17 @@ export class ZookeeperRegister implements RegisterNodes {
   }
 
   async write(actor: string, server: number, value: Json): Promise<void> {
-    await refusing(this.#of(actor, server).set(this.#path, entryOf(value)))
+    await mapRefusal(this.#connectionOf(actor, server).set(this.#path, encodeEntry(value)))
   }
 
   async read(actor: string, server: number): Promise<Json> {
-    const connection = this.#of(actor, server)
-    if (this.#options.reads === 'after sync') await refusing(connection.sync(this.#path))
-    return valueOf((await refusing(connection.get(this.#path))).data)
+    const connection = this.#connectionOf(actor, server)
+    if (this.#options.reads === 'after sync') await mapRefusal(connection.sync(this.#path))
+    return decodeEntry((await mapRefusal(connection.get(this.#path))).data)
   }
 
   async probe(server: number): Promise<void> {
-    await serverAt(this.#ensemble.ports[server] ?? 0)
+    await queryServerState(this.#ensemble.ports[server] ?? 0)
   }
 
   async close(): Promise<void> {
@@ -86,14 +86,14 @@ export class ZookeeperRegister implements RegisterNodes {
     return this.#runs === 0 ? this.#options.path : `${this.#options.path}-${this.#runs}`
   }
 
-  #of(actor: string, server: number): ZookeeperConnection {
+  #connectionOf(actor: string, server: number): ZookeeperConnection {
     const found = this.#connections.get(`${actor} ${server}`)
     if (found === undefined) throw new Error(`${actor} has no session with server ${server}`)
     return found
   }
 }
 
-async function refusing<T>(answer: Promise<T>): Promise<T> {
+async function mapRefusal<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer
   } catch (error) {

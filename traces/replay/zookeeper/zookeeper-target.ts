@@ -4,9 +4,9 @@ import type { Replay } from '../../document/replay.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
-import { nameOf, registerPlan } from '../registers/register-plan.ts'
+import { clientName, registerPlan } from '../registers/register-plan.ts'
 import type { Scenario } from '../scenario.ts'
-import { levelFor, type OpenTarget, openInSandbox, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
+import { levelFor, type OpenTarget, openInSandbox, requireInstalled, requirePrivate, type Target, type TargetOptions } from '../target.ts'
 import { ZookeeperEnsemble, zookeeperPrograms, zookeeperRemedy } from './zookeeper-ensemble.ts'
 import { ZookeeperLock } from './zookeeper-lock.ts'
 import { ZookeeperRegister } from './zookeeper-register.ts'
@@ -42,9 +42,9 @@ async function openEnsemble(options: TargetOptions, scenario: Scenario, { model,
   const level = isLock ? levelFor(model, lockLevels, options) : lockLevels[0]
   const reads = isLock ? readLevels[0] : levelFor(model, readLevels, options)
   requirePrivate(options, 'zookeeper: this trace controls servers or sessions, which needs private ones')
-  const actors = Array.from({ length: constants['clients'] as number }, (_, i) => nameOf(i))
+  const actors = Array.from({ length: constants['clients'] as number }, (_, i) => clientName(i))
   return openInSandbox('zookeeper', options, async ({ sandbox, name, closeLater }) => {
-    const servers = required(zookeeperPrograms(), zookeeperRemedy)
+    const servers = requireInstalled(zookeeperPrograms(), zookeeperRemedy)
     const ensemble = closeLater(await ZookeeperEnsemble.start(sandbox(), servers, scenario.nodes ?? 3))
     const path = `/${name}`
     const adapter = isLock

@@ -4,9 +4,9 @@ import { raftClients } from '../../../models/index.ts'
 import type { RealStep } from '../adapter.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
-import { judgeRegister } from '../registers/register-plan.ts'
+import { checkRegister } from '../registers/register-plan.ts'
 import { actorsOf, lateHolders, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
-import { reads, scenario, waits, writes } from '../registers/testing/plain-scenario.ts'
+import { readStep, scenario, blockingReadStep, writeStep } from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
@@ -21,16 +21,16 @@ const stale = staleReads(zookeeperRegisterPlan)
 const programs = zookeeperPrograms()
 
 describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ? ` (skipped: ${zookeeperRemedy})` : ''}`, () => {
-  let place: ServerSandbox
+  let sandbox: ServerSandbox
   let ensemble: ZookeeperEnsemble
   let runs = 0
 
   beforeAll(async () => {
-    place = new ServerSandbox('zookeeper-test')
-    ensemble = await ZookeeperEnsemble.start(place, programs as NonNullable<typeof programs>, 3)
+    sandbox = new ServerSandbox('zookeeper-test')
+    ensemble = await ZookeeperEnsemble.start(sandbox, programs as NonNullable<typeof programs>, 3)
   })
   afterAll(async () => {
-    await place.close()
+    await sandbox.close()
     await ensemble.close()
   })
 
@@ -60,17 +60,17 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     { kind: 'ok' },
   ]
   const settled = ['1: catches up', { kind: 'settle', node: '1' }, { kind: 'ok' }] as const
-  const linearizable: Scenario['judge'] = (history) => judgeRegister(history, 'linearizable')
+  const linearizable: Scenario['judge'] = (history) => checkRegister(history, 'linearizable')
 
   it("a follower is stale while its leader's messages are held, and sync blocks until they arrive", { repeats }, async () => {
-    const steps = (first: ReturnType<typeof reads>) => [
-      ...[writes('A', 0, 1), settled, link('hold'), writes('A', 0, 2)],
-      ...[first, link('pass'), settled, reads('C', 1, 2)],
+    const steps = (first: ReturnType<typeof readStep>) => [
+      ...[writeStep('A', 0, 1), settled, link('hold'), writeStep('A', 0, 2)],
+      ...[first, link('pass'), settled, readStep('C', 1, 2)],
     ]
-    expect(await run(scenario('held', steps(reads('B', 1, 1)), linearizable), 'as the server has it')).toMatchObject({
+    expect(await run(scenario('held', steps(readStep('B', 1, 1)), linearizable), 'as the server has it')).toMatchObject({
       verdict: 'reproduced',
     })
-    expect(await run(scenario('held', steps(waits('B', 1, 2)), linearizable), 'after sync')).toMatchObject({
+    expect(await run(scenario('held', steps(blockingReadStep('B', 1, 2)), linearizable), 'after sync')).toMatchObject({
       verdict: 'diverged',
       reason: expect.stringContaining('linearizable holds'),
     })

@@ -3,20 +3,20 @@ import { expect } from 'vitest'
 import type { CycleStep } from '../../anomaly.ts'
 import type { Facts } from '../../facts.ts'
 import type { LevelOrder } from '../../level.ts'
-import { isDependency, slotOf, type WriteOrder } from '../../testing/is-dependency.ts'
-import { fulfilsLiterally, isFulfilled, literalOrders, updatesOf } from '../../testing/literal-levels.ts'
-import { Restrictions } from '../restrict-facts.ts'
+import { isDependency, slotOf, type AssumedWriteOrder } from '../../testing/is-dependency.ts'
+import { satisfiesByDefinition, allowsDependencies, literalOrders, updatesOf } from '../../testing/literal-levels.ts'
+import { FactsRestrictor } from '../restrict-facts.ts'
 import type { OrderProof, StrongBase, StrongDecision, StrongEvidence } from '../strong-levels.ts'
 
 export function checkEvidence(facts: Facts, base: StrongBase, order: LevelOrder, decision: StrongDecision): void {
   expect(decision.verdict).not.toBe('unknown')
   if (decision.verdict === 'holds') {
     expect(isOrderOf(facts, decision.orders)).toBe(true)
-    expect(fulfilsLiterally(facts, base, order, decision.orders)).toBe(true)
+    expect(satisfiesByDefinition(facts, base, order, decision.orders)).toBe(true)
   }
   if (decision.verdict === 'violated') {
     const { core, isMinimal, proof } = decision.evidence()
-    const violates = (part: Int32Array): boolean => literalOrders(new Restrictions(facts).to(part).facts, base, order) === null
+    const violates = (part: Int32Array): boolean => literalOrders(new FactsRestrictor(facts).restrictTo(part).facts, base, order) === null
     expect(Array.from(core)).toEqual([...new Set(core)].sort((a, b) => a - b))
     expect(violates(core)).toBe(true)
     expect(isMinimal).toBe(true)
@@ -38,17 +38,17 @@ interface Claim {
 }
 
 /** Checks a proof under the write orders in `assumed`. */
-function provesViolation(claim: Claim, proof: OrderProof, given: readonly WriteOrder[]): boolean {
+function provesViolation(claim: Claim, proof: OrderProof, assumed: readonly AssumedWriteOrder[]): boolean {
   if (proof.kind === 'searched') return false
   if (proof.kind === 'either') {
     const { key, first, second } = proof
     return (
       [first, second].every((t) => claim.core.has(t) && slotOf(claim.facts, t, key) !== -1) &&
-      provesViolation(claim, proof.ifBefore, [...given, { key, first, second }]) &&
-      provesViolation(claim, proof.ifAfter, [...given, { key, first: second, second: first }])
+      provesViolation(claim, proof.ifBefore, [...assumed, { key, first, second }]) &&
+      provesViolation(claim, proof.ifAfter, [...assumed, { key, first: second, second: first }])
     )
   }
-  let known = given
+  let known = assumed
   for (const { key, first, second, otherwise } of proof.orders) {
     if (!isForbidden(claim, otherwise, [...known, { key, first: second, second: first }])) return false
     known = [...known, { key, first, second }]
@@ -56,18 +56,18 @@ function provesViolation(claim: Claim, proof: OrderProof, given: readonly WriteO
   return isForbidden(claim, proof.cycle, known)
 }
 
-function isForbidden({ facts, base, order, core }: Claim, cycle: readonly CycleStep[], given: readonly WriteOrder[]): boolean {
+function isForbidden({ facts, base, order, core }: Claim, cycle: readonly CycleStep[], assumed: readonly AssumedWriteOrder[]): boolean {
   const edges = cycle.map(({ transaction, kind, key }, i) => {
     return { from: transaction, to: (cycle[i + 1] ?? (cycle[0] as CycleStep)).transaction, kind, key }
   })
-  if (!edges.every((edge) => core.has(edge.from) && isDependency(facts, order, edge, given))) return false
+  if (!edges.every((edge) => core.has(edge.from) && isDependency(facts, order, edge, assumed))) return false
   // A `Relation` holds at most 30 elements, so renumber the transactions of the cycle.
   const members = [...new Set(edges.map(({ from }) => from))]
   expect(members.length).toBeLessThanOrEqual(30)
   const own = edges.map((edge) => ({ ...edge, from: members.indexOf(edge.from), to: members.indexOf(edge.to) }))
   const updates = updatesOf(facts)
   const ownUpdates = new Set(members.flatMap((t, i) => (updates.has(t) ? [i] : [])))
-  return !isFulfilled(own, members.length, ownUpdates, base)
+  return !allowsDependencies(own, members.length, ownUpdates, base)
 }
 
 function isOrderOf({ slots, slotsFrom, place }: Facts, ranks: Int32Array): boolean {

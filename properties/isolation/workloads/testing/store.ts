@@ -29,7 +29,7 @@ export interface Bug<State> {
   readonly failed?: true
 }
 
-export interface Lived {
+export interface StoreRun {
   readonly history: HistoryEvent<Value>[]
   /** The invocation index of the faulty operation, or null if the bug was not triggered. */
   readonly planted: number | null
@@ -53,11 +53,11 @@ const clientsCount = 4
  * Runs the simulation. Each number selects a client, which invokes, applies, completes, fails or crashes.
  * @param bug the bug to inject, after `after` eligible operations have run correctly
  */
-export function lived<State>(
+export function simulateStore<State>(
   store: Store<State>,
   numbers: readonly number[],
   bug: { readonly name: string; readonly after: number } | null,
-): Lived {
+): StoreRun {
   const history: HistoryEvent<Value>[] = []
   const states: State[] = [store.initial]
   const wrong = bug === null ? {} : (store.bugs[bug.name] as Bug<State>)

@@ -20,16 +20,16 @@ export const bankStore: Store<Balances> = {
     const input = { from: accounts[from] as string, to: accounts[(from + 1 + (count % 2)) % 3] as string, amount: 2 ** count }
     return { f: 'transfer', input, isRead: false }
   },
-  update: (states, input) => moved(latest(states), input, 1, 1),
+  update: (states, input) => applyTransfer(latest(states), input, 1, 1),
   read: (states, _, { choice }) => states[states.length - 1 - (choice % Math.min(3, states.length))] as Balances,
   bugs: {
-    'lost credit': { update: (states, input) => moved(latest(states), input, 1, 0) },
-    'lost debit': { update: (states, input) => moved(latest(states), input, 0, 1) },
-    'doubled credit': { update: (states, input) => moved(latest(states), input, 1, 2) },
+    'lost credit': { update: (states, input) => applyTransfer(latest(states), input, 1, 0) },
+    'lost debit': { update: (states, input) => applyTransfer(latest(states), input, 0, 1) },
+    'doubled credit': { update: (states, input) => applyTransfer(latest(states), input, 1, 2) },
     'lost update': {
       update: (states, input, { called }) => {
         const { from, to } = input as Transfer
-        const { [from]: debited, [to]: credited } = moved(states[called] as Balances, input, 1, 1)
+        const { [from]: debited, [to]: credited } = applyTransfer(states[called] as Balances, input, 1, 1)
         return { ...latest(states), [from]: debited as number, [to]: credited as number }
       },
     },
@@ -97,7 +97,7 @@ function latest<State>(states: readonly State[]): State {
   return states.at(-1) as State
 }
 
-function moved(balances: Balances, input: Value, debits: number, credits: number): Balances {
+function applyTransfer(balances: Balances, input: Value, debits: number, credits: number): Balances {
   const { from, to, amount } = input as Transfer
   return { ...balances, [from]: (balances[from] as number) - debits * amount, [to]: (balances[to] as number) + credits * amount }
 }

@@ -3,9 +3,9 @@ import type { ComponentChildren, JSX } from 'preact'
 import { SavePicture } from '../picture/save-picture.tsx'
 import { usePrinting } from '../use-printing.ts'
 import { BarsPicture } from './bars.tsx'
-import type { Marks } from './bars-part.tsx'
+import type { BarHighlights } from './bars-part.tsx'
 import type { BarEvidence, BarItem, BarLayout } from './layout.ts'
-import { type BarChoice, ChoiceButtons } from './use-bar-choice.tsx'
+import { type BarSelection, ChoiceButtons } from './use-bar-choice.tsx'
 import { barDrawings, PrintedBars } from './whole-bars.tsx'
 import { type Zoom, ZoomButtons } from './zoom.tsx'
 
@@ -15,9 +15,9 @@ interface Properties {
   readonly items: readonly BarItem[]
   readonly evidence: BarEvidence
   readonly layout: BarLayout
-  readonly marks: Marks
+  readonly marks: BarHighlights
   readonly zoom: Zoom
-  readonly choice: BarChoice
+  readonly choice: BarSelection
   readonly onChoose: (id: number) => void
   /** The accessible label of the picture. */
   readonly label: string

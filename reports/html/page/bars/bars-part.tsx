@@ -1,11 +1,11 @@
 /** Draws the part of a timeline that lies in a viewport, with row names on the left and the time axis and states on top. */
 import { Fragment, type JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { type CrowdSpan, merged } from './crowd.ts'
+import { type CrowdSpan, mergeSpans } from './crowd.ts'
 import type { Viewport } from './in-sight.ts'
 import { type BarEvidence, type BarLayout, labelRoom, type PlacedBar, pointWidth } from './layout.ts'
 import { barsBetween, pointsBetween } from './search.ts'
-import { fitted, textPixels, timeText } from './text.ts'
+import { fitToWidth, textPixels, timeText } from './text.ts'
 
 export const rowHeight = 46
 const barHeight = 31
@@ -15,7 +15,7 @@ const statesHeight = 32
 const stateMin = 3
 export const namesWidth = 104
 /** The right margin, in pixels. */
-export const right = 24
+export const rightMargin = 24
 /** With more visible bars than this, labels and order points are omitted. */
 const labelledMax = 1200
 /** Below this zoom, order points are drawn without numbers. */
@@ -26,7 +26,7 @@ export function headHeight({ states }: Pick<BarLayout, 'states'>): number {
   return axisHeight + (states.length === 0 ? 0 : statesHeight)
 }
 
-export interface Marks extends Pick<BarEvidence, 'gap'> {
+export interface BarHighlights extends Pick<BarEvidence, 'gap'> {
   readonly chosen: number | null
   /** The IDs of the bars to draw with a bold outline. */
   readonly core: ReadonlySet<number>
@@ -34,7 +34,7 @@ export interface Marks extends Pick<BarEvidence, 'gap'> {
   readonly failing: number | null
 }
 
-interface Properties extends Marks {
+interface Properties extends BarHighlights {
   readonly layout: BarLayout
   /** Screen pixels per layout pixel. */
   readonly zoom: number
@@ -116,11 +116,11 @@ export function BarsPart({
             isChosen={id === chosen}
           />
         ))}
-      {zoom < numberedMin && chosen !== null && <Here bar={byId.get(chosen)} xOf={xOf} bottom={bottom} />}
+      {zoom < numberedMin && chosen !== null && <SelectionLine bar={byId.get(chosen)} xOf={xOf} bottom={bottom} />}
       <rect class="ground" x="0" y="0" width={namesWidth - 4} height={bottom} />
       {rows.map((row) => (
         <text key={row} class="row-name" x={namesWidth - 12} y={yOf(row) + 21} text-anchor="end">
-          {fitted(layout.rows[row] ?? '', namesWidth - 22)}
+          {fitToWidth(layout.rows[row] ?? '', namesWidth - 22)}
           <title>{`process ${layout.rows[row]}`}</title>
         </text>
       ))}
@@ -129,7 +129,7 @@ export function BarsPart({
       <text class="axis" x={namesWidth - 12} y="15" text-anchor="end">
         process
       </text>
-      {ticksInSight(layout, from, from + (sight.width - namesWidth) / zoom, zoom, since).map(({ x, text }) => (
+      {visibleTicks(layout, from, from + (sight.width - namesWidth) / zoom, zoom, since).map(({ x, text }) => (
         <g key={x}>
           <line class="tick" x1={xOf(x)} x2={xOf(x)} y1={axisHeight - 7} y2={axisHeight - 2} />
           <text class="axis" x={xOf(x)} y="15">
@@ -213,7 +213,7 @@ function States({ layout: { states }, failing, xOf, sight }: StatesProperties): 
       {seen.map(({ from, to, text }) => {
         const [start, end] = [Math.max(xOf(from), namesWidth - 4), Math.min(xOf(to), sight.width)]
         const isNow = failing !== undefined && from < failing.to && to > failing.from
-        const label = fitted(text, end - start - 8)
+        const label = fitToWidth(text, end - start - 8)
         return (
           <Fragment key={from}>
             <rect class={`state${isNow ? ' now' : ''}`} x={start} y={y} width={Math.max(1, end - start - 1)} height={statesHeight - 10} />
@@ -266,13 +266,13 @@ function BarLabel({ bar: { item }, x, end, edge, y, isFailing, isChosen }: BarPr
   const start = Math.max(x, namesWidth - 4)
   return (
     <text class={`label${isFailing ? ' failing' : ''}${isChosen ? ' chosen' : ''}`} x={start + 6} y={y + 19}>
-      {fitted(item.label, Math.min(end, edge) - start - (labelRoom - 8))}
+      {fitToWidth(item.label, Math.min(end, edge) - start - (labelRoom - 8))}
     </text>
   )
 }
 
 /** Draws a vertical line that locates the selected bar when zoomed out. */
-function Here({
+function SelectionLine({
   bar,
   xOf,
   bottom,
@@ -289,13 +289,13 @@ function Here({
 function crowdPath(row: readonly PlacedBar[], xOf: (x: number) => number, y: number): string {
   const outline = ({ from, to }: CrowdSpan): string =>
     `M${from.toFixed(1)},${y + 2}H${to.toFixed(1)}V${y + 2 + barHeight}H${from.toFixed(1)}z`
-  return merged(row.map((bar) => ({ from: xOf(bar.from), to: xOf(bar.to) })))
+  return mergeSpans(row.map((bar) => ({ from: xOf(bar.from), to: xOf(bar.to) })))
     .map(outline)
     .join('')
 }
 
 /** Returns the visible axis ticks that neither overlap nor cross the right edge. */
-function ticksInSight(
+function visibleTicks(
   { ticks }: BarLayout,
   from: number,
   to: number,

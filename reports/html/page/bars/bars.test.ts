@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type BarEvidence, type BarItem, type BarLayout, layOutBars, noEvidence } from './layout.ts'
-import { barsBetween, barsByRow, nearestBeside, pointsBetween } from './search.ts'
-import { fitted, shortened, textPixels, timeText, wrapped } from './text.ts'
+import { barsBetween, barsByRow, nearestInAdjacentRow, pointsBetween } from './search.ts'
+import { fitToWidth, truncateMiddle, textPixels, timeText, wrapToWidth } from './text.ts'
 
 const choice = fc.record({ process: fc.nat(3), label: fc.string({ maxLength: 12 }), advance: fc.nat(1), crashes: fc.boolean() })
 
@@ -167,10 +167,10 @@ describe('finding bars and points', () => {
     const layout = layOutBars([item(0, 'a', 0), item(1, 'b', 2), item(2, 'a', 4), item(3, 'a', 6)], noEvidence)
     const byRow = barsByRow(layout)
     const bar = (id: number) => layout.bars.find((one) => one.item.id === id) as (typeof layout.bars)[number]
-    expect(nearestBeside(byRow, bar(3), 1)?.item.id).toBe(1)
-    expect([0, 2]).toContain(nearestBeside(byRow, bar(1), -1)?.item.id)
-    expect(nearestBeside(byRow, bar(1), 1)).toBeNull()
-    expect(nearestBeside(byRow, bar(0), -1)).toBeNull()
+    expect(nearestInAdjacentRow(byRow, bar(3), 1)?.item.id).toBe(1)
+    expect([0, 2]).toContain(nearestInAdjacentRow(byRow, bar(1), -1)?.item.id)
+    expect(nearestInAdjacentRow(byRow, bar(1), 1)).toBeNull()
+    expect(nearestInAdjacentRow(byRow, bar(0), -1)).toBeNull()
   })
 })
 
@@ -178,24 +178,24 @@ describe('bar labels', () => {
   it('are shortened to the given width and unchanged if they fit', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.nat(400), (text, pixels) => {
-        const short = fitted(text, pixels)
+        const short = fitToWidth(text, pixels)
         if (textPixels(text) <= pixels) expect(short).toBe(text)
         else expect(textPixels(short)).toBeLessThanOrEqual(pixels)
-        expect(Array.from(shortened(text, 10)).length).toBeLessThanOrEqual(10)
+        expect(Array.from(truncateMiddle(text, 10)).length).toBeLessThanOrEqual(10)
       }),
     )
-    expect(shortened('abcdefghijkl', 5)).toBe('ab…kl')
+    expect(truncateMiddle('abcdefghijkl', 5)).toBe('ab…kl')
   })
 
   it('wrap at spaces and lose no text while lines remain', () => {
-    expect(wrapped('the read returned 1', 80, 3)).toEqual(['the read', 'returned 1'])
+    expect(wrapToWidth('the read returned 1', 80, 3)).toEqual(['the read', 'returned 1'])
     fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme' }),
         fc.integer({ min: 20, max: 400 }),
         fc.integer({ min: 1, max: 4 }),
         (text, pixels, most) => {
-          const lines = wrapped(text, pixels, most)
+          const lines = wrapToWidth(text, pixels, most)
           expect(lines.length).toBeLessThanOrEqual(most)
           for (const line of lines) expect(textPixels(line)).toBeLessThanOrEqual(pixels)
           if (lines.length < most) expect(lines.join('').replaceAll(/\s/g, '')).toBe(text.replaceAll(/\s/g, ''))

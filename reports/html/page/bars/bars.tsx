@@ -4,15 +4,15 @@
  */
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
-import { BarsPart, headHeight, type Marks, namesWidth, right, rowHeight } from './bars-part.tsx'
-import { useSight } from './in-sight.ts'
+import { BarsPart, headHeight, type BarHighlights, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
+import { useViewport } from './in-sight.ts'
 import type { BarLayout, PlacedBar } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
 
-export const farSentence =
+export const virtualizationNote =
   'Only what is in sight is drawn: the rest follows as you scroll. Where that is too much to tell apart, labels and the line are left out: zoom in.'
 
-interface Properties extends Marks {
+interface Properties extends BarHighlights {
   readonly layout: BarLayout
   /** Screen pixels per layout pixel. */
   readonly zoom: number
@@ -27,17 +27,17 @@ interface Properties extends Marks {
 export function BarsPicture(properties: Properties): JSX.Element {
   const { layout, zoom, chosen, label, onChoose, onHover, onWhole } = properties
   const box = useRef<HTMLElement>(null)
-  const sight = useSight(box)
+  const sight = useViewport(box)
   const byRow = useMemo(() => barsByRow(layout), [layout])
   const byId = useMemo(() => barsById(layout), [layout])
-  const width = namesWidth + Math.ceil(layout.width * zoom) + right
+  const width = namesWidth + Math.ceil(layout.width * zoom) + rightMargin
   const head = headHeight(layout)
   const height = head + layout.rows.length * rowHeight + 8
   useEffect(() => {
-    const room = (box.current?.clientWidth ?? sight.width) - namesWidth - right
+    const room = (box.current?.clientWidth ?? sight.width) - namesWidth - rightMargin
     onWhole(Math.max(1e-4, room / layout.width))
   }, [sight.width, layout])
-  useKeptMiddle(box, zoom)
+  useCentredZoom(box, zoom)
   const bar = chosen === null ? undefined : byId.get(chosen)
   useEffect(() => {
     if (box.current !== null && bar !== undefined) scrollTo(box.current, bar, { zoom, head })
@@ -92,7 +92,7 @@ function scrollTo(
 }
 
 /** Keeps the centre of the viewport fixed while zooming. */
-function useKeptMiddle(box: { readonly current: HTMLElement | null }, zoom: number): void {
+function useCentredZoom(box: { readonly current: HTMLElement | null }, zoom: number): void {
   const last = useRef(zoom)
   useLayoutEffect(() => {
     const element = box.current

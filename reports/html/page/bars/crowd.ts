@@ -6,7 +6,7 @@ export interface CrowdSpan {
 }
 
 /** Merges sorted spans that are less than a pixel apart. Each result is at least one pixel wide. */
-export function merged(spans: readonly CrowdSpan[]): readonly CrowdSpan[] {
+export function mergeSpans(spans: readonly CrowdSpan[]): readonly CrowdSpan[] {
   const all: { from: number; to: number }[] = []
   for (const { from, to } of spans) {
     const end = Math.max(to, from + 1)

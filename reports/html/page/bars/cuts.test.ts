@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { merged } from './crowd.ts'
+import { mergeSpans } from './crowd.ts'
 import { chunk, cutsOf, withRows } from './cuts.ts'
 import { type BarItem, type BarLayout, layOutBars, noEvidence } from './layout.ts'
 
@@ -94,7 +94,7 @@ describe('merged spans', () => {
       .map((all) => all.map(([from, wide]) => ({ from, to: from + wide })).sort((a, b) => a.from - b.from))
     fc.assert(
       fc.property(spans, (all) => {
-        const shapes = merged(all)
+        const shapes = mergeSpans(all)
         for (const { from, to } of all) expect(shapes.some((shape) => shape.from <= from && shape.to >= Math.max(to, from + 1))).toBe(true)
         for (const [i, { from, to }] of shapes.entries()) {
           expect(all.some((one) => one.from === from)).toBe(true)

@@ -8,7 +8,7 @@ export interface Cut {
 }
 
 /** The minimum length of a line, as a fraction of the available width. */
-const least = 0.6
+const minLineFraction = 0.6
 
 /** Splits the layout into contiguous ranges of at most `room` pixels. */
 export function cutsOf({ bars, width }: Pick<BarLayout, 'bars' | 'width'>, room: number): readonly Cut[] {
@@ -20,12 +20,12 @@ export function cutsOf({ bars, width }: Pick<BarLayout, 'bars' | 'width'>, room:
       cuts.push({ from, to: width })
       break
     }
-    const crossing = sized.filter((bar) => bar.from < end && bar.to > from + least * room)
-    const edges = crossing.flatMap((bar) => [bar.from - 2, bar.to + 2]).filter((x) => x > from + least * room && x < end)
+    const crossing = sized.filter((bar) => bar.from < end && bar.to > from + minLineFraction * room)
+    const edges = crossing.flatMap((bar) => [bar.from - 2, bar.to + 2]).filter((x) => x > from + minLineFraction * room && x < end)
     const broken = (x: number): number =>
       crossing.filter(
         (bar) =>
-          bar.from < x && bar.to > x && x - Math.max(bar.from, from) < bar.needs && Math.min(bar.to, x + least * room) - x < bar.needs,
+          bar.from < x && bar.to > x && x - Math.max(bar.from, from) < bar.needs && Math.min(bar.to, x + minLineFraction * room) - x < bar.needs,
       ).length
     let [to, fewest] = [end, broken(end)]
     for (const x of edges.sort((a, b) => b - a)) {
@@ -40,10 +40,10 @@ export function cutsOf({ bars, width }: Pick<BarLayout, 'bars' | 'width'>, room:
 
 /** Returns the layout restricted to `rows`, renumbered from 0. */
 export function withRows(layout: BarLayout, rows: readonly number[]): BarLayout {
-  const places = new Map(rows.map((row, i) => [row, i]))
+  const newRowIndex = new Map(rows.map((row, i) => [row, i]))
   const moved = <T extends { readonly row: number }>(all: readonly T[]): readonly T[] =>
     all.flatMap((one) => {
-      const row = places.get(one.row)
+      const row = newRowIndex.get(one.row)
       return row === undefined ? [] : [{ ...one, row }]
     })
   return { ...layout, rows: rows.map((row) => layout.rows[row] ?? ''), bars: moved(layout.bars), points: moved(layout.points) }

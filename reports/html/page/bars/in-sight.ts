@@ -9,7 +9,7 @@ export interface Viewport {
   readonly height: number
 }
 
-export function useSight(box: RefObject<HTMLElement | null>): Viewport {
+export function useViewport(box: RefObject<HTMLElement | null>): Viewport {
   const [sight, setSight] = useState<Viewport>({ x: 0, y: 0, width: 900, height: 400 })
   useEffect(() => {
     const element = box.current

@@ -2,8 +2,8 @@
  * Lays out operation bars, with a row per process. The time axis is not to scale: calls and returns keep their order and are spaced as far
  * as labels and points require.
  */
-import { type Placed, placedInTime, type RankedEvent, type Track } from '../../../../core/tracks.ts'
-import type { HistoryObject, OrderPlace } from '../../document.ts'
+import { type TimelineOperation, layOutTimeline, type RankedEvent, type Track } from '../../../../core/tracks.ts'
+import type { HistoryObject, OrderEntry } from '../../document.ts'
 import { textPixels } from './text.ts'
 
 export interface BarItem {
@@ -85,12 +85,12 @@ export function pointWidth(position: number): number {
 
 export function layOutBars(items: readonly BarItem[], { order, failing, gap }: BarEvidence): BarLayout {
   const places = order?.places ?? []
-  const { placed, events } = placedInTime(items)
+  const { placed, events } = layOutTimeline(items)
   const slots = slotsOf(places, placed)
   const pointGap = pointWidth(places.at(-1)?.position ?? 0) + 3
   const x = positionsOf(events, slots, pointGap, gap?.before ?? null)
   const end =
-    Math.max(left, ...placed.map((one) => (x[one.call] ?? 0) + roomOf(one.item))) + pointGap * (countOf(slots, events.length - 1) + 1)
+    Math.max(left, ...placed.map((one) => (x[one.call] ?? 0) + minBarWidth(one.item))) + pointGap * (countOf(slots, events.length - 1) + 1)
   const width = Math.max(end, (x.at(-1) ?? 0) + pointGap * (countOf(slots, events.length - 1) + 2))
   const rowOf = rowsOf(placed)
   const bars = placed.map(
@@ -109,11 +109,11 @@ export function layOutBars(items: readonly BarItem[], { order, failing, gap }: B
 }
 
 /** Returns the minimum width of a bar. */
-function roomOf({ label, return: end }: BarItem): number {
+function minBarWidth({ label, return: end }: BarItem): number {
   return textPixels(label) + labelRoom + (end === null ? openRoom : 0)
 }
 
-interface Slots {
+interface PointSlots {
   /** For each operation in the order, the event after which it takes effect. Null if the order contradicts real time. */
   readonly of: readonly number[] | null
   /** The number of points between each event and the next. */
@@ -121,7 +121,7 @@ interface Slots {
 }
 
 /** Assigns each point the earliest slot that follows both its call and the previous point. */
-function slotsOf(order: readonly OrderPlace[], placed: readonly Placed<BarItem>[]): Slots {
+function slotsOf(order: readonly OrderEntry[], placed: readonly TimelineOperation<BarItem>[]): PointSlots {
   const byId = new Map(placed.map((one) => [one.item.id, one]))
   const of: number[] = []
   const counts = new Map<number, number>()
@@ -137,17 +137,17 @@ function slotsOf(order: readonly OrderPlace[], placed: readonly Placed<BarItem>[
   return { of, counts }
 }
 
-function countOf({ counts }: Slots, slot: number): number {
+function countOf({ counts }: PointSlots, slot: number): number {
   return counts.get(slot) ?? 0
 }
 
 /** Returns the leftmost event positions that leave room for every bar and point. */
-function positionsOf(events: readonly RankedEvent<BarItem>[], slots: Slots, pointGap: number, beforeGap: number | null): number[] {
+function positionsOf(events: readonly RankedEvent<BarItem>[], slots: PointSlots, pointGap: number, beforeGap: number | null): number[] {
   const x: number[] = []
   const freeAt = new Map<Track, number>()
   let next = left
   for (const [rank, { of, isCall }] of events.entries()) {
-    const at = Math.max(next, isCall ? (freeAt.get(of.track) ?? 0) : (x[of.call] ?? 0) + roomOf(of.item))
+    const at = Math.max(next, isCall ? (freeAt.get(of.track) ?? 0) : (x[of.call] ?? 0) + minBarWidth(of.item))
     x.push(at)
     const points = countOf(slots, rank)
     next = at + (points === 0 ? eventGap : pointGap * (points + 1)) + (!isCall && of.item.id === beforeGap ? gapRoom : 0)
@@ -156,30 +156,30 @@ function positionsOf(events: readonly RankedEvent<BarItem>[], slots: Slots, poin
   return x
 }
 
-function rowsOf(placed: readonly Placed<BarItem>[]): Map<Track, number> {
+function rowsOf(placed: readonly TimelineOperation<BarItem>[]): Map<Track, number> {
   const tracks = [...new Set(placed.map(({ track }) => track))].sort((a, b) => a.position - b.position)
   return new Map(tracks.map((track, row) => [track, row]))
 }
 
 function pointsOf(
-  order: readonly OrderPlace[],
+  order: readonly OrderEntry[],
   bars: readonly PlacedBar[],
-  { of, counts }: Slots,
+  { of, counts }: PointSlots,
   x: readonly number[],
   width: number,
 ): { readonly points: readonly BarPoint[]; readonly isInTime: boolean } {
   const byId = new Map(bars.map((bar) => [bar.item.id, bar]))
-  const known = order.flatMap(({ id, position }) => {
+  const orderedBars = order.flatMap(({ id, position }) => {
     const bar = byId.get(id)
     return bar === undefined ? [] : [{ ...bar, position }]
   })
   if (of === null)
     return {
-      points: known.map(({ item, position, row, from, to }) => ({ id: item.id, position, x: Math.min((from + to) / 2, from + 60), row })),
+      points: orderedBars.map(({ item, position, row, from, to }) => ({ id: item.id, position, x: Math.min((from + to) / 2, from + 60), row })),
       isInTime: false,
     }
   let before = 0
-  const points = known.map(({ item, position, row }, i): BarPoint => {
+  const points = orderedBars.map(({ item, position, row }, i): BarPoint => {
     const slot = of[i] ?? 0
     before = of[i - 1] === slot ? before + 1 : 1
     const from = x[slot] ?? left
@@ -190,7 +190,7 @@ function pointsOf(
 }
 
 /** Returns the state spans up to `until`, leaving gaps where the order has operations that are not shown. */
-function statesOf(places: readonly OrderPlace[], points: readonly BarPoint[], until: number): StateSpan[] {
+function statesOf(places: readonly OrderEntry[], points: readonly BarPoint[], until: number): StateSpan[] {
   const spans: { from: number; to: number; text: string }[] = []
   const add = (from: number, to: number, text: string | null): void => {
     const last = spans.at(-1)

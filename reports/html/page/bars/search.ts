@@ -28,7 +28,7 @@ export function pointsBetween(points: readonly BarPoint[], from: number, to: num
 }
 
 /** Returns the horizontally nearest bar in the row above (-1) or below (1), or null. */
-export function nearestBeside(byRow: readonly (readonly PlacedBar[])[], bar: PlacedBar, by: 1 | -1): PlacedBar | null {
+export function nearestInAdjacentRow(byRow: readonly (readonly PlacedBar[])[], bar: PlacedBar, by: 1 | -1): PlacedBar | null {
   const middle = centre(bar)
   const [nearest] = [...(byRow[bar.row + by] ?? [])].sort((a, b) => Math.abs(centre(a) - middle) - Math.abs(centre(b) - middle))
   return nearest ?? null

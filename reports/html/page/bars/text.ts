@@ -1,19 +1,19 @@
 /** Estimates text widths without measuring them in the DOM. */
 
 /** The width in pixels of a character in the monospaced label font. */
-const narrow = 7.3
+const charWidth = 7.3
 
 export function textPixels(text: string): number {
   let width = 0
-  for (const character of text) width += isWide(character) ? 2 * narrow : narrow
+  for (const character of text) width += isWide(character) ? 2 * charWidth : charWidth
   return width
 }
 
 /** Shortens text to a width by replacing its middle with `…`. Returns the empty string if nothing fits. */
-export function fitted(text: string, pixels: number): string {
+export function fitToWidth(text: string, pixels: number): string {
   if (textPixels(text) <= pixels) return text
   const characters = Array.from(text)
-  let kept = Math.min(characters.length, Math.floor(pixels / narrow) - 1)
+  let kept = Math.min(characters.length, Math.floor(pixels / charWidth) - 1)
   for (; kept > 0; kept--) {
     const tail = Math.floor(kept / 2)
     const short = `${characters.slice(0, kept - tail).join('')}…${characters.slice(characters.length - tail).join('')}`
@@ -23,7 +23,7 @@ export function fitted(text: string, pixels: number): string {
 }
 
 /** Wraps text into at most `linesMax` lines, at spaces if possible. The last line is shortened to fit. */
-export function wrapped(text: string, pixels: number, linesMax: number): readonly string[] {
+export function wrapToWidth(text: string, pixels: number, linesMax: number): readonly string[] {
   const lines: string[] = []
   let rest = text.trim()
   while (lines.length < linesMax - 1 && textPixels(rest) > pixels) {
@@ -34,14 +34,14 @@ export function wrapped(text: string, pixels: number, linesMax: number): readonl
     lines.push(rest.slice(0, end))
     rest = rest.slice(end).trimStart()
   }
-  return [...lines, fitted(rest, pixels)]
+  return [...lines, fitToWidth(rest, pixels)]
 }
 
 /** Returns the length, in UTF-16 units, of the longest prefix that fits. */
 function lengthWithin(text: string, pixels: number): number {
   let [length, width] = [0, 0]
   for (const character of text) {
-    width += isWide(character) ? 2 * narrow : narrow
+    width += isWide(character) ? 2 * charWidth : charWidth
     if (width > pixels) break
     length += character.length
   }
@@ -61,9 +61,9 @@ export function timeText(nanoseconds: number): string {
 }
 
 /** Shortens text to `maxLength` characters by replacing its middle with `…`. */
-export function shortened(text: string, most: number): string {
+export function truncateMiddle(text: string, maxLength: number): string {
   const characters = Array.from(text)
-  if (characters.length <= most) return text
-  const tail = Math.floor((most - 1) / 2)
-  return `${characters.slice(0, most - 1 - tail).join('')}…${characters.slice(characters.length - tail).join('')}`
+  if (characters.length <= maxLength) return text
+  const tail = Math.floor((maxLength - 1) / 2)
+  return `${characters.slice(0, maxLength - 1 - tail).join('')}…${characters.slice(characters.length - tail).join('')}`
 }

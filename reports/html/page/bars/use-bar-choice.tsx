@@ -3,9 +3,9 @@ import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { WalkButtons } from '../walk-buttons.tsx'
 import type { BarLayout } from './layout.ts'
-import { barsByRow, nearestBeside } from './search.ts'
+import { barsByRow, nearestInAdjacentRow } from './search.ts'
 
-export interface BarChoice {
+export interface BarSelection {
   readonly chosen: number | null
   /** The index of the selected bar, or 0 if there is none. */
   readonly at: number
@@ -28,7 +28,7 @@ interface Options {
   readonly choose: (id: number) => void
 }
 
-export function useBarChoice({ bars, layout, asked, first, choose }: Options): BarChoice {
+export function useBarSelection({ bars, layout, asked, first, choose }: Options): BarSelection {
   const [hovered, hover] = useState<number | null>(null)
   const index = useMemo(() => new Map(bars.map(({ id }, i) => [id, i])), [bars])
   const byRow = useMemo(() => barsByRow(layout), [layout])
@@ -41,7 +41,7 @@ export function useBarChoice({ bars, layout, asked, first, choose }: Options): B
   }
   const beside = (by: 1 | -1): void => {
     const bar = layout.bars.find(({ item }) => item.id === chosen)
-    const next = bar === undefined ? null : nearestBeside(byRow, bar, by)
+    const next = bar === undefined ? null : nearestInAdjacentRow(byRow, bar, by)
     if (next !== null) choose(next.item.id)
   }
   const keys = {
@@ -56,7 +56,7 @@ export function useBarChoice({ bars, layout, asked, first, choose }: Options): B
 }
 
 interface ButtonProperties {
-  readonly choice: BarChoice
+  readonly choice: BarSelection
   /** The singular noun for a bar, such as `operation`. */
   readonly what: string
 }

@@ -1,9 +1,9 @@
 /** Renders a fully labelled timeline for image export and printing. */
 import type { JSX } from 'preact'
-import { around } from '../around.ts'
+import { windowAround } from '../around.ts'
 import { pngPart } from '../picture/png-size.ts'
 import type { Drawing } from '../picture/save-picture.tsx'
-import { BarsPart, headHeight, type Marks, namesWidth, right, rowHeight } from './bars-part.tsx'
+import { BarsPart, headHeight, type BarHighlights, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
 import { type Cut, chunk, cutsOf, withRows } from './cuts.ts'
 import type { Viewport } from './in-sight.ts'
 import { type BarEvidence, type BarItem, type BarLayout, layOutBars } from './layout.ts'
@@ -17,14 +17,14 @@ const rowsTogether = 20
 
 interface Whole {
   readonly layout: BarLayout
-  readonly marks: Marks
+  readonly marks: BarHighlights
   /** The plural noun for the bars, such as `operations`. */
   readonly what: string
 }
 
 /** Returns the full drawing, and a smaller one around the selected bar that fits in a PNG. */
 export function barDrawings({ layout, marks, what }: Whole): readonly [Drawing, ...Drawing[]] {
-  const width = namesWidth + Math.ceil(layout.width) + right
+  const width = namesWidth + Math.ceil(layout.width) + rightMargin
   const height = headHeight(layout) + layout.rows.length * rowHeight + 8
   const part = pngPart({ width, height })
   const bar = layout.bars.find(({ item }) => item.id === marks.chosen) ?? layout.bars[0]
@@ -49,7 +49,7 @@ interface PrintedProperties {
   /** In call order. */
   readonly items: readonly BarItem[]
   readonly evidence: BarEvidence
-  readonly marks: Marks
+  readonly marks: BarHighlights
   readonly what: string
 }
 
@@ -59,7 +59,7 @@ export function PrintedBars({ items, evidence, marks, what }: PrintedProperties)
     0,
     items.findIndex(({ id }) => id === marks.chosen),
   )
-  const { from, to } = around(items.length, at, printedMax)
+  const { from, to } = windowAround(items.length, at, printedMax)
   const printed = items.slice(from, to + 1)
   const ids = new Set(printed.map(({ id }) => id))
   const { order } = evidence

@@ -6,7 +6,7 @@ export interface Zoom {
   readonly zoom: number
   /** True if the whole timeline is visible at full label size. */
   readonly fits: boolean
-  readonly closer: () => void
+  readonly zoomIn: () => void
   readonly further: () => void
   /** Resets the zoom to full label size, or larger to fill the viewport. */
   readonly plain: () => void
@@ -17,7 +17,7 @@ export interface Zoom {
 
 const step = 1.5
 /** The maximum zoom factor. */
-const closest = 4
+const maxZoom = 4
 /** The widest scrollable area that browsers handle, in pixels. */
 const pixelsMax = 15_000_000
 
@@ -26,14 +26,14 @@ export function useZoom(width: number): Zoom {
   // Null selects the default zoom.
   const [chosen, choose] = useState<number | null>(null)
   const [whole, setWhole] = useState(1)
-  const most = Math.max(1, whole, Math.min(closest, pixelsMax / width))
+  const most = Math.max(1, whole, Math.min(maxZoom, pixelsMax / width))
   const plain = Math.max(1, whole)
   const zoom = chosen ?? plain
   const to = (next: number): void => choose(Math.min(most, Math.max(Math.min(1, whole), next)))
   return {
     zoom,
     fits: whole >= 1,
-    closer: () => to(zoom * step),
+    zoomIn: () => to(zoom * step),
     further: () => to(zoom / step),
     plain: () => choose(null),
     whole: () => to(whole),
@@ -41,12 +41,12 @@ export function useZoom(width: number): Zoom {
   }
 }
 
-export function zoomKeys({ closer, further, plain, whole }: Zoom): Readonly<Record<string, () => void>> {
+export function zoomKeys({ zoomIn: closer, further, plain, whole }: Zoom): Readonly<Record<string, () => void>> {
   return { '+': closer, '-': further, '1': plain, '0': whole }
 }
 
 /** Renders nothing if the whole timeline already fits. */
-export function ZoomButtons({ zoom: { fits, closer, further, plain, whole } }: { readonly zoom: Zoom }): JSX.Element | null {
+export function ZoomButtons({ zoom: { fits, zoomIn: closer, further, plain, whole } }: { readonly zoom: Zoom }): JSX.Element | null {
   if (fits) return null
   return (
     <>

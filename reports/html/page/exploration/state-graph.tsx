@@ -12,7 +12,7 @@ interface Size {
   readonly height: number
 }
 
-interface Window {
+interface GraphWindow {
   readonly x: number
   readonly y: number
   readonly width: number
@@ -45,7 +45,7 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
   const [chosen, choose] = useState<number | null>(
     () => (graph.nodes.find(({ isBad }) => isBad) ?? graph.nodes.find(({ isInitial }) => isInitial))?.id ?? null,
   )
-  const dragged = useRef<{ x: number; y: number; window: Window } | null>(null)
+  const dragged = useRef<{ x: number; y: number; window: GraphWindow } | null>(null)
   const svg = useRef<SVGSVGElement>(null)
   const zoom = (by: number): void =>
     setWindow(({ x, y, width }) => ({ x: x + (width * (1 - by)) / 2, y: y + (width * ratio * (1 - by)) / 2, width: width * by }))
@@ -127,7 +127,7 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
         >
           <States graph={graph} placed={placed} chosen={chosen} onChoose={choose} />
         </svg>
-        {chosen !== null && <Chosen graph={graph} chosen={chosen} onChoose={show} />}
+        {chosen !== null && <SelectedState graph={graph} chosen={chosen} onChoose={show} />}
       </div>
       <SavePicture
         name={`${name} states`}
@@ -187,7 +187,7 @@ interface ChosenProperties {
   readonly onChoose: (id: number) => void
 }
 
-function Chosen({ graph, chosen, onChoose }: ChosenProperties): JSX.Element {
+function SelectedState({ graph, chosen, onChoose }: ChosenProperties): JSX.Element {
   const node = graph.nodes[chosen]
   const into = graph.edges.filter(({ to }) => to === chosen)
   const out = graph.edges.filter(({ from }) => from === chosen)
@@ -228,14 +228,14 @@ function edgePath(from: Point, to: Point): string {
   return `M${from.x},${from.y}Q${(from.x + to.x) / 2 + bend},${(from.y + to.y) / 2} ${to.x},${to.y}`
 }
 
-function boxOf({ x, y, width }: Window): string {
+function boxOf({ x, y, width }: GraphWindow): string {
   return `${x} ${y} ${width} ${width * ratio}`
 }
 
 type Points = readonly { readonly x: number; readonly y: number }[]
 
 /** Returns the bounding box of the nodes, with a margin. */
-function extentOf(placed: Points): Window & Size {
+function extentOf(placed: Points): GraphWindow & Size {
   let [left, right, bottom] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY]
   for (const { x, y } of placed) {
     left = Math.min(left, x)
@@ -246,7 +246,7 @@ function extentOf(placed: Points): Window & Size {
 }
 
 /** Returns the view window that contains all nodes. */
-function boundsOf(placed: Points): Window {
+function boundsOf(placed: Points): GraphWindow {
   const { x, y, width, height } = extentOf(placed)
   const wide = Math.max(width, height / ratio, 300)
   return { x: x + (width - wide) / 2, y: y + (height - wide * ratio) / 2, width: wide }
@@ -259,6 +259,6 @@ function savedBox(placed: Points): Size & { readonly viewBox: string } {
   return { width: wide, height, viewBox: `${x + (width - wide) / 2} ${y} ${wide} ${height}` }
 }
 
-function isInside({ x, y }: { readonly x: number; readonly y: number }, window: Window): boolean {
+function isInside({ x, y }: { readonly x: number; readonly y: number }, window: GraphWindow): boolean {
   return x > window.x && x < window.x + window.width && y > window.y && y < window.y + window.width * ratio
 }

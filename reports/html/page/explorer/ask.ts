@@ -1,13 +1,13 @@
 /** The client for the explorer's JSON API. */
 import { thrownText } from '../../../../core/errors.ts'
-import type { Questions, RefusedQuestion } from '../../../explorer/api.ts'
+import type { ExplorerRoutes, ExplorerErrorResponse } from '../../../explorer/api.ts'
 
 /** Sends a request to the server. Never rejects: failures, including an abort, resolve to an error response. */
-export async function ask<N extends keyof Questions>(
+export async function requestApi<N extends keyof ExplorerRoutes>(
   name: N,
-  question: Questions[N]['question'],
+  question: ExplorerRoutes[N]['question'],
   signal?: AbortSignal,
-): Promise<Questions[N]['answer'] | RefusedQuestion> {
+): Promise<ExplorerRoutes[N]['answer'] | ExplorerErrorResponse> {
   const token = new URLSearchParams(location.search).get('token') ?? ''
   try {
     const response = await fetch(`/api/${name}`, {
@@ -16,13 +16,13 @@ export async function ask<N extends keyof Questions>(
       body: JSON.stringify(question),
       ...(signal !== undefined && { signal }),
     })
-    return response.ok ? ((await response.json()) as Questions[N]['answer'] | RefusedQuestion) : { error: (await response.text()).trim() }
+    return response.ok ? ((await response.json()) as ExplorerRoutes[N]['answer'] | ExplorerErrorResponse) : { error: (await response.text()).trim() }
   } catch (error) {
     if (signal?.aborted) return { error: 'stopped' }
     return { error: `the explorer does not answer (${thrownText(error)}); start it again` }
   }
 }
 
-export function isRefusal(answer: object): answer is RefusedQuestion {
+export function isErrorResponse(answer: object): answer is ExplorerErrorResponse {
   return 'error' in answer
 }

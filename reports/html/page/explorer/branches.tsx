@@ -1,14 +1,14 @@
 /** Renders the visited paths as a tree, with other branches nested where they leave the current path. */
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Path, PathAnswer } from '../../../explorer/api.ts'
-import { type Line, type PathBranch, pathOf, pathTree, type TreePlace } from './path-tree.ts'
-import { forgotten, type Route } from './route.ts'
+import type { Path, PathResponse } from '../../../explorer/api.ts'
+import { type Line, type PathBranch, pathOf, pathTree, type PathPrefix } from './path-tree.ts'
+import { removeBranch, type Route } from './route.ts'
 import { useStepTexts } from './use-step-texts.ts'
 
 interface Properties {
   readonly route: Route
-  readonly drawn: PathAnswer | null
+  readonly drawn: PathResponse | null
   readonly goTo: (path: Path) => void
   readonly change: (route: Route) => void
 }
@@ -17,25 +17,25 @@ export function Branches({ route, drawn, goTo, change }: Properties): JSX.Elemen
   const { path, elsewhere } = useMemo(() => pathTree(route), [route])
   const textOf = useStepTexts(drawn, route)
   if (route.branches.length === 0) return null
-  const nameOf = (place: TreePlace): string => {
+  const nameOf = (place: PathPrefix): string => {
     const number = pathOf(place).at(-1) ?? 0
     if (place.length === 1) return elsewhere.length === 0 ? 'the initial state' : `initial state ${number}`
-    return `step ${place.length - 1}: ${clipped(textOf(place) ?? `choice ${number}`)}`
+    return `step ${place.length - 1}: ${clipName(textOf(place) ?? `choice ${number}`)}`
   }
-  const shown = { nameOf, goTo, forget: (branch: Path) => change(forgotten(route, branch)) }
+  const shown = { nameOf, goTo, forget: (branch: Path) => change(removeBranch(route, branch)) }
   return (
     <section aria-label="what has been walked" class="branches">
       <h2>
         What has been walked <span class="faint">the present path ● and {counted(route.branches.length, 'other branch', 'es')} ○</span>
       </h2>
       <LimbList limb={path} isPresent={true} label="the present path" {...shown} />
-      {elsewhere.length > 0 && <Ways ways={elsewhere} label="from other initial states" {...shown} />}
+      {elsewhere.length > 0 && <BranchList ways={elsewhere} label="from other initial states" {...shown} />}
     </section>
   )
 }
 
-interface Shown {
-  readonly nameOf: (place: TreePlace) => string
+interface BranchCallbacks {
+  readonly nameOf: (place: PathPrefix) => string
   readonly goTo: (path: Path) => void
   readonly forget: (branch: Path) => void
 }
@@ -45,7 +45,7 @@ function LimbList({
   isPresent,
   label,
   ...shown
-}: Shown & { readonly limb: PathBranch; readonly isPresent: boolean; readonly label: string }): JSX.Element {
+}: BranchCallbacks & { readonly limb: PathBranch; readonly isPresent: boolean; readonly label: string }): JSX.Element {
   return (
     <ul aria-label={label} class={isPresent ? 'limb present' : 'limb'}>
       {limb.map((line) =>
@@ -59,7 +59,7 @@ function LimbList({
   )
 }
 
-function Ways({ ways, label, ...shown }: Shown & { readonly ways: readonly PathBranch[]; readonly label: string }): JSX.Element {
+function BranchList({ ways, label, ...shown }: BranchCallbacks & { readonly ways: readonly PathBranch[]; readonly label: string }): JSX.Element {
   return (
     <ul aria-label={label} class="ways">
       {ways.map((limb, i) => (
@@ -71,7 +71,7 @@ function Ways({ ways, label, ...shown }: Shown & { readonly ways: readonly PathB
   )
 }
 
-interface PlaceProperties extends Shown {
+interface PlaceProperties extends BranchCallbacks {
   readonly line: Extract<Line, { kind: 'place' }>
   readonly isPresent: boolean
 }
@@ -91,13 +91,13 @@ function PlaceItem({ line: { place, isHere, end, ways }, isPresent, ...shown }: 
         </button>
       )}
       {ways.length > 0 && (
-        <Ways ways={ways} label={place.length === 1 ? 'from the initial state' : `after step ${place.length - 1}`} {...shown} />
+        <BranchList ways={ways} label={place.length === 1 ? 'from the initial state' : `after step ${place.length - 1}`} {...shown} />
       )}
     </li>
   )
 }
 
-function Run({ places, isPresent, ...shown }: Shown & { readonly places: readonly TreePlace[]; readonly isPresent: boolean }): JSX.Element {
+function Run({ places, isPresent, ...shown }: BranchCallbacks & { readonly places: readonly PathPrefix[]; readonly isPresent: boolean }): JSX.Element {
   const [isOpen, setOpen] = useState(false)
   return (
     <li>
@@ -133,16 +133,16 @@ function Dot({ isPresent }: { readonly isPresent: boolean }): JSX.Element {
 
 const nameMax = 80
 
-function clipped(text: string): string {
+function clipName(text: string): string {
   return text.length > nameMax ? `${text.slice(0, nameMax)}…` : text
 }
 
-function firstOf(limb: PathBranch): TreePlace | undefined {
+function firstOf(limb: PathBranch): PathPrefix | undefined {
   const [line] = limb
   return line?.kind === 'run' ? line.places[0] : line?.place
 }
 
-function keyOf(place: TreePlace | undefined): string {
+function keyOf(place: PathPrefix | undefined): string {
   return place === undefined ? '' : pathOf(place).join('.')
 }
 

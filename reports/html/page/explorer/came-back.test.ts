@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { cameBackText } from './came-back.ts'
+import { describeLoop } from './came-back.ts'
 
 const violated = [
   { property: 'first', message: '' },
@@ -8,21 +8,21 @@ const violated = [
 
 describe('the description of a loop', () => {
   it('names the repeated state, the steps and the violated properties', () => {
-    expect(cameBackText({ loop: 3, unfair: null, violated }, 7)).toBe(
+    expect(describeLoop({ loop: 3, unfair: null, violated }, 7)).toBe(
       'the same state as after step 3; to repeat steps 4 to 7 forever violates first, second',
     )
-    expect(cameBackText({ loop: 0, unfair: null, violated: [] }, 1)).toBe(
+    expect(describeLoop({ loop: 0, unfair: null, violated: [] }, 1)).toBe(
       'the initial state again; to repeat step 1 forever violates nothing',
     )
   })
 
   it('gives the reason if the loop is unfair', () => {
-    expect(cameBackText({ loop: 1, unfair: 'pass(0) is weakly fair and never happens', violated: [] }, 3)).toBe(
+    expect(describeLoop({ loop: 1, unfair: 'pass(0) is weakly fair and never happens', violated: [] }, 3)).toBe(
       'the same state as after step 1; no execution repeats steps 2 to 3 forever, as pass(0) is weakly fair and never happens',
     )
   })
 
   it('distinguishes a terminal state from a cycle', () => {
-    expect(cameBackText({ loop: 2, unfair: null, violated }, 2)).toMatch(/^nothing can happen any more; .* violates first, second$/)
+    expect(describeLoop({ loop: 2, unfair: null, violated }, 2)).toMatch(/^nothing can happen any more; .* violates first, second$/)
   })
 })

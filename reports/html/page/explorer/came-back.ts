@@ -1,7 +1,7 @@
 import type { LassoPath } from '../../../explorer/api.ts'
 
 /** Describes a path that has returned to an earlier state, or is stuck, after `at` steps. */
-export function cameBackText({ loop, unfair, violated }: LassoPath, at: number): string {
+export function describeLoop({ loop, unfair, violated }: LassoPath, at: number): string {
   const names = violated.map(({ property }) => property).join(', ')
   if (loop === at) return `nothing can happen any more; that it stays like this forever violates ${names}`
   const back = loop === 0 ? 'the initial state again' : `the same state as after step ${loop}`

@@ -1,12 +1,12 @@
 /** Lists the enabled steps with their effects, and the disabled actions with their guards. */
 import type { JSX } from 'preact'
 import type { Phrase } from '../../../../traces/drawing/phrases.ts'
-import type { ChoicesAnswer, Possible, Refused } from '../../../explorer/api.ts'
+import type { ChoicesResponse, EnabledChoice, DisabledAction } from '../../../explorer/api.ts'
 import { Change } from '../trace/changes.tsx'
 import { byGuard, byProcess, type GuardGroup } from './groups.ts'
 
 interface Properties {
-  readonly answer: ChoicesAnswer
+  readonly answer: ChoicesResponse
   readonly isStale: boolean
   readonly seen: ReadonlySet<string>
   readonly onChoose: (choice: number) => void
@@ -14,7 +14,7 @@ interface Properties {
 
 export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.Element {
   const { possible, refused, refusedMore } = answer
-  const keys = new Map(keyed(possible).map(({ choice }, i) => [choice, i + 1]))
+  const keys = new Map(shortcutSteps(possible).map(({ choice }, i) => [choice, i + 1]))
   return (
     <section aria-label="next steps" aria-busy={isStale} class="choices">
       <h2>
@@ -47,12 +47,12 @@ export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.El
 }
 
 /** Returns the name of the process that a group of steps belongs to. */
-function nameOf([first]: readonly Possible[]): string {
+function nameOf([first]: readonly EnabledChoice[]): string {
   return first?.who ?? ''
 }
 
 /** Returns the steps bound to the keys 1 to 9, in display order. */
-export function keyed(possible: readonly Possible[]): readonly Possible[] {
+export function shortcutSteps(possible: readonly EnabledChoice[]): readonly EnabledChoice[] {
   return byProcess(possible)
     .flatMap(({ members }) => members)
     .filter(({ isOutside }) => !isOutside)
@@ -60,7 +60,7 @@ export function keyed(possible: readonly Possible[]): readonly Possible[] {
 }
 
 interface ChoiceProperties {
-  readonly one: Possible
+  readonly one: EnabledChoice
   /** The step's shortcut key, if any. */
   readonly number: number | null
   readonly isSeen: boolean
@@ -72,7 +72,7 @@ function Choice({ one: { choice, step, messages, isOutside, isIdle }, number, is
   return (
     <li>
       <button type="button" class="choice" disabled={isOutside} onClick={() => onChoose(choice)}>
-        {number !== null && <kbd>{number}</kbd>} <bdi>{didText(step.words)}</bdi>
+        {number !== null && <kbd>{number}</kbd>} <bdi>{textWithoutActor(step.words)}</bdi>
       </button>{' '}
       <span class="faint">{remarks.join(', ')}</span>
       <ul class="effects" title={step.text}>
@@ -94,12 +94,12 @@ function Choice({ one: { choice, step, messages, isOutside, isIdle }, number, is
 }
 
 /** Returns a step's text without its process, which the heading already shows. */
-function didText(words: readonly Phrase[]): string {
+function textWithoutActor(words: readonly Phrase[]): string {
   const text = words.flatMap(({ text: one, is }) => (is === 'who' ? [] : [one])).join('')
   return text.replace(/^:? /, '')
 }
 
-const reasons: Readonly<Record<Refused['by'], string>> = {
+const reasons: Readonly<Record<DisabledAction['by'], string>> = {
   when: 'its guard is false',
   over: 'no arguments are available',
   then: 'its effect has nothing to choose from',
@@ -135,7 +135,7 @@ function Guard({ group: { action, by, source, also, instances } }: { readonly gr
   )
 }
 
-function Instance({ one: { text, slots } }: { readonly one: Refused }): JSX.Element {
+function Instance({ one: { text, slots } }: { readonly one: DisabledAction }): JSX.Element {
   return (
     <li>
       <code>

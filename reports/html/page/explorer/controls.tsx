@@ -2,10 +2,10 @@
 import type { JSX } from 'preact'
 import { useKeys } from '../use-keys.ts'
 import { stepButtons, stepKeys, WalkButtons } from '../walk-buttons.tsx'
-import type { Explored } from './use-explorer.ts'
+import type { ExplorerState } from './use-explorer.ts'
 
 interface Properties {
-  readonly explored: Explored
+  readonly explored: ExplorerState
   readonly initial: readonly string[]
   readonly initialTotal: number
 }

@@ -1,19 +1,19 @@
 /** The explorer's page: the path on the left, the next steps in the middle and the state on the right. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import type { ChoicesAnswer, ExplorerDocument, LassoPath, PathAnswer } from '../../../explorer/api.ts'
-import type { Opening, ReportHeader } from '../../document.ts'
+import type { ChoicesResponse, ExplorerDocument, LassoPath, PathResponse } from '../../../explorer/api.ts'
+import type { ReportSummary, ReportHeader } from '../../document.ts'
 import { NextCommands } from '../command.tsx'
 import { Foot, Header } from '../header.tsx'
-import { DiagramPlace, useDiagram } from '../trace/diagram-place.tsx'
-import { pictured } from '../trace/scale.ts'
+import { DiagramViewport, useDiagram } from '../trace/diagram-place.tsx'
+import { toDiagramData } from '../trace/scale.ts'
 import { StateCard } from '../trace/state-card.tsx'
 import { statesOf } from '../trace/states.ts'
 import { Strips } from '../trace/strips.tsx'
 import { useKeys } from '../use-keys.ts'
 import { Branches } from './branches.tsx'
-import { cameBackText } from './came-back.ts'
-import { Choices, keyed } from './choices.tsx'
+import { describeLoop } from './came-back.ts'
+import { Choices, shortcutSteps } from './choices.tsx'
 import { Controls } from './controls.tsx'
 import { writeRoute } from './route.ts'
 import { Tools } from './tools.tsx'
@@ -29,13 +29,13 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
   // Until the server responds, the steps and verdict belong to the previous state.
   const isStale = choices !== null && choices.from.join('.') !== here.join('.')
   const { tone, ...answer } = verdictOf(useLasting(isStale) ? null : (choices?.answer ?? null))
-  const opening: Opening = { what: `explorer: ${about}`, bugs: [], ...answer, about: [], step: 0, next }
+  const opening: ReportSummary = { what: `explorer: ${about}`, bugs: [], ...answer, about: [], step: 0, next }
   const header: ReportHeader = { title: model, tone, sentence: answer.headline, facts, command: null, opening }
   const choose = (choice: number | undefined): void => {
     if (choices !== null && choice !== undefined) goTo([...choices.from, choice])
   }
   const lasso = choices === null || isStale ? null : choices.answer.lasso
-  const numbered = choices === null ? [] : keyed(choices.answer.possible)
+  const numbered = choices === null ? [] : shortcutSteps(choices.answer.possible)
   useKeys(Object.fromEntries(Array.from({ length: 9 }, (_, i) => [String(i + 1), () => choose(numbered[i]?.choice)])))
   return (
     <>
@@ -48,9 +48,9 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
           <Controls explored={explored} initial={initial} initialTotal={initialTotal} />
           <Tools model={model} example={example} from={here} loop={lasso?.loop ?? null} seen={explored.seen} goTo={goTo} />
         </div>
-        <CameBack lasso={lasso} at={route.at} />
-        <Places
-          view={drawn?.view ?? nothing}
+        <LoopNotice lasso={lasso} at={route.at} />
+        <Panels
+          view={drawn?.view ?? emptyView}
           at={route.at}
           isAtEnd={route.at === route.path.length - 1}
           lasso={lasso}
@@ -66,7 +66,7 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
 }
 
 /** The placeholder shown before the first response. */
-const nothing: PathAnswer['view'] = {
+const emptyView: PathResponse['view'] = {
   kind: 'trace',
   lanes: [],
   steps: [],
@@ -77,7 +77,7 @@ const nothing: PathAnswer['view'] = {
   loop: null,
 }
 
-function verdictOf(answer: ChoicesAnswer | null): Pick<ReportHeader, 'tone'> & Pick<Opening, 'headline' | 'rule'> {
+function verdictOf(answer: ChoicesResponse | null): Pick<ReportHeader, 'tone'> & Pick<ReportSummary, 'headline' | 'rule'> {
   if (answer === null) return { tone: 'unsure', headline: 'nothing is known of this place yet', rule: null }
   const violated = [
     ...answer.findings.map((one) => ({ ...one, when: 'here' })),
@@ -90,21 +90,21 @@ function verdictOf(answer: ChoicesAnswer | null): Pick<ReportHeader, 'tone'> & P
 }
 
 /** A notice shown when the path ends in a loop. */
-function CameBack({ lasso, at }: { readonly lasso: LassoPath | null; readonly at: number }): JSX.Element {
+function LoopNotice({ lasso, at }: { readonly lasso: LassoPath | null; readonly at: number }): JSX.Element {
   return (
     <p role="status" aria-label="loop" class="came-back">
       {lasso !== null && (
         <>
           <span aria-hidden="true">⟲ </span>
-          <bdi>{cameBackText(lasso, at)}</bdi>
+          <bdi>{describeLoop(lasso, at)}</bdi>
         </>
       )}
     </p>
   )
 }
 
-interface PlacesProperties {
-  readonly view: PathAnswer['view']
+interface PanelsProperties {
+  readonly view: PathResponse['view']
   /** The index of the selected state. */
   readonly at: number
   readonly isAtEnd: boolean
@@ -114,16 +114,16 @@ interface PlacesProperties {
   readonly choices: JSX.Element | null
 }
 
-function Places({ view, at: wanted, isAtEnd, lasso, moveTo, branches, choices }: PlacesProperties): JSX.Element {
+function Panels({ view, at: wanted, isAtEnd, lasso, moveTo, branches, choices }: PanelsProperties): JSX.Element {
   const at = Math.min(wanted, view.steps.length)
   const states = useMemo(() => statesOf(view), [view])
   const looped = isAtEnd && at === view.steps.length && lasso !== null ? lasso.loop : view.loop
-  const drawn = useMemo(() => pictured({ ...view, loop: looped }, states), [view, looped, states])
+  const drawn = useMemo(() => toDiagramData({ ...view, loop: looped }, states), [view, looped, states])
   const diagram = useDiagram(drawn, at)
   return (
     <div class="places">
       <div class="way">
-        <DiagramPlace diagram={diagram} view={drawn} label="the path" step={at} onStep={moveTo} isPrinted />
+        <DiagramViewport diagram={diagram} view={drawn} label="the path" step={at} onStep={moveTo} isPrinted />
         <Strips strips={view.properties} step={at} onStep={moveTo} />
         {branches}
       </div>

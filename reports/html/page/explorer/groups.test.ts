@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Refused } from '../../../explorer/api.ts'
+import type { DisabledAction } from '../../../explorer/api.ts'
 import { byGuard, byProcess } from './groups.ts'
 
-const refused = (text: string, source: string | null, process: number | null = 0): Refused => ({
+const refused = (text: string, source: string | null, process: number | null = 0): DisabledAction => ({
   text,
   process,
   by: 'when',

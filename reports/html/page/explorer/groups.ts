@@ -1,6 +1,6 @@
 /** Groups enabled steps by process and disabled actions by guard. */
 import { groupsOf } from '../../../../core/groups.ts'
-import type { Possible, Refused } from '../../../explorer/api.ts'
+import type { EnabledChoice, DisabledAction } from '../../../explorer/api.ts'
 
 export interface Group<T> {
   readonly process: number | null
@@ -8,19 +8,19 @@ export interface Group<T> {
 }
 
 /** Groups by process number, with the environment last. Keeps the order within each group. */
-export function byProcess<T extends Pick<Possible, 'process'>>(all: readonly T[]): readonly Group<T>[] {
+export function byProcess<T extends Pick<EnabledChoice, 'process'>>(all: readonly T[]): readonly Group<T>[] {
   return [...groupsOf(all, (one) => one.process)]
     .map(([process, members]) => ({ process, members }))
     .sort((a, b) => (a.process ?? Number.POSITIVE_INFINITY) - (b.process ?? Number.POSITIVE_INFINITY))
 }
 
 /** The instances of an action that the same guard disables. */
-export interface GuardGroup extends Pick<Refused, 'by' | 'source' | 'also'> {
+export interface GuardGroup extends Pick<DisabledAction, 'by' | 'source' | 'also'> {
   readonly action: string
-  readonly instances: readonly Refused[]
+  readonly instances: readonly DisabledAction[]
 }
 
-export function byGuard(all: readonly Refused[]): readonly GuardGroup[] {
+export function byGuard(all: readonly DisabledAction[]): readonly GuardGroup[] {
   const groups = groupsOf(all, (one) => JSON.stringify([actionOf(one), one.by, one.source, one.also]))
   return [...groups.values()].flatMap((instances) => {
     const [first] = instances
@@ -28,6 +28,6 @@ export function byGuard(all: readonly Refused[]): readonly GuardGroup[] {
   })
 }
 
-function actionOf({ text }: Refused): string {
+function actionOf({ text }: DisabledAction): string {
   return text.slice(0, text.indexOf('('))
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Line, type PathBranch, pathOf, pathTree, type TreePlace } from './path-tree.ts'
-import { forgotten, movedTo, type Route, wentTo } from './route.ts'
+import { type Line, type PathBranch, pathOf, pathTree, type PathPrefix } from './path-tree.ts'
+import { removeBranch, selectStep, type Route, navigateTo } from './route.ts'
 
 /** Random routes over a small alphabet, so that their paths share long prefixes. */
 const routes: fc.Arbitrary<Route> = fc
@@ -11,8 +11,8 @@ const routes: fc.Arbitrary<Route> = fc
   })
   .map(({ paths, back }) => {
     const start: Route = { path: [0], at: 0, branches: [] }
-    const route = paths.reduce((reached, path) => wentTo(reached, path), start)
-    return movedTo(route, route.path.length - 1 - back)
+    const route = paths.reduce((reached, path) => navigateTo(reached, path), start)
+    return selectStep(route, route.path.length - 1 - back)
   })
 
 function linesOf(limb: PathBranch): Line[] {
@@ -28,7 +28,7 @@ function placesOf(lines: readonly Line[]): string[] {
   return lines.flatMap((line) => (line.kind === 'run' ? line.places : [line.place])).map(textOf)
 }
 
-const textOf = (place: TreePlace): string => pathOf(place).join('.')
+const textOf = (place: PathPrefix): string => pathOf(place).join('.')
 
 function beginnings(paths: Route['branches']): Set<string> {
   return new Set(paths.flatMap((path) => path.map((_, i) => path.slice(0, i + 1).join('.'))))
@@ -95,7 +95,7 @@ describe('the tree of visited paths', () => {
       fc.property(routes, fc.nat(20), (route, n) => {
         const branch = route.branches[n % Math.max(1, route.branches.length)]
         fc.pre(branch !== undefined)
-        const rest = forgotten(route, branch)
+        const rest = removeBranch(route, branch)
         const others = beginnings([rest.path, ...rest.branches])
         const gone = placesOf(linesIn(route)).filter((place) => !others.has(place))
         expect(new Set(placesOf(linesIn(rest)))).toEqual(others)
@@ -106,7 +106,7 @@ describe('the tree of visited paths', () => {
   })
 
   it('collapses long runs, except for the selected state and the ends of branches', () => {
-    const route = wentTo({ path: [0, 1, 1, 1, 1, 1, 1, 1, 1], at: 8, branches: [] }, [0, 1, 1, 2, 2, 2, 2, 2])
+    const route = navigateTo({ path: [0, 1, 1, 1, 1, 1, 1, 1, 1], at: 8, branches: [] }, [0, 1, 1, 2, 2, 2, 2, 2])
     const short = (limb: PathBranch): unknown[] =>
       limb.map((line) =>
         line.kind === 'run'
@@ -116,6 +116,6 @@ describe('the tree of visited paths', () => {
             : [line.place.length - 1, line.ways.map(short)],
       )
     expect(short(pathTree(route).path)).toEqual(['0', '1', [2, [['3', '4 steps', '8']]], '3', '3 steps', '7 here'])
-    expect(short(pathTree(movedTo(route, 5)).path)).toEqual(['0', '1', [2, [['3', '4 steps', '8']]], '3', '4', '5 here', '6', '7'])
+    expect(short(pathTree(selectStep(route, 5)).path)).toEqual(['0', '1', [2, [['3', '4 steps', '8']]], '3', '4', '5 here', '6', '7'])
   })
 })

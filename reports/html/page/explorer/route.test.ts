@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { branchesMax, forgotten, movedTo, type Route, readDigest, readRoute, wentTo, writeRoute } from './route.ts'
+import { branchesMax, removeBranch, selectStep, type Route, readDigest, readRoute, navigateTo, writeRoute } from './route.ts'
 
 const start: Route = { path: [0], at: 0, branches: [] }
 
@@ -12,8 +12,8 @@ const act: fc.Arbitrary<Act> = fc.oneof(
 )
 
 function acted(route: Route, one: Act): Route {
-  if (one.kind === 'go') return wentTo(route, one.path)
-  return one.kind === 'move' ? movedTo(route, one.n) : wentTo(route, [...route.path.slice(0, route.at + 1), one.n])
+  if (one.kind === 'go') return navigateTo(route, one.path)
+  return one.kind === 'move' ? selectStep(route, one.n) : navigateTo(route, [...route.path.slice(0, route.at + 1), one.n])
 }
 
 describe('a route', () => {
@@ -47,18 +47,18 @@ describe('a route', () => {
   })
 
   it('creates a branch on diverging and reuses an existing one on returning', () => {
-    const long = [1, 2, 3].reduce((route, choice) => wentTo(route, [...route.path, choice]), start)
+    const long = [1, 2, 3].reduce((route, choice) => navigateTo(route, [...route.path, choice]), start)
     expect(long).toEqual({ path: [0, 1, 2, 3], at: 3, branches: [] })
-    const other = wentTo(movedTo(long, 1), [0, 1, 7])
+    const other = navigateTo(selectStep(long, 1), [0, 1, 7])
     expect(other).toEqual({ path: [0, 1, 7], at: 2, branches: [[0, 1, 2, 3]] })
-    const back = wentTo(movedTo(other, 1), [0, 1, 2])
+    const back = navigateTo(selectStep(other, 1), [0, 1, 2])
     expect(back).toEqual({ path: [0, 1, 2, 3], at: 2, branches: [[0, 1, 7]] })
-    expect(forgotten(back, back.branches[0] ?? [])).toEqual({ path: [0, 1, 2, 3], at: 2, branches: [] })
+    expect(removeBranch(back, back.branches[0] ?? [])).toEqual({ path: [0, 1, 2, 3], at: 2, branches: [] })
   })
 
   it('drops the oldest branches beyond the limit', () => {
     let route = start
-    for (let i = 0; i < branchesMax + 5; i++) route = wentTo(route, [0, i])
+    for (let i = 0; i < branchesMax + 5; i++) route = navigateTo(route, [0, i])
     expect(route.branches).toHaveLength(branchesMax)
     expect(route.branches[0]).toEqual([0, 4])
   })

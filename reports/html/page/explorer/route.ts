@@ -27,7 +27,7 @@ export function readRoute(hash: string): Route {
     const own = numbers(rest)
     return /^\d+$/.test(shared) && own !== null && own.length > 0 ? [[...path.slice(0, Number(shared)), ...own]] : []
   })
-  return { path, at: Number.isInteger(at) && at >= 0 && at < path.length ? at : path.length - 1, branches: tips(branches, path) }
+  return { path, at: Number.isInteger(at) && at >= 0 && at < path.length ? at : path.length - 1, branches: maximalBranches(branches, path) }
 }
 
 /** @param digest the digest of the selected state, used to detect that a link is stale */
@@ -51,17 +51,17 @@ export function readDigest(hash: string): string | null {
 }
 
 /** Selects another state of the current path. */
-export function movedTo(route: Route, at: number): Route {
+export function selectStep(route: Route, at: number): Route {
   return { ...route, at: Math.max(0, Math.min(route.path.length - 1, at)) }
 }
 
 /** Selects the end of `path`, reusing a visited path that extends it. The previous path becomes a branch if it diverges. */
-export function wentTo(route: Route, path: Path): Route {
-  const known = [route.path, ...route.branches].find((other) => isBeginning(path, other)) ?? path
-  return { path: known, at: path.length - 1, branches: tips([...route.branches, route.path], known) }
+export function navigateTo(route: Route, path: Path): Route {
+  const target = [route.path, ...route.branches].find((other) => isPrefix(path, other)) ?? path
+  return { path: target, at: path.length - 1, branches: maximalBranches([...route.branches, route.path], target) }
 }
 
-export function forgotten(route: Route, branch: Path): Route {
+export function removeBranch(route: Route, branch: Path): Route {
   return { ...route, branches: route.branches.filter((other) => other !== branch) }
 }
 
@@ -73,13 +73,13 @@ export function sharedLength(a: Path, b: Path): number {
 }
 
 /** Removes duplicates and prefixes of other paths, keeping the order. */
-function tips(branches: readonly Path[], path: Path): readonly Path[] {
-  const kept: Path[] = []
-  for (const branch of branches.toReversed()) if (![path, ...kept].some((other) => isBeginning(branch, other))) kept.unshift(branch)
-  return kept.filter((branch, i) => !kept.some((other, j) => i !== j && isBeginning(branch, other))).slice(-branchesMax)
+function maximalBranches(branches: readonly Path[], path: Path): readonly Path[] {
+  const unique: Path[] = []
+  for (const branch of branches.toReversed()) if (![path, ...unique].some((other) => isPrefix(branch, other))) unique.unshift(branch)
+  return unique.filter((branch, i) => !unique.some((other, j) => i !== j && isPrefix(branch, other))).slice(-branchesMax)
 }
 
-function isBeginning(path: Path, of: Path): boolean {
+function isPrefix(path: Path, of: Path): boolean {
   return sharedLength(path, of) === path.length
 }
 

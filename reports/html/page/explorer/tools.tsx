@@ -1,10 +1,10 @@
 /** The explorer's toolbar: search, random walk and saving the path. */
 import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import type { Path, SearchAnswer, WalkAnswer } from '../../../explorer/api.ts'
+import type { Path, SearchResponse, WalkResponse } from '../../../explorer/api.ts'
 import { save } from '../save.ts'
 import { useKeys } from '../use-keys.ts'
-import { ask, isRefusal } from './ask.ts'
+import { requestApi, isErrorResponse } from './ask.ts'
 
 interface Properties {
   readonly model: string
@@ -19,7 +19,7 @@ interface Properties {
 }
 
 export function Tools({ model, example, from, loop, seen, goTo }: Properties): JSX.Element {
-  const [said, say] = useState<{ readonly text: string; readonly isBad: boolean }>({ text: '', isBad: false })
+  const [status, setStatus] = useState<{ readonly text: string; readonly isBad: boolean }>({ text: '', isBad: false })
   const [stop, setStop] = useState<AbortController | null>(null)
   const [steps, setSteps] = useState(10)
   const [seed, setSeed] = useState(1)
@@ -27,34 +27,34 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
   const field = useRef<HTMLInputElement>(null)
 
   /** Runs one request at a time, and shows its result in the status line. */
-  const asking = async (question: (signal: AbortSignal) => Promise<string | { readonly error: string }>): Promise<void> => {
+  const runRequest = async (question: (signal: AbortSignal) => Promise<string | { readonly error: string }>): Promise<void> => {
     if (stop !== null) return
     const controller = new AbortController()
     setStop(controller)
-    say({ text: 'searching …', isBad: false })
+    setStatus({ text: 'searching …', isBad: false })
     const outcome = await question(controller.signal)
-    say(typeof outcome === 'string' ? { text: outcome, isBad: false } : { text: outcome.error, isBad: true })
+    setStatus(typeof outcome === 'string' ? { text: outcome, isBad: false } : { text: outcome.error, isBad: true })
     setStop(null)
   }
   const walk = (): Promise<void> =>
-    asking(async (signal) => {
-      const answer = await ask('walk', { path: from, steps, seed }, signal)
-      if (isRefusal(answer)) return answer
+    runRequest(async (signal) => {
+      const answer = await requestApi('walk', { path: from, steps, seed }, signal)
+      if (isErrorResponse(answer)) return answer
       goTo(answer.path)
       setSeed(seed + 1)
       return `${counted(answer.path.length - from.length, 'step')} at random${walkEnds[answer.ended]}`
     })
   const next = (): Promise<void> =>
-    asking(async (signal) => {
-      const answer = await ask('next', { path: from, seen: [...seen] }, signal)
-      if (isRefusal(answer)) return answer
+    runRequest(async (signal) => {
+      const answer = await requestApi('next', { path: from, seen: [...seen] }, signal)
+      if (isErrorResponse(answer)) return answer
       if (answer.path !== null) goTo(answer.path)
       return searchText(answer, 'unseen state', `${counted((answer.path?.length ?? 1) - 1, 'step')} from the start`)
     })
   const find = (): Promise<void> =>
-    asking(async (signal) => {
-      const answer = await ask('find', { path: from, predicate }, signal)
-      if (isRefusal(answer)) return answer
+    runRequest(async (signal) => {
+      const answer = await requestApi('find', { path: from, predicate }, signal)
+      if (isErrorResponse(answer)) return answer
       if (answer.path !== null && answer.path.length > from.length) goTo(answer.path)
       const distance = (answer.path?.length ?? 0) - from.length
       return searchText(
@@ -63,10 +63,10 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
         distance === 0 ? 'the state here satisfies it' : `${counted(distance, 'step')} from where you were`,
       )
     })
-  const keep = (loop: number | null): Promise<void> =>
-    asking(async (signal) => {
-      const answer = await ask('trace', { path: from, ...(loop !== null && { loop }) }, signal)
-      if (isRefusal(answer)) return answer
+  const saveTrace = (loop: number | null): Promise<void> =>
+    runRequest(async (signal) => {
+      const answer = await requestApi('trace', { path: from, ...(loop !== null && { loop }) }, signal)
+      if (isErrorResponse(answer)) return answer
       const name = `${model.replace(/[^\w-]+/g, '-').slice(0, 60)}-trace.json`
       if (answer.file === null) save(new Blob([answer.text], { type: 'application/json' }), name)
       return `saved${answer.file === null ? '' : ` as ${answer.file}`}: ${answer.message}; counterpoint show and replay take it`
@@ -117,11 +117,11 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
         <button type="button" disabled={isBusy} title="n: breadth first from the initial state" onClick={() => void next()}>
           next unseen state
         </button>
-        <button type="button" disabled={isBusy} onClick={() => void keep(null)}>
+        <button type="button" disabled={isBusy} onClick={() => void saveTrace(null)}>
           save as trace
         </button>
         {loop !== null && (
-          <button type="button" disabled={isBusy} onClick={() => void keep(loop)}>
+          <button type="button" disabled={isBusy} onClick={() => void saveTrace(loop)}>
             save as lasso
           </button>
         )}
@@ -131,22 +131,22 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
           </button>
         )}
       </div>
-      <p role="status" class={said.isBad ? 'bad' : 'faint'}>
-        {said.isBad && <span class="sign">✗ </span>}
-        <bdi>{said.text}</bdi>
+      <p role="status" class={status.isBad ? 'bad' : 'faint'}>
+        {status.isBad && <span class="sign">✗ </span>}
+        <bdi>{status.text}</bdi>
       </p>
     </section>
   )
 }
 
-const walkEnds: Readonly<Record<WalkAnswer['ended'], string>> = {
+const walkEnds: Readonly<Record<WalkResponse['ended'], string>> = {
   steps: '',
   violated: ': a property is violated here',
   stuck: ': nothing can happen any more',
   'too long': ': the path is too long to go on',
 }
 
-function searchText({ path, states, limit }: SearchAnswer, what: string, found: string): string {
+function searchText({ path, states, limit }: SearchResponse, what: string, found: string): string {
   const looked = `${states.toLocaleString('en')} ${states === 1 ? 'state' : 'states'}`
   if (path !== null) return `${found}; ${looked} looked at`
   if (limit !== null) return `not found within ${limit}, ${looked} looked at; there may be one further away`

@@ -1,15 +1,15 @@
 import { useEffect, useState } from 'preact/hooks'
 
 /** Longer than most responses take, but too short for a user to read stale content. */
-const momentMs = 150
+const delayMs = 150
 
 /** Returns true once `condition` has held for `delayMs`, which avoids flicker. */
-export function useLasting(isSo: boolean): boolean {
+export function useLasting(condition: boolean): boolean {
   const [hasLasted, setHasLasted] = useState(false)
   useEffect(() => {
     setHasLasted(false)
-    const timer = isSo ? window.setTimeout(() => setHasLasted(true), momentMs) : undefined
+    const timer = condition ? window.setTimeout(() => setHasLasted(true), delayMs) : undefined
     return () => clearTimeout(timer)
-  }, [isSo])
-  return isSo && hasLasted
+  }, [condition])
+  return condition && hasLasted
 }

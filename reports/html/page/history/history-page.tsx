@@ -2,15 +2,15 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { DrawnOperation, HistoryObject, HistoryView, NextCommand, ReportHeader } from '../../document.ts'
-import { farSentence } from '../bars/bars.tsx'
+import { virtualizationNote } from '../bars/bars.tsx'
 import { BarsFrame } from '../bars/bars-frame.tsx'
 import { type BarItem, type BarLayout, layOutBars } from '../bars/layout.ts'
-import { shortened, timeText } from '../bars/text.ts'
-import { useBarChoice } from '../bars/use-bar-choice.tsx'
+import { truncateMiddle, timeText } from '../bars/text.ts'
+import { useBarSelection } from '../bars/use-bar-choice.tsx'
 import { useZoom, zoomKeys } from '../bars/zoom.tsx'
 import { NextCommands } from '../command.tsx'
-import { JudgedPage } from '../judged-page.tsx'
-import { usePlace } from '../place.ts'
+import { VerdictPage } from '../judged-page.tsx'
+import { usePageLocation } from '../place.ts'
 import { useKeys } from '../use-keys.ts'
 import { OperationDetails } from './operation-details.tsx'
 
@@ -24,10 +24,10 @@ interface Properties {
 
 export function HistoryPage({ view, header }: Properties): JSX.Element {
   const { sentence, objects } = view
-  const [place, go] = usePlace()
+  const [place, go] = usePageLocation()
   const object = objects.find(({ operations }) => operations.some(({ id }) => id === place.operation)) ?? objects[0]
   return (
-    <JudgedPage of="history" view={view} header={header}>
+    <VerdictPage of="history" view={view} header={header}>
       {objects.length > 1 && object !== undefined && (
         <p class="controls">
           <label>
@@ -36,7 +36,7 @@ export function HistoryPage({ view, header }: Properties): JSX.Element {
               value={String(objects.indexOf(object))}
               onChange={(event) => {
                 const next = objects[Number(event.currentTarget.value)]
-                if (next !== undefined) go({ operation: firstOf(next) })
+                if (next !== undefined) go({ operation: defaultSelection(next) })
               }}
             >
               {objects.map((one, i) => (
@@ -61,12 +61,12 @@ export function HistoryPage({ view, header }: Properties): JSX.Element {
           next={header.opening?.next ?? []}
         />
       )}
-    </JudgedPage>
+    </VerdictPage>
   )
 }
 
 /** Returns the ID of the operation to select by default. */
-function firstOf({ failing, operations }: HistoryObject): number | null {
+function defaultSelection({ failing, operations }: HistoryObject): number | null {
   return failing ?? operations.find(({ isCore }) => isCore)?.id ?? operations[0]?.id ?? null
 }
 
@@ -88,7 +88,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
   const zoom = useZoom(layout.width)
   const position = useMemo(() => new Map(inOrderIds.map((id, i) => [id, i])), [inOrderIds])
   const core = useMemo(() => new Set(operations.flatMap(({ id, isCore }) => (isCore ? [id] : []))), [operations])
-  const choice = useBarChoice({ bars: operations, layout, asked, first: firstOf(object), choose: onChoose })
+  const choice = useBarSelection({ bars: operations, layout, asked, first: defaultSelection(object), choose: onChoose })
   const { chosen, at } = choice
   const inOrder = (by: 1 | -1): void => {
     const own = chosen === null ? undefined : position.get(chosen)
@@ -99,7 +99,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
   const toFailing = (): void => {
     if (failing !== null) onChoose(failing)
   }
-  const toNextThatMatters = (): void => {
+  const toNextInConflict = (): void => {
     const next = operations.find(({ isCore }, i) => isCore && i > at) ?? operations.find(({ isCore }) => isCore)
     if (next !== undefined) onChoose(next.id)
   }
@@ -108,7 +108,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
     j: () => inOrder(1),
     k: () => inOrder(-1),
     v: toFailing,
-    m: toNextThatMatters,
+    m: toNextInConflict,
     ...zoomKeys(zoom),
   })
   const shown = operations[choice.shown]
@@ -133,7 +133,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
             </button>
           )}
           {core.size > 1 && (
-            <button type="button" title="m" onClick={toNextThatMatters}>
+            <button type="button" title="m" onClick={toNextInConflict}>
               next of the conflict
             </button>
           )}
@@ -167,7 +167,7 @@ function itemsOf({ operations, failing }: HistoryObject): readonly BarItem[] {
   return operations.map(({ id, process, text, call, return: end, callTime, returnTime }) => ({
     id,
     process,
-    label: `${id === failing ? '✗ ' : ''}${shortened(text, labelMax)}`,
+    label: `${id === failing ? '✗ ' : ''}${truncateMiddle(text, labelMax)}`,
     call,
     return: end,
     callTime,
@@ -205,7 +205,7 @@ function Legend({ object: { order, failing, gap, operations }, layout }: LegendP
       </ul>
       <p class="faint legend">
         Time goes to the right, not to scale: only the order of calls and returns is meaningful.
-        {operations.length > 1000 && ` ${farSentence}`}
+        {operations.length > 1000 && ` ${virtualizationNote}`}
       </p>
     </>
   )
@@ -222,5 +222,5 @@ function gapText(operations: readonly DrawnOperation[], { before, after }: NonNu
   if (first === undefined || second === undefined) return 'one had returned before the other was called'
   const [end, begin] = [first.returnTime, second.callTime]
   const time = end === null || begin === null || begin <= end ? '' : `${timeText(begin - end)} `
-  return `${shortened(first.text, labelMax)} had returned ${time}before ${shortened(second.text, labelMax)} was called`
+  return `${truncateMiddle(first.text, labelMax)} had returned ${time}before ${truncateMiddle(second.text, labelMax)} was called`
 }

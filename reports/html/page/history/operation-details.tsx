@@ -1,13 +1,13 @@
 /** The details panel of an operation: its process, times, position in the order and surrounding states. */
 import type { JSX } from 'preact'
-import type { DrawnOperation, HistoryObject, OrderPlace } from '../../document.ts'
+import type { DrawnOperation, HistoryObject, OrderEntry } from '../../document.ts'
 import { timeText } from '../bars/text.ts'
 
 interface Properties {
   readonly operation: DrawnOperation
   readonly object: HistoryObject
   /** Null if the operation is not in the order. */
-  readonly place: OrderPlace | null
+  readonly place: OrderEntry | null
 }
 
 export function OperationDetails({ operation, object, place }: Properties): JSX.Element {
@@ -24,7 +24,7 @@ export function OperationDetails({ operation, object, place }: Properties): JSX.
     ...(callTime === null || returnTime === null ? [] : [['took', timeText(returnTime - callTime)] as const]),
     ...(order === null || isFailing
       ? []
-      : [['in the order', place === null ? whyNot(operation, object) : `${place.position} of ${order.length}`] as const]),
+      : [['in the order', place === null ? absenceReason(operation, object) : `${place.position} of ${order.length}`] as const]),
     ...(place === null
       ? []
       : [['state before', place.before ?? 'not known'] as const, ['state after', place.after ?? 'not known'] as const]),
@@ -62,7 +62,7 @@ function failingWords(order: HistoryObject['order']): string {
   return order === null ? 'cannot be explained' : 'cannot be placed'
 }
 
-function whyNot({ return: end, call }: DrawnOperation, { failing, operations, order }: HistoryObject): string {
+function absenceReason({ return: end, call }: DrawnOperation, { failing, operations, order }: HistoryObject): string {
   const fails = operations.find((one) => one.id === failing)
   if (order !== null && !order.isWhole && fails?.return != null && call > fails.return) return 'after the one that cannot be placed'
   return end === null ? 'not in it: it need not have happened' : 'not in it'

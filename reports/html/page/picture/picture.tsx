@@ -1,6 +1,6 @@
 /** Exports a picture as a standalone SVG, or as a PNG rendered from it. */
 import { type JSX, render } from 'preact'
-import { wrapped } from '../bars/text.ts'
+import { wrapToWidth } from '../bars/text.ts'
 import { titleHeightMax } from './png-size.ts'
 
 export interface Picture {
@@ -29,9 +29,9 @@ const widthMin = 480
 
 /** Serializes a picture with its title. CSS variables are replaced by their current colours. */
 export function svgOf({ title, style, content, width, height }: Picture): SvgPicture {
-  const place = document.createElement('div')
+  const container = document.createElement('div')
   const wide = Math.max(widthMin, Math.ceil(width))
-  const lines = wrapped(title, (wide - 2 * margin) * titleRoom, linesMax)
+  const lines = wrapToWidth(title, (wide - 2 * margin) * titleRoom, linesMax)
   const titleHeight = Math.min(titleHeightMax, lines.length * lineHeight + margin)
   const size = { width: wide, height: Math.ceil(height) + titleHeight }
   render(
@@ -46,14 +46,14 @@ export function svgOf({ title, style, content, width, height }: Picture): SvgPic
       ))}
       <g transform={`translate(0 ${titleHeight})`}>{content}</g>
     </svg>,
-    place,
+    container,
   )
-  const svg = place.firstElementChild
+  const svg = container.firstElementChild
   if (!(svg instanceof SVGElement)) throw new Error('the picture is not there')
   // Declare the namespace for programs that read the file.
   svg.setAttribute('xmlns', 'http://www.w3.org/2000/svg')
-  const text = inXml(new XMLSerializer().serializeToString(svg))
-  render(null, place)
+  const text = sanitizeXml(new XMLSerializer().serializeToString(svg))
+  render(null, container)
   return { text, ...size }
 }
 
@@ -89,6 +89,6 @@ function colour(variable: string): string {
 }
 
 /** Replaces the characters that XML forbids, even as character references. */
-function inXml(text: string): string {
+function sanitizeXml(text: string): string {
   return text.replace(/[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu, '\uFFFD')
 }

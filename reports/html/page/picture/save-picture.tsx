@@ -27,7 +27,7 @@ interface Properties {
 }
 
 export function SavePicture({ name, title, style, drawings, children }: Properties): JSX.Element {
-  const [said, say] = useState('')
+  const [status, setStatus] = useState('')
   const about = useId()
   const [largest] = drawings
   const forPng = drawings.find(({ width, height }) => pngScale({ width, height: height + titleHeightMax }) !== null)
@@ -38,9 +38,9 @@ export function SavePicture({ name, title, style, drawings, children }: Properti
     try {
       const picture = svg(drawing)
       save(await pngOf(picture, pngScale(picture) ?? 1), `${file}.png`)
-      say('')
+      setStatus('')
     } catch {
-      say('This browser could not draw the PNG: save it as SVG.')
+      setStatus('This browser could not draw the PNG: save it as SVG.')
     }
   }
   const notes = notesOf(largest, forPng)
@@ -64,7 +64,7 @@ export function SavePicture({ name, title, style, drawings, children }: Properti
           {notes.join(' ')}
         </span>
       )}
-      <span role="status">{said}</span>
+      <span role="status">{status}</span>
     </fieldset>
   )
 }

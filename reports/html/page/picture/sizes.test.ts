@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { around } from '../around.ts'
+import { windowAround } from '../around.ts'
 import { pngHeight, pngPart, pngScale, titleHeightMax } from './png-size.ts'
 
 const sides = fc.integer({ min: 1, max: 5_000_000 })
@@ -38,7 +38,7 @@ describe('a list window', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 500 }), fc.nat(499), fc.integer({ min: 1, max: 500 }), (count, wanted, most) => {
         const at = Math.min(wanted, count - 1)
-        const { from, to } = around(count, at, most)
+        const { from, to } = windowAround(count, at, most)
         expect(to - from + 1).toBe(Math.min(count, most))
         expect(from).toBeGreaterThanOrEqual(0)
         expect(to).toBeLessThan(count)

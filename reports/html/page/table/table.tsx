@@ -4,12 +4,12 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { TableDocument, WordCell } from '../../document.ts'
 import { NextCommands } from '../command.tsx'
 import { Warnings } from '../header.tsx'
-import { usePlace } from '../place.ts'
+import { usePageLocation } from '../place.ts'
 import { Report } from '../report.tsx'
 import { Scrolled } from '../scrolled.tsx'
 
 export function Table({ document: table }: { readonly document: TableDocument }): JSX.Element {
-  const [{ cell: at }] = usePlace()
+  const [{ cell: at }] = usePageLocation()
   const cell = at === null ? undefined : table.cells[at]
   const report = table.reports[cell?.report ?? -1]
   const left = useRef<number | null>(null)
@@ -19,7 +19,7 @@ export function Table({ document: table }: { readonly document: TableDocument })
       scrollTo(0, 0)
     } else if (left.current !== null) document.getElementById(`cell-${left.current}`)?.focus()
   }, [report, at])
-  if (cell === undefined || report === undefined) return <Words table={table} />
+  if (cell === undefined || report === undefined) return <VerdictGrid table={table} />
   return (
     <>
       <nav class="back">
@@ -33,14 +33,14 @@ export function Table({ document: table }: { readonly document: TableDocument })
   )
 }
 
-function Words({ table }: { readonly table: TableDocument }): JSX.Element {
+function VerdictGrid({ table }: { readonly table: TableDocument }): JSX.Element {
   const { title, about, source, rows, columns, words, cells, cost, next } = table
   const names = columns.map(({ name }) => name)
   // Put the shorter dimension across the page.
-  const isTurned = rows.length < columns.length
-  const [down, across] = isTurned ? [names, rows] : [rows, names]
+  const isTransposed = rows.length < columns.length
+  const [down, across] = isTransposed ? [names, rows] : [rows, names]
   const indexOf = (one: string, other: string): number =>
-    cells.findIndex(({ row, column }) => (isTurned ? row === other && column === one : row === one && column === other))
+    cells.findIndex(({ row, column }) => (isTransposed ? row === other && column === one : row === one && column === other))
   return (
     <>
       <header class="opening">
@@ -79,7 +79,7 @@ function Words({ table }: { readonly table: TableDocument }): JSX.Element {
                     const index = indexOf(name, other)
                     return (
                       <td key={other}>
-                        <Word cell={cells[index]} id={index} table={table} />
+                        <VerdictCell cell={cells[index]} id={index} table={table} />
                       </td>
                     )
                   })}
@@ -118,7 +118,7 @@ interface WordProperties {
   readonly table: TableDocument
 }
 
-function Word({ cell, id, table: { reports } }: WordProperties): JSX.Element | null {
+function VerdictCell({ cell, id, table: { reports } }: WordProperties): JSX.Element | null {
   if (cell === undefined) return null
   const { word, tone, report } = cell
   const why = reports[report ?? -1]?.header.opening?.headline

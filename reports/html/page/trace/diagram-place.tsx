@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { useVisibleRows, type VisibleRows } from '../use-visible-rows.ts'
 import { Diagram, DiagramHead } from './diagram.tsx'
 import { type Row, rowIndex, rowsOf } from './rows.ts'
-import { type Pictured, type Scale, scaleOf } from './scale.ts'
+import { type DiagramData, type Scale, scaleOf } from './scale.ts'
 
 interface ScrolledDiagram extends VisibleRows {
   readonly rows: readonly Row[]
@@ -13,7 +13,7 @@ interface ScrolledDiagram extends VisibleRows {
   readonly open: (first: number) => void
 }
 
-export function useDiagram(view: Pictured, step: number): ScrolledDiagram {
+export function useDiagram(view: DiagramData, step: number): ScrolledDiagram {
   const [opened, setOpened] = useState<ReadonlySet<number>>(new Set())
   const rows = useMemo(() => rowsOf(view.steps, view.messages, opened, step), [view, opened, step])
   const scroller = useRef<HTMLElement>(null)
@@ -26,7 +26,7 @@ export function useDiagram(view: Pictured, step: number): ScrolledDiagram {
 
 interface Properties {
   readonly diagram: ScrolledDiagram
-  readonly view: Pictured
+  readonly view: DiagramData
   readonly label: string
   readonly step: number
   readonly compared?: number | null
@@ -35,7 +35,7 @@ interface Properties {
   readonly isPrinted?: boolean
 }
 
-export function DiagramPlace({ diagram, view, label, step, compared = null, onStep, isPrinted = false }: Properties): JSX.Element {
+export function DiagramViewport({ diagram, view, label, step, compared = null, onStep, isPrinted = false }: Properties): JSX.Element {
   const { scroller, open, ...drawn } = diagram
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)

@@ -10,14 +10,14 @@ import type { Lane, TraceMessage } from '../../document.ts'
 import { Arrow } from './arrow.tsx'
 import { type LaneWord, RowPicture } from './row-picture.tsx'
 import { type Row, rowIndex } from './rows.ts'
-import { endHeight, endTexts, heightOf, laneX, letterWidth, type Pictured, type Scale, top, wordWidth } from './scale.ts'
+import { endHeight, endTexts, heightOf, laneX, letterWidth, type DiagramData, type Scale, top, wordWidth } from './scale.ts'
 
 export const headHeight: number = top - 6
 /** The approximate width of a bold character. */
 const boldWidth = 7.9
 
 interface Properties {
-  readonly view: Pictured
+  readonly view: DiagramData
   readonly rows: readonly Row[]
   readonly scale: Scale
   /** The index of the selected state. */
@@ -192,7 +192,7 @@ function rowKey(row: Row): string {
 }
 
 interface PlacedProperties {
-  readonly view: Pictured
+  readonly view: DiagramData
   readonly scale: Scale
   readonly y: (step: number) => number
   /** The y coordinate of the bottom of the lanes. */

@@ -3,12 +3,12 @@ import type { JSX } from 'preact'
 import type { TraceView } from '../../document.ts'
 import { fileName, SavePicture } from '../picture/save-picture.tsx'
 import { save } from '../save.ts'
-import type { Pictured } from './scale.ts'
+import type { DiagramData } from './scale.ts'
 import { drawingsOf } from './whole-diagram.tsx'
 
 interface Properties {
   readonly view: TraceView
-  readonly drawn: Pictured
+  readonly drawn: DiagramData
   /** The base name of exported files. */
   readonly name: string
   /** The title of an exported image. */

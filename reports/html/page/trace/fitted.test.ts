@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Phrase } from '../../../../traces/drawing/phrases.ts'
-import { fittedChanges, fittedWords } from './fitted.ts'
+import { fitChanges, fitWords } from './fitted.ts'
 
 const words: readonly Phrase[] = [
   { text: 'server 2', is: 'who' },
@@ -11,7 +11,7 @@ const words: readonly Phrase[] = [
   { text: ' from 1', is: 'plain' },
 ]
 const shown = (letters: number, lines: number): readonly string[] =>
-  fittedWords(words, letters, lines).map((line) => line.map(({ text }) => text).join(''))
+  fitWords(words, letters, lines).map((line) => line.map(({ text }) => text).join(''))
 
 describe('the words of a step', () => {
   it('drop asides before being truncated', () => {
@@ -24,7 +24,7 @@ describe('the words of a step', () => {
   it('never exceed the available lines and columns, apart from the ellipsis', () => {
     fc.assert(
       fc.property(fc.array(fc.string()), fc.integer({ min: 5, max: 60 }), fc.integer({ min: 1, max: 3 }), (texts, letters, most) => {
-        const lines = fittedWords(
+        const lines = fitWords(
           texts.map((text) => ({ text, is: 'plain' })),
           letters,
           most,
@@ -46,8 +46,8 @@ describe('the words of a step', () => {
 describe('the changes of a step', () => {
   it('are truncated to those that fit, with a count of the rest', () => {
     const changes = ['role', 'term', 'votedFor'].map((path) => ({ path, before: '0', after: '1' }))
-    expect(fittedChanges(changes, 60)).toEqual({ shown: changes, more: 0 })
-    expect(fittedChanges(changes, 25)).toEqual({ shown: changes.slice(0, 1), more: 2 })
-    expect(fittedChanges([{ path: 'log', before: null, after: 'x'.repeat(90) }], 20).shown[0]?.after).toHaveLength(34)
+    expect(fitChanges(changes, 60)).toEqual({ shown: changes, more: 0 })
+    expect(fitChanges(changes, 25)).toEqual({ shown: changes.slice(0, 1), more: 2 })
+    expect(fitChanges([{ path: 'log', before: null, after: 'x'.repeat(90) }], 20).shown[0]?.after).toHaveLength(34)
   })
 })

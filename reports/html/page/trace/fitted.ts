@@ -3,12 +3,12 @@ import { clip, textWidth } from '../../../../core/text/characters.ts'
 import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 
 /** Wraps phrases into at most `linesMax` lines of `letters` columns. Drops the asides first if they exceed one line. */
-export function fittedWords(words: readonly Phrase[], letters: number, linesMax: number): readonly (readonly Phrase[])[] {
+export function fitWords(words: readonly Phrase[], letters: number, linesMax: number): readonly (readonly Phrase[])[] {
   const width = (phrases: readonly Phrase[]): number => phrases.reduce((sum, { text }) => sum + textWidth(text), 0)
-  const kept = width(words) <= letters ? words : words.filter(({ is }) => is !== 'aside')
+  const phrasesToFit = width(words) <= letters ? words : words.filter(({ is }) => is !== 'aside')
   const lines: Phrase[][] = [[]]
   let used = 0
-  for (const { text, is } of kept)
+  for (const { text, is } of phrasesToFit)
     for (const word of text.split(/(?<= )/)) {
       if (used + textWidth(word.trimEnd()) > letters && used > 0) {
         if (lines.length === linesMax) {
@@ -31,7 +31,7 @@ export function fittedWords(words: readonly Phrase[], letters: number, linesMax:
 const valueMax = 34
 
 /** Returns the leading changes that fit in `letters` columns, and the number omitted. */
-export function fittedChanges(
+export function fitChanges(
   changes: readonly ChangeText[],
   letters: number,
 ): { readonly shown: readonly ChangeText[]; readonly more: number } {

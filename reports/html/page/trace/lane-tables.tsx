@@ -27,8 +27,8 @@ export function LaneTables({ lanes, initial, before, after }: Properties): JSX.E
   const owned = new Set(lanes.flatMap(({ slots }) => slots))
   // Skip network slots, whose messages the diagram already shows.
   const others = Object.keys(after).filter((slot) => !owned.has(slot) && !slot.includes('.'))
-  const isStill = (slot: string): boolean => sameValue(after[slot], initial[slot]) && sameValue(after[slot], before[slot])
-  const isStillField = (field: LaneField): boolean => isSameField(field, after, initial) && isSameField(field, after, before)
+  const isUnchanged = (slot: string): boolean => sameValue(after[slot], initial[slot]) && sameValue(after[slot], before[slot])
+  const isUnchangedField = (field: LaneField): boolean => isSameField(field, after, initial) && isSameField(field, after, before)
   const draw = (fieldsOf: (table: LaneTable) => readonly LaneField[], slots: readonly string[]): JSX.Element => (
     <>
       {tables.map((table) => (
@@ -37,16 +37,16 @@ export function LaneTables({ lanes, initial, before, after }: Properties): JSX.E
       <SlotList slots={slots} before={before} after={after} />
     </>
   )
-  const still = others.filter(isStill)
-  const count = tables.reduce((sum, { fields }) => sum + fields.filter(isStillField).length, still.length)
+  const still = others.filter(isUnchanged)
+  const count = tables.reduce((sum, { fields }) => sum + fields.filter(isUnchangedField).length, still.length)
   return (
     <>
       {draw(
-        ({ fields }) => fields.filter((field) => !isStillField(field)),
-        others.filter((slot) => !isStill(slot)),
+        ({ fields }) => fields.filter((field) => !isUnchangedField(field)),
+        others.filter((slot) => !isUnchanged(slot)),
       )}
       {count > 0 && (
-        <Folded summary={`${count} more, as in the beginning`}>{draw(({ fields }) => fields.filter(isStillField), still)}</Folded>
+        <Folded summary={`${count} more, as in the beginning`}>{draw(({ fields }) => fields.filter(isUnchangedField), still)}</Folded>
       )}
     </>
   )

@@ -1,15 +1,15 @@
 /** Explains the symbols that occur in a diagram. */
 import type { JSX } from 'preact'
-import type { Pictured } from './scale.ts'
+import type { DiagramData } from './scale.ts'
 
 interface Properties {
-  readonly view: Pictured
+  readonly view: DiagramData
   /** True if the diagram labels status changes itself. */
   readonly hasWords: boolean
 }
 
 export function Legend({ view: { steps, messages, partitions, lanes, words }, hasWords }: Properties): JSX.Element {
-  const become = (isLast: boolean): string => {
+  const statusWords = (isLast: boolean): string => {
     const those = words.flat().filter(({ rank }) => (isLast ? rank > 1 : rank === 1))
     return [...new Set(those.map(({ word }) => word))].join(', ')
   }
@@ -19,8 +19,8 @@ export function Legend({ view: { steps, messages, partitions, lanes, words }, ha
     ['◆', 'a timer or a timeout', has('timer')],
     ['✗', 'a crash, or a message that is lost', has('crash') || messages.some(({ isLost }) => isLost)],
     ['↻', 'a restart', has('restart')],
-    ['▒', become(false), !hasWords && become(false) !== ''],
-    ['█', become(true), !hasWords && become(true) !== ''],
+    ['▒', statusWords(false), !hasWords && statusWords(false) !== ''],
+    ['█', statusWords(true), !hasWords && statusWords(true) !== ''],
     ['→', 'a message', messages.some(({ ended, isLost }) => ended !== null && !isLost)],
     ['┄○', 'a message in flight', messages.some(({ ended }) => ended === null)],
     ['▨', 'partitioned', partitions.length > 0],

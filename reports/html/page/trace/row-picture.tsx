@@ -3,9 +3,9 @@ import type { JSX } from 'preact'
 import type { WordRun } from '../../../../traces/drawing/lane-state.ts'
 import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 import type { DrawnStep } from '../../document.ts'
-import { fittedChanges, fittedWords } from './fitted.ts'
+import { fitChanges, fitWords } from './fitted.ts'
 import type { Row } from './rows.ts'
-import { laneX, letterWidth, type Pictured, type Scale, top, wordWidth } from './scale.ts'
+import { laneX, letterWidth, type DiagramData, type Scale, top, wordWidth } from './scale.ts'
 
 /** A lane's status over a range of states. */
 export interface LaneWord extends WordRun {
@@ -17,7 +17,7 @@ interface Properties {
   /** The status changes in this row. */
   readonly changed: readonly LaneWord[]
   readonly at: number
-  readonly view: Pictured
+  readonly view: DiagramData
   readonly scale: Scale
   /** The states in which some property is first violated. */
   readonly violated: ReadonlySet<number | null>
@@ -42,9 +42,9 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
         : (step?.words ?? [])
   const letters = Math.floor((width - textX - 8) / letterWidth)
   // The initial row consists of an aside, so it must not be dropped.
-  const lines = row.kind === 'start' ? [words] : fittedWords(words, letters, textLines)
+  const lines = row.kind === 'start' ? [words] : fitWords(words, letters, textLines)
   const changes = step?.brief ?? []
-  const { shown, more } = fittedChanges(changes, Math.floor((width - textX - 8) / codeWidth))
+  const { shown, more } = fitChanges(changes, Math.floor((width - textX - 8) / codeWidth))
   const isViolated = row.kind !== 'run' && violated.has(row.kind === 'start' ? 0 : row.step)
   const number = row.kind === 'start' ? '0' : row.kind === 'run' ? `${row.first}–${row.last}` : String(row.step)
   const firstLine = middle + (changes.length === 0 ? 5 : -3) - (lines.length - 1) * 8

@@ -21,8 +21,8 @@ export function rowsOf(
   opened: ReadonlySet<number>,
   shown: number,
 ): readonly Row[] {
-  const told = new Set(messages.flatMap(({ sent, ended }) => [sent, ended ?? sent]))
-  const isLocal = (step: number): boolean => !told.has(step) && steps[step - 1]?.mark === null
+  const messageSteps = new Set(messages.flatMap(({ sent, ended }) => [sent, ended ?? sent]))
+  const isLocal = (step: number): boolean => !messageSteps.has(step) && steps[step - 1]?.mark === null
   const rows: Row[] = [{ kind: 'start' }]
   for (let first = 1; first <= steps.length; ) {
     let last = first

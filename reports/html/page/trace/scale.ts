@@ -5,11 +5,11 @@ import type { Row } from './rows.ts'
 import { type StateRecord, statesOf } from './states.ts'
 
 /** A trace view with the status runs of each lane. */
-export interface Pictured extends Omit<TraceView, 'exports'> {
+export interface DiagramData extends Omit<TraceView, 'exports'> {
   readonly words: readonly (readonly WordRun[])[]
 }
 
-export function pictured(view: Omit<TraceView, 'exports'>, states: readonly StateRecord[] = statesOf(view)): Pictured {
+export function toDiagramData(view: Omit<TraceView, 'exports'>, states: readonly StateRecord[] = statesOf(view)): DiagramData {
   return { ...view, words: laneWords(view.lanes, states) }
 }
 
@@ -39,7 +39,7 @@ const [textMin, narrowTextMin] = [330, 180]
 const narrowMax = 480
 
 /** Chooses the geometry for an available width, which the result may exceed. */
-export function scaleOf({ lanes, words, loop, steps }: Pick<Pictured, 'lanes' | 'words' | 'loop' | 'steps'>, width: number): Scale {
+export function scaleOf({ lanes, words, loop, steps }: Pick<DiagramData, 'lanes' | 'words' | 'loop' | 'steps'>, width: number): Scale {
   const count = Math.max(1, lanes.length)
   // Leave room for step numbers, the violation marker and a lasso's back arrow.
   const left = 32 + 8 * String(steps.length).length + (loop === null ? 0 : 22)
@@ -83,7 +83,7 @@ export function endTexts({
   loop,
   steps,
   properties,
-}: Pick<Pictured, 'loop' | 'steps' | 'properties'>): readonly { readonly is: 'lasso' | 'verdict'; readonly text: string }[] {
+}: Pick<DiagramData, 'loop' | 'steps' | 'properties'>): readonly { readonly is: 'lasso' | 'verdict'; readonly text: string }[] {
   const last = steps.length
   const back = loop === 0 ? 'the initial state' : `the state after step ${loop}`
   const violated = properties.find(
@@ -102,7 +102,7 @@ export function endTexts({
 }
 
 /** Returns the height of a range of rows, including the closing lines if it contains the last row. */
-export function heightOf(view: Pictured, rows: readonly Row[], scale: Scale, from = 0, to: number = rows.length - 1): number {
+export function heightOf(view: DiagramData, rows: readonly Row[], scale: Scale, from = 0, to: number = rows.length - 1): number {
   const isEnd = to >= rows.length - 1
   return (Math.min(to, rows.length - 1) - from + 1) * scale.rowHeight + (isEnd ? endTexts(view).length * endHeight + 10 : 0)
 }

@@ -4,12 +4,12 @@ import { Folded } from '../folded.tsx'
 import { Changes } from './changes.tsx'
 import { InFlight } from './in-flight.tsx'
 import { LaneTables } from './lane-tables.tsx'
-import type { Pictured } from './scale.ts'
+import type { DiagramData } from './scale.ts'
 import { StateTree } from './state-tree.tsx'
 import type { StateRecord } from './states.ts'
 
 interface Properties {
-  readonly view: Pictured
+  readonly view: DiagramData
   readonly states: readonly StateRecord[]
   readonly step: number
   /** The state to compare with, or null for the previous one. */

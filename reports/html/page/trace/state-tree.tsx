@@ -3,7 +3,7 @@ import type { JSX, TargetedKeyboardEvent } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { Scrolled } from '../scrolled.tsx'
 import type { StateRecord } from './states.ts'
-import { nodeAt, short, stateTree, type TreeNode } from './tree.ts'
+import { nodeAt, formatShort, stateTree, type TreeNode } from './tree.ts'
 
 interface Properties {
   readonly before: StateRecord
@@ -100,12 +100,12 @@ function Branch({ node, context }: { readonly node: TreeNode; readonly context: 
 }
 
 function Value({ node: { before, after, isChanged } }: { readonly node: TreeNode }): JSX.Element {
-  if (!isChanged) return <code class="value">{short(after)}</code>
+  if (!isChanged) return <code class="value">{formatShort(after)}</code>
   return (
     <code class="value">
-      {before !== undefined && <del>{short(before)}</del>}
+      {before !== undefined && <del>{formatShort(before)}</del>}
       {before !== undefined && after !== undefined && ' → '}
-      {after !== undefined && <ins>{before === undefined ? `+ ${short(after)}` : short(after)}</ins>}
+      {after !== undefined && <ins>{before === undefined ? `+ ${formatShort(after)}` : formatShort(after)}</ins>}
     </code>
   )
 }

@@ -14,13 +14,13 @@ interface Properties {
 }
 
 export function Strips({ strips, own = null, step, onStep }: Properties): JSX.Element {
-  const isNews = ({ message, kind }: PropertyStrip, i: number): boolean => i !== own && message !== '' && kind !== 'sometimes'
-  const others = strips.filter((strip, i) => !isNews(strip, i))
+  const isOtherViolation = ({ message, kind }: PropertyStrip, i: number): boolean => i !== own && message !== '' && kind !== 'sometimes'
+  const others = strips.filter((strip, i) => !isOtherViolation(strip, i))
   const draw = (strip: PropertyStrip): JSX.Element => <Strip key={strip.name} strip={strip} step={step} onStep={onStep} />
   return (
     <section aria-label="properties over time" class="strips">
-      {strips.some(isNews) && <h2>{own === null ? 'Violated' : 'Violated, too'}</h2>}
-      {strips.filter(isNews).map(draw)}
+      {strips.some(isOtherViolation) && <h2>{own === null ? 'Violated' : 'Violated, too'}</h2>}
+      {strips.filter(isOtherViolation).map(draw)}
       {others.length > 0 && (
         <Folded
           summary={othersText(

@@ -3,14 +3,14 @@ import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ReportHeader, TraceView } from '../../document.ts'
 import { NextCommands } from '../command.tsx'
-import { usePlace } from '../place.ts'
+import { usePageLocation } from '../place.ts'
 import { useKeys } from '../use-keys.ts'
 import { usePrinting } from '../use-printing.ts'
 import { stepButtons, stepKeys, WalkButtons } from '../walk-buttons.tsx'
-import { DiagramPlace, useDiagram } from './diagram-place.tsx'
+import { DiagramViewport, useDiagram } from './diagram-place.tsx'
 import { Exports } from './exports.tsx'
 import { Legend } from './legend.tsx'
-import { pictured } from './scale.ts'
+import { toDiagramData } from './scale.ts'
 import { Scrubber } from './scrubber.tsx'
 import { StateCard, stateName } from './state-card.tsx'
 import { statesOf } from './states.ts'
@@ -23,12 +23,12 @@ interface Properties {
 }
 
 export function TracePage({ view, header }: Properties): JSX.Element {
-  const [place, go] = usePlace()
+  const [place, go] = usePageLocation()
   const last = view.steps.length
   const step = Math.min(place.step ?? header.opening?.step ?? 0, last)
   const compared = place.compared === null ? null : Math.min(place.compared, last)
   const states = useMemo(() => statesOf(view), [view])
-  const drawn = useMemo(() => pictured(view, states), [view, states])
+  const drawn = useMemo(() => toDiagramData(view, states), [view, states])
   // A liveness violation has no first bad state, so point to the end of the cycle.
   const isForEver = view.properties.some(({ first, kind, message }) => first === null && kind !== 'sometimes' && message !== '')
   const atLoop = view.loop !== null && isForEver ? view.steps.length : null
@@ -57,7 +57,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
       </div>
       <div class="side-by-side">
         <div class="drawn">
-          <DiagramPlace diagram={diagram} view={drawn} label="space-time diagram" step={step} compared={compared} onStep={toStep} />
+          <DiagramViewport diagram={diagram} view={drawn} label="space-time diagram" step={step} compared={compared} onStep={toStep} />
           {isPrinting && <PrintedDiagram view={drawn} step={step} />}
           <Legend view={drawn} hasWords={diagram.scale.hasWords} />
           {diagram.to - diagram.from + 1 < diagram.rows.length && (

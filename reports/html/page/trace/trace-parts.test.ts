@@ -5,7 +5,7 @@ import type { DrawnStep, TraceMessage } from '../../document.ts'
 import { rowIndex, rowsOf } from './rows.ts'
 import { statesOf } from './states.ts'
 import { stripRuns } from './strip-runs.ts'
-import { nodeAt, short, stateTree, type TreeNode } from './tree.ts'
+import { nodeAt, formatShort, stateTree, type TreeNode } from './tree.ts'
 
 const local = (lane: number | null): DrawnStep => ({
   action: 'work',
@@ -96,10 +96,10 @@ describe('a state tree', () => {
   })
 
   it('formats a value on one line and escapes control characters', () => {
-    expect(short({ kind: 'leader', log: [1, 2] })).toBe('{kind: "leader", log: [1, 2]}')
-    expect(short(undefined)).toBe('—')
-    expect(short('x'.repeat(100), 10)).toHaveLength(10)
-    expect(short({ '\u202eyek': '\u2066eulav' })).toBe('{"\\u{202e}yek":"\\u{2066}eulav"}')
+    expect(formatShort({ kind: 'leader', log: [1, 2] })).toBe('{kind: "leader", log: [1, 2]}')
+    expect(formatShort(undefined)).toBe('—')
+    expect(formatShort('x'.repeat(100), 10)).toHaveLength(10)
+    expect(formatShort({ '\u202eyek': '\u2066eulav' })).toBe('{"\\u{202e}yek":"\\u{2066}eulav"}')
   })
 })
 

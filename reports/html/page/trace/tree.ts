@@ -45,7 +45,7 @@ export function nodeAt(roots: readonly TreeNode[], path: string): TreeNode | nul
 }
 
 /** Formats a value on one line. Escapes control, bidirectional and invisible characters, which could reorder the surrounding text. */
-export function short(value: Json | undefined, max = 80): string {
+export function formatShort(value: Json | undefined, max = 80): string {
   if (value === undefined) return '—'
   const text = JSON.stringify(value)
     .replace(/"([A-Za-z_][\w-]*)":/g, '$1: ')

@@ -1,11 +1,11 @@
 /** Renders the full space-time diagram for image export and printing. */
 import type { JSX } from 'preact'
-import { around } from '../around.ts'
+import { windowAround } from '../around.ts'
 import { pngHeight } from '../picture/png-size.ts'
 import type { Drawing } from '../picture/save-picture.tsx'
 import { Diagram, DiagramHead, headHeight } from './diagram.tsx'
 import { everyRow, type Row } from './rows.ts'
-import { heightOf, letterWidth, type Pictured, type Scale, scaleOf } from './scale.ts'
+import { heightOf, letterWidth, type DiagramData, type Scale, scaleOf } from './scale.ts'
 
 const widthMin = 760
 const widthMax = 1600
@@ -14,10 +14,10 @@ const rowsMax = 20_000
 /** The row limit for printing. The rows around the selected step are chosen. */
 export const printedMax = 2000
 /** The number of rows in a block that page breaks do not split. */
-const together = 5
+const rowsPerBlock = 5
 
 /** Returns the full drawing, and a smaller one around `step` that fits in a PNG. */
-export function drawingsOf(view: Pictured, step: number): readonly [Drawing, ...Drawing[]] {
+export function drawingsOf(view: DiagramData, step: number): readonly [Drawing, ...Drawing[]] {
   const rows = everyRow(view.steps)
   const scale = scaleFor(view)
   const small = Math.floor((pngHeight(scale.width) - headHeight) / scale.rowHeight) - 2
@@ -25,15 +25,15 @@ export function drawingsOf(view: Pictured, step: number): readonly [Drawing, ...
 }
 
 /** Returns a scale wide enough for the longest step text, within limits. */
-function scaleFor(view: Pictured): Scale {
+function scaleFor(view: DiagramData): Scale {
   const texts = view.steps.map(({ words }) => words.reduce((sum, { text }) => sum + text.length, 0))
-  const longest = texts.reduce((most, length) => Math.max(most, length), 0)
+  const longest = texts.reduce((maxRows, length) => Math.max(maxRows, length), 0)
   const { textX } = scaleOf(view, widthMax)
   return scaleOf(view, Math.ceil(Math.min(widthMax, Math.max(widthMin, textX + (longest + 3) * letterWidth))))
 }
 
-function drawing(view: Pictured, rows: readonly Row[], step: number, scale: Scale, most: number): Drawing {
-  const { from, to } = around(rows.length, step, most)
+function drawing(view: DiagramData, rows: readonly Row[], step: number, scale: Scale, maxRows: number): Drawing {
+  const { from, to } = windowAround(rows.length, step, maxRows)
   return {
     width: scale.width,
     height: headHeight + heightOf(view, rows, scale, from, to),
@@ -54,11 +54,11 @@ function partText(from: number, to: number): string {
 }
 
 /** The printed diagram. A table repeats the lane names on each page and avoids splitting rows. */
-export function PrintedDiagram({ view, step }: { readonly view: Pictured; readonly step: number }): JSX.Element {
+export function PrintedDiagram({ view, step }: { readonly view: DiagramData; readonly step: number }): JSX.Element {
   const rows = everyRow(view.steps)
   const scale = scaleFor(view)
-  const { from, to } = around(rows.length, step, printedMax)
-  const starts = Array.from({ length: Math.ceil((to - from + 1) / together) }, (_, i) => from + i * together)
+  const { from, to } = windowAround(rows.length, step, printedMax)
+  const starts = Array.from({ length: Math.ceil((to - from + 1) / rowsPerBlock) }, (_, i) => from + i * rowsPerBlock)
   return (
     <>
       {to - from + 1 < rows.length && (
@@ -85,7 +85,7 @@ export function PrintedDiagram({ view, step }: { readonly view: Pictured; readon
                   step={step}
                   compared={null}
                   from={start}
-                  to={Math.min(to, start + together - 1)}
+                  to={Math.min(to, start + rowsPerBlock - 1)}
                   isCut
                   scale={scale}
                 />

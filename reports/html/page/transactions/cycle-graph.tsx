@@ -2,11 +2,11 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TransactionBar } from '../../document.ts'
-import { fitted, textPixels } from '../bars/text.ts'
+import { fitToWidth, textPixels } from '../bars/text.ts'
 import { SavePicture } from '../picture/save-picture.tsx'
 import { Scrolled } from '../scrolled.tsx'
-import { type Arrow, arrows, type Box, onCircle } from './graph-layout.ts'
-import { edgeClass, edgeName, headOf, type ProofProperties, type ShownEdge } from './proof-picture.ts'
+import { type Arrow, routeArrows, type Box, layOutOnCircle } from './graph-layout.ts'
+import { edgeClass, edgeName, headOf, type ProofProperties, type NumberedEdge } from './proof-picture.ts'
 
 const line = 18
 const widthMax = 300
@@ -37,10 +37,10 @@ interface Graph {
   readonly frame: Box
 }
 
-function graphOf(transactions: readonly TransactionBar[], edges: readonly ShownEdge[]): Graph {
-  const boxes = onCircle(transactions.map(sizeOf))
+function graphOf(transactions: readonly TransactionBar[], edges: readonly NumberedEdge[]): Graph {
+  const boxes = layOutOnCircle(transactions.map(sizeOf))
   const index = new Map(transactions.map(({ id }, i) => [id, i]))
-  const curves = arrows(
+  const curves = routeArrows(
     boxes,
     edges.map(({ from, to }) => ({ from: index.get(from) ?? 0, to: index.get(to) ?? 0 })),
   )
@@ -105,14 +105,14 @@ function BoxPicture({ transaction, box, marked, isChosen }: BoxProperties): JSX.
     <g class={`transaction${isChosen ? ' chosen' : ''}`}>
       <rect class="frame" x={left} y={top} width={box.width} height={box.height} rx="5" />
       <text class="head" x={left + 12} y={top + 18}>
-        {fitted(headOf(transaction), box.width - 20)}
+        {fitToWidth(headOf(transaction), box.width - 20)}
         <title>{headOf(transaction)}</title>
       </text>
       {transaction.operations.map((operation, i) => (
         <g key={`${i} ${operation}`} class={marked.has(i) ? 'marked' : ''}>
           {marked.has(i) && <rect x={left + 4} y={top + line * (i + 1) + 5} width={box.width - 8} height={line} rx="3" />}
           <text x={left + 12} y={top + line * (i + 2)}>
-            {fitted(`${marked.has(i) ? mark : ''}${operation}`, box.width - 20)}
+            {fitToWidth(`${marked.has(i) ? mark : ''}${operation}`, box.width - 20)}
             <title>{operation}</title>
           </text>
         </g>
@@ -122,7 +122,7 @@ function BoxPicture({ transaction, box, marked, isChosen }: BoxProperties): JSX.
 }
 
 interface EdgeProperties {
-  readonly edge: ShownEdge
+  readonly edge: NumberedEdge
   readonly curve: Arrow | undefined
   readonly isChosen: boolean
   readonly onChoose: () => void
@@ -147,7 +147,7 @@ function EdgePicture({ edge, curve, isChosen, onChoose }: EdgeProperties): JSX.E
 
 function EdgeLabel({ edge, curve, isChosen, onChoose }: EdgeProperties): JSX.Element | null {
   if (curve === undefined) return null
-  const label = fitted(`${edge.number}  ${edgeName(edge)}`, 200)
+  const label = fitToWidth(`${edge.number}  ${edgeName(edge)}`, 200)
   const width = textPixels(label) + 12
   const { x, y } = curve.middle
   return (

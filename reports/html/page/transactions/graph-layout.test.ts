@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { arrows, type Box, onCircle, type Point } from './graph-layout.ts'
+import { routeArrows, type Box, layOutOnCircle, type Point } from './graph-layout.ts'
 
 const size = fc.record({ width: fc.integer({ min: 40, max: 300 }), height: fc.integer({ min: 30, max: 200 }) })
 const graphs = fc.array(size, { minLength: 2, maxLength: 9 }).chain((sizes) =>
@@ -24,7 +24,7 @@ describe('the layout of a cycle', () => {
   it('keeps all boxes apart', () => {
     fc.assert(
       fc.property(graphs, ({ sizes }) => {
-        const boxes = onCircle(sizes)
+        const boxes = layOutOnCircle(sizes)
         for (const [i, a] of boxes.entries())
           for (const b of boxes.slice(i + 1)) {
             const apart = Math.max(Math.abs(a.x - b.x) - (a.width + b.width) / 2, Math.abs(a.y - b.y) - (a.height + b.height) / 2)
@@ -37,8 +37,8 @@ describe('the layout of a cycle', () => {
   it('connects box borders and separates parallel edges', () => {
     fc.assert(
       fc.property(graphs, ({ sizes, edges }) => {
-        const boxes = onCircle(sizes)
-        const drawn = arrows(boxes, edges)
+        const boxes = layOutOnCircle(sizes)
+        const drawn = routeArrows(boxes, edges)
         for (const [i, { from, to }] of edges.entries()) {
           expect(isOnBorder(drawn[i]?.from as Point, boxes[from] as Box)).toBe(true)
           expect(isOnBorder(drawn[i]?.to as Point, boxes[to] as Box)).toBe(true)
@@ -63,13 +63,13 @@ describe('the layout of a cycle', () => {
         [1, 2],
         [2, 0],
       ] as const) {
-        const [a, b] = arrows(onCircle(sizes), [{ from, to }, back ? { from: to, to: from } : { from, to }]).map(({ middle }) => middle)
+        const [a, b] = routeArrows(layOutOnCircle(sizes), [{ from, to }, back ? { from: to, to: from } : { from, to }]).map(({ middle }) => middle)
         expect(Math.abs((a?.y ?? 0) - (b?.y ?? 0))).toBeGreaterThan(22)
       }
   })
 
   it('centres a single box', () => {
-    const [box] = onCircle([{ width: 10, height: 10 }])
+    const [box] = layOutOnCircle([{ width: 10, height: 10 }])
     expect([box?.x, box?.y]).toEqual([expect.closeTo(0), expect.closeTo(0)])
   })
 })

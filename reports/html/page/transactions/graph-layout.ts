@@ -28,7 +28,7 @@ const gapY = 80
 /** With more boxes than this, the circle is compressed to an ellipse. */
 const circleMax = 3
 /** The distance between parallel edges. */
-const apart = 46
+const edgeSpacing = 46
 /** The vertical distance between stacked labels. */
 const labelHeight = 26
 
@@ -38,7 +38,7 @@ interface Size {
 }
 
 /** Places boxes clockwise on a circle, starting at the top, or at the left if there are two. */
-export function onCircle(sizes: readonly Size[]): readonly Box[] {
+export function layOutOnCircle(sizes: readonly Size[]): readonly Box[] {
   const diagonal = Math.max(0, ...sizes.map(({ width, height }) => Math.hypot(width, height))) + Math.hypot(gapX, gapY)
   const count = sizes.length
   const radius = count < 2 ? 0 : diagonal / (2 * Math.sin(Math.PI / count))
@@ -47,11 +47,11 @@ export function onCircle(sizes: readonly Size[]): readonly Box[] {
     const angle = turn + (2 * Math.PI * i) / count
     return { x: radius * Math.cos(angle), y: radius * Math.sin(angle), width, height }
   })
-  return count <= circleMax ? round : narrowed(round)
+  return count <= circleMax ? round : compressCircle(round)
 }
 
 /** Scales the circle down to the smallest ellipse in which the boxes stay apart. */
-function narrowed(boxes: readonly Box[]): readonly Box[] {
+function compressCircle(boxes: readonly Box[]): readonly Box[] {
   const shares = Array.from({ length: 15 }, (_, i) => (i + 1) / 15)
   const tries = shares.flatMap((byX) => shares.map((byY) => ({ byX, byY }))).sort((a, b) => a.byX * a.byY - b.byX * b.byY || a.byY - b.byY)
   for (const { byX, byY } of tries) {
@@ -66,13 +66,13 @@ function isApart(a: Box, b: Box): boolean {
 }
 
 /** Returns a curve for each edge. Self-loops are not supported. */
-export function arrows(boxes: readonly Box[], edges: readonly { readonly from: number; readonly to: number }[]): readonly Arrow[] {
+export function routeArrows(boxes: readonly Box[], edges: readonly { readonly from: number; readonly to: number }[]): readonly Arrow[] {
   return edges.map(({ from, to }, i) => {
     const [a, b] = [boxes[from], boxes[to]]
     if (a === undefined || b === undefined) throw new RangeError('an edge of a box that there is not')
     const same = edges.flatMap((edge, j) => (isBetween(edge, from, to) ? [j] : []))
     const place = same.indexOf(i) - (same.length - 1) / 2
-    const bend = between(a, b, place * apart * 2)
+    const bend = controlPoint(a, b, place * edgeSpacing * 2)
     const [start, end] = [borderTowards(a, bend), borderTowards(b, bend)]
     return { from: start, bend, to: end, middle: onCurve(start, bend, end, isBelow(a, b) ? labelShare(end.y - start.y, place) : 0.5) }
   })
@@ -94,7 +94,7 @@ function isBelow(a: Box, b: Box): boolean {
 }
 
 /** Returns a control point in the gap between two boxes, offset sideways by `aside`. */
-function between(a: Box, b: Box, aside: number): Point {
+function controlPoint(a: Box, b: Box, aside: number): Point {
   const [x, y] = [(a.x + b.x) / 2, (a.y + b.y) / 2]
   const [left, right] = a.x <= b.x ? [a, b] : [b, a]
   const [upper, lower] = a.y <= b.y ? [a, b] : [b, a]

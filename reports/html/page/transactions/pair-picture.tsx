@@ -2,8 +2,8 @@
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { DependencyEdge, TransactionBar } from '../../document.ts'
-import { useSight } from '../bars/in-sight.ts'
-import { fitted, wrapped } from '../bars/text.ts'
+import { useViewport } from '../bars/in-sight.ts'
+import { fitToWidth, wrapToWidth } from '../bars/text.ts'
 import { SavePicture } from '../picture/save-picture.tsx'
 import { edgeClass, headOf, type ProofProperties } from './proof-picture.ts'
 
@@ -20,7 +20,7 @@ const gapShare = 0.24
 
 export function PairPicture({ name, title, ...picture }: ProofProperties): JSX.Element {
   const box = useRef<HTMLDivElement>(null)
-  const { width } = useSight(box)
+  const { width } = useViewport(box)
   const saved = layOut(picture.transactions, savedWidth)
   return (
     <>
@@ -60,7 +60,7 @@ function layOut(transactions: readonly TransactionBar[], width: number): PairLay
   const columns = transactions.map(({ operations }, i): TransactionColumn => {
     let y = headHeight
     const lines = operations.map((operation): Line => {
-      const texts = wrapped(operation, columnWidth - 2 * padding, linesMax)
+      const texts = wrapToWidth(operation, columnWidth - 2 * padding, linesMax)
       const line = { y, height: texts.length * lineHeight + linePadding, texts }
       y += line.height
       return line
@@ -122,7 +122,7 @@ function ColumnPicture({ transaction, column, width, edges }: ColumnProperties):
   return (
     <g class="transaction">
       <text class="head" x={x + 2} y={20}>
-        {fitted(headOf(transaction), width)}
+        {fitToWidth(headOf(transaction), width)}
         <title>{headOf(transaction)}</title>
       </text>
       {lines.map(({ y, height, texts }, i) => (

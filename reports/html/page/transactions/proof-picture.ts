@@ -2,14 +2,14 @@
 import type { DependencyEdge, TransactionBar } from '../../document.ts'
 
 /** A dependency with its 0-based index and its 1-based displayed number. */
-export interface ShownEdge extends DependencyEdge {
+export interface NumberedEdge extends DependencyEdge {
   readonly index: number
   readonly number: number
 }
 
 export interface ProofProperties {
   readonly transactions: readonly TransactionBar[]
-  readonly edges: readonly ShownEdge[]
+  readonly edges: readonly NumberedEdge[]
   /** The index of the selected edge. */
   readonly edge: number | null
   readonly onEdge: (edge: number) => void
@@ -28,7 +28,7 @@ export function edgeName({ kind, key }: DependencyEdge): string {
 }
 
 /** Returns an edge's CSS classes. Odd and even edges are styled differently, because they cross in a two-transaction cycle. */
-export function edgeClass({ isProof, number }: ShownEdge, isChosen: boolean): string {
+export function edgeClass({ isProof, number }: NumberedEdge, isChosen: boolean): string {
   return `edge ${sideOf(number)}${isProof ? ' proof' : ''}${isChosen ? ' chosen' : ''}`
 }
 

@@ -2,20 +2,20 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ReportHeader, TransactionBar, TransactionsView } from '../../document.ts'
-import { farSentence } from '../bars/bars.tsx'
+import { virtualizationNote } from '../bars/bars.tsx'
 import { BarsFrame } from '../bars/bars-frame.tsx'
 import { type BarItem, layOutBars, noEvidence } from '../bars/layout.ts'
-import { shortened } from '../bars/text.ts'
-import { useBarChoice } from '../bars/use-bar-choice.tsx'
+import { truncateMiddle } from '../bars/text.ts'
+import { useBarSelection } from '../bars/use-bar-choice.tsx'
 import { useZoom, zoomKeys } from '../bars/zoom.tsx'
 import { NextCommands } from '../command.tsx'
-import { JudgedPage } from '../judged-page.tsx'
-import { usePlace } from '../place.ts'
+import { VerdictPage } from '../judged-page.tsx'
+import { usePageLocation } from '../place.ts'
 import { useKeys } from '../use-keys.ts'
 import { CycleGraph } from './cycle-graph.tsx'
 import { PairPicture } from './pair-picture.tsx'
-import type { ShownEdge } from './proof-picture.ts'
-import { Why } from './why.tsx'
+import type { NumberedEdge } from './proof-picture.ts'
+import { ProofText } from './why.tsx'
 
 const labelMax = 48
 
@@ -26,7 +26,7 @@ interface Properties {
 
 export function TransactionsPage({ view, header }: Properties): JSX.Element {
   const { happened, sentence, explanation, edges } = view
-  const [place, go] = usePlace()
+  const [place, go] = usePageLocation()
   const edge = place.edge !== null && place.edge < edges.length ? place.edge : null
   const toEdge = (next: number): void => {
     const index = (next + edges.length) % edges.length
@@ -39,12 +39,12 @@ export function TransactionsPage({ view, header }: Properties): JSX.Element {
   const next = <NextCommands next={header.opening?.next ?? []} />
   if (view.transactions.length === 0)
     return (
-      <JudgedPage of="transactions" view={view} header={header}>
+      <VerdictPage of="transactions" view={view} header={header}>
         {next}
-      </JudgedPage>
+      </VerdictPage>
     )
   return (
-    <JudgedPage of="transactions" view={view} header={header}>
+    <VerdictPage of="transactions" view={view} header={header}>
       <Timeline
         {...saved}
         view={view}
@@ -57,36 +57,36 @@ export function TransactionsPage({ view, header }: Properties): JSX.Element {
             </section>
           )
         }
-        why={explanation.length > 0 && <Why view={view} edges={numbered} edge={edge} onEdge={toEdge} />}
+        why={explanation.length > 0 && <ProofText view={view} edges={numbered} edge={edge} onEdge={toEdge} />}
         next={next}
       />
-    </JudgedPage>
+    </VerdictPage>
   )
 }
 
 interface Proof {
-  readonly numbered: readonly ShownEdge[]
+  readonly numbered: readonly NumberedEdge[]
   /** The edges to draw: those of the proof, plus the selected one. */
-  readonly drawn: readonly ShownEdge[]
+  readonly drawn: readonly NumberedEdge[]
   readonly shown: readonly TransactionBar[]
   /** True if the cycle has at most two transactions. */
   readonly isPair: boolean
 }
 
 function proofOf(view: TransactionsView, edge: number | null): Proof {
-  const numbered = view.edges.map((one, index): ShownEdge => ({ ...one, index, number: index + 1 }))
+  const numbered = view.edges.map((one, index): NumberedEdge => ({ ...one, index, number: index + 1 }))
   const proof = numbered.filter(({ isProof }) => isProof)
   const drawn = proof.length === 0 ? numbered : numbered.filter(({ isProof, index }) => isProof || index === edge)
-  const touchedBy = (edges: readonly ShownEdge[]) => (transaction: TransactionBar) =>
+  const touchedBy = (edges: readonly NumberedEdge[]) => (transaction: TransactionBar) =>
     edges.some(({ from, to }) => from === transaction.id || to === transaction.id)
-  const cast = castOf(view)
+  const cast = proofTransactions(view)
   const onCycle = proof.length === 0 ? cast : cast.filter(touchedBy(proof))
   const isPair = onCycle.length <= 2
   return { numbered, drawn, shown: isPair || proof.length === 0 ? onCycle : cast.filter(touchedBy(drawn)), isPair }
 }
 
 /** Returns the transactions that the proof mentions, starting with the cycle in order. */
-function castOf({ transactions, edges }: TransactionsView): readonly TransactionBar[] {
+function proofTransactions({ transactions, edges }: TransactionsView): readonly TransactionBar[] {
   const byId = new Map(transactions.map((transaction) => [transaction.id, transaction]))
   const round = edges.filter(({ isProof }) => isProof).map(({ from }) => from)
   const named = transactions.filter(({ name }) => name !== null).map(({ id }) => id)
@@ -116,7 +116,7 @@ function Timeline({
   why,
   next,
 }: TimelineProperties): JSX.Element {
-  const [place, go] = usePlace()
+  const [place, go] = usePageLocation()
   const items = useMemo(() => transactions.map(itemOf), [transactions])
   const layout = useMemo(() => layOutBars(items, noEvidence), [items])
   const zoom = useZoom(layout.width)
@@ -129,7 +129,7 @@ function Timeline({
     [transactions, chosenEdge],
   )
   const choose = (operation: number): void => go({ operation })
-  const choice = useBarChoice({ bars: transactions, layout, asked: place.operation, first, choose })
+  const choice = useBarSelection({ bars: transactions, layout, asked: place.operation, first, choose })
   useKeys({ ...choice.keys, ...zoomKeys(zoom) })
   const shown = transactions[choice.shown]
   const marks = { chosen: choice.chosen, core, failing: null, gap: null }
@@ -159,7 +159,7 @@ function Timeline({
           {core.size > 0 &&
             ` Bold outlines: ${chosenEdge === undefined ? 'the transactions of the proof' : 'those of the selected dependency'}.`}
           {transactions.some(({ return: end }) => end === null) && ' Dashed, and open at the right: it never returned.'}
-          {transactions.length > 1000 && ` ${farSentence}`}
+          {transactions.length > 1000 && ` ${virtualizationNote}`}
         </p>
       }
     />
@@ -171,7 +171,7 @@ function itemOf({ id, name, process, operations, status, call, return: end }: Tr
   return {
     id,
     process,
-    label: `${name === null ? '' : `${name}: `}${shortened(operations.join(', ') || 'nothing', labelMax)}${fate}`,
+    label: `${name === null ? '' : `${name}: `}${truncateMiddle(operations.join(', ') || 'nothing', labelMax)}${fate}`,
     call,
     return: end,
     callTime: null,

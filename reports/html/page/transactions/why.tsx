@@ -2,21 +2,21 @@
 import type { JSX } from 'preact'
 import type { TransactionsView } from '../../document.ts'
 import { Folded } from '../folded.tsx'
-import { edgeName, type ShownEdge, sideOf } from './proof-picture.ts'
+import { edgeName, type NumberedEdge, sideOf } from './proof-picture.ts'
 
 interface Properties {
   readonly view: TransactionsView
-  readonly edges: readonly ShownEdge[]
+  readonly edges: readonly NumberedEdge[]
   /** The index of the selected edge. */
   readonly edge: number | null
   readonly onEdge: (edge: number) => void
 }
 
-export function Why({ view: { explanation, transactions }, edges, edge, onEdge }: Properties): JSX.Element {
+export function ProofText({ view: { explanation, transactions }, edges, edge, onEdge }: Properties): JSX.Element {
   const names = new Map(transactions.map(({ id, name }) => [id, name ?? String(id)]))
   const others = edges.filter(({ line }) => line === null)
   const kinds = Object.entries(kindTexts).filter(([kind]) => edges.some((one) => one.kind === kind && one.line !== null))
-  const button = (one: ShownEdge, end = ''): JSX.Element => (
+  const button = (one: NumberedEdge, end = ''): JSX.Element => (
     <button type="button" aria-pressed={one.index === edge} onClick={() => onEdge(one.index)}>
       <span class={`badge ${sideOf(one.number)}`}>{one.number}</span>
       <span>

@@ -5,7 +5,7 @@ import { type Replay, replay } from '../../../document/replay.ts'
 import { lockPlan } from '../../locks/lock-plan.ts'
 import type { Scenario } from '../../scenario.ts'
 
-type Named = readonly (readonly [name: string, Scenario])[]
+type NamedScenarios = readonly (readonly [name: string, Scenario])[]
 
 export function traceOf(model: Model, property: string, options: CheckOptions): Replay {
   const [violation] = check(model, { ...options, properties: [property] }).violations
@@ -17,7 +17,7 @@ export const localReads: Readonly<Record<string, string | boolean>> = { reads: '
 const sessions = { ...localReads, judged: 'sessions' }
 
 /** Returns scenarios with stale follower reads, named by the level that they violate. */
-export function staleReads(plan: (replayed: Replay) => Scenario): Named {
+export function staleReads(plan: (replayed: Replay) => Scenario): NamedScenarios {
   return [
     ['linearizable', plan(traceOf(raftClients, 'linearizable', { constants: localReads }))],
     ['read-your-writes', plan(traceOf(raftClients, 'readYourWrites', { constants: sessions }))],
@@ -26,7 +26,7 @@ export function staleReads(plan: (replayed: Replay) => Scenario): Named {
 }
 
 /** Scenarios in which a former lock holder writes after its successor. */
-export const lateHolders: Named = [
+export const lateHolders: NamedScenarios = [
   ['requests without sequencers', lockPlan(traceOf(chubby, 'ordered', { bugs: ['no-sequencer-check'] }))],
   ['no lock-delay', lockPlan(traceOf(chubby, 'ordered', { bugs: ['no-lock-delay'] }))],
 ]

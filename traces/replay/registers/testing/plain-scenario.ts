@@ -1,17 +1,17 @@
 /** Helpers for handwritten register scenarios. These cover behaviour that violates no guarantee, and so has no counterexample trace. */
 import type { RealStep } from '../../adapter.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../../scenario.ts'
-import { operationsSeen } from '../operations-seen.ts'
-import { everybodyElse } from '../register-adapter.ts'
+import { registerHistory } from '../operations-seen.ts'
+import { allOtherServers } from '../register-adapter.ts'
 
-type Planned = readonly [text: string, step: RealStep, ...allowed: readonly OutcomePattern[]]
+type StepSpec = readonly [text: string, step: RealStep, ...allowed: readonly OutcomePattern[]]
 
 const ok: OutcomePattern = { kind: 'ok' }
 /** A server may time out a blocked request, for example during a slow election. Its effect is then unknown. */
-const givenUp: OutcomePattern = { kind: 'unknown' }
+const timedOut: OutcomePattern = { kind: 'unknown' }
 
 /** Plans a write, which is expected to succeed by default. */
-export function writes(actor: string, node: number, value: number, allowed: OutcomePattern = ok): Planned {
+export function writeStep(actor: string, node: number, value: number, allowed: OutcomePattern = ok): StepSpec {
   return [
     `${actor}: write ${value} at ${node}`,
     { kind: 'operation', actor, node: String(node), operation: 'write', argument: value },
@@ -20,12 +20,12 @@ export function writes(actor: string, node: number, value: number, allowed: Outc
 }
 
 /** Plans a read that returns `expected`. */
-export function reads(actor: string, node: number, expected: number): Planned {
+export function readStep(actor: string, node: number, expected: number): StepSpec {
   return [`${actor}: read at ${node}`, readAt(actor, node), { kind: 'ok', value: { read: expected } }]
 }
 
 /** Plans a read that may block, and returns `expected` if it completes. */
-export function waits(actor: string, node: number, expected: number): Planned {
+export function blockingReadStep(actor: string, node: number, expected: number): StepSpec {
   return [`${actor}: read at ${node}`, readAt(actor, node), { kind: 'blocked' }, { kind: 'ok', value: { read: expected } }]
 }
 
@@ -33,27 +33,27 @@ function readAt(actor: string, node: number): RealStep {
   return { kind: 'operation', actor, node: String(node), operation: 'read', argument: null }
 }
 
-export function cutOff(node: number): Planned {
-  return [`${node}: is cut off`, { kind: 'link', from: String(node), to: everybodyElse, mode: 'cut' }, ok]
+export function partitionStep(node: number): StepSpec {
+  return [`${node}: is cut off`, { kind: 'link', from: String(node), to: allOtherServers, mode: 'cut' }, ok]
 }
 
-export function isElected(node: number): Planned {
+export function electStep(node: number): StepSpec {
   return [`${node}: is elected`, { kind: 'timer', node: String(node), timer: 'election' }, ok]
 }
 
 /** Plans the steps that reconnect a partitioned server and let it catch up. */
-export function returns(node: number): readonly Planned[] {
+export function rejoinSteps(node: number): readonly StepSpec[] {
   return [
-    [`${node}: is back`, { kind: 'link', from: String(node), to: everybodyElse, mode: 'pass' }, ok],
+    [`${node}: is back`, { kind: 'link', from: String(node), to: allOtherServers, mode: 'pass' }, ok],
     [`${node}: catches up`, { kind: 'settle', node: String(node) }, ok],
   ]
 }
 
-export function scenario(name: string, steps: readonly Planned[], judge: Scenario['judge']): Scenario {
+export function scenario(name: string, steps: readonly StepSpec[], judge: Scenario['judge']): Scenario {
   const planned = steps.map(
-    ([text, step, ...allowed], i): PlannedStep => ({ text, step, of: i + 1, allowed, later: [...allowed, givenUp] }),
+    ([text, step, ...allowed], i): PlannedStep => ({ text, step, of: i + 1, allowed, later: [...allowed, timedOut] }),
   )
-  return { name, steps: planned, history: operationsSeen, judge }
+  return { name, steps: planned, history: registerHistory, judge }
 }
 
 /** Returns a check that reports a write as lost if it was never acknowledged, and later reads exist but none returns its value. */

@@ -1,5 +1,5 @@
 /** The databases that transaction tests run on, each as a private server. */
-import { innodbPlace, rollbackLevel, startOptions } from '../../innodb/innodb-place.ts'
+import { innodbScratchSchema, rollbackLevel, startOptions } from '../../innodb/innodb-place.ts'
 import {
   connectTo as connectToInnodb,
   type InnodbPrograms,
@@ -10,7 +10,7 @@ import {
   startInnodb,
 } from '../../innodb/innodb-server.ts'
 import { innodbSessions } from '../../innodb/innodb-sessions.ts'
-import { postgresPlace } from '../../postgres/postgres-place.ts'
+import { postgresScratchSchema } from '../../postgres/postgres-place.ts'
 import {
   connectTo as connectToPostgres,
   installedPostgres,
@@ -21,7 +21,7 @@ import {
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { addedProgram, addedRemedy, newerPostgres } from '../../servers/testing/added-servers.ts'
 import { privateTimeoutMs } from '../../servers/timeout.ts'
-import type { SqlPlace } from '../../sql/sql-place.ts'
+import type { ScratchSchema } from '../../sql/sql-place.ts'
 
 export interface TestDatabase {
   readonly name: string
@@ -32,7 +32,7 @@ export interface TestDatabase {
 
 export interface RunningDatabase {
   /** Returns a scratch schema with a new name. */
-  place(): Promise<SqlPlace>
+  newSchema(): Promise<ScratchSchema>
   close(): Promise<void>
 }
 
@@ -66,9 +66,9 @@ function postgresDatabase(name: string, programs: PostgresPrograms | null, remed
     name,
     missing: programs === null ? remedy : null,
     start: () =>
-      started('postgres-test', async (sandbox) => {
+      startDatabase('postgres-test', async (sandbox) => {
         const { port } = await startPostgres(sandbox, programs as PostgresPrograms)
-        return (schema) => postgresPlace(() => connectToPostgres(port), schema)
+        return (schema) => postgresScratchSchema(() => connectToPostgres(port), schema)
       }),
   }
 }
@@ -78,22 +78,22 @@ function innodbDatabase(name: string, programs: InnodbPrograms | null, remedy: s
     name,
     missing: programs === null ? remedy : null,
     start: () =>
-      started('innodb-test', async (sandbox) => {
+      startDatabase('innodb-test', async (sandbox) => {
         const { port } = await startInnodb(sandbox, programs as InnodbPrograms, options)
-        return async (schema) => innodbPlace(() => innodbSessions(() => connectToInnodb({ port }), privateTimeoutMs), name, schema)
+        return async (schema) => innodbScratchSchema(() => innodbSessions(() => connectToInnodb({ port }), privateTimeoutMs), name, schema)
       }),
   }
 }
 
-async function started(
+async function startDatabase(
   name: string,
-  start: (sandbox: ServerSandbox) => Promise<(schema: string) => Promise<SqlPlace>>,
+  start: (sandbox: ServerSandbox) => Promise<(schema: string) => Promise<ScratchSchema>>,
 ): Promise<RunningDatabase> {
   const sandbox = new ServerSandbox(name)
-  let places = 0
+  let schemaCount = 0
   try {
     const open = await start(sandbox)
-    return { place: () => open(`place_${places++}`), close: () => sandbox.close() }
+    return { newSchema: () => open(`place_${schemaCount++}`), close: () => sandbox.close() }
   } catch (error) {
     await sandbox.close()
     throw error

@@ -10,15 +10,15 @@ import type { Scenario } from '../../scenario.ts'
 import { transactionsPlan } from '../plan.ts'
 
 export const anomalies = ['G0', 'G1a', 'G1b', 'G1c', 'OTV', 'PMP', 'P4', 'G-single', 'G2-item', 'G2'] as const
-export type Anomaly = (typeof anomalies)[number]
+export type HermitageAnomaly = (typeof anomalies)[number]
 
 /** `in writes` means that plain reads do not show the anomaly, but write statements do. */
-export type Happens = 'prevented' | 'in writes' | 'occurs'
+export type AnomalyOccurrence = 'prevented' | 'in writes' | 'occurs'
 
 const [no, writes, yes] = ['prevented', 'in writes', 'occurs'] as const
 
 // biome-ignore format: a table
-export const published: Readonly<Record<'PostgreSQL' | 'InnoDB', Readonly<Record<string, readonly Happens[]>>>> = {
+export const published: Readonly<Record<'PostgreSQL' | 'InnoDB', Readonly<Record<string, readonly AnomalyOccurrence[]>>>> = {
   PostgreSQL: {
     'read committed':   [no, no, no, no, no, yes, yes, yes, yes, yes],
     'repeatable read':  [no, no, no, no, no, no, no, no, yes, yes],
@@ -33,7 +33,7 @@ export const published: Readonly<Record<'PostgreSQL' | 'InnoDB', Readonly<Record
 }
 
 /** A model configuration that produces an anomaly under some of the listed concurrency controls. */
-interface Shown {
+interface AnomalyConfig {
   readonly controls: readonly string[]
   readonly workload: string
   readonly judge?: string
@@ -42,45 +42,45 @@ interface Shown {
 }
 
 /** Concurrency controls with dirty reads, per-statement snapshots and per-transaction snapshots. */
-const weak = ['read-uncommitted', 'mvcc-read-committed', 'snapshot-first-updater-wins']
+const weakControls = ['read-uncommitted', 'mvcc-read-committed', 'snapshot-first-updater-wins']
 
 /** The configurations that expose each anomaly through reads and through write statements. */
-const shown: Readonly<Record<Anomaly, { readonly reads: readonly Shown[]; readonly writes?: Shown }>> = {
+const anomalyConfigs: Readonly<Record<HermitageAnomaly, { readonly reads: readonly AnomalyConfig[]; readonly writes?: AnomalyConfig }>> = {
   G0: {
     reads: [{ controls: ['snapshot-first-updater-wins'], workload: 'dirty-write-seen', judge: 'promise', bug: 'writers-do-not-wait' }],
   },
-  G1a: { reads: [{ controls: weak, workload: 'aborted-read', judge: 'read-committed' }] },
-  G1b: { reads: [{ controls: weak, workload: 'intermediate-read', judge: 'read-committed' }] },
-  G1c: { reads: [{ controls: weak, workload: 'circular-flow', judge: 'read-committed' }] },
-  OTV: { reads: [{ controls: weak, workload: 'observed-vanishes', judge: 'phenomena', property: 'OTV' }] },
+  G1a: { reads: [{ controls: weakControls, workload: 'aborted-read', judge: 'read-committed' }] },
+  G1b: { reads: [{ controls: weakControls, workload: 'intermediate-read', judge: 'read-committed' }] },
+  G1c: { reads: [{ controls: weakControls, workload: 'circular-flow', judge: 'read-committed' }] },
+  OTV: { reads: [{ controls: weakControls, workload: 'observed-vanishes', judge: 'phenomena', property: 'OTV' }] },
   PMP: {
-    reads: [{ controls: weak, workload: 'phantom' }],
+    reads: [{ controls: weakControls, workload: 'phantom' }],
     writes: { controls: ['mvcc-read-committed'], workload: 'phantom-in-write' },
   },
-  P4: { reads: [{ controls: weak, workload: 'lost-update' }] },
+  P4: { reads: [{ controls: weakControls, workload: 'lost-update' }] },
   'G-single': {
     reads: [
-      { controls: weak, workload: 'read-skew' },
-      { controls: weak, workload: 'read-skew-of-rows' },
+      { controls: weakControls, workload: 'read-skew' },
+      { controls: weakControls, workload: 'read-skew-of-rows' },
     ],
     writes: { controls: ['mvcc-read-committed'], workload: 'read-skew-in-write' },
   },
-  'G2-item': { reads: [{ controls: weak, workload: 'write-skew' }] },
+  'G2-item': { reads: [{ controls: weakControls, workload: 'write-skew' }] },
   G2: {
     reads: [
-      { controls: weak, workload: 'phantom-constraint' },
-      { controls: weak, workload: 'read-only-anomaly' },
+      { controls: weakControls, workload: 'phantom-constraint' },
+      { controls: weakControls, workload: 'read-only-anomaly' },
     ],
   },
 }
 
 /** Returns scenarios for the shortest traces of an anomaly, under each concurrency control that allows it. */
-export function plansOf(anomaly: Anomaly): { readonly reads: readonly Scenario[]; readonly writes: readonly Scenario[] } {
-  const { reads, writes } = shown[anomaly]
-  return { reads: reads.flatMap(plansOfShown), writes: writes === undefined ? [] : plansOfShown(writes) }
+export function plansOf(anomaly: HermitageAnomaly): { readonly reads: readonly Scenario[]; readonly writes: readonly Scenario[] } {
+  const { reads, writes } = anomalyConfigs[anomaly]
+  return { reads: reads.flatMap(plansOfConfig), writes: writes === undefined ? [] : plansOfConfig(writes) }
 }
 
-function plansOfShown({ controls, workload, judge = 'serializable', property = 'isolated', bug }: Shown): readonly Scenario[] {
+function plansOfConfig({ controls, workload, judge = 'serializable', property = 'isolated', bug }: AnomalyConfig): readonly Scenario[] {
   return controls.flatMap((control) => tracesOf({ control, workload, judge }, property, bug))
 }
 
