@@ -54,7 +54,7 @@ export {
   type TransactionRecorderOptions,
   transactionRecorder,
 } from '../histories/recording/transaction-recorder.ts'
-export { TimeoutError } from '../histories/recording/within-time.ts'
+export { TimeoutError } from '../histories/recording/timeouts.ts'
 export { type AnyVerdict, anyDocument, cycleGraph, levelVerdicts } from '../histories/verdicts/any-verdict.ts'
 export { jsonText, verdictDocument, worstVerdict } from '../histories/verdicts/verdict-document.ts'
 export { type FileVerdict, type VerifyFileOptions, verifyFile } from '../histories/verdicts/verify-file.ts'
@@ -91,7 +91,7 @@ export {
   QuorumRequest,
   type QuorumVersion,
 } from '../traces/replay/quorum/quorum-request.ts'
-export { ReusableTarget as ReadyTarget } from '../traces/replay/ready-target.ts'
+export { ReusableTarget as ReadyTarget } from '../traces/replay/reusable-target.ts'
 export { recordedRun } from '../traces/replay/recorded-run.ts'
 export { type RealRun, replayOn } from '../traces/replay/replayer.ts'
 export type { ReplayedStep, Scenario } from '../traces/replay/scenario.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, cells, defineModel, ids, type Program, perId, program } from './index.ts'
 import { type Downgrade, downgradeReason, planSearch } from './plan.ts'
-import { MemoryJournal } from './testing/kept-search.ts'
+import { MemoryJournal } from './testing/memory-journal.ts'
 
 const model = defineModel({
   name: 'flags',

@@ -1,7 +1,7 @@
 /** Values in histories and specification states: plain data, with integers of any size. */
 import { type CanonicalKey, createCanonicalKey } from './canonical-key.ts'
 import { HistoryError } from './history-error.ts'
-import { truncateMiddle } from './shortened.ts'
+import { truncateMiddle } from './truncate.ts'
 
 export type Value = null | boolean | number | bigint | string | readonly Value[] | { readonly [key: string]: Value }
 

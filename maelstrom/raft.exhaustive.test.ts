@@ -6,7 +6,7 @@ import { createScheduler } from './explorer.ts'
 import { type DeliveryScheduler, replayApproximately } from './schedule.ts'
 import { shrink } from './shrink.ts'
 import { type SimulationRecord, simulate } from './simulation.ts'
-import { inProcessNodes } from './testing/inside-nodes.ts'
+import { inProcessNodes } from './testing/in-process-nodes.ts'
 import { linKv } from './workloads/lin-kv.ts'
 
 const ops = 20

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { LimitReached } from '../../core/budget.ts'
-import { finish } from '../../core/in-slices.ts'
+import { finish } from '../../core/generators.ts'
 import { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { StatePropertyChecker } from '../engine/state-properties.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { cell, cells, check, defineModel, ids, perId } from '../index.ts'
-import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/kept-search.ts'
+import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/memory-journal.ts'
 import { setForTest } from '../testing/settings.ts'
 import { tuning } from '../wasm/tuning.ts'
 import { paging } from './page-cache.ts'

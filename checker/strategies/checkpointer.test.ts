@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { check, type Model } from '../index.ts'
-import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/kept-search.ts'
+import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/memory-journal.ts'
 import { pinnedModels } from '../testing/pinned-models.ts'
 import { setForTest } from '../testing/settings.ts'
 import { tuning } from '../wasm/tuning.ts'

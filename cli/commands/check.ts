@@ -191,7 +191,7 @@ async function sweep(request: CheckRequest, flags: CheckFlags, io: Io): Promise<
   const { html, disk, resume, json = false, failFast = false, ...range } = flags
   if (html !== undefined) throw new UserError('bad-option', '--html is for one check; save the counterexample with --out, and show it')
   if (disk !== undefined || resume !== undefined) throw new UserError('bad-option', '--disk and --resume are for one check; remove them')
-  const [{ expandSweep: requestsOf }, { runSweep: checkAll }] = await Promise.all([import('../jobs/requests.ts'), import('../jobs/sweep.ts')])
+  const [{ expandSweep: requestsOf }, { runSweep: checkAll }] = await Promise.all([import('../jobs/expand-sweep.ts'), import('../jobs/sweep.ts')])
   const requests = requestsOf(request, range)
   const warnings = [
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] }),
@@ -206,10 +206,10 @@ async function createRunnerFactory({ queue, workers }: CheckFlags, io: Io): Prom
   if (queue !== undefined && workers !== undefined)
     throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
   if (queue === undefined) {
-    const { createLocalRunner: threads } = await import('../jobs/threads.ts')
+    const { createLocalRunner: threads } = await import('../jobs/local-runner.ts')
     return async ({ model }) => threads(workers ?? usableCores(), model, io)
   }
-  const { createQueueRunner: queued } = await import('../jobs/queued-checks.ts')
+  const { createQueueRunner: queued } = await import('../jobs/queue-runner.ts')
   return (loaded) => queued(loaded, queue, io)
 }
 

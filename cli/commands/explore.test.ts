@@ -9,7 +9,7 @@ import { program } from '../../checker/index.ts'
 import { raft, tokenRing } from '../../models/index.ts'
 import type { TraceResponse } from '../../reports/explorer/api.ts'
 import { ExplorerSession } from '../../reports/explorer/session.ts'
-import { callApi } from '../../reports/explorer/testing/asking.ts'
+import { callApi } from '../../reports/explorer/testing/api-client.ts'
 import { runCli } from '../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-explore-'))

@@ -13,7 +13,7 @@ import { integerAtLeast } from '../quantities.ts'
 import { parseAssignments, type Command, collect } from './command.ts'
 import { addConfigOption } from './configuration.ts'
 import { targetOptions } from './replay-on.ts'
-import { loadTarget } from './target-of.ts'
+import { loadTarget } from './load-target.ts'
 import { saveTrace } from './trace-file.ts'
 
 interface Flags {

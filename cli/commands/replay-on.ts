@@ -30,7 +30,7 @@ import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type CommandOption, commandText, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { loadTarget } from './target-of.ts'
+import { loadTarget } from './load-target.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 
 export interface TargetFlags {

@@ -14,7 +14,7 @@ import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import { QueueOutageError } from './connection.ts'
 import { type CompletedCheck, type CheckOutcome, type CheckRunner, verdictOf } from './outcome.ts'
-import { findShortestTrace, sweepText } from './report.ts'
+import { findShortestTrace, sweepText } from './sweep-report.ts'
 
 export interface SweepOptions {
   readonly json: boolean

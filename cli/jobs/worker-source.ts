@@ -6,7 +6,7 @@ import { historyTopic } from '../commands/verify/queued.ts'
 import { sourceFilesOf } from '../loading/import-graph.ts'
 import { loadDefaultExport, loadModel, looksLikeFile } from '../loading/load-model.ts'
 import type { Topic } from './queue.ts'
-import { checkTopic } from './queued-checks.ts'
+import { checkTopic } from './queue-runner.ts'
 import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
 
 export interface WorkerSource {

@@ -10,7 +10,7 @@ import { suggest } from '../../core/names.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
 import { addImport, sourceFilesOf } from './import-graph.ts'
 import { describeLoadFailure } from './load-failure.ts'
-import { prepareLoading } from './own-modules.ts'
+import { prepareLoading } from './install-hooks.ts'
 import { userFiles } from './user-files.ts'
 
 export interface LoadedModel {

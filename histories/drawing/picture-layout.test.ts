@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../../properties/index.ts'
-import { arbitraryOperations, buildOperations } from '../testing/pictured.ts'
+import { arbitraryOperations, buildOperations } from '../testing/timeline-operations.ts'
 import { isOpen, layOut } from './picture-layout.ts'
 
 const widthOf = ({ id }: Operation): number => 3 + (id % 5) * 3

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { textWidth } from '../../core/text/text.ts'
-import { arbitraryOperations, buildOperations } from '../testing/pictured.ts'
+import { arbitraryOperations, buildOperations } from '../testing/timeline-operations.ts'
 import { showOperations } from './picture-operations.ts'
 
 const stale = buildOperations(

@@ -7,7 +7,7 @@ import { renderLines, type Style, type StyledText, span, textWidth, visible } fr
 import type { Operation } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
 import { type Band, type Bar, isOpen, layOut } from './picture-layout.ts'
-import { unbreakable, wrapKeepingPhrases } from './picture-text.ts'
+import { unbreakable, wrapKeepingPhrases } from './unbreakable-text.ts'
 
 export interface OperationsOptions {
   /** The maximum width in columns; 80 by default. */

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { textWidth } from '../../core/text/text.ts'
 import type { Decision, HistoryJudgement, Violated } from '../../properties/index.ts'
-import { arbitraryOperations, buildOperations } from '../testing/pictured.ts'
+import { arbitraryOperations, buildOperations } from '../testing/timeline-operations.ts'
 import { showJudgement } from './show-history.ts'
 
 const operations = buildOperations(

@@ -13,8 +13,8 @@ import { isResourceLimit } from '../../properties/decision.ts'
 import type { HistoryJudgement, Holds, Operation, Unknown, Violated } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
 import { operationRows, widthMin } from './picture-operations.ts'
-import { unbreakable, wrapKeepingPhrases } from './picture-text.ts'
-import { verdictText } from './picture-verdict.ts'
+import { unbreakable, wrapKeepingPhrases } from './unbreakable-text.ts'
+import { verdictText } from './verdict-text.ts'
 
 export { type OperationsOptions, showOperations } from './picture-operations.ts'
 

@@ -7,7 +7,7 @@ import { explanationText, storyOf } from '../../properties/isolation/evidence/ex
 import { storyOfLevel } from '../../properties/isolation/evidence/story-of-level.ts'
 import { levelNamed } from '../../properties/isolation/lattice.ts'
 import { type LevelBase, type LevelOrder, levelBases } from '../../properties/isolation/level.ts'
-import { verdictText } from './picture-verdict.ts'
+import { verdictText } from './verdict-text.ts'
 
 export interface IsolationTextOptions {
   /** The file name to display. */

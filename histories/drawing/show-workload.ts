@@ -6,7 +6,7 @@ import { showValue } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadDecision, WorkloadFinding, WorkloadName } from '../../properties/index.ts'
 import { processName } from '../../properties/operation-text.ts'
 import { eventsAt } from '../reading/events-at.ts'
-import { verdictText } from './picture-verdict.ts'
+import { verdictText } from './verdict-text.ts'
 
 /** A workload's history together with the result of checking it. */
 export interface JudgedWorkload {

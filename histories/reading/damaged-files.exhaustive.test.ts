@@ -11,7 +11,7 @@ import { effort } from '../../core/testing/effort.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { applyDamage, damages, type Fields, histories } from '../testing/damaged-records.ts'
 import { errorOf } from '../testing/read-text.ts'
-import { checkByBruteForce } from '../testing/slow-reading.ts'
+import { checkByBruteForce } from '../testing/reference-reader.ts'
 import { verifyFile } from '../verdicts/verify-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'damaged-'))

@@ -10,11 +10,11 @@ import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { OrderError } from './event-order.ts'
 import { describeUnusedReadOptions, historyName, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from './history-files.ts'
-import { withErrorLocation } from './placed.ts'
+import { withErrorLocation } from './error-location.ts'
 import { type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames } from './read.ts'
 import type { HistoryRepairs } from './repairs.ts'
 import { findTieBounds, type TieBreaker } from './ties.ts'
-import { tap } from './watched.ts'
+import { tap } from './tap.ts'
 
 /** The data type that transactions operate on: append-only lists or read-write registers. */
 export type TransactionModel = 'list-append' | 'rw-register'

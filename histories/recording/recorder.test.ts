@@ -7,7 +7,7 @@ import { effort } from '../../core/testing/effort.ts'
 import { isHistoryError, operations, operationsOf, register, type Spec, verify } from '../../properties/index.ts'
 import { readHistoryFile } from '../reading/read.ts'
 import { recorder } from './recorder.ts'
-import { TimeoutError } from './within-time.ts'
+import { TimeoutError } from './timeouts.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'recorder-'))
 afterAll(() => rmSync(folder, { recursive: true }))

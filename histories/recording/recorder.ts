@@ -9,7 +9,7 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { startClock, TimeoutError, withTimeout } from './within-time.ts'
+import { startClock, TimeoutError, withTimeout } from './timeouts.ts'
 
 /** The failed call that is passed to the `errors` option. */
 export interface RecordedCall {

@@ -10,7 +10,7 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { startClock, TimeoutError, withTimeout } from './within-time.ts'
+import { startClock, TimeoutError, withTimeout } from './timeouts.ts'
 
 export interface TransactionRecorderOptions {
   /** Returns monotonic nanoseconds since any origin. Defaults to the monotonic clock of the process. */

@@ -42,13 +42,13 @@ import {
   sizeOfFile,
 } from '../reading/history-files.ts'
 import { isTransaction } from '../reading/history-kind.ts'
-import { PeekableEvents } from '../reading/peeked.ts'
-import { withErrorLocation } from '../reading/placed.ts'
+import { PeekableEvents } from '../reading/peekable-events.ts'
+import { withErrorLocation } from '../reading/error-location.ts'
 import { type OpenHistory, readOptionNames } from '../reading/read.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
-import { tap } from '../reading/watched.ts'
-import { inapplicableVerdict, checkWithTimes, verdictIfTimesMissing } from '../reading/without-times.ts'
+import { tap } from '../reading/tap.ts'
+import { inapplicableVerdict, checkWithTimes, verdictIfTimesMissing } from '../reading/time-requirements.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { anyDocument, levelVerdicts } from './any-verdict.ts'
 import { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } from './verify-workload.ts'
-import { inferWorkload } from './workload-of.ts'
+import { inferWorkload } from './infer-workload.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'verify-workload-file-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -10,11 +10,11 @@ import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { describeUnusedReadOptions, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
-import { withErrorLocation } from '../reading/placed.ts'
+import { withErrorLocation } from '../reading/error-location.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
-import { inferWorkload } from './workload-of.ts'
+import { inferWorkload } from './infer-workload.ts'
 
 export interface VerifyWorkloadOptions extends ReadFileOptions {
   /** Overrides the workload, which is otherwise inferred from the operations. */

@@ -12,7 +12,7 @@ import { tableOf } from './table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from './table/transaction.ts'
 import { transactionsArb } from './testing/generate.ts'
 import { generateTransactions } from './testing/generate-large.ts'
-import { unconstrainedHistories } from './testing/nonsense.ts'
+import { unconstrainedHistories } from './testing/arbitrary-reads.ts'
 import { referenceLevels } from './testing/reference.ts'
 import { parseTransactions } from './testing/written-transactions.ts'
 

@@ -7,7 +7,7 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { browserProgram, browserRemedy, blockHistoryApi, accessibilityViolations, startBrowser } from '../html/testing/browser.ts'
 import { startExplorer } from './server.ts'
-import { waitForStep, stepButton, digest, type ExploringOptions, withExplorerPage, type ExplorerFixture, waitForStatus } from './testing/exploring.ts'
+import { waitForStep, stepButton, digest, type ExploringOptions, withExplorerPage, type ExplorerFixture, waitForStatus } from './testing/page-driver.ts'
 
 const hostile = '</script><img src=x onerror=alert(1)> \u202egnirts 👩‍💻 "quotes" \u2028 &amp;'
 

@@ -5,7 +5,7 @@ import { cell, defineModel, program } from '../../checker/index.ts'
 import { raft } from '../../models/index.ts'
 import { maxBodyBytes } from './body.ts'
 import { type RunningExplorer, startExplorer } from './server.ts'
-import { callApi } from './testing/asking.ts'
+import { callApi } from './testing/api-client.ts'
 
 interface HttpReply {
   readonly status: number

@@ -19,7 +19,7 @@ import { earlierVisits, findLoop } from './lasso.ts'
 import { findNearest } from './nearest.ts'
 import { lassoTrace, pathTrace } from './path-trace.ts'
 import { examplePredicate, type Predicate, compilePredicate } from './predicate.ts'
-import { disabledActionsAt } from './refusals.ts'
+import { disabledActionsAt } from './disabled-actions.ts'
 import { digestOf, type WalkerNode, Walker } from './walker.ts'
 
 export interface SessionOptions {

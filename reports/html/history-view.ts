@@ -1,10 +1,10 @@
 /** Builds the report view for a history and its verdict at one consistency level. */
 
 import { Budget } from '../../core/budget.ts'
-import { truncateDistinctly } from '../../core/shortened.ts'
+import { truncateDistinctly } from '../../core/truncate.ts'
 import { visible } from '../../core/text/text.ts'
 import { equal } from '../../core/value.ts'
-import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
 import { isResourceLimit } from '../../properties/decision.ts'
 import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec, showValue, type Value } from '../../properties/index.ts'
@@ -12,7 +12,7 @@ import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
 import { joinWithAnd, describeInvocation, describeOutcome } from '../../properties/monitors/wording.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
-import { buildOrderEntries } from './order-places.ts'
+import { buildOrderEntries } from './order-entries.ts'
 
 /** The maximum length of an operation's text. The page shortens it further to fit its bar. */
 const textWidth = 1000

@@ -1,6 +1,6 @@
 /** Builds the report view for transactions at one isolation level: the forbidden cycle and a timeline. */
 
-import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
 import { type LevelJudgement, type Story, storyOfLevel, type TransactionTable } from '../../properties/index.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../../properties/isolation/edge.ts'

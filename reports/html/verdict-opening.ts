@@ -1,6 +1,6 @@
 /** Builds the summary of a history report. */
 import { plural } from '../../core/text/quantities.ts'
-import type { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import type { verdictText } from '../../histories/drawing/verdict-text.ts'
 import type { AnyVerdict } from '../../histories/verdicts/any-verdict.ts'
 import type { HistoryView, NextCommand, ReportSummary, TransactionsView } from './document.ts'
 

@@ -7,7 +7,7 @@ import { verifyTransactionsFile } from '../../histories/verdicts/verify-transact
 import { verifyWorkloadFile } from '../../histories/verdicts/verify-workload.ts'
 import { isolationLevels, levelNames, queue, type Spec } from '../../properties/index.ts'
 import type { HistoryObject, HistoryView, ReportDocument, TransactionsView } from './document.ts'
-import { buildOrderEntries } from './order-places.ts'
+import { buildOrderEntries } from './order-entries.ts'
 import { verdictReport } from './verdict-report.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'verdict-report-'))

@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { formatCount, plural, formatShortDuration } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import { transactionsText } from '../../histories/drawing/show-isolation.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
 import { type AnyVerdict, levelVerdicts } from '../../histories/verdicts/any-verdict.ts'

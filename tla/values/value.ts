@@ -1,5 +1,5 @@
 /** TLA+ values. They are interned (hash-consed), so equality is `===` regardless of size. */
-import { ValueHashIndex } from './by-hash.ts'
+import { ValueHashIndex } from './hash-index.ts'
 
 /** An evaluation error without a source location. The compiled expression that catches it adds one. */
 export class TlaEvaluationError extends Error {}

@@ -19,7 +19,7 @@ import {
 import { reportedFindings } from '../../checker/search/result.ts'
 import { uniqBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { finish } from '../../core/in-slices.ts'
+import { finish } from '../../core/generators.ts'
 import { invariant } from '../../core/invariant.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { type RemovalRange, removalCandidates } from '../../core/shrink.ts'

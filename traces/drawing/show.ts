@@ -18,7 +18,7 @@ import { kindOf, literal } from './literal.ts'
 import type { Parties } from './parties.ts'
 import { describeState, renderLastState, stateRecord } from './show-state.ts'
 import { stepRows, type TextRow } from './show-step.ts'
-import { type DrawnMessage, isEnvironmentStep, type TraceTimeline, buildTimeline } from './story.ts'
+import { type DrawnMessage, isEnvironmentStep, type TraceTimeline, buildTimeline } from './timeline.ts'
 import { strategyNames } from './strategies.ts'
 
 export interface ShowOptions {

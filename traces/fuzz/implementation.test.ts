@@ -15,7 +15,7 @@ import {
 } from '../../checker/index.ts'
 import { noProperty, pathDocument } from '../document/path-document.ts'
 import { type Replay, replay } from '../document/replay.ts'
-import { ReusableTarget } from '../replay/ready-target.ts'
+import { ReusableTarget } from '../replay/reusable-target.ts'
 import { replayOn } from '../replay/replayer.ts'
 import { scenarioOf } from '../replay/target.ts'
 import { fuzz } from './fuzz.ts'

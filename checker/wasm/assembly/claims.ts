@@ -14,10 +14,10 @@
  */
 
 import { after } from './hashes'
-import { ENTRY, HASH, HELD, PARENT } from './heads'
+import { ENTRY, HASH, HELD, PARENT } from './expansion'
 import { indexState } from './indexing'
 import { fourthWord, equalsState, STATE, thirdWord } from './packed'
-import { candidateOf } from './places'
+import { candidateOf } from './layout'
 import { claimCount, entryCount, index, idAt, states, tagOf } from './states'
 
 /** Result of `claim`: the candidate equals a visited state or an earlier candidate. */

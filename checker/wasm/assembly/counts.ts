@@ -1,6 +1,6 @@
 /** Statistics about expanded states: successor counts, action coverage, and hits per cached successor list. */
-import { Expansion } from './heads'
-import { actionWords, LIST } from './places'
+import { Expansion } from './expansion'
+import { actionWords, LIST } from './layout'
 
 /** Address of the per-action counts of states in which the action is enabled. The 256-entry cache of `countActions` lies just below it. */
 export let enabled: usize = 0

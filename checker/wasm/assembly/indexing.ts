@@ -5,7 +5,7 @@
 
 import { after, hashAt, homeOf } from './hashes'
 import { STATE } from './packed'
-import { scratch } from './places'
+import { scratch } from './layout'
 import { prefetchForRead } from './prefetch'
 import { entryCount, index, keepLoads, idAt, size, states, tagOf } from './states'
 

@@ -2,10 +2,10 @@
  * Visited-set keys for states in external storage. A key is the packed state, or its canonical form under symmetry reduction. Keys are
  * computed in batches so that their cache misses overlap.
  */
-import { isBySymmetry, writeCanonicalForm } from './forms'
+import { isBySymmetry, writeCanonicalForm } from './canonical-form'
 import { hashAt } from './hashes'
 import { fourthWord, STATE, thirdWord, writeState } from './packed'
-import { probeShard, prefetchShard, remixHash } from './parts'
+import { probeShard, prefetchShard, remixHash } from './shards'
 import { askFetch, askKnown } from './questions'
 
 /** Address of the buffer for the keys of a round's candidates. */

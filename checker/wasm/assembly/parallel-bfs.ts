@@ -37,7 +37,7 @@ import {
   RANGES,
   partitionStates,
 } from './indexing'
-import { candidates, heads, PLACE, parents, rounds, scratch, switchWorkspace } from './places'
+import { candidates, heads, PLACE, parents, rounds, scratch, switchWorkspace } from './layout'
 import {
   abandon,
   expandRound,

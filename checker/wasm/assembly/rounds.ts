@@ -13,7 +13,7 @@
  */
 import { claim, confirm, EMPTY, DUPLICATE, withdraw } from './claims'
 import { count, resetCounts, cut, edge, generated, terminal } from './counts'
-import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
+import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './expansion'
 import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import {
   candidates,
@@ -30,7 +30,7 @@ import {
   rounds,
   steps,
   switchWorkspace,
-} from './places'
+} from './layout'
 import { prefetchForWrite } from './prefetch'
 import { expandInto, firstVerdictMiss, hasFinding } from './search'
 import { asleep, asleepNext, commuting, setStamps, pushSleepSet, outcomes, skipSleepSets, seekSleepSet, sleepFrom, setSleepOutput, wanted } from './sleep'

@@ -7,9 +7,9 @@
  */
 
 import { count } from './counts'
-import { hasRoomForPruned, recordPruned } from './forms'
+import { hasRoomForPruned, recordPruned } from './canonical-form'
 import { hashWords } from './hashes'
-import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
+import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './expansion'
 import { KEY, keys, writeKeys } from './keys'
 import { findOperationResult, find, findParts, hasBlank, loadPublished } from './maps'
 import { fourthWord, STATE, thirdWord, writeState } from './packed'
@@ -33,16 +33,16 @@ import {
   STEP,
   scratch,
   steps,
-} from './places'
+} from './layout'
 import { askArguments, askInside, askMayEnd, askOperation, askSuccessors, askVerdict } from './questions'
 import { ASLEEP, asleep, commutingSets, pushSleepSet, seekSleepSet, sleepFrom, stamps } from './sleep'
 import { entryCount, fetch, index, keepLoads, put, putExternal, size, states } from './states'
 
 export * from './counts'
-export { beyond, beyondEnd, imageCount, pieces, piecesEnd } from './forms'
-export { CANDIDATE, HEAD } from './heads'
+export { beyond, beyondEnd, imageCount, pieces, piecesEnd } from './canonical-form'
+export { CANDIDATE, HEAD } from './expansion'
 export { indexStates } from './indexing'
-export * from './places'
+export * from './layout'
 export * from './sleep'
 export * from './states'
 

@@ -17,7 +17,7 @@ import {
   setParts,
   setWorkspace,
   steps,
-} from './places'
+} from './layout'
 import { commutingSets, setSleep, sleepFrom } from './sleep'
 import { claimCount, entryCount, index, setStates, states } from './states'
 

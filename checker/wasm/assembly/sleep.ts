@@ -12,7 +12,7 @@
  * - Outcome 0 commutes with nothing, so it never sleeps.
  * - A self-loop or a transition that leaves the boundary is not passed on, since the other path does not exist in the search.
  */
-import { EARLIER, Expansion, TAKEN } from './heads'
+import { EARLIER, Expansion, TAKEN } from './expansion'
 import { askCommute } from './questions'
 import { size } from './states'
 

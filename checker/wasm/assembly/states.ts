@@ -6,15 +6,15 @@
  * by key (`keys.ts`).
  */
 
-import { isBySymmetry } from './forms'
+import { isBySymmetry } from './canonical-form'
 import { after, hashAt, homeOf } from './hashes'
-import { CANDIDATE, ENTRY, HASH } from './heads'
+import { CANDIDATE, ENTRY, HASH } from './expansion'
 import { probeKey, KEY, keys, writeKeys, orbitSizeOf } from './keys'
 import { fourthWord, equalsState, STATE, thirdWord, writeState } from './packed'
-import { candidateOf } from './places'
+import { candidateOf } from './layout'
 
 export { formAll, isIndexed, keys } from './keys'
-export { partCount } from './parts'
+export { partCount } from './shards'
 
 export let states: usize = 0
 /** With external storage, the base address for new states: state `id` is written at `found + id * STATE`. */

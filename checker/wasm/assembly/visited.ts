@@ -16,9 +16,9 @@
  */
 
 import { fourthWord, equalsState, STATE, thirdWord, writeState } from './packed'
-import { probeShard, partCount } from './parts'
+import { probeShard, partCount } from './shards'
 
-export { partCount } from './parts'
+export { partCount } from './shards'
 
 /** The number of buckets in this shard, the entries per bucket, and the bytes per entry. Buckets start at address 0. */
 export let bucketCount: u32 = 0

@@ -4,7 +4,7 @@ import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } fr
 import { formatCount, plural } from '../../../core/text/quantities.ts'
 import { clip, renderLines, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
 import { showValue } from '../../../core/value.ts'
-import { verdictText as verdictOf } from '../../../histories/drawing/picture-verdict.ts'
+import { verdictText as verdictOf } from '../../../histories/drawing/verdict-text.ts'
 import { showJudgement } from '../../../histories/drawing/show-history.ts'
 import { isolationReason, showAnomalies, showIsolation } from '../../../histories/drawing/show-isolation.ts'
 import { showWorkload, workloadLevel } from '../../../histories/drawing/show-workload.ts'

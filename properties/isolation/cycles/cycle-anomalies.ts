@@ -24,7 +24,7 @@ import { type StrongComponents, strongComponents } from '../graph/strong-compone
 import type { LevelOrder } from '../level.ts'
 import { CycleSearch, mergeOrderEdges } from './cycles.ts'
 import { type CycleAutomaton, classOfCycle, cycleAutomaton, type PatternEdge, patternAutomaton } from './cycles-class.ts'
-import { type CyclicSubgraph, cyclicSubgraph, through } from './cycles-part.ts'
+import { type CyclicSubgraph, cyclicSubgraph, through } from './cyclic-subgraph.ts'
 import { forEachGSingleEdge } from './cycles-single.ts'
 import { type StartEdges, chooseStartEdges } from './cycles-starts.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'

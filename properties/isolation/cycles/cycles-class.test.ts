@@ -4,7 +4,7 @@ import { effort } from '../../../core/testing/effort.ts'
 import type { CycleStep } from '../anomaly.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { type AntiDependencyPolicy, type CycleAutomaton, classOfCycle, cycleAutomaton, patternAutomaton, transition } from './cycles-class.ts'
-import { through } from './cycles-part.ts'
+import { through } from './cyclic-subgraph.ts'
 
 function cycleOf(kinds: readonly EdgeKind[]): CycleStep[] {
   return kinds.map((kind, transaction) => ({ transaction, kind, key: -1 }))

@@ -6,7 +6,7 @@
  */
 import type { CycleName, CycleStep, CycleVariant } from '../anomaly.ts'
 import { rt, rw, so, wr, ww } from '../edge.ts'
-import { through } from './cycles-part.ts'
+import { through } from './cyclic-subgraph.ts'
 
 export type CycleClassName = `${CycleName}${CycleVariant}`
 

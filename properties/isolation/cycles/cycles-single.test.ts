@@ -5,7 +5,7 @@ import { rw, so, wr, ww } from '../edge.ts'
 import { type Csr, EdgeList } from '../graph/edge-list.ts'
 import { strongComponents } from '../graph/strong-components.ts'
 import { sourceOf } from './cycles.ts'
-import type { CyclicSubgraph } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 import { forEachGSingleEdge } from './cycles-single.ts'
 
 type Line = readonly [from: number, to: number, kind: number]

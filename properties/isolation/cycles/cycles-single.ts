@@ -6,7 +6,7 @@
  */
 import { rw } from '../edge.ts'
 import type { StrongComponents } from '../graph/strong-components.ts'
-import type { CyclicSubgraph } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 
 export interface GSingleQuery {
   readonly part: CyclicSubgraph

@@ -1,5 +1,5 @@
 /** Chooses the edges at which cycle searches start: one in each eligible component, plus an evenly spaced sample. */
-import type { CyclicSubgraph } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 
 /** The maximum number of components that get a dedicated start edge. */
 const componentsMax = 64

@@ -4,7 +4,7 @@ import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { EdgeList } from '../graph/edge-list.ts'
 import { CycleSearch, simpleCycle, sourceOf } from './cycles.ts'
 import { cycleAutomaton, patternAutomaton } from './cycles-class.ts'
-import { type CyclicSubgraph, through } from './cycles-part.ts'
+import { type CyclicSubgraph, through } from './cyclic-subgraph.ts'
 
 const names: Readonly<Record<number, string>> = {
   [ww]: 'ww',

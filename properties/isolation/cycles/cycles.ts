@@ -7,7 +7,7 @@ import { extended } from '../../../core/growing-array.ts'
 import type { CycleStep } from '../anomaly.ts'
 import { type EdgeKind, rt, so } from '../edge.ts'
 import { type CycleAutomaton, classOfCycle, type KeyRule, transition } from './cycles-class.ts'
-import type { CyclicSubgraph } from './cycles-part.ts'
+import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 
 export class CycleSearch {
   /** The total number of edges examined by all searches. */

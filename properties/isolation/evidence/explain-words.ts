@@ -1,6 +1,6 @@
 /** Formats keys, values and steps for explanations. Control characters are escaped, so the output is safe for a terminal. */
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { truncateDistinctly } from '../../../core/shortened.ts'
+import { truncateDistinctly } from '../../../core/truncate.ts'
 import { showValue, type Value } from '../../../core/value.ts'
 import { appendStep, initialVersion, readListStep, type TransactionTable, unknownVersion, writeStep } from '../table/transaction-table.ts'
 

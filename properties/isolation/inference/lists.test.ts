@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { anomaliesIn, extraOf, factsIn, readsOf, writersOf } from '../testing/infer-shown.ts'
+import { anomaliesIn, extraOf, factsIn, readsOf, writersOf } from '../testing/format-inference.ts'
 
 describe('inference on lists', () => {
   it('orders writers by the longest read, followed by the unobserved ones', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { tableOf } from '../table/table-builder.ts'
 import type { Transaction } from '../table/transaction.ts'
-import { anomaliesIn, extraOf, factsIn, readsOf, writersOf } from '../testing/infer-shown.ts'
+import { anomaliesIn, extraOf, factsIn, readsOf, writersOf } from '../testing/format-inference.ts'
 import { infer } from './infer.ts'
 
 describe('inference on registers', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { anomaliesIn, extraOf, factsIn } from '../testing/infer-shown.ts'
+import { anomaliesIn, extraOf, factsIn } from '../testing/format-inference.ts'
 
 describe('registers that are assumed to be sequentially consistent', () => {
   const orders = (text: string): string[] => extraOf(factsIn(text, { versions: 'sequential' })).filter((edge) => edge.includes(' ww '))

@@ -13,7 +13,7 @@
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
 import { type WrittenSlots, writtenSlots } from '../written-slots.ts'
-import { IncrementalDag } from './growing-graph.ts'
+import { IncrementalDag } from './incremental-dag.ts'
 import type { KnownGraph } from './known-graph.ts'
 import { RunPairs } from './run-pairs.ts'
 

@@ -5,7 +5,7 @@ import { LinkProxies } from '../servers/mesh.ts'
 import type { PrivateServer, ServerSandbox } from '../servers/server-sandbox.ts'
 import { waitForCluster } from '../servers/wait.ts'
 import { EtcdClient, type EtcdStatus } from './etcd-client.ts'
-import { SocksProxy } from './socks-front.ts'
+import { SocksProxy } from './socks-proxy.ts'
 
 export const etcdRemedy = "install Debian's package etcd-server"
 

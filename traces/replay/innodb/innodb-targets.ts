@@ -1,13 +1,13 @@
 /** The `mariadb` and `mysql` targets, which replay traces of the `transactions` model. */
 import { UserError } from '../../../checker/index.ts'
 import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
-import { sqlLevels } from '../sql/sql-place.ts'
+import { sqlLevels } from '../sql/scratch-schema.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { type OpenTarget, openInSandbox, requireInstalled, type Target, type TargetOptions } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { withVersion } from '../versions.ts'
-import { type InnodbServer, innodbScratchSchema, rollbackLevel, queryServerInfo, snapshotLevels, startOptions } from './innodb-place.ts'
+import { type InnodbServer, innodbScratchSchema, rollbackLevel, queryServerInfo, snapshotLevels, startOptions } from './innodb-scratch-schema.ts'
 import {
   connect,
   connectTo,

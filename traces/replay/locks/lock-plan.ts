@@ -6,7 +6,7 @@
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { historyOfLock, checkFencedLock } from './judge-lock.ts'
+import { historyOfLock, checkFencedLock } from './check-lock.ts'
 
 /**
  * The operations of a lock adapter. `acquire` returns the holder's 1-based generation, or null if the lock is held. `use` writes to the

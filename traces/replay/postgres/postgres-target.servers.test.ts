@@ -8,7 +8,7 @@ import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { requireInstalled } from '../target.ts'
 import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
-import { postgresScratchSchema } from './postgres-place.ts'
+import { postgresScratchSchema } from './postgres-scratch-schema.ts'
 import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 
 const programs = postgresPrograms()

@@ -1,9 +1,9 @@
 /** The `postgres` target, which replays traces of the `transactions` model. */
-import { sqlLevels } from '../sql/sql-place.ts'
+import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { openInSandbox, requireInstalled, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
-import { postgresScratchSchema } from './postgres-place.ts'
+import { postgresScratchSchema } from './postgres-scratch-schema.ts'
 import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 import { parsePostgresUrl } from './postgres-url.ts'
 

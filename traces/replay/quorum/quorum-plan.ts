@@ -10,7 +10,7 @@ import { type KeyVersions, merge, valueOf } from '../../../models/dynamo/version
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { type Ended, historyOfQuorum, checkQuorum } from './judge-quorum.ts'
+import { type Ended, historyOfQuorum, checkQuorum } from './check-quorum.ts'
 import { unsupportedStepError, requireReplayable } from './replayable.ts'
 
 export type QuorumMessage =

@@ -1,7 +1,7 @@
 /** Restricts replay of `dynamo` traces to those that independent, single-key, last-writer-wins servers can execute. */
 import { UserError } from '../../../checker/index.ts'
 import type { TraceDocument } from '../../document/format.ts'
-import { checkableProperties } from './judge-quorum.ts'
+import { checkableProperties } from './check-quorum.ts'
 
 /** @throws UserError `bad-option` if the trace's property, bugs or constants are unsupported */
 export function requireReplayable({ property, kind, constants, bugs }: TraceDocument): void {

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sqs } from '../../../models/index.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
-import { ReusableTarget } from '../ready-target.ts'
+import { ReusableTarget } from '../reusable-target.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { targetNamed } from '../targets.ts'
 import { lockTrace, lostUpdateTrace, replayOnUrl } from '../testing/user-servers.ts'

@@ -10,7 +10,7 @@ import { type HistoryEvent, type LevelName, register, type Value, verify } from 
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { registerHistory } from './operations-seen.ts'
+import { registerHistory } from './register-history.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage } from './register-adapter.ts'
 import { appliedFactName } from './register-nodes.ts'
 

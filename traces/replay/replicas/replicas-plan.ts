@@ -8,7 +8,7 @@ import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { correctStates } from '../correct-model.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { checkReplicas, replicaHistory } from './judge-replicas.ts'
+import { checkReplicas, replicaHistory } from './check-replicas.ts'
 import type { ReplicatedType } from './replica-group.ts'
 import { replicaName, valueFactName } from './replicated-data.ts'
 

@@ -10,7 +10,7 @@ import type { ReplicationConstants } from '../../../models/replication/state.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { checkableProperties, checkReplication, replicationHistory } from './judge-replication.ts'
+import { checkableProperties, checkReplication, replicationHistory } from './check-replication.ts'
 import { writesFactName, emptyLogValue, roleFactName, serverName } from './replicated-server.ts'
 
 /** The fields of the model's state that planning uses. */

@@ -3,7 +3,7 @@ import { check, type Model } from '../../../checker/index.ts'
 import { chubby, transactions } from '../../../models/index.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import type { Adapter } from '../adapter.ts'
-import { ReusableTarget } from '../ready-target.ts'
+import { ReusableTarget } from '../reusable-target.ts'
 import { replayOn } from '../replayer.ts'
 import { targetNamed } from '../targets.ts'
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { sqlLevels } from '../sql/sql-place.ts'
+import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { repeats } from '../testing/repeats.ts'
 import { innodbWithRollback, mariadb, mysql, postgresDatabases, type RunningDatabase, titleOf } from './testing/databases.ts'

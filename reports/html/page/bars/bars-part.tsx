@@ -2,7 +2,7 @@
 import { Fragment, type JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { type CrowdSpan, mergeSpans } from './crowd.ts'
-import type { Viewport } from './in-sight.ts'
+import type { Viewport } from './viewport.ts'
 import { type BarEvidence, type BarLayout, labelRoom, type PlacedBar, pointWidth } from './layout.ts'
 import { barsBetween, pointsBetween } from './search.ts'
 import { fitToWidth, textPixels, timeText } from './text.ts'

@@ -5,7 +5,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { BarsPart, headHeight, type BarHighlights, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
-import { useViewport } from './in-sight.ts'
+import { useViewport } from './viewport.ts'
 import type { BarLayout, PlacedBar } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
 

@@ -1,11 +1,11 @@
 /** Renders a fully labelled timeline for image export and printing. */
 import type { JSX } from 'preact'
-import { windowAround } from '../around.ts'
+import { windowAround } from '../list-window.ts'
 import { pngPart } from '../picture/png-size.ts'
 import type { Drawing } from '../picture/save-picture.tsx'
 import { BarsPart, headHeight, type BarHighlights, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
 import { type Cut, chunk, cutsOf, withRows } from './cuts.ts'
-import type { Viewport } from './in-sight.ts'
+import type { Viewport } from './viewport.ts'
 import { type BarEvidence, type BarItem, type BarLayout, layOutBars } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
 

@@ -2,7 +2,7 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ChoicesResponse, Path, PathResponse } from '../../../explorer/api.ts'
 import { setHash } from '../hash.ts'
-import { requestApi, isErrorResponse } from './ask.ts'
+import { requestApi, isErrorResponse } from './api-client.ts'
 import { selectStep, type Route, readDigest, readRoute, navigateTo, writeRoute } from './route.ts'
 
 export interface ExplorerState {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { windowAround } from '../around.ts'
+import { windowAround } from '../list-window.ts'
 import { pngHeight, pngPart, pngScale, titleHeightMax } from './png-size.ts'
 
 const sides = fc.integer({ min: 1, max: 5_000_000 })

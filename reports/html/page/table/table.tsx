@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { TableDocument, WordCell } from '../../document.ts'
 import { NextCommands } from '../command.tsx'
 import { Warnings } from '../header.tsx'
-import { usePageLocation } from '../place.ts'
+import { usePageLocation } from '../page-location.ts'
 import { Report } from '../report.tsx'
 import { Scrolled } from '../scrolled.tsx'
 

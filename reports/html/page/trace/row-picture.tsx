@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import type { WordRun } from '../../../../traces/drawing/lane-state.ts'
 import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 import type { DrawnStep } from '../../document.ts'
-import { fitChanges, fitWords } from './fitted.ts'
+import { fitChanges, fitWords } from './fit-text.ts'
 import type { Row } from './rows.ts'
 import { laneX, letterWidth, type DiagramData, type Scale, top, wordWidth } from './scale.ts'
 

@@ -1,6 +1,6 @@
 /** Renders the full space-time diagram for image export and printing. */
 import type { JSX } from 'preact'
-import { windowAround } from '../around.ts'
+import { windowAround } from '../list-window.ts'
 import { pngHeight } from '../picture/png-size.ts'
 import type { Drawing } from '../picture/save-picture.tsx'
 import { Diagram, DiagramHead, headHeight } from './diagram.tsx'

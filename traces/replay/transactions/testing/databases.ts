@@ -1,5 +1,5 @@
 /** The databases that transaction tests run on, each as a private server. */
-import { innodbScratchSchema, rollbackLevel, startOptions } from '../../innodb/innodb-place.ts'
+import { innodbScratchSchema, rollbackLevel, startOptions } from '../../innodb/innodb-scratch-schema.ts'
 import {
   connectTo as connectToInnodb,
   type InnodbPrograms,
@@ -10,7 +10,7 @@ import {
   startInnodb,
 } from '../../innodb/innodb-server.ts'
 import { innodbSessions } from '../../innodb/innodb-sessions.ts'
-import { postgresScratchSchema } from '../../postgres/postgres-place.ts'
+import { postgresScratchSchema } from '../../postgres/postgres-scratch-schema.ts'
 import {
   connectTo as connectToPostgres,
   installedPostgres,
@@ -21,7 +21,7 @@ import {
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { addedProgram, addedRemedy, newerPostgres } from '../../servers/testing/added-servers.ts'
 import { privateTimeoutMs } from '../../servers/timeout.ts'
-import type { ScratchSchema } from '../../sql/sql-place.ts'
+import type { ScratchSchema } from '../../sql/scratch-schema.ts'
 
 export interface TestDatabase {
   readonly name: string

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { expandSweep, type SweepFlags } from './requests.ts'
+import { expandSweep, type SweepFlags } from './expand-sweep.ts'
 
 const baseRequest = { model: 'raft', constants: { inFlight: '2' } }
 const variants = (sweep: SweepFlags, more = {}) =>

@@ -1,7 +1,7 @@
 /** A scratch schema in a PostgreSQL database. */
 import type { Client } from 'pg'
 import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
-import { type ScratchSchema, scratchSchema } from '../sql/sql-place.ts'
+import { type ScratchSchema, scratchSchema } from '../sql/scratch-schema.ts'
 import { withVersion } from '../versions.ts'
 import { PostgresSessions } from './postgres-sessions.ts'
 

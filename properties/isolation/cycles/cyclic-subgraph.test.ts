@@ -4,7 +4,7 @@ import { effort } from '../../../core/testing/effort.ts'
 import { rt, rw, wr, ww } from '../edge.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
 import { factsOf } from '../testing/facts-of.ts'
-import { cyclicSubgraph, through } from './cycles-part.ts'
+import { cyclicSubgraph, through } from './cyclic-subgraph.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
 describe('the cyclic subgraph', () => {

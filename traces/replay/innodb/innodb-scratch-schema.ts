@@ -1,5 +1,5 @@
 /** Creates a scratch database with InnoDB tables on a MariaDB or MySQL server. */
-import { type ScratchSchema, scratchSchema } from '../sql/sql-place.ts'
+import { type ScratchSchema, scratchSchema } from '../sql/scratch-schema.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { plainEnd } from './innodb-sessions.ts'
 

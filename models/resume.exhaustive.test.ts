@@ -1,7 +1,7 @@
 /** Interrupts and resumes searches, covering the compiled loop, limits, several kinds of violations and liveness. */
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
-import { checkWithResumes, comparableResult, MemoryJournal } from '../checker/testing/kept-search.ts'
+import { checkWithResumes, comparableResult, MemoryJournal } from '../checker/testing/memory-journal.ts'
 import { setForFile } from '../checker/testing/settings.ts'
 import { tuning } from '../checker/wasm/tuning.ts'
 import { chubby } from './chubby/chubby.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ValueHashIndex } from './by-hash.ts'
+import { ValueHashIndex } from './hash-index.ts'
 
 it('returns exactly the values with a given hash after growing', () => {
   const hashOf = (value: number) => [0, -1, 2 ** 31 - 1, -(2 ** 31), Math.imul(value % 700, 0x9e3779b1)][value % 5] as number

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { OperationResult, RealStep } from '../adapter.ts'
 import type { ReplayedStep } from '../scenario.ts'
-import { checkReplication, replicationHistory } from './judge-replication.ts'
+import { checkReplication, replicationHistory } from './check-replication.ts'
 import { emptyLogValue } from './replicated-server.ts'
 
 const ok = (value: Extract<OperationResult, { kind: 'ok' }>['value'] = null): OperationResult => ({ kind: 'ok', value })

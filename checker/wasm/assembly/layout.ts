@@ -1,5 +1,5 @@
 /** Addresses of the transition cache and of the current round's workspace. The host sets them. */
-import { CANDIDATE } from './heads'
+import { CANDIDATE } from './expansion'
 
 /** Address of the transition group descriptors (see `PART`), which end at `partsEnd`. */
 export let parts: usize = 0

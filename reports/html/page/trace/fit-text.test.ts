@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Phrase } from '../../../../traces/drawing/phrases.ts'
-import { fitChanges, fitWords } from './fitted.ts'
+import { fitChanges, fitWords } from './fit-text.ts'
 
 const words: readonly Phrase[] = [
   { text: 'server 2', is: 'who' },

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
-import { IncrementalDag } from './growing-graph.ts'
+import { IncrementalDag } from './incremental-dag.ts'
 
 const nodes = 9
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { truncateMiddle, truncateDistinctly } from './shortened.ts'
+import { truncateMiddle, truncateDistinctly } from './truncate.ts'
 
 describe('shortening long strings', () => {
   it('replaces the middle with an ellipsis', () => {

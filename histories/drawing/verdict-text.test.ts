@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { LevelName } from '../../properties/index.ts'
-import { verdictText } from './picture-verdict.ts'
+import { verdictText } from './verdict-text.ts'
 
 const verdictLines = (level: LevelName): string[] =>
   (['holds', 'violated', 'unknown', 'inapplicable'] as const).map((verdict) => {

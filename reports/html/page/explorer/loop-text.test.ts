@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { describeLoop } from './came-back.ts'
+import { describeLoop } from './loop-text.ts'
 
 const violated = [
   { property: 'first', message: '' },
