@@ -46,14 +46,14 @@ it('a specification is in all its places', () => {
   expectIn('properties/index.ts', specs.values(), Object.values(properties))
   const tested = workloads.map(({ spec }) => spec)
   expectIn('properties/testing/workloads.ts', specs.values(), tested)
-  expectIn('docs/histories.md, the specifications', specs.keys(), listed('docs/histories.md', 'specification'))
+  expectIn('docs/reference/consistency.md, the specifications', specs.keys(), listed('docs/reference/consistency.md', 'specification'))
   for (const { name, operations, signatures = {} } of specs.values())
     expectIn(`the signatures of ${name}`, Object.keys(operations), Object.keys(signatures))
 })
 
 it('a consistency level is in all its places', () => {
   expectIn('properties/levels/index.ts', levelNames, ['linearizable', ...Object.keys(levels)])
-  expectIn('docs/histories.md, the levels', levelNames, listed('docs/histories.md', 'level'))
+  expectIn('docs/reference/consistency.md, the levels', levelNames, listed('docs/reference/consistency.md', 'level'))
 })
 
 it('a model is in all its places', async () => {
@@ -86,12 +86,16 @@ it('a target of replays is in all its places', () => {
   )
   expect(found.length).toBeGreaterThanOrEqual(targets.length)
   expectIn('traces/replay/targets.ts', found, targets)
-  expectIn('docs/replay.md, the targets', names, listed('docs/replay.md', 'target | replays'))
-  expectIn('docs/replay.md, the facts', names, listed('docs/replay.md', 'target | facts'))
+  expectIn('docs/reference/replay-targets.md, the targets', names, listed('docs/reference/replay-targets.md', 'target | replays'))
+  expectIn('docs/reference/replay-targets.md, the facts', names, listed('docs/reference/replay-targets.md', 'target | facts'))
 })
 
 it('a format of histories is in all its places', () => {
-  const shown = [...listed('docs/histories.md', '`--format`'), ...listed('docs/transactions.md', 'source')]
-  expectIn('docs/histories.md, the formats (of transactions: docs/transactions.md)', Object.keys(formats), shown)
-  expectIn('docs/histories.md, lines without events', Object.keys(formats), listed('docs/histories.md', 'in'))
+  const shown = [...listed('docs/reference/history-formats.md', '`--format`'), ...listed('docs/reference/transactions.md', 'source')]
+  expectIn('docs/reference/history-formats.md, the formats (of transactions: docs/reference/transactions.md)', Object.keys(formats), shown)
+  expectIn(
+    'docs/reference/history-formats.md, lines without events',
+    Object.keys(formats),
+    listed('docs/reference/history-formats.md', 'in'),
+  )
 })

@@ -122,7 +122,7 @@ describe('the text', () => {
   })
 
   it('names no type after a word that the glossary rules out', () => {
-    const [heading, ...retired] = [...read('docs/glossary.md').matchAll(/\| ([a-z]+) \|$/gm)].map(([, word]) => word)
+    const [heading, ...retired] = [...read('docs/reference/glossary.md').matchAll(/\| ([a-z]+) \|$/gm)].map(([, word]) => word)
     const wordsOf = (name: string): string[] => name.split(/(?=[A-Z])/).map((word) => word.toLowerCase())
     const types = sources.flatMap((file) =>
       [...read(file).matchAll(/^(?:export )?(?:abstract )?(?:interface|type|class) (\w+)/gm)].map(([, name = '']) => ({ file, name })),

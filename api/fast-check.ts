@@ -25,7 +25,12 @@ import {
   type RunSteps,
 } from '../histories/concurrent/concurrent-run.ts'
 import { stepsText } from '../histories/concurrent/concurrent-text.ts'
-import { type ConsistencyLevel, type ConsistencyOptions, checkRecordedConsistency, consistencyOptionNames } from '../histories/verdicts/consistency.ts'
+import {
+  type ConsistencyLevel,
+  type ConsistencyOptions,
+  checkRecordedConsistency,
+  consistencyOptionNames,
+} from '../histories/verdicts/consistency.ts'
 import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
 import { PathArbitrary } from '../traces/fast-check-paths.ts'
 
@@ -227,7 +232,12 @@ function describeFailure<S extends Value>(
   // Most interleavings of a program produce equivalent histories, so each is checked only once.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceKey(history)
   if (seen !== null && passed.has(seen)) return null
-  const { verdict, isEmpty, hasRead, vacuity, text, save } = checkRecordedConsistency(history, level, spec, pickOptions(options, consistencyOptionNames))
+  const { verdict, isEmpty, hasRead, vacuity, text, save } = checkRecordedConsistency(
+    history,
+    level,
+    spec,
+    pickOptions(options, consistencyOptionNames),
+  )
   reads.hasSucceeded ||= hasRead
   reads.failure ??= vacuity
   // A program may be so small that no operation completes, which is not a failure.

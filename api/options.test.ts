@@ -34,7 +34,9 @@ describe('an unknown option', () => {
   })
 
   it('is tested on the main entry points', () => {
-    expect(functionsWithOptions.map(([name]) => name)).toEqual(expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']))
+    expect(functionsWithOptions.map(([name]) => name)).toEqual(
+      expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']),
+    )
   })
 
   it('is rejected by matchers, with a spelling suggestion', () => {

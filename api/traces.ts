@@ -48,13 +48,13 @@ export {
   recorder,
 } from '../histories/recording/recorder.ts'
 export { saveHistory } from '../histories/recording/save-history.ts'
+export { TimeoutError } from '../histories/recording/timeouts.ts'
 export {
   type RecordedTransaction,
   type TransactionRecorder,
   type TransactionRecorderOptions,
   transactionRecorder,
 } from '../histories/recording/transaction-recorder.ts'
-export { TimeoutError } from '../histories/recording/timeouts.ts'
 export { type AnyVerdict, anyDocument, cycleGraph, levelVerdicts } from '../histories/verdicts/any-verdict.ts'
 export { jsonText, verdictDocument, worstVerdict } from '../histories/verdicts/verdict-document.ts'
 export { type FileVerdict, type VerifyFileOptions, verifyFile } from '../histories/verdicts/verify-file.ts'
@@ -91,9 +91,9 @@ export {
   QuorumRequest,
   type QuorumVersion,
 } from '../traces/replay/quorum/quorum-request.ts'
-export { ReusableTarget as ReadyTarget } from '../traces/replay/reusable-target.ts'
 export { recordedRun } from '../traces/replay/recorded-run.ts'
 export { type RealRun, replayOn } from '../traces/replay/replayer.ts'
+export { ReusableTarget as ReadyTarget } from '../traces/replay/reusable-target.ts'
 export type { ReplayedStep, Scenario } from '../traces/replay/scenario.ts'
 export { type RunTextOptions, showRun } from '../traces/replay/show-run.ts'
 export { type OpenTarget, scenarioOf, type Target, type TargetOptions } from '../traces/replay/target.ts'

@@ -11,9 +11,14 @@
 import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../checker/index.ts'
 import { workloadLevel } from '../histories/drawing/show-workload.ts'
-import { type ConsistencyLevel, type ConsistencyOptions, checkRecordedConsistency, type RecordingVerdict } from '../histories/verdicts/consistency.ts'
-import { type InvariantOptions, checkRecordedInvariant } from '../histories/verdicts/invariant.ts'
-import { type IsolationMatcherOptions, checkRecordedIsolation } from '../histories/verdicts/isolation.ts'
+import {
+  type ConsistencyLevel,
+  type ConsistencyOptions,
+  checkRecordedConsistency,
+  type RecordingVerdict,
+} from '../histories/verdicts/consistency.ts'
+import { checkRecordedInvariant, type InvariantOptions } from '../histories/verdicts/invariant.ts'
+import { checkRecordedIsolation, type IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../properties/index.ts'
 import { showTrace } from '../traces/drawing/show.ts'
 import type { LogEvent } from '../traces/validation/log.ts'
@@ -224,7 +229,11 @@ expect.extend({
 })
 
 /** Builds the matcher's result. An unknown, inapplicable or vacuous verdict fails both with and without `.not`. */
-function toMatcherResult({ isNot }: MatcherState, level: string, { verdict, text, save, warnings, vacuity }: RecordingVerdict): MatcherResult {
+function toMatcherResult(
+  { isNot }: MatcherState,
+  level: string,
+  { verdict, text, save, warnings, vacuity }: RecordingVerdict,
+): MatcherResult {
   // Without `.not`, `isNot` is undefined.
   const negated = isNot === true
   const isVacuous = verdict === 'holds' && vacuity !== null
@@ -236,7 +245,12 @@ function toMatcherResult({ isNot }: MatcherState, level: string, { verdict, text
   return { pass, message: () => `${expected}${text()}${saved}` }
 }
 
-function matchPredicate({ isNot, utils }: MatcherState, received: unknown, predicate: (value: unknown) => boolean, message: unknown): MatcherResult {
+function matchPredicate(
+  { isNot, utils }: MatcherState,
+  received: unknown,
+  predicate: (value: unknown) => boolean,
+  message: unknown,
+): MatcherResult {
   const satisfies = typeof message === 'string' ? message : utils.printExpected(predicate)
   const expected = `expected the value ${isNot ? 'not ' : ''}to satisfy: ${satisfies}\nreceived: ${utils.printReceived(received)}`
   return {

@@ -19,7 +19,8 @@ const [name = '', operations = '1000', processes = '5', mode = 'auto'] = process
 const workload = historyWorkloads[name]
 if (workload === undefined) throw new Error(`no workload ${name}`)
 const size = { operations: Number(operations), processes: Number(processes), seed: 1 }
-const decided = mode === 'streamed' ? measureStreamed(workload, size) : measureInMemory(workload, size, mode === 'general' ? 'general' : 'auto')
+const decided =
+  mode === 'streamed' ? measureStreamed(workload, size) : measureInMemory(workload, size, mode === 'general' ? 'general' : 'auto')
 const figures: GeneratedFigures = { ...decided, peakBytes: resourceUsage().maxRSS * 1024 }
 console.log(JSON.stringify(figures))
 

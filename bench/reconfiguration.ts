@@ -21,7 +21,8 @@ interface Server {
 const isNewer = (one: Configuration, other: Configuration): boolean =>
   one.term > other.term || (one.term === other.term && one.version > other.version)
 const isSame = (one: Configuration, other: Configuration): boolean => one.term === other.term && one.version === other.version
-const isMajority = (subset: readonly Id[], members: readonly Id[]): boolean => 2 * subset.filter((i) => members.includes(i)).length > members.length
+const isMajority = (subset: readonly Id[], members: readonly Id[]): boolean =>
+  2 * subset.filter((i) => members.includes(i)).length > members.length
 
 /** Returns whether a majority of the members has installed the primary's configuration and is in the primary's term. */
 function isCommitted(servers: FamilyView<Server>, { term, configuration }: Server): boolean {

@@ -16,7 +16,10 @@ export interface TransactionTarget {
 
 export function targets(smoke: boolean): TransactionTarget[] {
   if (!smoke) return [listAppendTarget(100_000), ...snapshotIsolationTargets, ...weakIsolationTargets]
-  return [listAppendTarget(500), ...snapshotIsolationTargets.slice(0, 1), ...weakIsolationTargets.slice(0, 1)].map((target) => ({ ...target, passes: 2 }))
+  return [listAppendTarget(500), ...snapshotIsolationTargets.slice(0, 1), ...weakIsolationTargets.slice(0, 1)].map((target) => ({
+    ...target,
+    passes: 2,
+  }))
 }
 
 function listAppendTarget(transactions: number): TransactionTarget {

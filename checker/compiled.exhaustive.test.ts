@@ -385,16 +385,19 @@ const odometer = defineModel({
   }),
 })
 
-it.each([always, { ...workersOnly, workers: 3 }])('caches verdicts per group when the combined read set is too large: $workers', (setting) => {
-  const run = (set: Setting): unknown => {
-    Object.assign(tuning, defaults, set, { judgementsMin: 20 })
-    return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
-  }
-  const byGroups = vi.spyOn(StatePropertyChecker.prototype, 'verdictFrom')
-  expect(run(setting)).toEqual(run(inJavaScript))
-  expect(new Set(byGroups.mock.calls.map(([place]) => place)).size).toBeGreaterThan(1)
-  byGroups.mockRestore()
-})
+it.each([always, { ...workersOnly, workers: 3 }])(
+  'caches verdicts per group when the combined read set is too large: $workers',
+  (setting) => {
+    const run = (set: Setting): unknown => {
+      Object.assign(tuning, defaults, set, { judgementsMin: 20 })
+      return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
+    }
+    const byGroups = vi.spyOn(StatePropertyChecker.prototype, 'verdictFrom')
+    expect(run(setting)).toEqual(run(inJavaScript))
+    expect(new Set(byGroups.mock.calls.map(([place]) => place)).size).toBeGreaterThan(1)
+    byGroups.mockRestore()
+  },
+)
 
 it('limits the number of workers by the memory budget', () => {
   Object.assign(tuning, parallel)

@@ -62,7 +62,8 @@ function requireParts(spec: {
 }): void {
   if (typeof spec?.name !== 'string' || spec.name === '') throw badModel("a model has no name; give defineModel({ name: 'lock', ... })")
   for (const part of ['state', 'actions', 'properties'] as const)
-    if (typeof spec[part] !== 'function') throw badModel(`model ${spec.name} lacks \`${part}\`, which is a function; see docs/models.md`)
+    if (typeof spec[part] !== 'function')
+      throw badModel(`model ${spec.name} lacks \`${part}\`, which is a function; see docs/reference/model-language.md`)
 }
 
 /** Returns the model's `properties` function, extended by a step property named `refines`. */

@@ -1,4 +1,4 @@
-/** Object identity as docs/models.md defines it, and errors that a model cannot swallow. The engine, cached or not, must agree with the interpreter. */
+/** Object identity as docs/reference/model-language.md defines it, and errors that a model cannot swallow. The engine, cached or not, must agree with the interpreter. */
 import { isDeepStrictEqual } from 'node:util'
 import { compileFunction } from 'node:vm'
 import { produce } from 'immer'

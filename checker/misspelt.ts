@@ -29,7 +29,9 @@ function misspeltPatterns({ values, memo }: Machine): string[] {
     }
   return [...unknown].flatMap((name) => {
     const suggestion = isField(name) ? nearest(name, [...names].filter(isField)) : null
-    return suggestion === null ? [] : [`${values.nameOf(patterns.get(name) as number)} has no element with "${name}"; did you mean "${suggestion}"?`]
+    return suggestion === null
+      ? []
+      : [`${values.nameOf(patterns.get(name) as number)} has no element with "${name}"; did you mean "${suggestion}"?`]
   })
 }
 

@@ -235,7 +235,9 @@ describe('an invalid table is rejected', () => {
   })
 
   it('when its name is unknown', () => {
-    expect(() => judgeTable(counterModel({ verdicts: table }), 'verdict')).toThrow('model m: unknown table "verdict"; did you mean "verdicts"?')
+    expect(() => judgeTable(counterModel({ verdicts: table }), 'verdict')).toThrow(
+      'model m: unknown table "verdict"; did you mean "verdicts"?',
+    )
     expect(() => judgeTable(counterModel({}), 'toString')).toThrow('model m: unknown table "toString"; none are declared')
   })
 })

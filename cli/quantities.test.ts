@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { formatCount, plural } from '../core/text/quantities.ts'
-import { parseDuration, formatSeconds, parseBytes, formatBytes, integerAtLeast } from './quantities.ts'
+import { formatBytes, formatSeconds, integerAtLeast, parseBytes, parseDuration } from './quantities.ts'
 
 describe('option parsers', () => {
   it('parse durations and reject invalid ones', () => {

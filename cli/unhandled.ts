@@ -33,7 +33,10 @@ export function guardExit(io: Io): (status: number) => void {
       (file && blameAddressSpace(file.shown)) ??
       `${file?.shown}: ended the process, or awaits a promise that never settles; correct the file`
     setStatus(
-      reportError(file === undefined ? new Error(`the process ended early, with status ${status}`) : new UserError('bad-file', message), io),
+      reportError(
+        file === undefined ? new Error(`the process ended early, with status ${status}`) : new UserError('bad-file', message),
+        io,
+      ),
     )
   })
   return setStatus

@@ -1,6 +1,6 @@
 /** Plain JSON data, the only kind of value allowed in states, messages and arguments. */
 import { current, isDraft } from 'immer'
-import { type CanonicalKey, createCanonicalKey, isSorted, isPlainContainer } from './canonical-key.ts'
+import { type CanonicalKey, createCanonicalKey, isPlainContainer, isSorted } from './canonical-key.ts'
 import { UserError } from './errors.ts'
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }

@@ -43,7 +43,11 @@ export function layOutTimeline<T extends Timed>(items: readonly T[]): { placed: 
       tracks.set(item.process, processTracks)
       let track = processTracks.find(({ free }) => free < item.call)
       if (track === undefined) {
-        track = { process: item.process, position: (processTracks[0]?.position ?? tracks.size) + processTracks.length / (processTracks.length + 1), free: 0 }
+        track = {
+          process: item.process,
+          position: (processTracks[0]?.position ?? tracks.size) + processTracks.length / (processTracks.length + 1),
+          free: 0,
+        }
         processTracks.push(track)
       }
       track.free = item.return ?? Number.POSITIVE_INFINITY

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { truncateMiddle, truncateDistinctly } from './truncate.ts'
+import { truncateDistinctly, truncateMiddle } from './truncate.ts'
 
 describe('shortening long strings', () => {
   it('replaces the middle with an ellipsis', () => {

@@ -37,7 +37,9 @@ const txn = (...steps: readonly string[]): string =>
 
 describe('a history', () => {
   it('of list-append transactions is rejected rather than read as registers', () => {
-    expect(verdictOf(txn('[[:append :x 1]]', '[[:append :x 2]]', '[[:r :x [1 2]]]'))).toMatch(/^history-operation h: .*append.* is not a step/)
+    expect(verdictOf(txn('[[:append :x 1]]', '[[:append :x 2]]', '[[:r :x [1 2]]]'))).toMatch(
+      /^history-operation h: .*append.* is not a step/,
+    )
     expect(verdictOf(txn('[[:w :x 1]]', '[[:r :x 1]]'))).toBe('holds')
     expect(verdictOf(txn('[[:w :x 1]]', '[[:r :x 2]]'))).toBe('violated')
     const reads = txn('[[:r 0 1] [:r 1 nil]]').replaceAll(':txn', ':read')

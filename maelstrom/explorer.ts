@@ -9,8 +9,8 @@
  */
 import type { Random } from '../core/random.ts'
 import { createDelayScheduler } from './delays.ts'
-import { type Faults, createFaultSource } from './faults.ts'
-import { deliveryStep, type DeliveryScheduler, isScheduleDone, type SchedulerView, type ScheduleStep } from './schedule.ts'
+import { createFaultSource, type Faults } from './faults.ts'
+import { type DeliveryScheduler, deliveryStep, isScheduleDone, type SchedulerView, type ScheduleStep } from './schedule.ts'
 
 export const strategies = ['delays', 'random', 'pct'] as const
 export type ScheduleStrategy = (typeof strategies)[number]
@@ -30,7 +30,10 @@ const advanceOneIn = 16
 /** PCT's bug depth: the number of ordering constraints that a bug may need in order to appear. */
 const bugDepth = 3
 
-export function createScheduler({ strategy, ops, isTimed = false, ...faultBudgets }: ScheduleSearchOptions, random: Random): DeliveryScheduler {
+export function createScheduler(
+  { strategy, ops, isTimed = false, ...faultBudgets }: ScheduleSearchOptions,
+  random: Random,
+): DeliveryScheduler {
   const stepBudget = stepsPerOperation[strategy] * ops + 30
   const maxSteps = isTimed ? Number.POSITIVE_INFINITY : stepBudget
   const faults = createFaultSource(faultBudgets, random)

@@ -16,9 +16,9 @@ import { type Faults, warnOfUnusedFaults } from './faults.ts'
 import { FreshFolders } from './fresh-folders.ts'
 import { NodeProcess, type NodeProgram } from './node-process.ts'
 import { type Clock, resolveProgram } from './program.ts'
-import { type DeliveryScheduler, replayExactly, replayApproximately, type TakenStep } from './schedule.ts'
+import { type DeliveryScheduler, replayApproximately, replayExactly, type TakenStep } from './schedule.ts'
 import { shrink } from './shrink.ts'
-import { type SimulationRecord, type SimulationOptions, simulate } from './simulation.ts'
+import { type SimulationOptions, type SimulationRecord, simulate } from './simulation.ts'
 import { workloads } from './workloads/index.ts'
 import type { Workload, WorkloadResult } from './workloads/workload.ts'
 
@@ -172,7 +172,12 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
     const stoppedEarly = count < schedules || last?.interrupted === true
     const [error] = [...errors].sort((a, b) => b[1] - a[1])
     const errorNote = error === undefined ? '' : `; most frequent error: ${error[0]}`
-    if (stoppedEarly) return runner.result('inconclusive', runner.describeEarlyStop(count - (last?.interrupted ? 1 : 0), schedules), { count, operations, last })
+    if (stoppedEarly)
+      return runner.result('inconclusive', runner.describeEarlyStop(count - (last?.interrupted ? 1 : 0), schedules), {
+        count,
+        operations,
+        last,
+      })
     if (operations === 0) return runner.result('inconclusive', `no operation completed${errorNote}`, { count, operations, last })
     if (unknown !== null) return runner.result('inconclusive', unknown, { count, operations, last })
     if (checked === 0) return runner.result('inconclusive', `${nothingChecked}${errorNote}`, { count, operations, last })
@@ -232,7 +237,11 @@ export async function replayMaelstrom(
     if (run.wrong !== null) return { ...runner.result('violated', run.reason, counts), document: runner.documentOf(run) }
     if (run.steps.length < steps.length) {
       const impossible = steps.length - run.steps.length
-      return runner.result('inconclusive', `${impossible} of ${steps.length} steps are no longer possible, and no violation occurred`, counts)
+      return runner.result(
+        'inconclusive',
+        `${impossible} of ${steps.length} steps are no longer possible, and no violation occurred`,
+        counts,
+      )
     }
     if (run.judged?.verdict === 'unknown') return runner.result('inconclusive', run.judged.reason, counts)
     if (run.judged?.checked === 0) return runner.result('inconclusive', nothingChecked, counts)

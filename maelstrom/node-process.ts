@@ -119,7 +119,8 @@ export class NodeProcess implements SimulatedNode {
   fault(): NodeFault | null {
     if (this.#exitReason === null) return null
     const lines = this.#stderrTail.trim().split('\n')
-    const lastError = lines.findLast((line) => /^\w*(Error|Exception)\b.*:|: .*\([\w:]*(Error|Exception)\)$/.test(line)) ?? lines.at(-1) ?? ''
+    const lastError =
+      lines.findLast((line) => /^\w*(Error|Exception)\b.*:|: .*\([\w:]*(Error|Exception)\)$/.test(line)) ?? lines.at(-1) ?? ''
     const { copy } = this.#program
     const why = copy === undefined ? lastError : lastError.replaceAll(copy.at, copy.of)
     return new NodeFault(this.id, 'ended', `${this.id} ${this.#exitReason}${why === '' ? '' : `: ${why.trim()}`}`)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type MessageInFlight, Network } from './network.ts'
-import { type SchedulerView, replayApproximately, type TakenStep } from './schedule.ts'
+import { replayApproximately, type SchedulerView, type TakenStep } from './schedule.ts'
 
 /** Returns the ID of the message from `pool` that approximate replay delivers in place of `message`. */
 function arrivesFor(message: string, pool: readonly MessageInFlight[]): string | null {

@@ -73,7 +73,10 @@ interface Pass {
 /** Removes an invocation with all the steps that it causes. */
 const operations: Pass = { unitOf: ({ cause }, _, steps) => (steps[cause]?.step.do === 'invoke' ? cause : null), without: removeSteps }
 /** Removes all message steps that share a cause, such as those triggered by one time advance. */
-const reactions: Pass = { unitOf: ({ step, cause }) => (step.do === 'advance' || step.do === 'invoke' ? null : cause), without: removeSteps }
+const reactions: Pass = {
+  unitOf: ({ step, cause }) => (step.do === 'advance' || step.do === 'invoke' ? null : cause),
+  without: removeSteps,
+}
 const messages: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? null : at), without: removeSteps }
 const timing: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? at : null), without: postponeAdvances }
 const single: Pass = { unitOf: (_, at) => at, without: removeSteps }

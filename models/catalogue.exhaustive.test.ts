@@ -71,7 +71,8 @@ describe.each(models)('$name', (model) => {
 
   it.each(Object.keys(model.bugs))("has instances with and without the bug %s at that bug's constants", (bug) => {
     const bugConstants = program(model, { bugs: [bug] }).constants
-    const hasBugConstants = ({ constants = {}, bugs = [] }: Instance): boolean => isEqual(program(model, { constants, bugs }).constants, bugConstants)
+    const hasBugConstants = ({ constants = {}, bugs = [] }: Instance): boolean =>
+      isEqual(program(model, { constants, bugs }).constants, bugConstants)
     const matching = model.instances.filter(hasBugConstants)
     expect(matching.map(({ bugs }) => bugs)).toContainEqual([bug])
     expect(matching.filter(({ bugs = [] }) => bugs.length === 0).map(({ expect: expected }) => expected)).toContain('holds')

@@ -11,7 +11,7 @@ import { pathToFileURL } from 'node:url'
 import { recorder, transactionRecorder } from '../api/traces.ts'
 import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
-import { type CommandRun, generateExportsModule, collectFieldTypes, listModelNames, listOptions, type Surface } from './surface.ts'
+import { type CommandRun, collectFieldTypes, generateExportsModule, listModelNames, listOptions, type Surface } from './surface.ts'
 
 const [version] = process.argv.slice(2)
 if (version === undefined) throw new Error('usage: npx tsx released/record.ts VERSION')
@@ -39,7 +39,10 @@ for (const entry of Object.keys(entries)) {
   const name = entry === '.' ? 'checker' : entry.slice(2)
   const source = [join(root, name, 'index.ts'), join(root, 'api', `${name}.ts`)].find((file) => existsSync(file))
   if (source === undefined) throw new Error(`${entry}: its source is not found`)
-  writeFileSync(join(folder, 'exports', `${name}.ts`), generateExportsModule(source, entry === '.' ? 'counterpoint' : `counterpoint/${name}`))
+  writeFileSync(
+    join(folder, 'exports', `${name}.ts`),
+    generateExportsModule(source, entry === '.' ? 'counterpoint' : `counterpoint/${name}`),
+  )
 }
 
 const register = recorder()

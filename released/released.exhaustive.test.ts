@@ -72,5 +72,8 @@ function findBrokenFields(then: Surface['runs'][number]['fields'], now: Surface[
 it('the field comparison detects a missing field and a changed type', () => {
   const then = collectFieldTypes({ a: 1, b: [{ c: 'x' }, { c: null }], d: null })
   expect(findBrokenFields(then, collectFieldTypes({ a: 2, b: [{ c: null }], d: 3, e: 4 }))).toEqual([])
-  expect(findBrokenFields(then, collectFieldTypes({ a: '1', b: [{}], d: null }))).toEqual(['a: number, now string', 'b[].c: null string, now undefined'])
+  expect(findBrokenFields(then, collectFieldTypes({ a: '1', b: [{}], d: null }))).toEqual([
+    'a: number, now string',
+    'b[].c: null string, now undefined',
+  ])
 })

@@ -81,7 +81,8 @@ export function generateExportsModule(file: string, entry: string): string {
     if (statement.type !== 'ExportNamedDeclaration') return []
     const { declaration, specifiers = [], exportKind } = statement
     const listed = specifiers.map(
-      ({ exported, exportKind: specifierKind }) => `${exportKind === 'type' || specifierKind === 'type' ? 'type ' : ''}${exported.name ?? exported.value}`,
+      ({ exported, exportKind: specifierKind }) =>
+        `${exportKind === 'type' || specifierKind === 'type' ? 'type ' : ''}${exported.name ?? exported.value}`,
     )
     if (!declaration) return listed
     const ids = declaration.declarations?.map(({ id }) => id) ?? (declaration.id ? [declaration.id] : [])

@@ -8,7 +8,7 @@ import type { Layout } from '../checker/language/state.ts'
 import type { Symmetry } from '../checker/language/symmetry.ts'
 import { memoize } from '../core/collections.ts'
 import { badModel, UserError } from '../core/errors.ts'
-import { fairnessOf, noFairness, compileFairSteps } from './fairness.ts'
+import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
 import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
 import type { ReadModule } from './semantics/modules.ts'
@@ -35,7 +35,9 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
   const processesAt = memoize((specification: Specification) => new Processes(specification))
   const at = memoize((c: object): Specification => {
     const key = JSON.stringify(c)
-    const found = specifications.get(key) ?? new Specification(module, read, withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>))
+    const found =
+      specifications.get(key) ??
+      new Specification(module, read, withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>))
     specifications.set(key, found)
     return found
   })
@@ -172,7 +174,8 @@ function describeAction({ name, body, parameters }: Subaction['written']): Json 
 const subactionKey = ({ args }: Subaction): string | readonly string[] => (args.length === 1 ? (args[0] as string) : args)
 
 function findSubaction(subactions: readonly Subaction[], each: unknown): Subaction {
-  return (subactions.find((way) => way.args.length > 0 && JSON.stringify(subactionKey(way)) === JSON.stringify(each)) ?? subactions[0]) as Subaction
+  return (subactions.find((way) => way.args.length > 0 && JSON.stringify(subactionKey(way)) === JSON.stringify(each)) ??
+    subactions[0]) as Subaction
 }
 
 /** Numbers the processes of a specification. The first argument of each subaction is treated as its process. */

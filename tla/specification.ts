@@ -4,7 +4,7 @@ import { UserError } from '../core/errors.ts'
 import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { expandDefinition, expandInvariant } from './semantics/calls.ts'
-import { tryEvaluate, failure, type Continuation } from './semantics/code.ts'
+import { type Continuation, failure, tryEvaluate } from './semantics/code.ts'
 import { Compiler } from './semantics/expressions.ts'
 import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
 import { splitInvariant } from './semantics/invariants.ts'
@@ -14,7 +14,7 @@ import type { Formula } from './semantics/scope.ts'
 import { isSyntacticallySymmetric } from './semantics/static-symmetry.ts'
 import { type Cells, Storage } from './semantics/store.ts'
 import { symmetrySetsOf } from './semantics/symmetry.ts'
-import { type Subaction, compileSubactions } from './subactions.ts'
+import { compileSubactions, type Subaction } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import type { Expression, Module, SourcePlace } from './syntax/tree.ts'
 import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
@@ -264,7 +264,11 @@ export class Specification {
    * is explored if it violates a property.
    */
   #shouldExploreStep(): boolean {
-    return this.#actionConstraints.every((test) => test()) || !this.#actionPropertiesHold() || this.#machine.inNext(() => !this.#invariantsHold(), [])
+    return (
+      this.#actionConstraints.every((test) => test()) ||
+      !this.#actionPropertiesHold() ||
+      this.#machine.inNext(() => !this.#invariantsHold(), [])
+    )
   }
 
   /** Returns true if the machine's current state satisfies every invariant. */
@@ -296,7 +300,9 @@ export class Specification {
   /** A predicate per subaction that checks its `Assert` calls, or null if there are none. */
   get asserts(): Readonly<Record<string, (s: Cells) => true | string>> | null {
     if (!this.#modules.uses('Assert')) return null
-    const subactions = [...this.actions].flatMap(([name, all]) => all.map((subaction) => [[name, ...subaction.args].join(' '), subaction.checkAsserts] as const))
+    const subactions = [...this.actions].flatMap(([name, all]) =>
+      all.map((subaction) => [[name, ...subaction.args].join(' '), subaction.checkAsserts] as const),
+    )
     return subactions.length === 0 ? null : Object.fromEntries(subactions)
   }
 

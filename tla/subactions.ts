@@ -1,12 +1,12 @@
 /** Compiles the disjuncts of Next into subactions, which become the actions of the model. */
 import type { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
-import { FailedAssert, failure, type Continuation } from './semantics/code.ts'
+import { type Continuation, FailedAssert, failure } from './semantics/code.ts'
 import type { Compiler } from './semantics/expressions.ts'
 import { withClearedSlots } from './semantics/locals.ts'
 import type { TlaMachine } from './semantics/machine.ts'
 import type { Formula } from './semantics/scope.ts'
-import { matchesReads, type Cells, type Storage, type StoreReads } from './semantics/store.ts'
+import { type Cells, matchesReads, type Storage, type StoreReads } from './semantics/store.ts'
 import type { SourcePlace } from './syntax/tree.ts'
 import { textOf } from './values/value.ts'
 
@@ -52,7 +52,10 @@ export function compileSubactions(next: Formula, context: Context): ReadonlyMap<
   return new Map([...byName].map(([name, instances]) => [name, [...instances.values()].map((all) => compileSubaction(all, context))]))
 }
 
-function compileSubaction(alternatives: readonly Alternative[], { compiler: { machine }, search, storage, shouldExplore: isKept }: Context): Subaction {
+function compileSubaction(
+  alternatives: readonly Alternative[],
+  { compiler: { machine }, search, storage, shouldExplore: isKept }: Context,
+): Subaction {
   const { names } = machine
   const { choices } = search
   let found: () => boolean = () => false

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { type Simulation, UserError } from '../checker/index.ts'
 import { groupBy } from '../core/collections.ts'
-import { pathPrefix, continuations, initialPaths, type StatePath, shrinkPath } from './fuzz/path.ts'
+import { continuations, initialPaths, pathPrefix, type StatePath, shrinkPath } from './fuzz/path.ts'
 
 export interface PathOptions {
   /** The maximum number of steps. */

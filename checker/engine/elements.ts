@@ -37,7 +37,7 @@ export interface ExpandedShape extends StateShape {
   /** Reassembles the value of a model slot from the engine's slots. */
   readonly gather: (slot: number, valueOf: (slot: number) => Json) => Json
   /** The number of model slots. The element slots follow them. */
-  readonly own: number
+  readonly modelSlotCount: number
   /** Extends a symmetry over the model's slots to the element slots. */
   readonly withElements: (symmetry: Symmetry) => Symmetry
 }
@@ -64,7 +64,7 @@ export function expandSets(shape: StateShape): ExpandedShape {
   const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ElementAccess(access, sets))
   return {
     slots,
-    own: shape.slots.length,
+    modelSlotCount: shape.slots.length,
     withElements: (symmetry) => withElements(symmetry, shape.slots, sets),
     build: (access) => shape.build(byElement(access)),
     buildStep: (before, after, isUnchanged) =>

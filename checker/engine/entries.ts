@@ -18,11 +18,11 @@ interface EntryOptions {
   /** Whether the list is cached by the parts of slots that were read, instead of by whole slots. */
   readonly goesByParts: boolean
   /** Whether to check step properties and record their violations. */
-  readonly isJudged: boolean
+  readonly checksProperties: boolean
 }
 
 /** The slots that a successor list depends on. */
-interface ListDependencies extends Pick<EntryOptions, 'isJudged'> {
+interface ListDependencies extends Pick<EntryOptions, 'checksProperties'> {
   /** Slots for which the list records whether a step changes them. */
   readonly compared: ReadonlySet<number>
   /** Slots that were read whole, and so have the same value in every state that shares the list. */
@@ -61,13 +61,18 @@ export class EntryBuilder {
    * Returns one entry per enabled outcome.
    * @param reads the read set of the guards and effects; receives the further probes that the entries depend on
    */
-  build(enabled: readonly EnabledOutcome[], state: Int32Array, reads: number[], { goesByParts, isJudged }: EntryOptions): SuccessorEntry[] {
+  build(
+    enabled: readonly EnabledOutcome[],
+    state: Int32Array,
+    reads: number[],
+    { goesByParts, checksProperties: isJudged }: EntryOptions,
+  ): SuccessorEntry[] {
     if (enabled.length === 0) return []
     const { probes } = this.#runtime.memo
     const compared = new Set(probes.slotsOf(reads))
     for (const { done } of enabled) this.#addChangeProbes(done, compared, reads, goesByParts)
     const whole = goesByParts ? new Set(reads.filter((probe) => probes.isWhole(probe))) : compared
-    return enabled.map((step) => this.#entry(step, state, reads, { compared, whole, isJudged }))
+    return enabled.map((step) => this.#entry(step, state, reads, { compared, whole, checksProperties: isJudged }))
   }
 
   /** Adds probes to `reads` so that all states sharing the list agree on whether the step changes each compared slot. */
@@ -110,18 +115,25 @@ export class EntryBuilder {
     { instance, done, number }: EnabledOutcome,
     state: Int32Array,
     reads: number[],
-    { compared, whole, isJudged }: ListDependencies,
+    { compared, whole, checksProperties: isJudged }: ListDependencies,
   ): SuccessorEntry {
     const { changes, writes, operations } =
       done.operations.length === 0 ? effectOfWrites(done, state, compared) : this.#effectOf(instance, done, state, compared, whole)
     const { action } = this.#actions.instances[instance] as ActionInstance
     if (writes.length + operations.length > 0) this.effectiveActions.add(action)
-    const violated = isJudged && this.actionProperties.hasProperties && changes.length > 0 ? this.actionProperties.check(state, changes, reads) : []
+    const violated =
+      isJudged && this.actionProperties.hasProperties && changes.length > 0 ? this.actionProperties.check(state, changes, reads) : []
     const failed = isJudged ? this.steps.check(changes, state, violated, reads) : -1
     return { instance, outcome: number, action, failed, writes, operations }
   }
 
-  #effectOf(instance: number, done: RecordedEffect, state: Int32Array, compared: ReadonlySet<number>, whole: ReadonlySet<number>): EntryEffect {
+  #effectOf(
+    instance: number,
+    done: RecordedEffect,
+    state: Int32Array,
+    compared: ReadonlySet<number>,
+    whole: ReadonlySet<number>,
+  ): EntryEffect {
     const after = new Map<number, number>()
     for (const [slot, value] of done.writes) if (compared.has(slot)) after.set(slot, value)
     for (const [slot, operation] of done.operations) {
@@ -131,7 +143,10 @@ export class EntryBuilder {
     const isUnchanged = (slot: number): boolean => after.get(slot) === state[slot]
     const written = new Set(done.writes.map(([slot]) => slot))
     // If a slot was read whole, its new value is a constant, so its operations become a plain write.
-    const writes = [...done.writes.filter(([slot]) => !isUnchanged(slot)), ...changes.filter(([slot]) => whole.has(slot) && !written.has(slot))]
+    const writes = [
+      ...done.writes.filter(([slot]) => !isUnchanged(slot)),
+      ...changes.filter(([slot]) => whole.has(slot) && !written.has(slot)),
+    ]
     const operations = done.operations.filter(([slot]) => !isUnchanged(slot) && !(whole.has(slot) && after.has(slot)))
     return { changes, writes, operations }
   }

@@ -121,13 +121,13 @@ export class Machine {
   /** Decodes a state into the values of the model's slots, by slot name. */
   record(state: ArrayLike<number>): Record<string, Json> {
     const valueOf = (slot: number): Json => this.values.valueOf(slot, state[slot] as number)
-    const { slots, own, gather } = this.#shape
+    const { slots, modelSlotCount: own, gather } = this.#shape
     return Object.fromEntries(slots.slice(0, own).map(({ name }, slot) => [name, gather(slot, valueOf)]))
   }
 
   /** Returns the number of distinct values that each slot or family has had. Sets that are spread over several slots are omitted. */
   distinctValues(): Record<string, number> {
-    const { slots, own } = this.#shape
+    const { slots, modelSlotCount: own } = this.#shape
     const sizes = this.values.sizes()
     return Object.fromEntries(
       slots.slice(0, own).flatMap(({ family, slot }, at) => {

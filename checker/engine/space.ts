@@ -27,11 +27,11 @@ export class Space {
   /** Step checks that failed in the last `expand`. `at` indexes `successors`, and `failure` indexes the machine's list of step failures. */
   readonly failed: { readonly at: number; readonly failure: number }[] = []
   /** The number of states that the boundary has pruned, duplicates included. */
-  cut = 0
+  prunedCount = 0
   /** The first state that had a pruned successor, or `outside` if there is none. */
-  edge: number = outside
+  firstPrunedParent: number = outside
   /** The unpacked pruned successors of the current state, in order. Recorded only if a caller sets this to an array. */
-  beyond: Int32Array[] | null = null
+  prunedStates: Int32Array[] | null = null
   /** Whether the boundary excluded an initial state. */
   startsOutside = false
   /** Per action, the number of states in which it was enabled. `taken` counts only transitions of uncached lists; see `takenPerAction`. */
@@ -63,7 +63,7 @@ export class Space {
   add(state: ArrayLike<number>): number {
     this.values.set(state)
     if (this.boundary === null || this.boundary.admits(this.values)) return this.addUnchecked(state)
-    this.cut++
+    this.prunedCount++
     this.startsOutside = true
     return outside
   }
@@ -100,12 +100,12 @@ export class Space {
 
   /** Expands the current state again, to build a trace or a graph, without updating statistics or checking step properties. */
   revisit(): number {
-    const { cut } = this
+    const { prunedCount: cut } = this
     const { successors } = this.machine
     successors.checksTemporaryLists = false
     const found = this.expand(false)
     successors.checksTemporaryLists = true
-    this.cut = cut
+    this.prunedCount = cut
     return found
   }
 
@@ -117,13 +117,13 @@ export class Space {
     const { machine, values } = this
     machine.successors.expansions++
     if (this.failed.length > 0) this.failed.length = 0
-    if (this.beyond !== null) this.beyond.length = 0
+    if (this.prunedStates !== null) this.prunedStates.length = 0
     for (let word = 0; word < this.#enabledMask.length; word++) this.#enabledMask[word] = 0
     let found = 0
     const { successors } = machine
     const parts = successors.groups(values)
     // A group may be split during this loop. The split takes effect from the next state on.
-    const { idle, lists } = successors
+    const { disabled: idle, lists } = successors
     idle.selectState(values)
     for (let number = idle.nextCandidate(0); number < parts.length; number = idle.nextCandidate(number + 1)) {
       const part = parts[number] as TransitionGroup
@@ -208,7 +208,7 @@ export class Space {
   #applyList(list: number, from: number): number {
     const { data, header } = this.machine.successors.lists
     const end = data[list] as number
-    const { cut } = this
+    const { prunedCount: cut } = this
     let found = from
     for (let at = list + header; at < end; ) {
       if (found === this.successors.length) this.#growSuccessors()
@@ -227,8 +227,8 @@ export class Space {
    * Undoes the bookkeeping for a partly applied list, widens the layout and applies the list again. States added meanwhile keep their IDs.
    */
   #widenAndRetry(list: number, from: number, cut: number): number {
-    if (this.beyond !== null) this.beyond.length -= this.cut - cut
-    this.cut = cut
+    if (this.prunedStates !== null) this.prunedStates.length -= this.prunedCount - cut
+    this.prunedCount = cut
     while ((this.failed.at(-1)?.at ?? -1) >= from) this.failed.pop()
     this.#widenIfNeeded()
     return this.#applyList(list, from)
@@ -270,9 +270,9 @@ export class Space {
       if (visitedId >= 0) return visitedId
       this.table.layout.unpack(this.#next, this.#scratch)
       if (!this.boundary.admits(this.#scratch)) {
-        this.cut++
-        if (this.edge === outside) this.edge = this.#current
-        this.beyond?.push(this.#scratch.slice())
+        this.prunedCount++
+        if (this.firstPrunedParent === outside) this.firstPrunedParent = this.#current
+        this.prunedStates?.push(this.#scratch.slice())
         return outside
       }
     }

@@ -2,7 +2,7 @@ import type { Program } from '../language/program.ts'
 import { isLiveness, requireJudgement, violationMessage } from '../language/properties.ts'
 import type { Lookup } from '../memo/lookup.ts'
 import { type MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
-import { groupByReads, createSplitPolicy } from '../memo/read-groups.ts'
+import { createSplitPolicy, groupByReads } from '../memo/read-groups.ts'
 import { Representatives } from '../memo/representatives.ts'
 import { Trie } from '../memo/trie.ts'
 import type { Machine } from './machine.ts'
@@ -35,7 +35,7 @@ export interface StateVerdict {
 /** Properties that share one cache entry per read set. `useful` decides whether to cache them, and `together` when to split the group. */
 export interface PropertyGroup {
   readonly parts: readonly PropertyPart[]
-  readonly known: Lookup
+  readonly cache: Lookup
   readonly useful: MemoPolicy
   together: MemoPolicy
   readonly verdicts: StateVerdict[]
@@ -70,7 +70,7 @@ export class StatePropertyChecker {
   constructor(machine: Machine, memoize: boolean, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
     this.#memoize = memoize
-    this.#representatives = new Representatives(machine.memo.probes, machine.slots, () => this.#groups.map(({ known }) => known))
+    this.#representatives = new Representatives(machine.memo.probes, machine.slots, () => this.#groups.map(({ cache: known }) => known))
     this.#parts = [...properties].flatMap(([property, definition]) => {
       if (definition.kind === 'step' || isLiveness(definition)) return []
       const { kind, sentence, parts } = definition
@@ -84,7 +84,7 @@ export class StatePropertyChecker {
   }
 
   get bytes(): number {
-    return this.#groups.reduce((sum, { known }) => sum + known.bytes, this.#trie.bytes + this.#representatives.bytes)
+    return this.#groups.reduce((sum, { cache: known }) => sum + known.bytes, this.#trie.bytes + this.#representatives.bytes)
   }
 
   /** Counts lookups that an external cache served, so that the miss rate here is not overestimated. */
@@ -138,7 +138,7 @@ export class StatePropertyChecker {
 
   #createGroup(parts: readonly PropertyPart[]): PropertyGroup {
     const known = this.#machine.lookup(this.#trie)
-    return { parts, known, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), verdicts: [] }
+    return { parts, cache: known, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), verdicts: [] }
   }
 
   /** Returns the findings of the groups from index `from` on. Cache lookups use the state's `representative`. */
@@ -155,13 +155,13 @@ export class StatePropertyChecker {
   }
 
   /** Returns the cached leaf for a state, or -1 on a miss. */
-  #find({ known, useful }: PropertyGroup, state: Int32Array): number {
+  #find({ cache: known, useful }: PropertyGroup, state: Int32Array): number {
     useful.lookups++
     return useful.on ? known.find(state) : -1
   }
 
   #verdictOf(group: PropertyGroup, leaf: number, state: Int32Array): StateVerdict {
-    const { parts, known, useful, verdicts } = group
+    const { parts, cache: known, useful, verdicts } = group
     if (leaf >= 0) return verdicts[verdictIndexOf(leaf)] as StateVerdict
     if (!useful.on) return this.#evaluate(parts, state)
     useful.miss(useful.lookups)

@@ -135,13 +135,25 @@ function createStepCheck(
     argument: impossible,
     answer: impossible,
   }
-  const probes = new Probes({ slots: 2, domainOf: () => 0, termOf: (_, id) => slotValues.termOf(member, id), sameBefore: () => -1, ...values })
+  const probes = new Probes({
+    slots: 2,
+    domainOf: () => 0,
+    termOf: (_, id) => slotValues.termOf(member, id),
+    sameBefore: () => -1,
+    ...values,
+  })
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
   const pairContext: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes, tracker, runs: 0 }
   const run = (): Judgement => {
     memo.runs++
     return requireJudgement(property.check(tracker.get(before), tracker.get(after)), 'step')
   }
-  const judgement = new MemoizedFunction(pairContext, new MemoPolicy(true), `property ${name} of model ${program.model.name}`, run, Object.is)
+  const judgement = new MemoizedFunction(
+    pairContext,
+    new MemoPolicy(true),
+    `property ${name} of model ${program.model.name}`,
+    run,
+    Object.is,
+  )
   return { property: name, family: property.slot, sentence: property.sentence, judgement, probes, stateProbes: new PairMap() }
 }

@@ -7,7 +7,7 @@
 
 import type { Lookup } from '../memo/lookup.ts'
 import { MemoPolicy } from '../memo/memo.ts'
-import { groupByReads, groupByEqualReads, createSplitPolicy } from '../memo/read-groups.ts'
+import { createSplitPolicy, groupByEqualReads, groupByReads } from '../memo/read-groups.ts'
 import { Trie, wholeSlots } from '../memo/trie.ts'
 import type { ActionTable, Runtime, Source } from './action-table.ts'
 import { DisabledGroups } from './disabled-groups.ts'
@@ -27,7 +27,7 @@ export interface TransitionGroup {
   readonly useful: MemoPolicy
   /** Tracks the miss rate at which the group is split. */
   together: MemoPolicy
-  readonly known: Lookup
+  readonly cache: Lookup
   readonly source: Source | null
   /** For each value of the source slot, the instances that take its elements. */
   readonly instances: (readonly number[])[]
@@ -48,7 +48,7 @@ export class Successors {
   /** The number of states expanded, which is also the number of lookups of each group without a source. */
   expansions = 0
   /** The disabled groups, by their index in the current grouping. */
-  idle: DisabledGroups = new DisabledGroups(0)
+  disabled: DisabledGroups = new DisabledGroups(0)
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   readonly #memoize: boolean
@@ -73,12 +73,12 @@ export class Successors {
   checksTemporaryLists = true
 
   get bytes(): number {
-    return this.#trie.bytes + this.lists.bytes + this.idle.bytes
+    return this.#trie.bytes + this.lists.bytes + this.disabled.bytes
   }
 
   /** The number of distinct slot combinations whose successors are cached. */
   get combinations(): number {
-    return (this.#groups ?? []).reduce((sum, { known }) => sum + known.foundByParts, this.lists.count)
+    return (this.#groups ?? []).reduce((sum, { cache: known }) => sum + known.foundByParts, this.lists.count)
   }
 
   /** Returns the transition groups in the model's order. The grouping does not depend on `state`, so any state will do. */
@@ -88,7 +88,7 @@ export class Successors {
 
   /** Returns the offset in `lists` of the successors of a group without a source. */
   listOfGroup(group: TransitionGroup, state: Int32Array): number {
-    const { members, useful, known } = group
+    const { members, useful, cache: known } = group
     const keep = useful.on
     if (keep) {
       const list = known.find(state)
@@ -159,7 +159,7 @@ export class Successors {
       })
     }
     const { memo, values } = this.#runtime
-    const entries = this.entries.build(enabled, state, reads, { goesByParts, isJudged: keep || this.checksTemporaryLists })
+    const entries = this.entries.build(enabled, state, reads, { goesByParts, checksProperties: keep || this.checksTemporaryLists })
     const list = this.lists.begin(keep, keep ? memo.probes.slotsOf(reads) : [])
     for (const entry of entries) this.lists.add(list, entry)
     values.fresh = true
@@ -179,7 +179,7 @@ export class Successors {
 
   #createGroup(members: readonly number[], source: Source | null): TransitionGroup {
     const known = this.#lookup(this.#trie)
-    return { members, source, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), known, instances: [] }
+    return { members, source, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), cache: known, instances: [] }
   }
 
   /** Splits a group by the slots that its members read, if they differ enough. */
@@ -189,12 +189,16 @@ export class Successors {
     // Before caching is disabled for the whole group, split it more finely. A single guard over all servers may be causing the misses.
     const subgroups = group.useful.on ? groupByReads(group.members, slotsOf, true) : groupByEqualReads(group.members, slotsOf)
     if (subgroups.length === 1) return
-    this.#setGroups((this.#groups ?? []).flatMap((existing) => (existing === group ? subgroups.map((members) => this.#createGroup(members, null)) : [existing])))
+    this.#setGroups(
+      (this.#groups ?? []).flatMap((existing) =>
+        existing === group ? subgroups.map((members) => this.#createGroup(members, null)) : [existing],
+      ),
+    )
   }
 
   #setGroups(parts: readonly TransitionGroup[]): readonly TransitionGroup[] {
     this.#groups = parts
-    this.idle = new DisabledGroups(parts.length)
+    this.disabled = new DisabledGroups(parts.length)
     return parts
   }
 }

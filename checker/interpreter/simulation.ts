@@ -6,7 +6,7 @@ import { uniqBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain, type Reveal, revealed, sameJson } from '../../core/json.ts'
-import { type ProgramAction, requireBoolean, requireList, checkEffectResult } from '../language/actions.ts'
+import { checkEffectResult, type ProgramAction, requireBoolean, requireList } from '../language/actions.ts'
 import { type ArgumentBinding, bindArgument, type CellPath, resolveArgument, sortKeys } from '../language/arguments.ts'
 import { blame, blameModel } from '../language/blame.ts'
 import { callModel } from '../language/call.ts'
@@ -302,7 +302,12 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
         for (const [part, check] of Object.entries(rest.parts)) {
           const judgement = look(at, `property ${property}`, (s) => requireJudgement(check(s), kind))
           if (kind === 'always' ? judgement === true : judgement !== true) continue
-          findings.push({ property, kind, part: part || null, message: kind === 'sometimes' ? sentence : violationMessage(judgement, sentence) })
+          findings.push({
+            property,
+            kind,
+            part: part || null,
+            message: kind === 'sometimes' ? sentence : violationMessage(judgement, sentence),
+          })
         }
       }
       if (program.done && transitions(at).length === 0 && look(at, 'done', (s) => program.done?.(s)) !== true) {
@@ -321,7 +326,9 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
         const what = `property ${property}`
         const check = (one: unknown, other: unknown): Judgement => requireJudgement(definition.check(one, other), 'step')
         const report = (judgement: Judgement, prefix: string): Finding[] =>
-          judgement === true ? [] : [{ property, kind: 'step', part: null, message: prefix + violationMessage(judgement, definition.sentence) }]
+          judgement === true
+            ? []
+            : [{ property, kind: 'step', part: null, message: prefix + violationMessage(judgement, definition.sentence) }]
         if (definition.slot === null) return sameJson(before, after) ? [] : report(evaluateStep(before, after, what, check), '')
         return slots.flatMap((flat, slot) => {
           if (flat.family !== definition.slot || sameJson(before[slot], after[slot])) return []
@@ -366,5 +373,7 @@ function isSameOutcome(one: EffectResult, other: EffectResult): boolean {
 }
 
 function containsObject(value: unknown, part: object): boolean {
-  return typeof value === 'object' && value !== null && (value === part || Object.values(value).some((member) => containsObject(member, part)))
+  return (
+    typeof value === 'object' && value !== null && (value === part || Object.values(value).some((member) => containsObject(member, part)))
+  )
 }

@@ -2,7 +2,7 @@
  * The identity of arguments. A step is identified by the values of its arguments, but the functions of an action must receive the very objects that
  * `each`, `over` or `choose` listed: a constant stays that constant, and a part of a cell stays that part.
  */
-import { isSorted, isPlainContainer } from '../../core/canonical-key.ts'
+import { isPlainContainer, isSorted } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { errorWithCallers, pickAmongEqual } from './call.ts'

@@ -1,6 +1,6 @@
 /**
  * One call of a model function: a guard, an effect, a property and so on. The engine and the interpreter both make every call through `callModel`,
- * which enforces the rule of docs/models.md: the function returns what it would return on plain data, or the check stops with an error.
+ * which enforces the rule of docs/reference/model-language.md: the function returns what it would return on plain data, or the check stops with an error.
  *
  * - An error that is raised with `fail` ends the call even if the model catches it.
  * - A call that needs something a proxy cannot provide is aborted and repeated with native objects (`requireNative`).

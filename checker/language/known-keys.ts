@@ -60,7 +60,8 @@ export function requireKnownKeys(model: Model): void {
     )
   for (const [name, table] of Object.entries(tables)) {
     requireOptions(`table ${name} ${of}`, table, ['about', 'source', 'rows', 'columns', 'expect', 'isSlow'], badModel)
-    for (const [row, given] of Object.entries(table.rows)) requireOptions(`row "${row}" of table ${name} ${of}`, given, variantKeys, badModel)
+    for (const [row, given] of Object.entries(table.rows))
+      requireOptions(`row "${row}" of table ${name} ${of}`, given, variantKeys, badModel)
     for (const [column, given] of Object.entries(table.columns))
       requireOptions(`column "${column}" of table ${name} ${of}`, given, ['property', 'variants', 'words', 'scope'], badModel)
   }

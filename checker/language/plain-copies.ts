@@ -1,4 +1,4 @@
-/** Copies of the values of cells for the interpreter, with the object identities that docs/models.md defines. */
+/** Copies of the values of cells for the interpreter, with the object identities that docs/reference/model-language.md defines. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 

@@ -247,7 +247,10 @@ describe('a model that is not type-checked', () => {
 
   it.each([
     [{ ...whole, name: undefined }, "bad-model: a model has no name; give defineModel({ name: 'lock', ... })"],
-    [{ ...whole, properties: undefined }, 'bad-model: model m lacks `properties`, which is a function; see docs/models.md'],
+    [
+      { ...whole, properties: undefined },
+      'bad-model: model m lacks `properties`, which is a function; see docs/reference/model-language.md',
+    ],
   ])('is rejected without a required field', (spec, reason) => {
     expect(refusal(() => defineModel(spec as never))).toBe(reason)
   })

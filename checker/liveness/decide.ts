@@ -128,7 +128,7 @@ interface LivenessClaim {
 /** The name of a synthetic claim that every fair execution violates. It detects whether one exists. */
 const fairExecutionClaim = ''
 
-function claimsOf({ space: { machine, cut } }: Search): LivenessClaim[] {
+function claimsOf({ space: { machine, prunedCount: cut } }: Search): LivenessClaim[] {
   const { properties, fairSteps, ignoreOutside } = machine.program
   const stepTest = (label: string, check: unknown): StepTest =>
     machine.successors.entries.actionProperties.memoizePredicate(label, check as StepProperty['check'])

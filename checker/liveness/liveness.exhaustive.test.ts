@@ -18,7 +18,7 @@ import { program } from '../language/program.ts'
 import type { LivenessProperty, PropertyBuilder } from '../language/properties.ts'
 import { anyOf, cell } from '../language/slots.ts'
 import type { Trace } from '../language/trace.ts'
-import { findViolation, hasFairExecution, type PlainSpace, buildPlainSpace } from '../testing/liveness-by-definition.ts'
+import { buildPlainSpace, findViolation, hasFairExecution, type PlainSpace } from '../testing/liveness-by-definition.ts'
 import { randomLivenessModel } from '../testing/random-model.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
@@ -163,7 +163,8 @@ describe('on random graphs', () => {
             expect(properties[name]?.trace?.loop ?? null).toBe(broken?.stem ?? null)
           }
           // A definite verdict must still be correct when the boundary is removed.
-          if (expected !== 'inconclusive') expect(`${name} ${findViolation(explored, name) === null}`).toBe(`${name} ${expected === 'holds'}`)
+          if (expected !== 'inconclusive')
+            expect(`${name} ${findViolation(explored, name) === null}`).toBe(`${name} ${expected === 'holds'}`)
           counts[expected]++
         }
       }

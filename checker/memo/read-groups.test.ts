@@ -5,7 +5,7 @@ import { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { program } from '../language/program.ts'
 import { cells, ids } from '../language/slots.ts'
-import { groupByReads, groupByEqualReads } from './read-groups.ts'
+import { groupByEqualReads, groupByReads } from './read-groups.ts'
 
 describe('grouping by read set', () => {
   const slots = [[0], [0, 1], [2], [1], [0, 1, 2]].map((all) => new Set(all))

@@ -1,7 +1,7 @@
 /** The values of cells as guards and properties receive them: read-only proxies that record every read. */
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
-import { noSlot, type AccessPath } from './access-path.ts'
+import { type AccessPath, noSlot } from './access-path.ts'
 
 /** The tracker's callbacks for readers. */
 export interface ReaderReads {

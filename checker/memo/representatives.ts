@@ -87,7 +87,11 @@ export class Representatives {
     const lookups = this.#lookups()
     const foundByParts = lookups.reduce((sum, known) => sum + known.foundByParts, 0)
     const readsPerState = (lookups.length * this.#reads) / Math.max(1, this.#verdicts)
-    if (foundByParts < representativeTuning.foundByParts * this.#states || this.#read.size > representativeTuning.partsPerRead * readsPerState) return
+    if (
+      foundByParts < representativeTuning.foundByParts * this.#states ||
+      this.#read.size > representativeTuning.partsPerRead * readsPerState
+    )
+      return
     const bySlot = new Map<number, number[]>()
     for (const probe of this.#read) getOrMake(bySlot, this.#probes.slotOf(probe), () => []).push(probe)
     this.#trie = new Trie()

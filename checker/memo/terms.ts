@@ -9,7 +9,7 @@
  * - Terms are immutable and never freed.
  */
 import { isDraft } from 'immer'
-import { isSorted, isPlainContainer } from '../../core/canonical-key.ts'
+import { isPlainContainer, isSorted } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
 import { extended, GrowingArray } from '../../core/growing-array.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'

@@ -18,7 +18,7 @@ import { fail } from '../language/call.ts'
 import type { SlotAccess } from '../language/slots.ts'
 import { probedByTools } from '../language/strict-members.ts'
 import { View } from '../language/view.ts'
-import { noSlot, AccessPath } from './access-path.ts'
+import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import type { Probes, Query } from './projections.ts'
 import { Reader, type ReaderReads } from './readers.ts'
@@ -272,7 +272,9 @@ export class Tracker implements SlotAccess {
 
   /** Returns the arguments to pass to the function. A watching run wraps them in proxies. */
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
-    return this.#watching ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument'))) : args
+    return this.#watching
+      ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument')))
+      : args
   }
 
   get(slot: number): unknown {

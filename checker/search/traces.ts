@@ -5,8 +5,8 @@ import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
 import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
-import type { SearchFinding, PathEnd } from './findings.ts'
-import type { StateIntArray, Search } from './search.ts'
+import type { PathEnd, SearchFinding } from './findings.ts'
+import type { Search, StateIntArray } from './search.ts'
 
 /** The strategy and seed that produced a trace. */
 export interface SearchProvenance {
@@ -35,10 +35,10 @@ export function traceOf(found: SearchFinding, search: Search, parents: StateIntA
 /** Returns the action instances of the first path that left the boundary. Empty if an initial state is outside, or no path left it. */
 export function firstBoundaryExit(search: Search, parents: StateIntArray | null): readonly number[] {
   const { space } = search
-  if (space.startsOutside || space.edge === outside) return []
-  space.load(space.edge)
+  if (space.startsOutside || space.firstPrunedParent === outside) return []
+  space.load(space.firstPrunedParent)
   const at = space.successors.subarray(0, space.revisit()).indexOf(outside)
-  return pathTo({ state: space.edge, instance: space.instances[at] as number }, search, parents).instances
+  return pathTo({ state: space.firstPrunedParent, instance: space.instances[at] as number }, search, parents).instances
 }
 
 function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): { initial: Record<string, Json>; instances: number[] } {

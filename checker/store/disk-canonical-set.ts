@@ -14,7 +14,13 @@ export class DiskCanonicalSet extends CanonicalSet {
   readonly #formSet: DiskVisitedSet
 
   /** Starts with the states that are already in the log. */
-  constructor(canonicalizer: Canonicalizer, layout: StateLayout, store: ExternalStateLog, reserve: (bytes: number) => void, recycled: FingerprintIndex | null) {
+  constructor(
+    canonicalizer: Canonicalizer,
+    layout: StateLayout,
+    store: ExternalStateLog,
+    reserve: (bytes: number) => void,
+    recycled: FingerprintIndex | null,
+  ) {
     const states = new DiskStateList(layout, store)
     const stored = new CanonicalFormLog(canonicalizer, states, store)
     // This must come first: canonicalizing may intern new values, and the layout below needs bits for them.

@@ -5,7 +5,7 @@
  * Few confirmations reach the disk: states that are adjacent in BFS order have adjacent successors, so one cached page serves many lookups.
  */
 import { hashPair } from '../../core/pair-table.ts'
-import { StatePageCache, type ReadStates } from './page-cache.ts'
+import { type ReadStates, StatePageCache } from './page-cache.ts'
 
 /** Parent IDs are signed 32-bit integers, which limits every search. */
 export const statesMax: number = 2 ** 31 - 1

@@ -7,7 +7,7 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Expander } from '../engine/expander.ts'
 import type { Limit } from '../search/result.ts'
-import { StateIntArray, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
+import { ProgressTimer, progressOf, type Search, type SearchRun, StateIntArray } from '../search/search.ts'
 import { Checkpointer } from './checkpointer.ts'
 import { JavaScriptExpander, TieredExpander } from './expanders.ts'
 import { GrowthWatch } from './growth.ts'

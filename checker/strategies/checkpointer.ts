@@ -6,7 +6,7 @@ import { badOption } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
 import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
 import type { SearchFinding } from '../search/findings.ts'
-import type { StateIntArray, Search } from '../search/search.ts'
+import type { Search, StateIntArray } from '../search/search.ts'
 import { BlockStateLog } from './state-blocks.ts'
 
 /** The minimum time between checkpoints. Tests set it to 0 to save every level. */
@@ -53,8 +53,8 @@ export class Checkpointer {
     }
     this.#journal.save(this.states.takeNewBlocks(), {
       ...at,
-      outside: space.cut,
-      edge: space.edge,
+      outside: space.prunedCount,
+      edge: space.firstPrunedParent,
       startsOutside: space.startsOutside,
       enabled: [...space.enabled],
       taken: [...space.takenPerAction()],
@@ -75,8 +75,8 @@ export class Checkpointer {
 function restoreCounts(search: Search, checkpoint: Checkpoint): void {
   const { space, findings } = search
   const { machine } = space
-  space.cut = checkpoint.outside
-  space.edge = checkpoint.edge
+  space.prunedCount = checkpoint.outside
+  space.firstPrunedParent = checkpoint.edge
   space.startsOutside = checkpoint.startsOutside
   space.enabled.set(checkpoint.enabled)
   space.taken.set(checkpoint.taken)

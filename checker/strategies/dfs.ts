@@ -4,7 +4,15 @@
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Limit } from '../search/result.ts'
-import { recordStepViolations, checkDeadlock, StateIntArray, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
+import {
+  checkDeadlock,
+  ProgressTimer,
+  progressOf,
+  recordStepViolations,
+  type Search,
+  type SearchRun,
+  StateIntArray,
+} from '../search/search.ts'
 import { assertIndexed } from '../store/visited-set.ts'
 
 export function* dfs(search: Search): SearchRun {

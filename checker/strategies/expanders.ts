@@ -1,6 +1,6 @@
 /** The JavaScript `Expander`, and the one that combines it with WebAssembly. `WasmExpander` is the WebAssembly expander, serial and parallel. */
 import type { Expander } from '../engine/expander.ts'
-import { recordStepViolations, checkDeadlock, type StateIntArray, type Search } from '../search/search.ts'
+import { checkDeadlock, recordStepViolations, type Search, type StateIntArray } from '../search/search.ts'
 import type { StoragePolicy } from './storage-policy.ts'
 
 /** Handles any state, running model code on cache misses. That can be slow, so each batch is one state, and limits are checked in between. */

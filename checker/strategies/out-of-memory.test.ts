@@ -47,7 +47,11 @@ it.each([
   ['by the compiled loop', compiled, () => ({})],
   ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new MemoryJournal(true) })],
   ['that knows them by an index', { ...compiled, ...forceFingerprintIndex }, () => ({ journal: new MemoryJournal(true) })],
-  ['that does so in JavaScript', { ...forceFingerprintIndex, from: Number.POSITIVE_INFINITY }, () => ({ journal: new MemoryJournal(true) })],
+  [
+    'that does so in JavaScript',
+    { ...forceFingerprintIndex, from: Number.POSITIVE_INFINITY },
+    () => ({ journal: new MemoryJournal(true) }),
+  ],
   [
     'by threads',
     { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },

@@ -10,14 +10,14 @@ import type { Space } from '../engine/space.ts'
 import type { StateEquivalence } from '../language/model.ts'
 import type { SymmetryReduction } from '../reduction/symmetry/reduction.ts'
 import { ViewCanonicalizer } from '../reduction/view.ts'
-import type { StateIntArray, Search } from '../search/search.ts'
+import type { Search, StateIntArray } from '../search/search.ts'
 import { CanonicalSet } from '../store/canonical-set.ts'
 import { isDiskSet } from '../store/disk-canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
-import { type WasmExpanderOptions, WasmExpander } from '../wasm/compiled-search.ts'
-import { type WasmSetOptions, WasmMemorySet } from '../wasm/compiled-states.ts'
+import { WasmExpander, type WasmExpanderOptions } from '../wasm/compiled-search.ts'
+import { WasmMemorySet, type WasmSetOptions } from '../wasm/compiled-states.ts'
 import { WasmExternalSet } from '../wasm/external-set.ts'
 import { tuning } from '../wasm/tuning.ts'
 import { limitWorkers } from '../wasm/worker-pool.ts'
@@ -49,10 +49,16 @@ export class StoragePolicy {
   #stoppedCounts: CompiledCounts = { generated: 0, terminal: 0, workers: 1 }
 
   /** Gives an empty space a canonicalizing set if the search uses symmetry or a VIEW. Otherwise the space keeps its default set. */
-  static initialize(space: Space, symmetry: SymmetryReduction | null, view: StateEquivalence | null, reserve: (bytes: number) => void): void {
+  static initialize(
+    space: Space,
+    symmetry: SymmetryReduction | null,
+    view: StateEquivalence | null,
+    reserve: (bytes: number) => void,
+  ): void {
     const { machine, boundary, table } = space
     if (symmetry !== null) space.replaceVisitedSet(symmetry.createVisitedSet(table.layout))
-    else if (view !== null) space.replaceVisitedSet(CanonicalSet.inMemory(new ViewCanonicalizer(machine, boundary, view), table.layout, reserve))
+    else if (view !== null)
+      space.replaceVisitedSet(CanonicalSet.inMemory(new ViewCanonicalizer(machine, boundary, view), table.layout, reserve))
   }
 
   constructor(search: Search, parents: StateIntArray, journalStates: BlockStateLog | null, onFinding: WasmExpanderOptions['found']) {
@@ -159,7 +165,11 @@ export class StoragePolicy {
     const layout =
       orbits === null ? table.layout : new StateLayout({ familyOf: machine.values.familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return WasmExternalSet.of(layout, { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits }, isDiskSet(table) ? table.index : null)
+    return WasmExternalSet.of(
+      layout,
+      { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits },
+      isDiskSet(table) ? table.index : null,
+    )
   }
 
   /** Evicts states once they fill a window, switching to a disk-backed set first if necessary. An external WebAssembly set evicts its own. */

@@ -1,13 +1,13 @@
 /** Conformance tests for the `VisitedSet` contract. They are in this layer because it may import every implementation. */
 import { describe, expect, it } from 'vitest'
 import { type Canonicalizer, CanonicalSet } from '../store/canonical-set.ts'
-import { isDiskSet, DiskCanonicalSet } from '../store/disk-canonical-set.ts'
+import { DiskCanonicalSet, isDiskSet } from '../store/disk-canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { setForTest } from '../testing/settings.ts'
-import { WasmMemorySet, isCompiledSet } from '../wasm/compiled-states.ts'
+import { isCompiledSet, WasmMemorySet } from '../wasm/compiled-states.ts'
 import { WasmExternalSet } from '../wasm/external-set.ts'
 import type { HostCallbacks } from '../wasm/module.ts'
 import { tuning } from '../wasm/tuning.ts'
@@ -97,7 +97,13 @@ const implementations: Record<string, CreateSet> = {
   canonical: (layout) => CanonicalSet.inMemory(identity(layout), layout, reserve),
   'canonical on disk': (layout, store) => new DiskCanonicalSet(identity(layout), layout, store, reserve, null),
   WebAssembly: (layout) =>
-    WasmMemorySet.of(new TreeCompressedSet(layout, reserve), layout, { questions, reserve, forget: () => {}, helpers: () => null, places: 0 }),
+    WasmMemorySet.of(new TreeCompressedSet(layout, reserve), layout, {
+      questions,
+      reserve,
+      forget: () => {},
+      helpers: () => null,
+      places: 0,
+    }),
   'WebAssembly, external, with a compact hash set': external(false),
   'WebAssembly, external, with a fingerprint index': external(true, 0),
 }

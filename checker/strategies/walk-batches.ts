@@ -64,7 +64,7 @@ export function* runBatches(
         place: { state: found.place.state, trace: traceOf(found, batchSearch, null, provenance) },
       })),
       reached,
-      outside: space.cut,
+      outside: space.prunedCount,
       enabled: space.enabled,
       taken: space.taken,
       effective: [...machine.successors.entries.effectiveActions],
@@ -102,7 +102,7 @@ export function* mergeBatches({ space, findings }: Search, { threads }: Pick<Par
       states.push(space.addUnchecked(vector.map((id, slot) => ids[values.familyOf[slot] as number]?.[id] as number)))
     }
     for (const found of share.found) findings.add({ ...found, place: { ...found.place, state: states[found.place.state] as number } })
-    space.cut += share.outside
+    space.prunedCount += share.outside
     for (const [action, count] of share.enabled.entries()) space.enabled[action] = (space.enabled[action] as number) + count
     for (const [action, count] of share.taken.entries()) space.taken[action] = (space.taken[action] as number) + count
     for (const action of share.effective) machine.successors.entries.effectiveActions.add(action)

@@ -13,7 +13,7 @@ import { findSampledLassos } from '../liveness/sampled.ts'
 import type { MissingMember } from '../memo/tracking.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Guarantee, Limit, Progress } from '../search/result.ts'
-import { type Exploration, checkDeadlock, ProgressTimer, progressOf, type Search } from '../search/search.ts'
+import { checkDeadlock, type Exploration, ProgressTimer, progressOf, type Search } from '../search/search.ts'
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
@@ -96,7 +96,8 @@ export function* walk(
     deepest = Math.max(deepest, depth)
     if (state < known) return false
     const found = judge.check(space.peek(state))
-    if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: { initial: path.initial, instances: [...path.instances] } })
+    if (found.length > 0)
+      findings.addStateFindings(found, depth, { state, walk: { initial: path.initial, instances: [...path.instances] } })
     return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
   const pause = function* (): Generator<Progress, void, void> {

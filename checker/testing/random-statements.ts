@@ -97,7 +97,12 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         'if (s.map.z) s.map.z.n = (s.map.z.n + 1) % c.m',
       )
     case 'any':
-      return plainStatements(code`s.any = ${element}`, code`s.any = [${v}, null]`, code`if (isRecord(s.any)) s.any.c = ${v}`, 's.any = { c: 1 }')
+      return plainStatements(
+        code`s.any = ${element}`,
+        code`s.any = [${v}, null]`,
+        code`if (isRecord(s.any)) s.any.c = ${v}`,
+        's.any = { c: 1 }',
+      )
     case 'num':
       return plainStatements(
         code`s.num[${at(3)}] = ${v}`,
@@ -131,7 +136,10 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
         ),
       ]
     case 'bags':
-      return [...growingStatements('s.bags.every((b) => b.size < 2)', code`s.bags[${at(2)}].add(${element})`), ...plainStatements(removal('bags', at(2), element))]
+      return [
+        ...growingStatements('s.bags.every((b) => b.size < 2)', code`s.bags[${at(2)}].add(${element})`),
+        ...plainStatements(removal('bags', at(2), element)),
+      ]
     case 'queue':
       return [
         ...growingStatements('s.queue.length < 3', code`s.queue.push(${element})`),

@@ -32,7 +32,12 @@ export function randomSymmetricModel(allowAsymmetry: boolean): fc.Arbitrary<Rand
   return fc
     .constantFrom(...lists)
     .chain((drawn) =>
-      definition(drawn, allowAsymmetry).map((source) => ({ source, model: compile(source), lists: drawn, [fc.toStringMethod]: () => source })),
+      definition(drawn, allowAsymmetry).map((source) => ({
+        source,
+        model: compile(source),
+        lists: drawn,
+        [fc.toStringMethod]: () => source,
+      })),
     )
 }
 

@@ -8,7 +8,11 @@ import { tuning } from './tuning.ts'
 type Probe = (place: number, second: number, third: number, fourth: number, insert: number) => number
 
 /** Mirrors `probeShard` in `assembly/shards.ts`. */
-function probe({ table, parts }: CompactHashSet, [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[], insert: boolean): boolean {
+function probe(
+  { table, parts }: CompactHashSet,
+  [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[],
+  insert: boolean,
+): boolean {
   const place = BigInt(hash) * BigInt(parts)
   const part = (table as unknown as { get(index: number): Probe }).get(2 * Number(place >> 32n))
   return part(Number(BigInt.asIntN(32, place)), second, third, fourth, Number(insert)) !== 0

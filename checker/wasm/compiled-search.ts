@@ -4,7 +4,7 @@
  * Work is divided into rounds of a few hundred states, whose successors are first generated and then inserted. One call of `expand` runs
  * many rounds. Workers run rounds in parallel for as long as the hash index need not grow.
  *
- * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). docs/engine.md explains why this
+ * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). docs/internals/transition-cache.md explains why this
  * changes no result.
  */
 import { invariant } from '../../core/invariant.ts'
@@ -13,15 +13,15 @@ import { outside, type Space } from '../engine/space.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { ParallelBackoff } from './backoff.ts'
-import { type WasmSetOptions, type WasmMemorySet, isCompiledSet, type WasmVisitedSet } from './compiled-states.ts'
+import { isCompiledSet, type WasmMemorySet, type WasmSetOptions, type WasmVisitedSet } from './compiled-states.ts'
 import type { WasmExternalSet } from './external-set.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
 import type { HostCallbacks } from './module.ts'
 import { DiskSleepSets } from './queued-sleep-sets.ts'
 import { MemorySleepSets, type SleepSets } from './sleep-sets.ts'
-import { WasmTransitionCache, type StateCheck } from './transition-cache.ts'
+import { type StateCheck, WasmTransitionCache } from './transition-cache.ts'
 import { tuning } from './tuning.ts'
-import { SearchWorkerPool, placesEach, type RoundsReport } from './worker-pool.ts'
+import { placesEach, type RoundsReport, SearchWorkerPool } from './worker-pool.ts'
 
 export interface WasmExpanderOptions extends StateCheck {
   /** Disk storage for sleep sets, if available. */
@@ -101,7 +101,9 @@ export class WasmExpander implements Expander {
       this.#prepare()
       this.#sleepOf(states).updateLimit()
       const helpers = this.#poolAt(next, states)
-      const done = helpers?.isWorthwhile(to - next) ? this.#runParallel(helpers, states, next, to, most) : this.#runRound(states, next, to, most)
+      const done = helpers?.isWorthwhile(to - next)
+        ? this.#runParallel(helpers, states, next, to, most)
+        : this.#runRound(states, next, to, most)
       if (done === null) break
       next += done
       if (states.size >= sizeMax) break
@@ -212,8 +214,8 @@ export class WasmExpander implements Expander {
     const { space } = this.#options
     this.generated += module.generated.value >>> 0
     this.terminal += module.terminal.value >>> 0
-    space.cut += module.cut.value >>> 0
-    if (space.edge === outside) space.edge = module.edge.value
+    space.prunedCount += module.cut.value >>> 0
+    if (space.firstPrunedParent === outside) space.firstPrunedParent = module.edge.value
     module.generated.value = 0
     module.terminal.value = 0
     module.cut.value = 0

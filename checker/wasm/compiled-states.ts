@@ -3,8 +3,16 @@ import { clamp } from '../../core/collections.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import { copyStates, type IndexedVisitedSet, type VisitedSet } from '../store/visited-set.ts'
-import { type CompiledMemory, candidatesMax, capacity, type IndexedMemoryLayout, loadMax, createIndexedMemory, type MemoryLayout } from './memory.ts'
-import { type HostCallbacks, type SearchExports, type IndexOperations, instantiate, moduleFor, webAssembly } from './module.ts'
+import {
+  type CompiledMemory,
+  candidatesMax,
+  capacity,
+  createIndexedMemory,
+  type IndexedMemoryLayout,
+  loadMax,
+  type MemoryLayout,
+} from './memory.ts'
+import { type HostCallbacks, type IndexOperations, instantiate, moduleFor, type SearchExports, webAssembly } from './module.ts'
 
 const indexEntriesMin = 2 ** 12
 /** The maximum load factor while workers finish their rounds. */
@@ -205,7 +213,11 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     const needed = this.size + count
     if (needed <= this.room) return true
     while (needed > capacity(this.memory.places)) if (!this.grow()) return false
-    const allowed = clamp((this.#budgetBytes - sleepHeadroom * this.sleepBytes) / 4, growth.least * this.#entries, growth.most * this.#entries)
+    const allowed = clamp(
+      (this.#budgetBytes - sleepHeadroom * this.sleepBytes) / 4,
+      growth.least * this.#entries,
+      growth.most * this.#entries,
+    )
     const wanted = Math.max(indexEntriesMin, allowed, (needed + 1) / loadMax)
     const entries = Math.min(16 * Math.ceil(wanted / 16), this.memory.places.indexMax)
     const room = Math.floor(loadMax * entries)

@@ -12,9 +12,16 @@ import { copyStates, type VisitedSet } from '../store/visited-set.ts'
 import { CompactHashSet } from './compact-hash-set.ts'
 import { WasmVisitedSet } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'
-import { type KeyBackend, type ExternalInstance, type KeySet, FingerprintKeyBackend, CompactKeyBackend } from './key-backends.ts'
-import { type ExternalMemoryLayout, createExternalMemory } from './memory.ts'
-import { type HostCallbacks, instantiate, type ExternalSearchExports, type ExternalSearchCallbacks, moduleFor, webAssembly } from './module.ts'
+import { CompactKeyBackend, type ExternalInstance, FingerprintKeyBackend, type KeyBackend, type KeySet } from './key-backends.ts'
+import { createExternalMemory, type ExternalMemoryLayout } from './memory.ts'
+import {
+  type ExternalSearchCallbacks,
+  type ExternalSearchExports,
+  type HostCallbacks,
+  instantiate,
+  moduleFor,
+  webAssembly,
+} from './module.ts'
 import { tuning } from './tuning.ts'
 
 export interface ExternalSetOptions {
@@ -75,7 +82,10 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
     if (webAssembly === undefined || code === null || tables === null || !(usesFingerprints || CompactHashSet.supports(layout))) return null
     try {
       const memory = createExternalMemory(webAssembly, layout.words, tables?.bytes ?? 0)
-      const keys = new (usesFingerprints ? FingerprintKeyBackend : CompactKeyBackend)({ layout, store, isBySymmetry: orbits !== null, reserve }, recycled)
+      const keys = new (usesFingerprints ? FingerprintKeyBackend : CompactKeyBackend)(
+        { layout, store, isBySymmetry: orbits !== null, reserve },
+        recycled,
+      )
       const questions: ExternalSearchCallbacks = {
         ...options.questions,
         ...keys.questions,
@@ -130,7 +140,8 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
   }
 
   get(id: number, words: Int32Array): void {
-    const at = id >= this.#firstRecent ? this.#recentOffset(id) : id >= this.#window.from && id < this.#window.to ? this.#windowOffset(id) : null
+    const at =
+      id >= this.#firstRecent ? this.#recentOffset(id) : id >= this.#window.from && id < this.#window.to ? this.#windowOffset(id) : null
     if (at === null) this.#options.store.read(id, this.layout, words)
     else for (let i = 0; i < words.length; i++) words[i] = this.memory.words[at + i] as number
   }

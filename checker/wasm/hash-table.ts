@@ -13,7 +13,7 @@ const factors = [0x9e3779b1, 0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f]
  */
 export class HashTable {
   /** The header words, whose meaning depends on the kind of map. */
-  head: Int32Array
+  header: Int32Array
   readonly #memory: CompiledMemory
   readonly #cell: number
   readonly #keyWords: number
@@ -26,7 +26,7 @@ export class HashTable {
     this.#memory = memory
     this.#cell = cell
     this.#keyWords = keyWords
-    this.head = head
+    this.header = head
     this.reset(head)
   }
 
@@ -53,7 +53,7 @@ export class HashTable {
     words[first - 1] = capacity - 1
     words.fill(blank, first, first + capacity * width)
     for (let entry = 0; entry < capacity; entry++) words[first + entry * width + this.#keyWords] = 0
-    this.head = head
+    this.header = head
     this.#first = first
     this.#capacity = capacity
     return block
@@ -64,7 +64,7 @@ export class HashTable {
     const width = this.#keyWords + 1
     const from = this.#first
     const to = from + width * this.#capacity
-    const block = this.#newBlock(this.head, 2 * this.#capacity)
+    const block = this.#newBlock(this.header, 2 * this.#capacity)
     const { words } = this.#memory
     for (let entry = from; entry < to; entry += width) {
       const value = words[entry + this.#keyWords] as number

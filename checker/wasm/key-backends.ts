@@ -8,7 +8,7 @@ import { FingerprintIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { CompactHashSet } from './compact-hash-set.ts'
 import { type CompiledMemory, candidatesMax, type ExternalMemoryLayout, roundBytes } from './memory.ts'
-import { type FunctionTable, functionTable, type ExternalSearchExports, type VisitedSetCallbacks } from './module.ts'
+import { type ExternalSearchExports, type FunctionTable, functionTable, type VisitedSetCallbacks } from './module.ts'
 
 /** The WebAssembly instance that uses the keys. */
 export interface ExternalInstance {

@@ -34,7 +34,12 @@ export class WasmListCache {
   /** The address of the next free hit counter, and the number left in its block. */
   #counters = { next: 0, left: 0 }
 
-  constructor(lists: SuccessorLists, states: { layout: StateLayout; memory: CompiledMemory }, outcomes: IndependenceMatrix, workers: number) {
+  constructor(
+    lists: SuccessorLists,
+    states: { layout: StateLayout; memory: CompiledMemory },
+    outcomes: IndependenceMatrix,
+    workers: number,
+  ) {
     this.#lists = lists
     this.#layout = states.layout
     this.#memory = states.memory
@@ -94,7 +99,8 @@ export class WasmListCache {
   }
 
   #allocateCounter(): number {
-    if (this.#counters.left === 0) this.#counters = { next: this.#memory.allocatePadded(this.#workers * countersApart), left: countersPerBlock }
+    if (this.#counters.left === 0)
+      this.#counters = { next: this.#memory.allocatePadded(this.#workers * countersApart), left: countersPerBlock }
     this.#counters.left--
     this.#counters.next += 4
     return this.#counters.next - 4

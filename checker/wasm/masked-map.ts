@@ -20,13 +20,13 @@ export class MaskedMap {
 
   /** Sets a nonzero value for the state at address `state`. `mask` covers the slots that the value depends on. */
   set(state: number, mask: Int32Array, value: number): void {
-    const currentMask = this.#table.head
+    const currentMask = this.#table.header
     let newBits = 0
     for (let i = 0; i < currentMask.length; i++) newBits |= (mask[i] as number) & ~(currentMask[i] as number)
     // Widening the mask invalidates all keys, so clear the map. Its entries are recomputed on demand.
     if (newBits !== 0) this.#table.reset(mask.map((bits, i) => bits | (currentMask[i] as number)))
     const { words } = this.#memory
-    const masks = this.#table.head
+    const masks = this.#table.header
     for (let i = 0; i < masks.length; i++) this.#key[i] = (words[(state >>> 2) + i] as number) & (masks[i] as number)
     this.#table.set(this.#key, value)
   }

@@ -98,7 +98,7 @@ export class CompiledMemory<P extends MemoryLayout = MemoryLayout> {
 
   /** Grows to the next size, which discards the sleep sets. Returns false if there is none or the allocation fails. */
   grow(): boolean {
-    const { sizes, layoutFor: layoutFor } = this.#plan
+    const { sizes, layoutFor } = this.#plan
     const bytes = sizes[this.#step + 1]
     if (bytes === undefined) return false
     try {
@@ -145,7 +145,12 @@ export class CompiledMemory<P extends MemoryLayout = MemoryLayout> {
 /**
  * Creates the smallest memory that holds `states` states and their index, or else the largest. It is shared if `workspaces` is positive.
  */
-export function createIndexedMemory(api: WebAssemblyApi, wordsPerState: number, states: number, workspaces: number): CompiledMemory<IndexedMemoryLayout> {
+export function createIndexedMemory(
+  api: WebAssemblyApi,
+  wordsPerState: number,
+  states: number,
+  workspaces: number,
+): CompiledMemory<IndexedMemoryLayout> {
   const workspacesSize = workspaces * workspaceBytes
   const sizes = tuning.memory.map((size) => Math.min(size + workspacesSize, maxMemoryBytes))
   const rounds = round + roundBytes

@@ -150,7 +150,7 @@ export class PartsMap {
       field.table = this.#memory.allocate(1 + length)
       words.copyWithin(field.table >>> 2, from, from + 1 + oldLength)
       words[field.table >>> 2] = length
-      const descriptor = (this.#table.head[0] as number) + 4 * fieldWords * this.#fields.indexOf(field)
+      const descriptor = (this.#table.header[0] as number) + 4 * fieldWords * this.#fields.indexOf(field)
       this.#memory.publish(descriptor + 12, field.table)
     }
     const at = (field.table >>> 2) + 1 + value

@@ -6,18 +6,18 @@
  */
 
 import type { Space } from '../engine/space.ts'
-import type { StatePropertyChecker, StateFinding } from '../engine/state-properties.ts'
+import type { StateFinding, StatePropertyChecker } from '../engine/state-properties.ts'
 import type { TransitionGroup } from '../engine/successors.ts'
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { WasmVisitedSet } from './compiled-states.ts'
 import { HashTable } from './hash-table.ts'
 import { IndependenceMatrix } from './independence-matrix.ts'
 import { countersApart, WasmListCache } from './list-cache.ts'
-import { WasmVerdictCache } from './verdict-cache.ts'
 import { MaskedMap } from './masked-map.ts'
 import { CacheFullError, paddingWords } from './memory.ts'
 import type { HostCallbacks } from './module.ts'
 import { PartsMap } from './parts-map.ts'
+import { WasmVerdictCache } from './verdict-cache.ts'
 
 /** The state space and the checks that the WebAssembly search applies to each state. */
 export interface StateCheck {

@@ -1,5 +1,5 @@
 import { getOrMake } from '../../core/get-or-make.ts'
-import type { StatePropertyChecker, PropertyGroup, StateFinding } from '../engine/state-properties.ts'
+import type { PropertyGroup, StateFinding, StatePropertyChecker } from '../engine/state-properties.ts'
 import type { CompiledMemory } from './memory.ts'
 import type { PartsMap } from './parts-map.ts'
 import { tuning } from './tuning.ts'

@@ -10,7 +10,7 @@ import { crc32 } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckResult } from '../../checker/index.ts'
 import { seeded } from '../../core/random.ts'
-import { binary, root, shell, start, runSequentially } from '../testing/process.ts'
+import { binary, root, runSequentially, shell, start } from '../testing/process.ts'
 
 let folder: string
 beforeAll(() => {

@@ -8,10 +8,10 @@ import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { requireWritableFolder } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
-import { type CheckRequest, shellQuote, reproduceCommand } from '../output/reproduce.ts'
+import { type CheckRequest, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
 import { warningsText } from '../output/warnings.ts'
-import { runTables, type ParallelRunOptions } from './run-tables.ts'
+import { type ParallelRunOptions, runTables } from './run-tables.ts'
 import { type SavedTraces, saveTrace } from './trace-file.ts'
 
 /** The output format (text, unless `json` or `markdown` is set), and how to parallelize the searches. */

@@ -10,16 +10,16 @@ import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
-import { freeCores, defaultThreadCount, usableCores } from '../jobs/cores.ts'
+import { defaultThreadCount, freeCores, usableCores } from '../jobs/cores.ts'
 import type { CheckRunner } from '../jobs/outcome.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
-import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
-import { type CheckRequest, shellQuote, reproduceCommand } from '../output/reproduce.ts'
+import { type CheckRequest, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { headerText, strategyNames } from '../output/summary.ts'
-import { parseDuration, parseBytes, integerAtLeast } from '../quantities.ts'
-import { parseAssignments, type Command, collect } from './command.ts'
+import { integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
+import { type Command, collect, parseAssignments } from './command.ts'
 import { addConfigOption } from './configuration.ts'
 import type { ParallelRunOptions } from './run-tables.ts'
 import { search } from './search.ts'
@@ -108,7 +108,8 @@ export const defineCheck: Command = (command, io, end) => {
       const [json, markdown] = [flags.json === true, flags.markdown === true]
       if (flags.table === undefined) {
         if (markdown) throw new UserError('bad-option', '--markdown requires --table; add --table, or remove --markdown')
-        if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined) return end(await sweep(request, flags, io))
+        if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined)
+          return end(await runSweepCommand(request, flags, io))
         rejectUnusableFlags(flags)
         return end(await runCheck({ ...request, ...pick(flags, ['workers']) }, flags, io))
       }
@@ -187,11 +188,14 @@ export function validatedText(parse: (text: string) => number): (text: string) =
   }
 }
 
-async function sweep(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
+async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { html, disk, resume, json = false, failFast = false, ...range } = flags
   if (html !== undefined) throw new UserError('bad-option', '--html is for one check; save the counterexample with --out, and show it')
   if (disk !== undefined || resume !== undefined) throw new UserError('bad-option', '--disk and --resume are for one check; remove them')
-  const [{ expandSweep: requestsOf }, { runSweep: checkAll }] = await Promise.all([import('../jobs/expand-sweep.ts'), import('../jobs/sweep.ts')])
+  const [{ expandSweep: requestsOf }, { runSweep: checkAll }] = await Promise.all([
+    import('../jobs/expand-sweep.ts'),
+    import('../jobs/sweep.ts'),
+  ])
   const requests = requestsOf(request, range)
   const warnings = [
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] }),
@@ -214,7 +218,11 @@ async function createRunnerFactory({ queue, workers }: CheckFlags, io: Io): Prom
 }
 
 /** Returns a factory for the job runner of tables. By default, threads start after a delay, so that small tables finish without them. */
-async function createTableRunnerFactory(request: CheckRequest, flags: CheckFlags, io: Io): Promise<(loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>> {
+async function createTableRunnerFactory(
+  request: CheckRequest,
+  flags: CheckFlags,
+  io: Io,
+): Promise<(loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>> {
   const isExplicit = flags.workers !== undefined || flags.queue !== undefined
   const workers = isExplicit ? flags.workers : defaultThreadCount(request.memoryBytes)
   if (workers === 1 && flags.queue === undefined) return async () => undefined

@@ -7,7 +7,7 @@ import { renderLines, type StyledText, span, visible, wrap } from '../../core/te
 import { stores } from '../../models/stores/stores.ts'
 import { meanings } from '../../models/stores/tables.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
-import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
 import { formatGrid } from '../output/table-text.ts'

@@ -11,7 +11,7 @@ import { requireWritableFolder } from '../output/files.ts'
 import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { integerAtLeast } from '../quantities.ts'
-import { parseAssignments, type Command, collect } from './command.ts'
+import { type Command, collect, parseAssignments } from './command.ts'
 import { addConfigOption } from './configuration.ts'
 import { findUnusedName, saveTrace } from './trace-file.ts'
 

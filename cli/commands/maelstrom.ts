@@ -15,11 +15,11 @@ import {
 } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
-import { redirectForOutputs, type InputFile, type OutputFile, readText, validateOutputs, saveText } from '../output/files.ts'
+import { type InputFile, type OutputFile, readText, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
-import { parseDuration, integerAtLeast } from '../quantities.ts'
+import { integerAtLeast, parseDuration } from '../quantities.ts'
 import type { Command } from './command.ts'
 
 interface Flags {
@@ -113,7 +113,8 @@ function runOrReplay(
   const common = { folder, ...callbacks, ...(timeLimit === undefined ? {} : { timeLimitMs: timeLimit }) }
   if (replay !== undefined) {
     const conflictingFlag = workload !== undefined ? 'workload' : Object.keys(rest)[0]
-    if (conflictingFlag !== undefined) throw new UserError('bad-option', `--${conflictingFlag} cannot be combined with --replay: the schedule file sets it`)
+    if (conflictingFlag !== undefined)
+      throw new UserError('bad-option', `--${conflictingFlag} cannot be combined with --replay: the schedule file sets it`)
     const schedule = readSchedule(readText(replay, folder, 'a schedule saved with --out'), replay)
     validateOutputs([['--out', out]], programFiles(schedule.bin, schedule.args), folder)
     return replayMaelstrom(schedule, { ...common, ...(bin === undefined ? {} : { bin }) })

@@ -84,7 +84,11 @@ async function startReplay({ title, on, trace, server, servers }: ServerCase, ho
   mkdirSync(tempDir)
   chmodSync(tempDir, 0o1777)
   const args = [binary, 'replay', `${trace}.json`, '--on', on, '--runs', '1000000', '--json']
-  const child = spawn(process.execPath, args, { cwd: folder, env: { ...process.env, TMPDIR: tempDir }, stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn(process.execPath, args, {
+    cwd: folder,
+    env: { ...process.env, TMPDIR: tempDir },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
   let stderr = ''
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
     stderr += text

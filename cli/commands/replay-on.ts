@@ -25,7 +25,7 @@ import { replayWalk } from '../../traces/fuzz/walked-target.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/load-model.ts'
-import { redirectForOutputs, type OutputFile, validateOutputs, saveText } from '../output/files.ts'
+import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type CommandOption, commandText, shellQuote } from '../output/reproduce.ts'
@@ -61,7 +61,11 @@ export interface TargetReplayRequest {
   readonly json: boolean
 }
 
-export async function replayOnTarget({ file, replayed, flags, json }: TargetReplayRequest, printing: TextOutputOptions, baseIo: Io): Promise<number> {
+export async function replayOnTarget(
+  { file, replayed, flags, json }: TargetReplayRequest,
+  printing: TextOutputOptions,
+  baseIo: Io,
+): Promise<number> {
   const { level, target: url, keep, on = '' } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
@@ -167,7 +171,13 @@ function toJsonDocument({ target, scenario, verdict, reason, at, steps, history,
 }
 
 /** Writes the files of `--out`, `--record` and `--html`, and returns a line of output for each. */
-function saveOutputs({ file, replayed, flags }: TargetReplayRequest, run: RealRun, recorded: RecordedRun, warnings: readonly string[], io: Io): string[] {
+function saveOutputs(
+  { file, replayed, flags }: TargetReplayRequest,
+  run: RealRun,
+  recorded: RecordedRun,
+  warnings: readonly string[],
+  io: Io,
+): string[] {
   const { out, record, html } = flags
   const notes: string[] = []
   const trace = { ...replayed.trace, real: recorded }

@@ -11,7 +11,7 @@ import { verdictMarks } from '../output/summary.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 import { addConfigOption } from './configuration.ts'
-import { type TargetFlags, replayOnTarget } from './replay-on.ts'
+import { replayOnTarget, type TargetFlags } from './replay-on.ts'
 import { openTrace } from './trace-file.ts'
 
 interface Flags extends TargetFlags {
@@ -36,7 +36,9 @@ export const defineReplay: Command = (command, io, end) => {
       const replayed = await openTrace(file, io.cwd, flags.model)
       const printing = textOptionsFor(io)
       if (flags.on !== undefined) return end(await replayOnTarget({ file, replayed, flags, json: flags.json === true }, printing, io))
-      const targetOnlyFlag = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find((name) => flags[name] !== undefined)
+      const targetOnlyFlag = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find(
+        (name) => flags[name] !== undefined,
+      )
       if (targetOnlyFlag !== undefined)
         throw new UserError('bad-option', `--${targetOnlyFlag} requires a real system; name one with --on, or remove --${targetOnlyFlag}`)
       io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, printing))

@@ -3,7 +3,7 @@ import { explore, type Model, type TableResult, UserError } from '../../checker/
 import { TableRun, type TableSearch, tableOptionNames } from '../../checker/table.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { runInSlices, handleInterrupts } from '../interrupt.ts'
+import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
 import { needsIsolation, repeatIsolated } from '../jobs/isolated-check.ts'
 import type { CheckOutcome, CheckRunner } from '../jobs/outcome.ts'
@@ -45,7 +45,8 @@ export async function runTables(
 
   const runOnMainThread = async (evaluation: TableRun, wanted: TableSearch, showProgress: (more: string) => void): Promise<void> => {
     const timeMs = end - performance.now()
-    if (interruption.signal.aborted || timeMs <= 0) return evaluation.recordResult(wanted, interruption.signal.aborted ? 'interrupted' : 'time')
+    if (interruption.signal.aborted || timeMs <= 0)
+      return evaluation.recordResult(wanted, interruption.signal.aborted ? 'interrupted' : 'time')
     const result = await runInSlices(explore(model, { ...limits, ...wanted.search, timeMs, signal: interruption.signal }), (search) => {
       showProgress(`; ${wanted.row}, ${wanted.column}: ${progressText(search, 'bfs')}`)
       return undefined
@@ -73,7 +74,8 @@ export async function runTables(
     for (const name of names) {
       const started = performance.now()
       const evaluation = new TableRun(model, name)
-      const showProgress = (more = ''): void => progress.show(`${name}: ${evaluation.decided} of ${plural(evaluation.cells, 'cell')}${more}`)
+      const showProgress = (more = ''): void =>
+        progress.show(`${name}: ${evaluation.decided} of ${plural(evaluation.cells, 'cell')}${more}`)
       for (let wanted = evaluation.take(); wanted !== null; wanted = evaluation.take()) {
         if (parallel === undefined || now() - began < parallel.afterMs) await runOnMainThread(evaluation, wanted, showProgress)
         else await runInParallel(evaluation, wanted, showProgress, parallel.runner)

@@ -1,5 +1,5 @@
 /** Runs a check incrementally, so that the command line can draw progress and react to Ctrl-C. */
-import { programForCheck, exploreWithDefaults } from '../../checker/check.ts'
+import { exploreWithDefaults, programForCheck } from '../../checker/check.ts'
 import type { CheckResult, Model } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { planSearch } from '../../checker/plan.ts'
@@ -7,7 +7,7 @@ import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { minimizingResult } from '../../traces/document/minimize.ts'
-import { runInSlices, handleInterrupts } from '../interrupt.ts'
+import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
@@ -30,7 +30,13 @@ const minimizeTimeoutMs = 10_000
  * Runs a check and, if requested or by the strategy's default, minimizes its traces.
  * @param signal cancels the search instead of Ctrl-C
  */
-export async function search(model: Model, searchRequest: SearchRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<SearchOutcome> {
+export async function search(
+  model: Model,
+  searchRequest: SearchRequest,
+  json: boolean,
+  io: Io,
+  signal?: AbortSignal,
+): Promise<SearchOutcome> {
   const { threads: workers = 1, ...userRequest } = searchRequest
   const request = { ...userRequest, workers }
   const { strategy = 'bfs', minimize = strategy !== 'bfs' } = request

@@ -10,8 +10,8 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { selfContained, storedDrawable } from '../../traces/drawing/drawable.ts'
 import type { Io } from '../io.ts'
-import { loadBundledModel, type LoadedModel, loadModel } from '../loading/load-model.ts'
-import { resolveRelativeTo, type InputFile, readText, validateOutputs, saveText } from '../output/files.ts'
+import { type LoadedModel, loadBundledModel, loadModel } from '../loading/load-model.ts'
+import { type InputFile, readText, resolveRelativeTo, saveText, validateOutputs } from '../output/files.ts'
 
 interface TraceInputs {
   /** The files that were read, which outputs must not overwrite. */

@@ -7,15 +7,15 @@ import { formatCount } from '../../core/text/quantities.ts'
 import { readLog } from '../../traces/validation/log.ts'
 import { showValidation } from '../../traces/validation/show-validation.ts'
 import { validating } from '../../traces/validation/validate.ts'
-import { runInSlices, handleInterrupts } from '../interrupt.ts'
+import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel, looksLikeFile } from '../loading/load-model.ts'
-import { redirectForOutputs, resolveRelativeTo, type OutputFile, readText, validateOutputs } from '../output/files.ts'
+import { type OutputFile, readText, redirectForOutputs, resolveRelativeTo, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { parseDuration, formatSeconds, parseBytes, integerAtLeast } from '../quantities.ts'
-import { parseAssignments, type Command, collect } from './command.ts'
+import { formatSeconds, integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
+import { type Command, collect, parseAssignments } from './command.ts'
 import { addConfigOption } from './configuration.ts'
 import { saveTrace } from './trace-file.ts'
 
@@ -77,7 +77,9 @@ async function runValidate(file: string, flags: Flags, baseIo: Io): Promise<numb
   try {
     const run = validating(loaded.model, events, { ...resolveOptions(header, flags, file), signal: interruption.signal })
     validation = await runInSlices(run, ({ explained, pairs, seconds }) => {
-      progress.show(`${formatCount(explained)} of ${formatCount(events.length)} events explained, ${formatCount(pairs)} pairs, ${formatSeconds(seconds)}`)
+      progress.show(
+        `${formatCount(explained)} of ${formatCount(events.length)} events explained, ${formatCount(pairs)} pairs, ${formatSeconds(seconds)}`,
+      )
       return undefined
     })
   } finally {

@@ -22,7 +22,7 @@ import { packageBuild } from '../package.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 import { type HistoryJob, historyTopic } from './verify/queued.ts'
-import { parseHistoryJobOptions, type HistoryOutcome } from './verify/remote-job.ts'
+import { type HistoryOutcome, parseHistoryJobOptions } from './verify/remote-job.ts'
 
 interface Flags {
   readonly queue: string
@@ -55,7 +55,8 @@ async function runWorker(names: readonly string[], { queue, histories = false, w
       run: source.topic.noun === 'model' ? createCheckHandler(source.name, slots * count) : createHistoryHandler(source.name),
     }),
   )
-  if (histories) services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: createHistoryHandler(null) })
+  if (histories)
+    services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: createHistoryHandler(null) })
 
   const connection = await openQueue(queue, io)
   const interruption = handleInterrupts(io, silentProgress(), 'the worker')

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { checkOptionNames } from '../../checker/language/options.ts'
-import { toJobOptions, parseJobOptions } from './job-options.ts'
+import { parseJobOptions, toJobOptions } from './job-options.ts'
 
 it('a worker accepts every serializable check option, and rejects unknown ones', () => {
   const request = { model: 'raft', out: 'trace.json', constants: { servers: '3' }, symmetry: true, time: '5m', timeMs: 300_000 }

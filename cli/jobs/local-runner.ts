@@ -7,7 +7,7 @@ import type { CheckRequest } from '../output/reproduce.ts'
 import { fitThreads } from './cores.ts'
 import { isolatedCapacity, needsIsolation, repeatIsolated } from './isolated-check.ts'
 import { ThreadRunner } from './job-runner.ts'
-import { type CheckOutcome, runCheckJob, type CheckRunner } from './outcome.ts'
+import { type CheckOutcome, type CheckRunner, runCheckJob } from './outcome.ts'
 import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'
 

@@ -4,7 +4,7 @@ import { isUserError } from '../../core/errors.ts'
 import { search } from '../commands/search.ts'
 import type { Io } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
-import { findChangedFiles, digestSources } from '../loading/source-digests.ts'
+import { digestSources, findChangedFiles } from '../loading/source-digests.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import type { JobRunner } from './job-runner.ts'
 import type { Failed } from './queue.ts'
@@ -32,7 +32,8 @@ export async function runCheckTask({ request, edition }: CheckTask, io: Io): Pro
   try {
     const { model, parts } = await loadModel(request.model, io.cwd)
     const changedFiles = edition === undefined ? [] : findChangedFiles(edition, digestSources(parts))
-    if (changedFiles.length > 0) return { failed: `a worker has another version of the model (${changedFiles.join(', ')}); copy the files to it` }
+    if (changedFiles.length > 0)
+      return { failed: `a worker has another version of the model (${changedFiles.join(', ')}); copy the files to it` }
     // The caller ends a task by terminating its thread or process, so the search must not handle Ctrl-C itself.
     const outcome = await runCheckJob(model, request, io, new AbortController().signal)
     return edition === undefined ? outcome : { ...outcome, lateFiles: digestLateFiles(parts) }

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { sourceFilesOf } from '../loading/import-graph.ts'
-import { findChangedFiles, type SourceDigests, digestSources } from '../loading/source-digests.ts'
+import { digestSources, findChangedFiles, type SourceDigests } from '../loading/source-digests.ts'
 
 /** The files of a model or specification, and their digests at one moment. */
 export interface FileSnapshot {

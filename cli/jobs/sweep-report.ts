@@ -23,11 +23,16 @@ function tracesOf({ outcome }: CompletedCheck): readonly Violation[] {
   return 'result' in outcome ? reportedFindings(outcome.result) : []
 }
 
-export function sweepText(model: Model, checked: readonly CompletedCheck[], warnings: readonly string[], printing: TextOutputOptions): string {
+export function sweepText(
+  model: Model,
+  checked: readonly CompletedCheck[],
+  warnings: readonly string[],
+  printing: TextOutputOptions,
+): string {
   const { width, colour } = printing
-  const rows = sortBy(checked, ({ outcome }) => ('refused' in outcome ? verdictOrder.length : verdictOrder.indexOf(verdictOf(outcome)))).map(
-    (each): StyledText => [...verdictLabel(each), span(`  ${visible(describeVariant(each, checked))}: ${visible(outcomeText(each))}`)],
-  )
+  const rows = sortBy(checked, ({ outcome }) =>
+    'refused' in outcome ? verdictOrder.length : verdictOrder.indexOf(verdictOf(outcome)),
+  ).map((each): StyledText => [...verdictLabel(each), span(`  ${visible(describeVariant(each, checked))}: ${visible(outcomeText(each))}`)])
   const results = checked.flatMap(({ outcome }) => ('result' in outcome ? [outcome.result] : []))
   const states = results.reduce((sum, { distinct }) => sum + distinct, 0)
   const seconds = results.reduce((sum, result) => sum + result.seconds, 0)
@@ -62,7 +67,9 @@ function verdictLabel({ outcome }: CompletedCheck): StyledText {
 
 /** Labels a check by the constants and the seed that vary across the sweep. */
 function describeVariant({ request }: CompletedCheck, all: readonly CompletedCheck[]): string {
-  const names = Object.keys(request.constants ?? {}).filter((name) => all.some((other) => constantOf(other, name) !== constantOf(all[0], name)))
+  const names = Object.keys(request.constants ?? {}).filter((name) =>
+    all.some((other) => constantOf(other, name) !== constantOf(all[0], name)),
+  )
   const seed = all.some((other) => other.request.seed !== request.seed) ? [`seed ${request.seed}`] : []
   return [...names.map((name) => `${name}=${request.constants?.[name]}`), ...seed].join(' ') || 'as given'
 }

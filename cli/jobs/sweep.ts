@@ -13,7 +13,7 @@ import { validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import { QueueOutageError } from './connection.ts'
-import { type CompletedCheck, type CheckOutcome, type CheckRunner, verdictOf } from './outcome.ts'
+import { type CheckOutcome, type CheckRunner, type CompletedCheck, verdictOf } from './outcome.ts'
 import { findShortestTrace, sweepText } from './sweep-report.ts'
 
 export interface SweepOptions {

@@ -4,7 +4,7 @@ import { parentPort } from 'node:worker_threads'
 import { inlineLess } from '../../core/inlining.ts'
 import { processIo } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
-import { toFailure, runCheckTask } from './outcome.ts'
+import { runCheckTask, toFailure } from './outcome.ts'
 import type { Failed } from './queue.ts'
 import type { WorkerTask } from './task-thread.ts'
 

@@ -4,7 +4,7 @@ import Module, { register } from 'node:module'
 import { dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { addImport, addResolvedImport, importPort, trackFileReads } from './import-graph.ts'
-import { type HookData, resolveRequest, createResolveHook } from './model-hooks.ts'
+import { createResolveHook, type HookData, resolveRequest } from './model-hooks.ts'
 
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
 const moduleOf = (path: string): string => new URL(`../../${path}.${extension}`, import.meta.url).href

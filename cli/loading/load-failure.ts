@@ -26,7 +26,8 @@ export function describeLoadFailure(error: unknown, path: string, displayPath: s
     return `${displayNameOf(file, path, displayPath)}:${line}:${Number(column) + 1}: syntax error: ${detail}`
   }
   if (error.name === 'SyntaxError') return describeSyntaxError(error, message, path, displayPath)
-  if ((error as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND') return `${displayPath}: ${message}; install it, or correct the import`
+  if ((error as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND')
+    return `${displayPath}: ${message}; install it, or correct the import`
   return `${displayPath}${throwLocation(error, path)}: threw while loading: ${error.name}: ${message}`
 }
 

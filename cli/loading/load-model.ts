@@ -9,8 +9,8 @@ import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
 import { addImport, sourceFilesOf } from './import-graph.ts'
-import { describeLoadFailure } from './load-failure.ts'
 import { prepareLoading } from './install-hooks.ts'
+import { describeLoadFailure } from './load-failure.ts'
 import { userFiles } from './user-files.ts'
 
 export interface LoadedModel {

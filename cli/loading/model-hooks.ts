@@ -68,7 +68,11 @@ function resolveFallback(specifier: string, ownModules: HookData['ownModules'], 
 }
 
 /** Reports a resolved import, and forces the ES module format if the file needs it. */
-function finishResolution(resolved: ResolveFnOutput, { parentURL }: ResolveHookContext, onImport: (edge: ImportEdge) => void): ResolveFnOutput {
+function finishResolution(
+  resolved: ResolveFnOutput,
+  { parentURL }: ResolveHookContext,
+  onImport: (edge: ImportEdge) => void,
+): ResolveFnOutput {
   onImport({ from: parentURL, to: resolved.url })
   return isModule(resolved.url) ? { ...resolved, format: 'module' } : resolved
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { specificationFiles } from '../../tla/files.ts'
-import { findChangedFiles, digestSources } from './source-digests.ts'
+import { digestSources, findChangedFiles } from './source-digests.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-edition-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -19,7 +19,10 @@ const sourceFile = /\.([cm]?[jt]sx?|json|tla|cfg)$/i
  * @param parts the model's own file first
  * @param keepLineEndings hashes the bytes as they are, as checkpoint schema 1 did
  */
-export function digestSources(parts: readonly string[], { keepLineEndings = false }: { readonly keepLineEndings?: boolean } = {}): SourceDigests {
+export function digestSources(
+  parts: readonly string[],
+  { keepLineEndings = false }: { readonly keepLineEndings?: boolean } = {},
+): SourceDigests {
   const contents = parts.map((part, i) => {
     const name = relative(dirname(parts[0] ?? ''), part)
       .split(sep)

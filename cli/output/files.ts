@@ -48,7 +48,8 @@ export function validateOutputs(writes: readonly OutputFile[], reads: readonly I
   for (const file of importedFiles())
     for (const name of identityKeysOf(file)) conflicts.set(name, 'this would overwrite a module that the command has imported')
   for (const [what, file] of reads)
-    if (typeof file === 'string') for (const name of identityKeysOf(inputPath(file, cwd))) conflicts.set(name, `this would overwrite the ${what}`)
+    if (typeof file === 'string')
+      for (const name of identityKeysOf(inputPath(file, cwd))) conflicts.set(name, `this would overwrite the ${what}`)
   for (const [flag, file] of writes) {
     if (file === undefined) continue
     const names = file === '-' ? ['-'] : identityKeysOf(resolve(cwd, file))

@@ -1,6 +1,6 @@
 /** The follow-up commands at the end of a trace's HTML report or terminal drawing. Each can be run as printed. */
 import type { NextCommand } from '../../reports/html/document.ts'
-import { type CheckRequest, type CommandOption, commandText, shellQuote, reproduceCommand } from './reproduce.ts'
+import { type CheckRequest, type CommandOption, commandText, reproduceCommand, shellQuote } from './reproduce.ts'
 
 interface CheckContext {
   readonly request: CheckRequest

@@ -3,7 +3,7 @@ import type { Progress, Strategy } from '../../checker/index.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { clock, type Io, type Output } from '../io.ts'
-import { formatSeconds, formatBytes } from '../quantities.ts'
+import { formatBytes, formatSeconds } from '../quantities.ts'
 
 export interface ProgressLine {
   /** Shows the statistics of a search, unless the last update was too recent. */
@@ -51,7 +51,9 @@ export function createCommandProgress(json: boolean, io: Io, strategy: Strategy 
 
 export function progressText(progress: Progress, strategy: Strategy): string {
   const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [] } = progress
-  const all = expected ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}` : ''
+  const all = expected
+    ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
+    : ''
   const rate = seconds > 0 ? ` (${formatCount((distinct - earlier) / seconds)}/s)` : ''
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
   const left = strategy === 'random' || strategy === 'pct' ? 'walks left' : 'frontier'

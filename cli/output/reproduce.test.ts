@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { shellQuote, reproduceCommand } from './reproduce.ts'
+import { reproduceCommand, shellQuote } from './reproduce.ts'
 
 describe('the command that reproduces a check', () => {
   it('omits options that have their default values', () => {

@@ -9,7 +9,7 @@ import { formatCount, plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
 import { findingText } from '../../traces/document/replay.ts'
 import type { TextOutputOptions } from '../io.ts'
-import { formatSeconds, formatBytes } from '../quantities.ts'
+import { formatBytes, formatSeconds } from '../quantities.ts'
 
 export const verdictMarks: Readonly<Record<Verdict, { readonly mark: string; readonly style: 'green' | 'red' | 'yellow' }>> = {
   holds: { mark: '✓', style: 'green' },
@@ -50,7 +50,12 @@ export function headerText({ model, constants, bugs, fairness }: Program, strate
  * Formats the verdict of each property, the counts, the coverage and the resource use.
  * @param maxViolations the number of violations at which the search stops
  */
-export function summaryText(result: CheckResult, program: Program, { width, colour }: TextOutputOptions, maxViolations: number = 1): string {
+export function summaryText(
+  result: CheckResult,
+  program: Program,
+  { width, colour }: TextOutputOptions,
+  maxViolations: number = 1,
+): string {
   // Lassos are found after the exploration is complete, so they do not stop it early.
   const early = reportedFindings(result).filter(({ trace }) => trace.loop === undefined)
   const stopped = result.limit !== null || early.length >= maxViolations
@@ -93,7 +98,10 @@ export function verdictReason(result: CheckResult): string {
 /** Formats the overall verdict with its reason. */
 export function verdictText(result: CheckResult, { width, colour }: TextOutputOptions): string {
   const { mark, style } = verdictMarks[result.verdict]
-  return renderLines(wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${verdictReason(result)}`)], { width, indent: 2 }), colour)
+  return renderLines(
+    wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${verdictReason(result)}`)], { width, indent: 2 }),
+    colour,
+  )
 }
 
 const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {

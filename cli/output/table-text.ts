@@ -22,7 +22,18 @@ export function tableText(result: TableResult, modelName: string, { width, colou
   )
   const searched = `${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')}`
   const cost = wrap([span(`${plural(cells.length, 'cell')} by ${searched}, ${formatSeconds(seconds)}`)], { width, indent: 2 })
-  const lines = [...title, ...from, [], ...formatGrid(result, width), [], ...legend, [], ...cost, [], ...verdictLines(result, modelName, width)]
+  const lines = [
+    ...title,
+    ...from,
+    [],
+    ...formatGrid(result, width),
+    [],
+    ...legend,
+    [],
+    ...cost,
+    [],
+    ...verdictLines(result, modelName, width),
+  ]
   return renderLines(lines, colour)
 }
 

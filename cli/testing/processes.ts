@@ -19,7 +19,9 @@ export function processesOf(folder: string): readonly RunningProcess[] {
       const usesFolder = [command, textOf(`/proc/${name}/environ`), readlinkSync(`/proc/${name}/cwd`)].some((text) => text.includes(folder))
       // The state and the parent PID follow the parenthesized program name.
       const [state, parent] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-      return usesFolder && state !== 'Z' ? [{ pid: Number(name), parent: Number(parent), command: command.replaceAll('\0', ' ').trim() }] : []
+      return usesFolder && state !== 'Z'
+        ? [{ pid: Number(name), parent: Number(parent), command: command.replaceAll('\0', ' ').trim() }]
+        : []
     } catch {
       // The process has exited, or belongs to another user.
       return []

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { clip, isolateDirection, paint, styledWidth, type StyledText, span, textWidth, visible, wrap } from './text.ts'
+import { clip, isolateDirection, paint, type StyledText, span, styledWidth, textWidth, visible, wrap } from './text.ts'
 
 const plain = (lines: readonly StyledText[]): string[] => lines.map((line) => paint(line, false))
 

@@ -1,8 +1,8 @@
 /** Styled terminal text: spans, word wrapping and rendering. */
 import { styleText } from 'node:util'
-import { columnsOf, endIsolate, isolate, textWidth, escapeInvisible } from './characters.ts'
+import { columnsOf, endIsolate, escapeInvisible, isolate, textWidth } from './characters.ts'
 
-export { clip, textWidth, escapeInvisible as visible } from './characters.ts'
+export { clip, escapeInvisible as visible, textWidth } from './characters.ts'
 
 // Listed here instead of imported, so that users of the package do not need Node's type definitions.
 type StyleName = 'bold' | 'dim' | 'inverse' | 'underline' | 'red' | 'green' | 'yellow' | 'blue' | 'magenta' | 'cyan' | 'gray'

@@ -221,7 +221,7 @@ function settings(...given: readonly string[]): string[] {
 export function galleryPage(): string {
   return `# Gallery
 
-[Reports](reports.md) of real runs, each with the commands that write it and the position that is shown. \`npm run docs:gallery\` writes this page.
+[Reports](reference/reports.md) of real runs, each with the commands that write it and the position that is shown. \`npm run docs:gallery\` writes this page.
 
 ${pictures.map(section).join('\n')}`
 }

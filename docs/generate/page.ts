@@ -64,7 +64,7 @@ export function indexPage(models: readonly Model[]): string {
     formatCount(Math.max(0, ...model.instances.map(({ distinct = 0 }) => distinct))),
   ])
   const head = ['model', 'description', 'properties', 'known bugs', 'tables', 'largest instance, in states']
-  return `# The models\n\n${written}\n\n${table(head, rows)}\n\nTwo pages show [how many random walks](walks.md) find each known bug, and [that no smaller constants](smallest.md) expose it. [Models](../models.md) explains the terms.\n`
+  return `# The models\n\n${written}\n\n${table(head, rows)}\n\nTwo pages show [how many random walks](walks.md) find each known bug, and [that no smaller constants](smallest.md) expose it. [Models](../reference/model-language.md) explains the terms.\n`
 }
 
 const written = '`npm run docs:models` writes this page from the model.'

@@ -33,8 +33,8 @@ export async function faultOf(property: fc.IAsyncPropertyWithHooks<[Program]>, {
   return text
 }
 
-/** Returns whether docs/found.md contains this fault's interleaving. */
+/** Returns whether docs/results/bugs-found.md contains this fault's interleaving. */
 export function isInManual(fault: string): boolean {
   const [, interleaving = fault] = fault.split(/ steps:\n\n/)
-  return readFileSync(new URL('../../docs/found.md', import.meta.url), 'utf8').includes(interleaving.trimEnd())
+  return readFileSync(new URL('../../docs/results/bugs-found.md', import.meta.url), 'utf8').includes(interleaving.trimEnd())
 }

@@ -3,7 +3,7 @@
  * several bands. Columns show only the order of events, not durations.
  */
 import { sortBy } from '../../core/collections.ts'
-import { type TimelineOperation, layOutTimeline, type RankedEvent, type Track } from '../../core/tracks.ts'
+import { layOutTimeline, type RankedEvent, type TimelineOperation, type Track } from '../../core/tracks.ts'
 import type { Operation } from '../../properties/index.ts'
 
 /** The part of an operation that is drawn in one band. */

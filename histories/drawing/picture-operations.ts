@@ -119,9 +119,15 @@ function bandRows({ lanes, stillOpen }: Band, drawing: TimelineStyle): StyledTex
     return line
   })
   if (stillOpen.length === 0) return rows
-  const texts = stillOpen.slice(0, stillOpenMax).map((operation) => unbreakable(`${operationText(operation, 24)} (${name(operation.process)})`))
+  const texts = stillOpen
+    .slice(0, stillOpenMax)
+    .map((operation) => unbreakable(`${operationText(operation, 24)} (${name(operation.process)})`))
   const more = stillOpen.length > stillOpenMax ? ` and ${stillOpen.length - stillOpenMax} more` : ''
-  const note = wrapKeepingPhrases([span(`still open: ${texts.join(', ')}${more}`, 'dim')], { width: width - margin - gap, indent: 2, linesMax: 3 })
+  const note = wrapKeepingPhrases([span(`still open: ${texts.join(', ')}${more}`, 'dim')], {
+    width: width - margin - gap,
+    indent: 2,
+    linesMax: 3,
+  })
   return [...rows, ...note.map((line): StyledText => [span(' '.repeat(margin + gap)), ...line])]
 }
 

@@ -173,7 +173,11 @@ function longestText(longest: readonly Operation[], { level, key }: HistoryJudge
     .slice(-longestShown)
     .map((operation) => unbreakable(operationText(key === undefined ? operation : { ...operation, key: undefined }, 30)))
   const order = `${longest.length > longestShown ? '…, ' : ''}${texts.join(', ')}`
-  return [span(`The longest ${noun} found: `, 'dim'), span(order), span(` ${unbreakable(`(${plural(longest.length, 'operation')})`)}`, 'dim')]
+  return [
+    span(`The longest ${noun} found: `, 'dim'),
+    span(order),
+    span(` ${unbreakable(`(${plural(longest.length, 'operation')})`)}`, 'dim'),
+  ]
 }
 
 /** Indents and wraps text under the headline, and escapes control characters. */

@@ -34,7 +34,11 @@ export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOption
   const { model, history, decision, seconds } = judged
   const { verdict, findings, counts, operations, note } = decision
   const { sign, text, style } = verdictText({ level: workloadLevel(model), verdict })
-  const facts = [model, `${operations.toLocaleString('en-US')} ${operations === 1 ? 'operation' : 'operations'}`, formatShortDuration(seconds)]
+  const facts = [
+    model,
+    `${operations.toLocaleString('en-US')} ${operations === 1 ? 'operation' : 'operations'}`,
+    formatShortDuration(seconds),
+  ]
   const names = [...new Set(findings.map(({ name }) => name))]
   const others = [...counts].filter(([name]) => !names.includes(name)).map(([name, count]) => `${name} ${count.toLocaleString('en-US')}`)
   const lines: StyledText[] = [
@@ -59,7 +63,12 @@ export function workloadLevel(model: WorkloadName): string {
   return `the ${model} invariant`
 }
 
-function findingGroupLines(findings: readonly WorkloadFinding[], count: number, history: readonly HistoryEvent<Value>[], width: number): StyledText[] {
+function findingGroupLines(
+  findings: readonly WorkloadFinding[],
+  count: number,
+  history: readonly HistoryEvent<Value>[],
+  width: number,
+): StyledText[] {
   const [{ name, violates }] = findings as [WorkloadFinding]
   const times = count === 1 ? '' : ` (${count.toLocaleString('en-US')})`
   const rulesOut = violates.length === 0 ? '' : `, which rules out ${violates.join(', ')} and all levels above`

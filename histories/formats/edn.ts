@@ -8,7 +8,7 @@ import { sortBy } from '../../core/collections.ts'
 import { keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { parseEdnNumber } from './edn-number.ts'
-import { apostrophe, backslash, closers, colon, EdnScanner, hash, characterClasses, quote } from './edn-scanner.ts'
+import { apostrophe, backslash, characterClasses, closers, colon, EdnScanner, hash, quote } from './edn-scanner.ts'
 import { needMore, quoted } from './text-source.ts'
 
 /** Deeper nesting is rejected, so that recursion over a value cannot overflow the stack. */

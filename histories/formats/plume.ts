@@ -23,7 +23,7 @@ interface Session {
   line: number
   column: number
   /** The transaction numbers seen in this session, including the current one. */
-  readonly known: Set<number | string>
+  readonly seenTransactions: Set<number | string>
 }
 
 export function isPlumeStep(line: string): boolean {
@@ -55,10 +55,17 @@ export function* plumeEvents(source: TextSource): Generator<RawEvent, void, unde
     let session = sessions.get(name)
     if (session === undefined) {
       const steps: RegisterStep[] = []
-      session = { process: processOf(name), transaction, steps, line: number, column: columnOf(line), known: new Set([transaction]) }
+      session = {
+        process: processOf(name),
+        transaction,
+        steps,
+        line: number,
+        column: columnOf(line),
+        seenTransactions: new Set([transaction]),
+      }
       sessions.set(name, session)
     } else if (session.transaction !== transaction) {
-      if (session.known.has(transaction))
+      if (session.seenTransactions.has(transaction))
         throw source.refuse(
           number,
           columnOf(line),
@@ -66,7 +73,7 @@ export function* plumeEvents(source: TextSource): Generator<RawEvent, void, unde
           'history-events',
         )
       yield* committedEvents(session.process, session.steps, session.line, session.column)
-      session.known.add(transaction)
+      session.seenTransactions.add(transaction)
       session.transaction = transaction
       session.steps = []
       session.line = number

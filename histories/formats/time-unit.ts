@@ -94,7 +94,8 @@ export class HistoryClock {
     const first = this.#first
     if (typeof time === 'number' && typeof first === 'number') return this.#scale * (time - first)
     return (
-      (isDate ? 1 : this.#scale) * (isInteger(time) && isInteger(first) ? Number(BigInt(time) - BigInt(first)) : Number(time) - Number(first))
+      (isDate ? 1 : this.#scale) *
+      (isInteger(time) && isInteger(first) ? Number(BigInt(time) - BigInt(first)) : Number(time) - Number(first))
     )
   }
 }

@@ -130,7 +130,12 @@ export class ClientEvents {
     return event
   }
 
-  #acceptCompletion(raw: RawEvent, type: Completion, process: number | string, client: ClientState | undefined): Mutable<HistoryEvent<Value>> {
+  #acceptCompletion(
+    raw: RawEvent,
+    type: Completion,
+    process: number | string,
+    client: ClientState | undefined,
+  ): Mutable<HistoryEvent<Value>> {
     if (client === undefined || client.state !== 'open') throw this.#unmatchedCompletionError(raw, type, process, client)
     const f = raw.f ?? client.f
     if (f !== client.f)

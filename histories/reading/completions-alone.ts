@@ -31,7 +31,11 @@ export class CompletionEvidence {
  * Inserts an invocation before each completion of a client.
  * @throws HistoryError if the events contain a real invocation, since the others are then missing
  */
-export function* addInvocations(events: Iterable<RawEvent>, mended: HistoryRepairs, source: TextSource): Generator<RawEvent, void, undefined> {
+export function* addInvocations(
+  events: Iterable<RawEvent>,
+  mended: HistoryRepairs,
+  source: TextSource,
+): Generator<RawEvent, void, undefined> {
   for (const event of events) {
     const { line, column, process, type, f, value, time, key, index } = event
     if (type === 'invoke') {

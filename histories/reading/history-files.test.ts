@@ -221,7 +221,8 @@ describe('the order of events', () => {
       return verifyTransactionsFile(path, { levels: ['strict-serializable'] }).judgement.levels[0]?.verdict
     }
     expect([strict(5), strict(6)]).toEqual(['holds', 'violated'])
-    const counted = (ms: number): unknown => verifyWorkloadFile(saveFile(late('read', 1, 0, ms)).path, { model: 'counter' }).decision.verdict
+    const counted = (ms: number): unknown =>
+      verifyWorkloadFile(saveFile(late('read', 1, 0, ms)).path, { model: 'counter' }).decision.verdict
     expect([counted(5), counted(6)]).toEqual(['holds', 'violated'])
   })
 
@@ -231,7 +232,9 @@ describe('the order of events', () => {
     expect(verdictOf(partly)).toContain(
       'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 3 has no time',
     )
-    expect(verdictOf(lines(...rows).replaceAll('"time"', '"ts"'))).toContain('h:5:1: found events that are not sorted by ts, and have no time')
+    expect(verdictOf(lines(...rows).replaceAll('"time"', '"ts"'))).toContain(
+      'h:5:1: found events that are not sorted by ts, and have no time',
+    )
     expect(verdictOf(lines(...writer, ...reader(1, 700)).replaceAll('"time"', '"ts"'))).toBe('violated of 3')
   })
 

@@ -11,8 +11,8 @@ import { fileChunks } from './file-chunks.ts'
 import { eventsOfParts, type FilePart, openParts } from './merged-files.ts'
 import { type OpenFile, type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames, requireChronological } from './read.ts'
 import { sumRepairs } from './repairs.ts'
-import type { TieBreaker } from './ties.ts'
 import { tap } from './tap.ts'
+import type { TieBreaker } from './ties.ts'
 
 export interface ReadFileOptions extends Partial<ReadOptions> {
   /** Further files of the same history, such as one per client. All events are sorted by time. */

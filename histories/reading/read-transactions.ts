@@ -8,13 +8,13 @@ import { transactionsOf } from '../../properties/isolation/table/transactions-of
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
+import { withErrorLocation } from './error-location.ts'
 import { OrderError } from './event-order.ts'
 import { describeUnusedReadOptions, historyName, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from './history-files.ts'
-import { withErrorLocation } from './error-location.ts'
 import { type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames } from './read.ts'
 import type { HistoryRepairs } from './repairs.ts'
-import { findTieBounds, type TieBreaker } from './ties.ts'
 import { tap } from './tap.ts'
+import { findTieBounds, type TieBreaker } from './ties.ts'
 
 /** The data type that transactions operate on: append-only lists or read-write registers. */
 export type TransactionModel = 'list-append' | 'rw-register'
@@ -100,7 +100,12 @@ export function readTransactions(
 }
 
 /** @param breaker given if the events may be held, so that transactions which touch at an open tie can be made concurrent */
-function buildTransactionTable(open: OpenHistory, options: ReadTransactionsOptions, file: string, breaker: TieBreaker | null): ReadTransactions {
+function buildTransactionTable(
+  open: OpenHistory,
+  options: ReadTransactionsOptions,
+  file: string,
+  breaker: TieBreaker | null,
+): ReadTransactions {
   let count = 0
   const events = requireOneObject(tap(open.events, () => count++))
   const initial = options.initial ?? open.reading.initial

@@ -18,13 +18,13 @@ import { polylinEvents, type Ties } from '../formats/polylin.ts'
 import { porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
-import { detectModel, type DetectedFormat, recognize, unknownFormatError } from '../formats/recognize.ts'
+import { type DetectedFormat, detectModel, recognize, unknownFormatError } from '../formats/recognize.ts'
 import { type SetAside, TextSource } from '../formats/text-source.ts'
 import { HistoryClock, type InferredTimeUnit, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
 import { nilIsValueHeader } from '../formats/write.ts'
 import { ClientEvents } from './client-events.ts'
 import { CompletionOutcomes } from './completion-outcomes.ts'
-import { CompletionEvidence, addInvocations } from './completions-alone.ts'
+import { addInvocations, CompletionEvidence } from './completions-alone.ts'
 import { type IndexedEvent, sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { detectionWindow, TupleEvidence } from './independent.ts'
@@ -196,7 +196,10 @@ export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOption
 }
 
 /** Yields the events, and throws an `OrderError` at the first one that is out of chronological order. */
-export function* requireChronological(events: Iterable<HistoryEvent<Value>>, { order }: ClientEvents): Generator<HistoryEvent<Value>, void, undefined> {
+export function* requireChronological(
+  events: Iterable<HistoryEvent<Value>>,
+  { order }: ClientEvents,
+): Generator<HistoryEvent<Value>, void, undefined> {
   for (const event of events) {
     const { misplaced } = order
     if (misplaced !== null) throw misplaced
@@ -231,7 +234,11 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
   const isJepsen = format === 'jepsen-edn' || format === 'jepsen-json' || format === 'porcupine-kv'
   const ordered = isJepsen ? detectOrderConflicts(parsed, source.file, notes, options.ties !== undefined) : parsed
   const raw = formats[format].timed ? new OtherFields(source, notes).apply(ordered) : ordered
-  const { events, independent, times, areCompletions } = inferDialect(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
+  const { events, independent, times, areCompletions } = inferDialect(
+    raw,
+    hasTuples(format) ? options.independent : false,
+    options.timeUnit,
+  )
   // Only in these formats does a completion repeat the argument.
   const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')
   const mended: HistoryRepairs = { renumbered: 0, calls: 0 }
@@ -344,7 +351,9 @@ function inferDialect(
   const completionEvidence = new CompletionEvidence()
   while (
     first.length < detectionWindow &&
-    (completionEvidence.needsMoreEvents || (tuples === undefined && tupleEvidence.possible) || (unit === undefined && unitEvidence.needsMoreEvents))
+    (completionEvidence.needsMoreEvents ||
+      (tuples === undefined && tupleEvidence.possible) ||
+      (unit === undefined && unitEvidence.needsMoreEvents))
   ) {
     const { done, value } = rest.next()
     if (done) break

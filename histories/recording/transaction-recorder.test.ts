@@ -7,8 +7,8 @@ import { showValue, type Transaction, transactionsOf } from '../../properties/in
 import { readHistoryFile } from '../reading/read.ts'
 import { errorOf } from '../testing/read-text.ts'
 import { recorder } from './recorder.ts'
-import { type RecordedTransaction, type TransactionRecorder, transactionRecorder } from './transaction-recorder.ts'
 import { TimeoutError } from './timeouts.ts'
+import { type RecordedTransaction, type TransactionRecorder, transactionRecorder } from './transaction-recorder.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'transaction-recorder-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -62,7 +62,10 @@ export function checkByBruteForce(lines: readonly Fields[], initial: string | nu
   const holdsFrom = (start: string): boolean => hasLinearization(actions, start)
   const hasExplainingInitial =
     initial === null && [...found].some(([start, read]) => read < (failed.get(start) ?? Number.POSITIVE_INFINITY) && holdsFrom(start))
-  return { verdict: holdsFrom(JSON.stringify(initial)) ? 'holds' : hasExplainingInitial ? 'unknown' : 'violated', operations: actions.length }
+  return {
+    verdict: holdsFrom(JSON.stringify(initial)) ? 'holds' : hasExplainingInitial ? 'unknown' : 'violated',
+    operations: actions.length,
+  }
 }
 
 /** Returns the argument of a write. If nil means unknown, the completion may be the only event that carries it. */

@@ -49,7 +49,15 @@ export const arbitraryOperations: fc.Arbitrary<Operation[]> = fc
   .map((all) =>
     buildOperations(
       ...all.map(
-        ([process, f, input, output, call, took, key]): OperationTuple => [process, f, input, output, call, took === null ? null : call + took, key],
+        ([process, f, input, output, call, took, key]): OperationTuple => [
+          process,
+          f,
+          input,
+          output,
+          call,
+          took === null ? null : call + took,
+          key,
+        ],
       ),
     ),
   )

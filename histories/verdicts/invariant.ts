@@ -18,7 +18,11 @@ export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] 
  * @throws TypeError if `recorded` is neither, or the workload is unknown
  * @throws HistoryError if the history does not belong to this workload
  */
-export function checkRecordedInvariant<Name extends WorkloadName>(recorded: unknown, model: Name, options: InvariantOptions<Name>): RecordingVerdict {
+export function checkRecordedInvariant<Name extends WorkloadName>(
+  recorded: unknown,
+  model: Name,
+  options: InvariantOptions<Name>,
+): RecordingVerdict {
   const history = historyOf(recorded) as History<Value>
   if (!Object.hasOwn(workloads, model)) throw new TypeError(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
   const { save, ...checkOptions } = options

@@ -78,7 +78,8 @@ describe('verifyFile', () => {
 
   it.each([false, true])("uses the format's defaults unless options override them; streamed: %s", (stream) => {
     const nil = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil', '1 :ok :read nil')
-    const verdict = (text: string, options: VerifyFileOptions): string => `${verifyText(text, { stream, ...options }).judgements[0]?.verdict}`
+    const verdict = (text: string, options: VerifyFileOptions): string =>
+      `${verifyText(text, { stream, ...options }).judgements[0]?.verdict}`
     expect(verdict(nil, {})).toBe('holds')
     expect(verdict(nil, { reading: { nil: 'value' } })).toBe('violated')
     expect(verdict(stale, {})).toBe('violated')

@@ -31,6 +31,7 @@ import { requireSameFields } from '../formats/porcupine-json.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import type { TimeUnit } from '../formats/time-unit.ts'
+import { withErrorLocation } from '../reading/error-location.ts'
 import { OrderError } from '../reading/event-order.ts'
 import {
   describeUnusedOptions,
@@ -43,12 +44,11 @@ import {
 } from '../reading/history-files.ts'
 import { isTransaction } from '../reading/history-kind.ts'
 import { PeekableEvents } from '../reading/peekable-events.ts'
-import { withErrorLocation } from '../reading/error-location.ts'
 import { type OpenHistory, readOptionNames } from '../reading/read.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
-import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
 import { tap } from '../reading/tap.ts'
-import { inapplicableVerdict, checkWithTimes, verdictIfTimesMissing } from '../reading/time-requirements.ts'
+import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
+import { checkWithTimes, inapplicableVerdict, verdictIfTimesMissing } from '../reading/time-requirements.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {

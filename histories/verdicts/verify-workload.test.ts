@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { anyDocument, levelVerdicts } from './any-verdict.ts'
-import { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } from './verify-workload.ts'
 import { inferWorkload } from './infer-workload.ts'
+import { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } from './verify-workload.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'verify-workload-file-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -9,8 +9,8 @@ import { workloads } from '../../properties/isolation/workloads/index.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
-import { describeUnusedReadOptions, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
 import { withErrorLocation } from '../reading/error-location.ts'
+import { describeUnusedReadOptions, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
@@ -76,12 +76,17 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
   open.requireReads()
   const model = options.model ?? inferWorkload(history)
   if (model === null)
-    throw new HistoryError('option', `${file}: ${describeUnknownWorkload(history)}; choose one with --model: ${Object.keys(workloads).join(', ')}`)
+    throw new HistoryError(
+      'option',
+      `${file}: ${describeUnknownWorkload(history)}; choose one with --model: ${Object.keys(workloads).join(', ')}`,
+    )
   const started = clock.now()
   const found = withErrorLocation(file, () => checkInvariant(model, history, options))
   const settled =
     found.verdict === 'violated' && open.ties.hasOpenTies
-      ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) => checkInvariant(model, [...separateOverlaps(events)], options))
+      ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) =>
+          checkInvariant(model, [...separateOverlaps(events)], options),
+        )
       : 'confirmed'
   const undecided: WorkloadDecision = { ...found, verdict: 'unknown', findings: [], counts: new Map(), note: openTiesReason }
   const decision = settled === 'confirmed' ? found : settled === 'open' ? undecided : settled

@@ -4,13 +4,13 @@ import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import { judgeCounter, showValue } from '../../properties/index.ts'
 import { integerOf } from '../../properties/isolation/workloads/integer.ts'
 import {
-  requireAcknowledgement,
   BadAnswer,
   type ClientRequest,
   completedRequests,
+  type ObservedRun,
+  requireAcknowledgement,
   requireField,
   resultFromProblems,
-  type ObservedRun,
   unansweredResult,
   type Workload,
   type WorkloadResult,

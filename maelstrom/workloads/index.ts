@@ -9,8 +9,7 @@ import { uniqueIds } from './unique-ids.ts'
 import type { Workload } from './workload.ts'
 
 export const workloads: ReadonlyMap<string, Workload> = new Map(
-  [echo, uniqueIds, broadcast, growOnlySet, growOnlyCounter, plusMinusCounter, kafka, linKv, txnListAppend, txnRwRegister].map((workload) => [
-    workload.name,
-    workload,
-  ]),
+  [echo, uniqueIds, broadcast, growOnlySet, growOnlyCounter, plusMinusCounter, kafka, linKv, txnListAppend, txnRwRegister].map(
+    (workload) => [workload.name, workload],
+  ),
 )

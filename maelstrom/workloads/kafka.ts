@@ -3,7 +3,16 @@ import type { Random } from '../../core/random.ts'
 import { isList, isRecord, showValue, type Value } from '../../properties/index.ts'
 import { integerOf, minus, plus } from '../../properties/isolation/workloads/integer.ts'
 import { findKafkaProblems } from './kafka-log.ts'
-import { requireAcknowledgement, BadAnswer, type ClientRequest, type ClientSession, completedRequests, requireField, resultFromProblems, type Workload } from './workload.ts'
+import {
+  BadAnswer,
+  type ClientRequest,
+  type ClientSession,
+  completedRequests,
+  requireAcknowledgement,
+  requireField,
+  resultFromProblems,
+  type Workload,
+} from './workload.ts'
 
 const keys = ['k1', 'k2']
 

@@ -2,7 +2,15 @@
 import type { Random } from '../../core/random.ts'
 import { showJudgement } from '../../histories/drawing/show-history.ts'
 import { casRegister, isList, operationsOf, type Spec, type Value, verify } from '../../properties/index.ts'
-import { requireAcknowledgement, type ClientRequest, completedRequests, requireField, type ObservedRun, type Workload, type WorkloadResult } from './workload.ts'
+import {
+  type ClientRequest,
+  completedRequests,
+  type ObservedRun,
+  requireAcknowledgement,
+  requireField,
+  type Workload,
+  type WorkloadResult,
+} from './workload.ts'
 
 export const linKv: Workload = {
   name: 'lin-kv',

@@ -6,13 +6,13 @@ import type { Random } from '../../core/random.ts'
 import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import { type HistoryEvent, isList, judgeSet, showValue, type Value, type WorkloadDecision } from '../../properties/index.ts'
 import {
-  requireAcknowledgement,
   BadAnswer,
   type ClientRequest,
   completedRequests,
+  type ObservedRun,
+  requireAcknowledgement,
   requireField,
   resultFromProblems,
-  type ObservedRun,
   unansweredResult,
   type Workload,
   type WorkloadResult,
@@ -23,7 +23,8 @@ export const broadcast: Workload = {
   about: 'every value sent to one node finally reaches all nodes',
   operations: addsAndReads,
   request: ({ f, value }) => (f === 'add' ? { type: 'broadcast', message: value } : { type: 'read' }),
-  answer: ({ f }, reply) => (f === 'add' ? requireAcknowledgement(reply, 'broadcast_ok') : requireElements(requireField(reply, 'messages', 'read_ok'))),
+  answer: ({ f }, reply) =>
+    f === 'add' ? requireAcknowledgement(reply, 'broadcast_ok') : requireElements(requireField(reply, 'messages', 'read_ok')),
   setup: (_, nodes) => ({
     type: 'topology',
     topology: Object.fromEntries(nodes.map((node) => [node, nodes.filter((one) => one !== node)])),
@@ -37,7 +38,8 @@ export const growOnlySet: Workload = {
   about: 'a set that only grows, with the same final elements on every node',
   operations: addsAndReads,
   request: ({ f, value }) => (f === 'add' ? { type: 'add', element: value } : { type: 'read' }),
-  answer: ({ f }, reply) => (f === 'add' ? requireAcknowledgement(reply, 'add_ok') : requireElements(requireField(reply, 'value', 'read_ok'))),
+  answer: ({ f }, reply) =>
+    f === 'add' ? requireAcknowledgement(reply, 'add_ok') : requireElements(requireField(reply, 'value', 'read_ok')),
   final: [{ f: 'read', value: null }],
   judge: checkSets,
 }
@@ -69,7 +71,12 @@ function checkSets({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult 
   return resultFromProblems(property, [], `${nodes.length} nodes have all ${adds} acknowledged elements`, adds)
 }
 
-function violationResult(where: string, decision: WorkloadDecision, history: readonly HistoryEvent<Value>[], checked: number): WorkloadResult {
+function violationResult(
+  where: string,
+  decision: WorkloadDecision,
+  history: readonly HistoryEvent<Value>[],
+  checked: number,
+): WorkloadResult {
   const [first] = decision.findings
   return {
     verdict: 'violated',

@@ -17,6 +17,11 @@ export const uniqueIds: Workload = {
       if (before === undefined) first.set(keyOf(call.result), call)
       else problems.push(`the identifier ${showValue(call.result)} was given to ${before.process} and again to ${call.process}`)
     }
-    return resultFromProblems('every identifier is unique', problems, `${calls.length} identifiers are unique`, Math.max(0, calls.length - 1))
+    return resultFromProblems(
+      'every identifier is unique',
+      problems,
+      `${calls.length} identifiers are unique`,
+      Math.max(0, calls.length - 1),
+    )
   },
 }

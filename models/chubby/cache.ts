@@ -128,7 +128,8 @@ export const chubbyCache: Model = defineModel({
     }
 
     /** Section 2.7: a write proceeds once no client can have the old content cached. */
-    const mayWrite = (s: View): boolean => clients.every((i) => !s.mayCache[i] || (bug('invalidation-not-awaited') && hasPendingInvalidation(s, i)))
+    const mayWrite = (s: View): boolean =>
+      clients.every((i) => !s.mayCache[i] || (bug('invalidation-not-awaited') && hasPendingInvalidation(s, i)))
 
     const isDeliverable = (s: View, message: Message): boolean => {
       if (!s.master.isUp) return false
@@ -213,11 +214,11 @@ export const chubbyCache: Model = defineModel({
           match(message)
             .with({ kind: 'keepAlive' }, (call) => {
               const hadPendingInvalidation = hasPendingInvalidation(s, from)
-              rules.take(s, to, call, from)
+              rules.handleMessage(s, to, call, from)
               // This KeepAlive acknowledges the invalidation.
               if (hadPendingInvalidation && !hasPendingInvalidation(s, from)) s.mayCache[from] = false
             })
-            .with({ kind: P.union('extended', 'rejected', 'ended') }, (reply) => rules.take(s, to, reply, from))
+            .with({ kind: P.union('extended', 'rejected', 'ended') }, (reply) => rules.handleMessage(s, to, reply, from))
             .with({ kind: 'read' }, ({ epoch }) => {
               if (s.session[from] === null || isOver(s.client[from])) return
               if (epoch !== s.master.epoch) s.net.send(master, from, { kind: 'refused', epoch: s.master.epoch })

@@ -217,7 +217,9 @@ export const chubby: Model = defineModel({
         when: (s, to, message) => to !== master || isDeliverable(s, message),
         then: (s, to, message, from) => {
           match(message)
-            .with({ kind: P.union('keepAlive', 'extended', 'rejected', 'ended') }, (sessionMessage) => rules.take(s, to, sessionMessage, from))
+            .with({ kind: P.union('keepAlive', 'extended', 'rejected', 'ended') }, (sessionMessage) =>
+              rules.handleMessage(s, to, sessionMessage, from),
+            )
             .with({ kind: 'acquire' }, { kind: 'release' }, (ask) => {
               if (s.session[from] === null) return
               if (ask.epoch !== s.master.epoch) {

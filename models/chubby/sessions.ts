@@ -167,7 +167,7 @@ export interface SessionRules<S> {
   /** Queues an event for client `i`, delivered with the next KeepAlive reply. */
   readonly addEvent: (s: S, i: Id) => void
   /** Handles a session message at a client or at the master. */
-  readonly take: (s: S, to: Id, message: SessionMessage, from: Id) => void
+  readonly handleMessage: (s: S, to: Id, message: SessionMessage, from: Id) => void
   /** Enabled iff a session's lease has expired at the master, which ends the session. `lose` releases the session's resources. */
   readonly endSession: (lose: (s: S, i: Id) => void) => SessionAction<S>
   /** Enabled iff there is a master and fail-overs remain. Volatile state is lost (section 2.9); `forget` clears the model's own. */
@@ -238,7 +238,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
       session.events += 1
       replyIfDue(s, i)
     },
-    take: (s, to, message, from) =>
+    handleMessage: (s, to, message, from) =>
       match(message)
         .with({ kind: 'keepAlive' }, ({ epoch, seen }) => {
           const session = sessionAt(s, from)

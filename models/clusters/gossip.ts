@@ -121,5 +121,7 @@ export const gossip: Model = defineModel({
 function overrides(update: MemberStatus, current: MemberStatus, lastWins: boolean): boolean {
   if (lastWins) return update.state !== current.state || update.incarnation !== current.incarnation
   if (current.state === 'dead' || update.state === 'dead') return current.state !== 'dead'
-  return update.incarnation > current.incarnation || (update.incarnation === current.incarnation && rank[update.state] > rank[current.state])
+  return (
+    update.incarnation > current.incarnation || (update.incarnation === current.incarnation && rank[update.state] > rank[current.state])
+  )
 }

@@ -124,7 +124,9 @@ export const leaders: Model = defineModel({
     return action === 'lead' || action === 'copy' ? [{ from: ['replica', sender], to: ['replica', receiver] }] : []
   },
   properties: (on) => ({
-    agreement: on.always('no slot gets two values', (s) => everyOf(s.chosen, (values) => values.length < 2 || `${values.join(' and ')} are chosen`)),
+    agreement: on.always('no slot gets two values', (s) =>
+      everyOf(s.chosen, (values) => values.length < 2 || `${values.join(' and ')} are chosen`),
+    ),
     allChosen: on.sometimes('every slot gets a value', (s) => s.chosen.every((values) => values.length > 0)),
   }),
   instances: instancesOf({ distinct: 4_498, generated: 13_885, depth: 12 }, bugs, {

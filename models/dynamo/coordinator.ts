@@ -7,10 +7,10 @@ import { type Call, type FamilyView, type Id, ids, type Party, type StepTaken } 
 import { next, requests } from '../parts/clients.ts'
 import type { DynamoBugs } from './bugs.ts'
 import { type DynamoClient, type KeyOperation, programOf } from './clients.ts'
-import { reconcile, countOf, hasNewVersions, storePut, type Put, read } from './node.ts'
-import { recordInvocation, recordCompletion, recordIndeterminate, recordVersion } from './past.ts'
+import { countOf, hasNewVersions, type Put, read, reconcile, storePut } from './node.ts'
+import { recordCompletion, recordIndeterminate, recordInvocation, recordVersion } from './past.ts'
 import { type DynamoRequest, isAwaited, nothingCollected, withAnswer, withStored } from './request.ts'
-import { replicaSlotsOf, type NodeReachability, type ReplicaSlot, votesOf } from './ring.ts'
+import { type NodeReachability, type ReplicaSlot, replicaSlotsOf, votesOf } from './ring.ts'
 import type { DynamoDraft, DynamoSetting, DynamoState } from './state.ts'
 import { clockOf, type KeyVersion, type KeyVersions, seenIn, timeOf } from './versions.ts'
 
@@ -117,7 +117,9 @@ export function createCoordinator(c: DynamoSetting, list: readonly Id[], bug: Dy
 
   return {
     askable: (s, i) => {
-      const eligible = [...new Set(list)].filter((node) => s.server[node].isUp && replicasFor(s, node).some((replica) => replica.node === node))
+      const eligible = [...new Set(list)].filter(
+        (node) => s.server[node].isUp && replicasFor(s, node).some((replica) => replica.node === node),
+      )
       const coordinators = c.coordinator === 'first' ? eligible.slice(0, 1) : eligible
       return next(s.client[i], programs[i] ?? []).flatMap((operation) => coordinators.map((coordinator) => ({ operation, coordinator })))
     },
@@ -172,7 +174,10 @@ export function createCoordinator(c: DynamoSetting, list: readonly Id[], bug: Dy
 /** Returns the exchanges that bypass the network in this step, for diagrams. A client whose coordinator fails gets no reply. */
 export function directCalls(before: FamilyView<DynamoClient>, after: FamilyView<DynamoClient>, { action, args }: StepTaken): Call[] {
   if (action === 'crash' || action === 'loseDisk') return []
-  const coordinatorOf = (i: number): Party => ['node', before[i]?.request?.coordinator ?? (args[1] as unknown as CoordinatedOperation).coordinator]
+  const coordinatorOf = (i: number): Party => [
+    'node',
+    before[i]?.request?.coordinator ?? (args[1] as unknown as CoordinatedOperation).coordinator,
+  ]
   const replies: Call[] = action === 'answer' ? [{ from: ['node', args[1] as number], to: coordinatorOf(args[0] as number) }] : []
   return [...replies.filter(({ from, to }) => from[1] !== to[1]), ...requests(before, after, coordinatorOf)]
 }

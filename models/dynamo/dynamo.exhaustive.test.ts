@@ -9,10 +9,10 @@ import type { DynamoBugs } from './bugs.ts'
 import type { DynamoClient } from './clients.ts'
 import { dynamo } from './dynamo.ts'
 import { differingLeaves } from './merkle-tree.ts'
-import { countOf, eraseDisk, storePut, type Node, newNode, read } from './node.ts'
+import { countOf, eraseDisk, type Node, newNode, read, storePut } from './node.ts'
 import { describeStaleRead } from './past.ts'
 import { nothingCollected, withAnswer } from './request.ts'
-import { replicaSlotsOf, preferenceList, type NodeReachability, type Ring, votesOf } from './ring.ts'
+import { type NodeReachability, preferenceList, type Ring, replicaSlotsOf, votesOf } from './ring.ts'
 import { clockOf, covers, type KeyVersion, type KeyVersions, merge, seenIn, timeOf, valueOf, writesOf } from './versions.ts'
 
 const noBugs: DynamoBugs = () => false
@@ -102,7 +102,9 @@ describe('a read', () => {
   })
 
   it('is stale if clock skew lets a superseded write win', () => {
-    expect(describeStaleRead({ newest: [second], superseded: [2] }, [second])).toMatch('returned write 2, which an acknowledged one had replaced')
+    expect(describeStaleRead({ newest: [second], superseded: [2] }, [second])).toMatch(
+      'returned write 2, which an acknowledged one had replaced',
+    )
   })
 })
 

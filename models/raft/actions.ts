@@ -4,7 +4,7 @@ import { links } from '../parts/links.ts'
 import type { RaftBugs } from './bugs.ts'
 import { startElection } from './elections.ts'
 import type { CoreMessage } from './messages.ts'
-import { appendEntries, isAwaiting, mayLag, appendAsLeader } from './replication.ts'
+import { appendAsLeader, appendEntries, isAwaiting, mayLag } from './replication.ts'
 import { type Cluster, restart, type Server } from './server.ts'
 
 interface View {

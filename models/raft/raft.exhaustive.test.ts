@@ -122,7 +122,10 @@ describe('replication', () => {
   })
 
   it('commits an entry of an earlier term only together with one of the current term', () => {
-    const run = scenario({ servers: 2, maxLog: 2 }, [leader(0, 2, 2, { log: [entry(1, 0)] }), server({ currentTerm: 2, log: [entry(1, 0)] })])
+    const run = scenario({ servers: 2, maxLog: 2 }, [
+      leader(0, 2, 2, { log: [entry(1, 0)] }),
+      server({ currentTerm: 2, log: [entry(1, 0)] }),
+    ])
     run.act('replicate', [0, 1])
     run.deliver(0, 1)
     run.deliver(1, 0)

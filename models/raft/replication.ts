@@ -69,7 +69,13 @@ export function handleAppendEntries(server: Server, request: AppendEntries, bug:
 }
 
 /** Leaders 3: if successful, update nextIndex and matchIndex for the follower; if not, decrement nextIndex (and retry). */
-export function handleAppendEntriesResult(server: Server, follower: Id, result: AppendEntriesResult, cluster: Cluster, bug: RaftBugs): void {
+export function handleAppendEntriesResult(
+  server: Server,
+  follower: Id,
+  result: AppendEntriesResult,
+  cluster: Cluster,
+  bug: RaftBugs,
+): void {
   const { term, success, matchIndex } = result
   if (server.role.is !== 'leader' || term < server.currentTerm) return
   const { role } = server

@@ -10,7 +10,14 @@ import type { Cluster, Server } from './server.ts'
 export const noRaftBugs: RaftBugs = () => false
 
 /** Handles a message and returns the reply, if any. Call `observeTerm` first. */
-export function handleCoreMessage(server: Server, self: Id, message: CoreMessage, from: Id, cluster: Cluster, bug: RaftBugs): CoreMessage | null {
+export function handleCoreMessage(
+  server: Server,
+  self: Id,
+  message: CoreMessage,
+  from: Id,
+  cluster: Cluster,
+  bug: RaftBugs,
+): CoreMessage | null {
   switch (message.kind) {
     case 'requestVote': {
       const result = handleRequestVote(server, message, from, bug)

@@ -71,7 +71,9 @@ function logMatching(servers: Servers, i: Id, j: Id): Judgement {
   const [first, other] = [servers(i).log, servers(j).log]
   const same = lastSameTerm(first, other)
   const index = firstDifference(first, other, same)
-  return index === 0 || `${describeDifference(index, 'has', i, first, j, other)}, though both have an entry of the same term at index ${same}`
+  return (
+    index === 0 || `${describeDifference(index, 'has', i, first, j, other)}, though both have an entry of the same term at index ${same}`
+  )
 }
 
 /**

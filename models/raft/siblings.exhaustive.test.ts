@@ -9,7 +9,7 @@ import { configurationIndex, configurationOf, isConfigurationQuorum, nextMemberS
 import { raftMembership } from './membership/raft-membership.ts'
 import type { AppendEntries } from './messages.ts'
 import { afterFirstElection } from './server.ts'
-import { handleInstallSnapshot, type CompactedServer, compact, noSnapshot, uncompacted, withoutCovered } from './snapshots/compaction.ts'
+import { type CompactedServer, compact, handleInstallSnapshot, noSnapshot, uncompacted, withoutCovered } from './snapshots/compaction.ts'
 import { raftSnapshots } from './snapshots/raft-snapshots.ts'
 
 const abc = [0, 1, 2] as Id[]

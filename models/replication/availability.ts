@@ -2,7 +2,7 @@
 import { type FamilyView, type Id, ids } from '../../checker/index.ts'
 import { programs, type ReplicationClient } from './clients.ts'
 import { isBehind } from './failover.ts'
-import { hasEntry, storedEntries, type ReplicationServer } from './server.ts'
+import { hasEntry, type ReplicationServer, storedEntries } from './server.ts'
 import { acksNeeded } from './shipping.ts'
 import type { ReplicationConstants } from './state.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { FamilyView, Id } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { currentPrimary, hasEntry, storedEntries, isMoreAdvanced, type ReplicationServer } from './server.ts'
+import { currentPrimary, hasEntry, isMoreAdvanced, type ReplicationServer, storedEntries } from './server.ts'
 
 /** Returns the replicas that may be promoted: those at least as advanced as `hears` live replicas, counting themselves. */
 export function candidates(servers: Pick<readonly ReplicationServer[], 'filter' | 'flatMap'>, hears: number, bug: ReplicationBugs): Id[] {

@@ -4,9 +4,9 @@ import type { FamilyView, Judgement } from '../../checker/index.ts'
 import { available, converged, durable } from '../../properties/in-models/convergence.ts'
 import { canBeServed, unserved } from './availability.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { currentPrimary, hasEntry, storedEntries, type ReplicationServer, visibleValue, sourceOf } from './server.ts'
+import { currentPrimary, hasEntry, type ReplicationServer, sourceOf, storedEntries, visibleValue } from './server.ts'
 import { nextShipped } from './shipping.ts'
-import type { ReplicationGuarantee, ReplicationConstants, ReplicationState } from './state.ts'
+import type { ReplicationConstants, ReplicationGuarantee, ReplicationState } from './state.ts'
 
 /** Returns whether this is one of the four session guarantees (Terry et al. 1994). */
 export function isSessionGuarantee(name: ReplicationGuarantee): boolean {

@@ -6,7 +6,7 @@ import { programs, type ReplicationClient } from './clients.ts'
 import { candidates } from './failover.ts'
 import { instances } from './instances.ts'
 import { replication } from './replication.ts'
-import { storedEntries, newServer, type ReplicationServer, visibleValue } from './server.ts'
+import { newServer, type ReplicationServer, storedEntries, visibleValue } from './server.ts'
 import { tables } from './tables.ts'
 
 type Constants = Readonly<Record<string, number | string>>

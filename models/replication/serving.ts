@@ -1,7 +1,7 @@
 /** The client-facing operations of a server: accepting writes, acknowledging them and serving reads. */
 import { type Id, ids } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { pendingWrite, newClient, positionOf, programs, type SessionOperation, satisfies } from './clients.ts'
+import { newClient, pendingWrite, positionOf, programs, type SessionOperation, satisfies } from './clients.ts'
 import { isSessionGuarantee } from './guarantees.ts'
 import { currentPrimary, visibleValue } from './server.ts'
 import { isReplicated } from './shipping.ts'

@@ -4,7 +4,7 @@
  */
 import type { FamilyView } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
-import { hasEntry, storedEntries, type ReplicationEntry, type ReplicationServer, sourceOf } from './server.ts'
+import { hasEntry, type ReplicationEntry, type ReplicationServer, sourceOf, storedEntries } from './server.ts'
 import type { ReplicationConstants } from './state.ts'
 
 /** Returns the first transaction of its primary that a replica lacks, if both are up (MySQL: GTID auto-positioning). */

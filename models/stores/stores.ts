@@ -12,7 +12,18 @@ import { register } from '../../properties/specs/register.ts'
 import { crash, restart } from '../parts/failures.ts'
 import { links } from '../parts/links.ts'
 import { bugs, instances } from './bugs.ts'
-import { serverIds, canRead, canWrite, has, hasWriteQuorum, reachableServers, readSets, type StoreChange, type StoreServer, takesWrites } from './servers.ts'
+import {
+  canRead,
+  canWrite,
+  has,
+  hasWriteQuorum,
+  reachableServers,
+  readSets,
+  type StoreChange,
+  type StoreServer,
+  serverIds,
+  takesWrites,
+} from './servers.ts'
 import { settings } from './settings.ts'
 import { tables } from './tables.ts'
 

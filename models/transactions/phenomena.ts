@@ -26,7 +26,9 @@ export const dirtyWrite: Phenomenon = (db) =>
 /** P1: w1[x] ... r2[x] ... (c1 or a1). */
 export const dirtyRead: Phenomenon = (db) =>
   checkEveryRead(db, (t, { key, version }) =>
-    version !== null && version !== t && hasStatus(db, version, 'running') ? `${t} reads an uncommitted write of ${version} to ${key}` : true,
+    version !== null && version !== t && hasStatus(db, version, 'running')
+      ? `${t} reads an uncommitted write of ${version} to ${key}`
+      : true,
   )
 
 /** OTV: w1[x] w1[y] c1 ... w2[x] ... r3[x] ... r3[y] ... w2[y] (c2 and c3 occur), where r3 sees x of the second, and y of the first. */
@@ -116,7 +118,9 @@ function detectSkew(db: Database, readKind: 'item' | 'predicate'): Judgement {
   const done = ids(db.transactions.length).filter((t) => hasStatus(db, t, 'committed'))
   const overtaken = (t: Id, by: Id): readonly Key[] =>
     transaction(db, t)
-      .reads.filter(({ way, key, version }) => (way === 'predicate') === (readKind === 'predicate') && newerThan(db, key, version).includes(by))
+      .reads.filter(
+        ({ way, key, version }) => (way === 'predicate') === (readKind === 'predicate') && newerThan(db, key, version).includes(by),
+      )
       .map(({ key }) => key)
   for (const [one, other] of distinctPairs(done)) {
     for (const x of overtaken(one, other)) {

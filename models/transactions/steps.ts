@@ -3,7 +3,17 @@ import { match } from 'ts-pattern'
 import { type Id, ids } from '../../checker/index.ts'
 import { isSerializableFor, type StepRequest } from './conflict-graph.ts'
 import type { ConcurrencyControl, ControlAnswer, ReadAnswer } from './controls/control.ts'
-import { abortTransaction, updateTransaction, type Database, hasStatus, type Key, rows, type TransactionRead, transaction, type Version } from './database.ts'
+import {
+  abortTransaction,
+  type Database,
+  hasStatus,
+  type Key,
+  rows,
+  type TransactionRead,
+  transaction,
+  updateTransaction,
+  type Version,
+} from './database.ts'
 import { reachable } from './reachable.ts'
 import { type Statement, type TransactionProgram, writesFrom } from './workloads.ts'
 
@@ -60,7 +70,8 @@ export function executeStep(system: TransactionSystem, db: Database, t: Id, step
 
 /** Resets the transactions that this step aborted involuntarily, so that they restart with their old age. */
 export function restartAborted({ programs }: TransactionSystem, before: Database, after: Database): Database {
-  const isToRetry = (t: Id): boolean => isChanged(before, after, t) && hasStatus(after, t, 'aborted') && programs[t]?.at(-1)?.is === 'commit'
+  const isToRetry = (t: Id): boolean =>
+    isChanged(before, after, t) && hasStatus(after, t, 'aborted') && programs[t]?.at(-1)?.is === 'commit'
   return ids(before.transactions.length)
     .filter(isToRetry)
     .reduce((db, t) => updateTransaction(db, t, { status: 'ready', done: 0, age: transaction(before, t).age }), after)

@@ -193,7 +193,9 @@ const retries: Table = {
 
 const guaranteeWords = { holds: 'kept', violated: 'broken', differs: 'broken by some' }
 const large: readonly WorkloadTextName[] = workloadNames.filter((name) => workloads[name].length > 2)
-const rowsWithLevel = Object.entries(costs.rows).filter(([, { constants }]) => guaranteedLevels[constants?.['control'] as ControlName] !== null)
+const rowsWithLevel = Object.entries(costs.rows).filter(
+  ([, { constants }]) => guaranteedLevels[constants?.['control'] as ControlName] !== null,
+)
 
 const levelsTable: Table = {
   about: 'Whether each control provides its level: serializable, snapshot isolation or read committed, each in real time',

@@ -6,10 +6,10 @@ import { effort } from '../../core/testing/effort.ts'
 import { areSerializable } from './conflict-graph.ts'
 import { type DeadlockPolicy, deadlockPolicies } from './controls/conflicts.ts'
 import { type ControlName, controlNames, controlOf, guaranteedLevels } from './controls/controls.ts'
-import { updateTransaction, type Database, type Key, type RunningTransaction, ready, rows, unwritten, type Version } from './database.ts'
-import { findDeadlocked, nextStep, type TransactionSystem, executeStep, applyTimeout, blockedTransactions, abortVictims } from './steps.ts'
+import { type Database, type Key, type RunningTransaction, ready, rows, unwritten, updateTransaction, type Version } from './database.ts'
+import { abortVictims, applyTimeout, blockedTransactions, executeStep, findDeadlocked, nextStep, type TransactionSystem } from './steps.ts'
 import { transactions } from './transactions.ts'
-import { type Statement, type TransactionProgram, splitUpdates, workloadNames, workloads } from './workloads.ts'
+import { type Statement, splitUpdates, type TransactionProgram, workloadNames, workloads } from './workloads.ts'
 
 const numRuns = effort(60)
 const parameters = { numRuns, ...(process.env['FUZZ_SEED'] === undefined ? {} : { seed: Number(process.env['FUZZ_SEED']) }) }
@@ -112,7 +112,11 @@ describe('the read-only anomaly of Fekete, O’Neil and O’Neil', () => {
   })
 
   it('does not occur without the read-only transaction', () => {
-    const end = runSteps({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [...story.slice(0, 6), 'write 0 y', 'commit 0'])
+    const end = runSteps({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [
+      ...story.slice(0, 6),
+      'write 0 y',
+      'commit 0',
+    ])
     expect(statuses(end)).toEqual(['committed', 'committed', 'ready'])
   })
 })
@@ -147,7 +151,10 @@ describe('the anomalies of Hermitage that are not in the paper', () => {
 describe('the histories of the paper', () => {
   it('snapshot isolation allows H5 (write skew)', () => {
     const run = ['begin 0', 'begin 1', 'read 0 x', 'read 1 y', 'write 0 y', 'write 1 x', 'commit 0', 'commit 1']
-    expect(statuses(runSteps({ control: 'snapshot-first-committer-wins', workload: 'write-skew' }, run))).toEqual(['committed', 'committed'])
+    expect(statuses(runSteps({ control: 'snapshot-first-committer-wins', workload: 'write-skew' }, run))).toEqual([
+      'committed',
+      'committed',
+    ])
   })
 
   it('snapshot isolation aborts the second committer in H4 (lost update)', () => {

@@ -14,7 +14,6 @@ import { bugs } from './bugs.ts'
 import { deadlockPolicies } from './controls/conflicts.ts'
 import { controlNames, controlOf, guaranteedLevels } from './controls/controls.ts'
 import {
-  updateTransaction,
   type Database,
   type Key,
   type Lock,
@@ -23,12 +22,24 @@ import {
   type Transactions,
   transaction,
   unwritten,
+  updateTransaction,
   type Version,
   type VersionsByKey,
 } from './database.ts'
 import { instances } from './instances.ts'
 import * as phenomena from './phenomena.ts'
-import { requestStep, findDeadlocked, isChanged, nextStep, restartAborted, type TransactionSystem, executeStep, applyTimeout, blockedTransactions, abortVictims } from './steps.ts'
+import {
+  abortVictims,
+  applyTimeout,
+  blockedTransactions,
+  executeStep,
+  findDeadlocked,
+  isChanged,
+  nextStep,
+  requestStep,
+  restartAborted,
+  type TransactionSystem,
+} from './steps.ts'
 import { tables } from './tables.ts'
 import { isWrite, type Statement, splitUpdates, workloadNames, workloads, writesFrom } from './workloads.ts'
 
@@ -154,7 +165,8 @@ export const transactions: Model = defineModel({
         when: (s, t) => c.deadlocks === 'timeout' && blockedTransactions(system, database(s)).some((blocked) => blocked.t === t),
         then: (s, t) => {
           const blocked = blockedTransactions(system, database(s)).find((waits) => waits.t === t)
-          if (blocked !== undefined) applyDatabase(s, database(s), applyTimeout(system, database(s), blocked, bug('timeout-aborts-statement-only')))
+          if (blocked !== undefined)
+            applyDatabase(s, database(s), applyTimeout(system, database(s), blocked, bug('timeout-aborts-statement-only')))
         },
       }),
     }
@@ -206,11 +218,15 @@ export const transactions: Model = defineModel({
           return stuck.length === 0 || `${stuck.join(' and ')} wait for each other`
         }),
         readersDoNotWait: on.always('no transaction waits to read', (s) => {
-          const blocked = blockedTransactions(system, database(s)).find(({ step }) => step.is === 'read' || step.is === 'fetch' || step.is === 'readRows')
+          const blocked = blockedTransactions(system, database(s)).find(
+            ({ step }) => step.is === 'read' || step.is === 'fetch' || step.is === 'readRows',
+          )
           return blocked === undefined || `${blocked.t} waits for ${blocked.for.join(' and ')} to read`
         }),
         writersDoNotWaitForReaders: on.always('no transaction waits to write what others have only read', (s) => {
-          const blocked = blockedTransactions(system, database(s)).find((blocked) => blocked.for.some((holder) => hasOnlyRead(database(s), holder, blocked.step)))
+          const blocked = blockedTransactions(system, database(s)).find((blocked) =>
+            blocked.for.some((holder) => hasOnlyRead(database(s), holder, blocked.step)),
+          )
           return blocked === undefined || `${blocked.t} waits to write what ${blocked.for.join(' and ')} has read`
         }),
         noWastedAborts: on.always('no transaction is aborted while all executed and requested operations are serializable', (s) =>
@@ -273,7 +289,13 @@ type Draft = `draft of ${Id}`
  * Reports the operations between two database states to the monitor. Repeatable read protects only existing items, so absent rows are not
  * reported at that level.
  */
-function reportToMonitor({ programs }: TransactionSystem, before: Database, seen: TransactionEvents, after: Database, level: IsolationLevel): void {
+function reportToMonitor(
+  { programs }: TransactionSystem,
+  before: Database,
+  seen: TransactionEvents,
+  after: Database,
+  level: IsolationLevel,
+): void {
   for (const t of ids(before.transactions.length)) {
     const [old, now] = [transaction(before, t), transaction(after, t)]
     if (!isChanged(before, after, t) || old.status !== 'running') continue

@@ -17,7 +17,7 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { equal, keyOf } from '../../core/value.ts'
-import type { EffectEvaluator, CallOutcome, MonitoredCall, ResultConstraint } from './effects.ts'
+import type { CallOutcome, EffectEvaluator, MonitoredCall, ResultConstraint } from './effects.ts'
 import type { Plain, Process } from './monitor.ts'
 
 export interface MonitorConfiguration {
@@ -79,8 +79,13 @@ export class ConfigurationSpace {
     others: readonly MonitoredCall[],
   ): MonitorConfiguration[] {
     const waiting = from.filter((candidate) => !isLinearized(candidate, call))
-    const now = this.reachable(waiting, others).flatMap((candidate) => this.#applySteps({ ...candidate, steps: [...candidate.steps, { call, ending }] }))
-    return [...from.filter((candidate) => isLinearized(candidate, call)).flatMap((candidate) => this.#applyOutcome(candidate, call, ending)), ...now]
+    const now = this.reachable(waiting, others).flatMap((candidate) =>
+      this.#applySteps({ ...candidate, steps: [...candidate.steps, { call, ending }] }),
+    )
+    return [
+      ...from.filter((candidate) => isLinearized(candidate, call)).flatMap((candidate) => this.#applyOutcome(candidate, call, ending)),
+      ...now,
+    ]
   }
 
   /**
@@ -113,7 +118,10 @@ export class ConfigurationSpace {
     for (const interned of subsumed) for (const next of this.#successors(interned, open)) subsumed.add(next)
     const groups = groupsOf(new Set([...all, ...subsumed]), ({ group }) => group)
     return [...all]
-      .filter((interned) => !subsumed.has(interned) && !groups.get(interned.group)?.some((other) => other !== interned && includesCrashed(other, interned)))
+      .filter(
+        (interned) =>
+          !subsumed.has(interned) && !groups.get(interned.group)?.some((other) => other !== interned && includesCrashed(other, interned)),
+      )
       .sort((a, b) => (fullKeyOf(a) < fullKeyOf(b) ? -1 : 1))
       .map(({ configuration }) => configuration)
   }
@@ -164,7 +172,8 @@ export class ConfigurationSpace {
     const accepted = this.#effects.effectsOf(candidate.state, call, ending)
     if (ending === 'unknown' && accepted.some(({ must }) => must === null)) return this.statesOf(candidate).length > 0 ? [candidate] : []
     return accepted.flatMap(({ state, must }) => {
-      const placed = ending !== 'unknown' || must === null ? candidate.placed : sortByKey([...candidate.placed, { process: call.process, must }])
+      const placed =
+        ending !== 'unknown' || must === null ? candidate.placed : sortByKey([...candidate.placed, { process: call.process, must }])
       return this.#applySteps({ ...candidate, state, placed, steps })
     })
   }

@@ -11,7 +11,7 @@ import { untimed } from '../testing/workloads.ts'
 import { verify } from '../verify.ts'
 import { type HistoryMonitor, type HistoryValue, history } from './history.ts'
 import { plainOf } from './monitor.ts'
-import { eventsWithCrashes, applyEvent } from './testing/feed.ts'
+import { applyEvent, eventsWithCrashes } from './testing/feed.ts'
 
 const numRuns = effort(60)
 // Use a fixed default seed, so that the assertions on verdict counts are deterministic.

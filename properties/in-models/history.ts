@@ -11,8 +11,8 @@ import { requireOperation } from '../operation.ts'
 import { operationName } from '../operation-text.ts'
 import type { Spec } from '../spec.ts'
 import { ConfigurationSpace, isLinearized, type MonitorConfiguration } from './configurations.ts'
-import { EffectEvaluator, type CallOutcome, type MonitoredCall, operationOf } from './effects.ts'
-import { type Answer, throwMalformed, withEntry, findByProcess, type Plain, type Process, plainOf, withoutProcess } from './monitor.ts'
+import { type CallOutcome, EffectEvaluator, type MonitoredCall, operationOf } from './effects.ts'
+import { type Answer, findByProcess, type Plain, type Process, plainOf, throwMalformed, withEntry, withoutProcess } from './monitor.ts'
 
 export interface HistoryOptions {
   /** The meaning of `fail`: the operation had no effect (the default), or it ran and returned a failure that the specification defines. */
@@ -64,7 +64,8 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
 
   const end = (value: HistoryValue, process: Process, ending: CallOutcome, eventType: string): HistoryValue => {
     if ('violated' in value) return value
-    const call = findByProcess(value.open, process) ?? throwMalformed(process, `ends an operation (${eventType}) without having invoked one`)
+    const call =
+      findByProcess(value.open, process) ?? throwMalformed(process, `ends an operation (${eventType}) without having invoked one`)
     const before = value.possible
     const open = withoutProcess(value.open, process)
     if (ending === 'fail' && fail === 'did-not-happen') {

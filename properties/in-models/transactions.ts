@@ -10,7 +10,7 @@ import { meaningOf } from '../isolation/lattice.ts'
 import type { IsolationLevel } from '../isolation/level.ts'
 import { tableOf } from '../isolation/table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../isolation/table/transaction.ts'
-import { type Answer, throwMalformed, withEntry, findByProcess, type Plain, type Process, withoutProcess } from './monitor.ts'
+import { type Answer, findByProcess, type Plain, type Process, throwMalformed, withEntry, withoutProcess } from './monitor.ts'
 
 interface RunningTransaction {
   readonly process: Process

@@ -19,7 +19,7 @@ export class OperationClocks {
   private readonly width: number
   private readonly budget: Budget
   /** For each chain, the length of the prefix that can precede operations of other chains. */
-  private readonly known: Int32Array
+  private readonly visibleLength: Int32Array
   private readonly state: Uint8Array
   private readonly rows: Int32Array
   private low = 0
@@ -30,7 +30,7 @@ export class OperationClocks {
     this.width = width
     this.budget = problem.budget
     this.budget.requireBytes(bytesPerClockEntry * chain.length * width)
-    this.known = known
+    this.visibleLength = known
     this.state = new Uint8Array(chain.length)
     this.rows = new Int32Array(chain.length * width)
   }
@@ -52,7 +52,7 @@ export class OperationClocks {
   count(i: number, chain: number): number {
     const state = this.state[i]
     if (state === empty) return 0
-    return (state === complete ? this.known[chain] : this.rows[i * this.width + chain - this.low]) as number
+    return (state === complete ? this.visibleLength[chain] : this.rows[i * this.width + chain - this.low]) as number
   }
 
   isEmpty(i: number): boolean {
@@ -60,7 +60,7 @@ export class OperationClocks {
   }
 
   private merge(from: number, to: number): void {
-    const { rows, width, known, low } = this
+    const { rows, width, visibleLength: known, low } = this
     if (this.state[to] === complete) return
     if (this.state[from] === complete && !this.isInBlock(to)) {
       this.state[to] = complete
@@ -83,8 +83,8 @@ export class OperationClocks {
   }
 
   private isComplete(i: number): boolean {
-    const end = Math.min(this.width, this.known.length - this.low)
-    for (let c = 0; c < end; c++) if ((this.rows[i * this.width + c] as number) < (this.known[this.low + c] as number)) return false
+    const end = Math.min(this.width, this.visibleLength.length - this.low)
+    for (let c = 0; c < end; c++) if ((this.rows[i * this.width + c] as number) < (this.visibleLength[this.low + c] as number)) return false
     return true
   }
 

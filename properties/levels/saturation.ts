@@ -118,7 +118,7 @@ class PrecedenceGraph {
   private readonly base: { readonly first: Int32Array; readonly to: Int32Array }
   private readonly forcedFirst: Int32Array
   private readonly forcedNext: number[] = []
-  private readonly known = new Set<number>()
+  private readonly forcedKeys = new Set<number>()
 
   constructor(history: RegisterHistory, rules: SaturationRules) {
     this.history = history
@@ -229,9 +229,9 @@ class PrecedenceGraph {
 
   private add(edge: PrecedenceEdge): void {
     const name = edge.from * this.size + edge.to
-    if (this.known.has(name)) return
-    this.known.add(name)
-    this.budget.requireBytes(bytesPerEdge * this.known.size)
+    if (this.forcedKeys.has(name)) return
+    this.forcedKeys.add(name)
+    this.budget.requireBytes(bytesPerEdge * this.forcedKeys.size)
     this.forcedNext.push(this.forcedFirst[edge.from] as number)
     this.forcedFirst[edge.from] = this.forced.push(edge) - 1
   }

@@ -34,9 +34,13 @@ describe('staleness bounds', () => {
           return
         }
         expect(delta).toBeTypeOf('number')
-        expect(`${reference.isDeltaAtomic(problem, delta as number)}: ${formatOperations(operations)}`).toBe(`true: ${formatOperations(operations)}`)
+        expect(`${reference.isDeltaAtomic(problem, delta as number)}: ${formatOperations(operations)}`).toBe(
+          `true: ${formatOperations(operations)}`,
+        )
         if (delta !== 0)
-          expect(`${reference.isDeltaAtomic(problem, (delta as number) - 1)} below ${delta}: ${formatOperations(operations)}`).toMatch(/^false/)
+          expect(`${reference.isDeltaAtomic(problem, (delta as number) - 1)} below ${delta}: ${formatOperations(operations)}`).toMatch(
+            /^false/,
+          )
       }),
       { numRuns: effort(400) },
     )

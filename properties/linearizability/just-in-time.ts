@@ -23,7 +23,7 @@
 import { invariant } from '../../core/invariant.ts'
 import { ConfigurationSet, maskColumn, pathColumn, stateColumn } from './configuration-set.ts'
 import { illegal, type SpecMachine } from './machine.ts'
-import { blindTag, decodePath, overwrittenTag, LinearizationTree, plainTag } from './paths.ts'
+import { blindTag, decodePath, LinearizationTree, overwrittenTag, plainTag } from './paths.ts'
 
 /** The result of processing a return: it was linearized (`done`), it cannot be (`stuck`), or the step limit was reached (`paused`). */
 export type StreamStatus = 'done' | 'stuck' | 'paused'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { FreePositions, indexGroups, sortedIndexes, compressPositions } from './positions.ts'
+import { compressPositions, FreePositions, indexGroups, sortedIndexes } from './positions.ts'
 
 describe('compressPositions', () => {
   it('ranks both dense and sparse positions in order and without gaps', () => {

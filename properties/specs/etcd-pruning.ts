@@ -7,7 +7,7 @@ import { firstWhere } from '../../core/bisect.ts'
 import { pushTo } from '../../core/groups.ts'
 import { isList, isRecord, keyOf, type Value } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
-import { matchesResponse, type EtcdStore, type EtcdTransaction, type StoredEntry, stripKeyword } from './etcd-store.ts'
+import { type EtcdStore, type EtcdTransaction, matchesResponse, type StoredEntry, stripKeyword } from './etcd-store.ts'
 
 /** The observed fields of a key from revision `from` to `until`, inclusive. `entry` is null if the key was absent. */
 interface KeyFact {
@@ -47,7 +47,9 @@ export function simplified(operations: readonly Operation[]): (crashed: Operatio
   }
   if (seen.has(keyOf(unobservedValue))) return (crashed) => crashed
   const plain = ([f, input]: EtcdCall): EtcdCall =>
-    stripKeyword(f) === 'put' && isRecord(input) && !seen.has(keyOf(input['value'] ?? null)) ? [f, { ...input, value: unobservedValue }] : [f, input]
+    stripKeyword(f) === 'put' && isRecord(input) && !seen.has(keyOf(input['value'] ?? null))
+      ? [f, { ...input, value: unobservedValue }]
+      : [f, input]
   return (crashed) => {
     const { f, input } = crashed
     if (f === 'put') return { ...crashed, input: plain([f, input])[1] }
@@ -73,7 +75,9 @@ export function changesNothing({ f, input, output }: Operation): boolean {
   if (!isRecord(output)) return false
   if (f === 'delete') return output['deleted'] === 0
   return (
-    f === 'txn' && typeof output['succeeded'] === 'boolean' && stepsOf(input, output['succeeded']).every(([name]) => stripKeyword(name) === 'range')
+    f === 'txn' &&
+    typeof output['succeeded'] === 'boolean' &&
+    stepsOf(input, output['succeeded']).every(([name]) => stripKeyword(name) === 'range')
   )
 }
 
@@ -173,7 +177,8 @@ class RevisionConstraints {
     const before = isPutting ? revision - 1 : revision
     const { compare = [] } = input as unknown as EtcdTransaction
     for (const [key, field, relation, value] of succeeded ? compare : [])
-      if (value === 0 && stripKeyword(relation) === '=' && /^version$|_revision$/.test(stripKeyword(field))) this.#learn(key, before, before, null)
+      if (value === 0 && stripKeyword(relation) === '=' && /^version$|_revision$/.test(stripKeyword(field)))
+        this.#learn(key, before, before, null)
     if (isPutting || !isList(responses)) return
     for (const [i, response] of responses.entries())
       if (isRecord(response)) this.#learnRange(steps[i]?.[1] ?? null, response['kvs'], revision)

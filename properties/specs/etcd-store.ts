@@ -27,7 +27,8 @@ export interface EtcdTransaction {
 
 /** Whether a recorded response matches the expected one. Fields that were not recorded are not compared, except inside a `value`. */
 export function matchesResponse(recorded: Value, expected: Value | undefined): boolean {
-  if (isList(recorded)) return isList(expected) && recorded.length === expected.length && recorded.every((one, i) => matchesResponse(one, expected[i]))
+  if (isList(recorded))
+    return isList(expected) && recorded.length === expected.length && recorded.every((one, i) => matchesResponse(one, expected[i]))
   if (isRecord(recorded) && isRecord(expected))
     return Object.entries(recorded).every(([name, value]) =>
       name === 'value' ? equal(value, expected[name] ?? null) : matchesResponse(value, expected[name]),

@@ -27,7 +27,7 @@ import {
   stack,
   uniqueIds,
 } from '../specs/index.ts'
-import { withoutValue, firstScriptValue, type PlantedStep, type Workload } from './planted.ts'
+import { firstScriptValue, type PlantedStep, type Workload, withoutValue } from './planted.ts'
 
 const [u1, u2, u3] = [firstScriptValue + 1, firstScriptValue + 2, firstScriptValue + 3]
 

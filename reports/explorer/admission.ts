@@ -18,7 +18,8 @@ export function rejectionReason({ headers }: IncomingMessage, suppliedToken: str
     return `the host is not 127.0.0.1:${port}; open the address that counterpoint explore printed`
   if (origin !== undefined && origin !== `http://${host}`)
     return 'the request comes from another page; open the address that counterpoint explore printed'
-  if (suppliedToken === null || !constantTimeEquals(suppliedToken, token)) return 'the token is missing or wrong; open the address that counterpoint explore printed'
+  if (suppliedToken === null || !constantTimeEquals(suppliedToken, token))
+    return 'the token is missing or wrong; open the address that counterpoint explore printed'
   return null
 }
 

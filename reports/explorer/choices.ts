@@ -8,7 +8,7 @@ import { kindOf } from '../../traces/drawing/literal.ts'
 import type { DrawnStep, TraceMessage } from '../html/document.ts'
 import { pathView } from '../html/trace-view.ts'
 import type { EnabledChoice } from './api.ts'
-import { digestOf, type OutgoingTransition, type WalkerNode, type Walker } from './walker.ts'
+import { digestOf, type OutgoingTransition, type Walker, type WalkerNode } from './walker.ts'
 
 export function listEnabledSteps(walker: Walker, here: WalkerNode): EnabledChoice[] {
   return walker.successors(here).map((offer, choice) => describeTransition(walker, here.state, offer, choice))
@@ -48,6 +48,8 @@ function sentTexts(messages: readonly TraceMessage[], names: readonly string[]):
   const groups = [...groupsOf(sent, ({ text }) => text).values()]
   return [
     ...calls,
-    ...groups.map((all) => `sends ${kindOf(all[0]?.content ?? null)} to ${all.map(({ from, to }) => relativeLaneName(names, to, from)).join(', ')}`),
+    ...groups.map(
+      (all) => `sends ${kindOf(all[0]?.content ?? null)} to ${all.map(({ from, to }) => relativeLaneName(names, to, from)).join(', ')}`,
+    ),
   ]
 }

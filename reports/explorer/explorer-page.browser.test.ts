@@ -5,9 +5,17 @@ import { anyOf, cell, defineModel, ids, type Model, program } from '../../checke
 import { raft, twoPhaseCommit } from '../../models/index.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
-import { browserProgram, browserRemedy, blockHistoryApi, accessibilityViolations, startBrowser } from '../html/testing/browser.ts'
+import { accessibilityViolations, blockHistoryApi, browserProgram, browserRemedy, startBrowser } from '../html/testing/browser.ts'
 import { startExplorer } from './server.ts'
-import { waitForStep, stepButton, digest, type ExploringOptions, withExplorerPage, type ExplorerFixture, waitForStatus } from './testing/page-driver.ts'
+import {
+  digest,
+  type ExplorerFixture,
+  type ExploringOptions,
+  stepButton,
+  waitForStatus,
+  waitForStep,
+  withExplorerPage,
+} from './testing/page-driver.ts'
 
 const hostile = '</script><img src=x onerror=alert(1)> \u202egnirts 👩‍💻 "quotes" \u2028 &amp;'
 

@@ -2,7 +2,7 @@
 import { type Finding, fairnessViolation, judgeLasso, type LassoRun, type Simulation } from '../../checker/index.ts'
 import { isLiveness } from '../../checker/language/properties.ts'
 import { sameJson } from '../../core/json.ts'
-import type { WalkerNode, Walker } from './walker.ts'
+import type { Walker, WalkerNode } from './walker.ts'
 
 /** The result of checking a lasso. */
 export interface CheckedLoop {

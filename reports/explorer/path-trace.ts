@@ -3,8 +3,8 @@ import { UserError } from '../../checker/index.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { noProperty, pathDocument } from '../../traces/document/path-document.ts'
 import { findingText } from '../../traces/document/replay.ts'
-import { earlierVisits, checkLoop } from './lasso.ts'
-import type { WalkerNode, Walker } from './walker.ts'
+import { checkLoop, earlierVisits } from './lasso.ts'
+import type { Walker, WalkerNode } from './walker.ts'
 
 type Stops = readonly [WalkerNode, ...WalkerNode[]]
 type Claim = Pick<TraceDocument, 'property' | 'kind' | 'message' | 'part'>

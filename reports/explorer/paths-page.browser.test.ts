@@ -10,10 +10,10 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import { byProcess } from '../html/page/explorer/groups.ts'
-import { browserProgram, browserRemedy, accessibilityViolations, startBrowser } from '../html/testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, startBrowser } from '../html/testing/browser.ts'
 import type { ChoicesResponse, WalkResponse } from './api.ts'
 import { ExplorerSession } from './session.ts'
-import { waitForStep, stepButton, withExplorerPage, waitForStatus } from './testing/page-driver.ts'
+import { stepButton, waitForStatus, waitForStep, withExplorerPage } from './testing/page-driver.ts'
 
 /** The steps of a lasso that loops from step 4: both processes raise their flags, and one backs off forever. */
 const politeness = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations.flatMap(({ trace }) =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError, program, simulation } from '../../checker/index.ts'
 import { models, raft } from '../../models/index.ts'
-import { examplePredicate, compilePredicate } from './predicate.ts'
+import { compilePredicate, examplePredicate } from './predicate.ts'
 
 const sim = simulation(program(raft))
 const [initial = []] = sim.initialStates()

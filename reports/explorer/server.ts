@@ -8,9 +8,9 @@ import { requireOptions } from '../../core/history-options.ts'
 import { visible } from '../../core/text/text.ts'
 import { pageHtml } from '../html/report.ts'
 import { type Admission, rejectionReason } from './admission.ts'
-import type { ExplorerRoutes, ExplorerErrorResponse } from './api.ts'
+import type { ExplorerErrorResponse, ExplorerRoutes } from './api.ts'
 import { maxBodyBytes, readBody } from './body.ts'
-import { ExplorerSession, type ExplorerRouteName, type SessionOptions } from './session.ts'
+import { type ExplorerRouteName, ExplorerSession, type SessionOptions } from './session.ts'
 
 export interface ExplorerOptions extends SessionOptions {
   /** Defaults to a free port. */

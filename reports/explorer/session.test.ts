@@ -9,7 +9,7 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { election } from '../../traces/testing/models.ts'
 import { randomActions, randomModel } from '../../traces/testing/random-model.ts'
-import type { ChoicesResponse, Path, PathResponse, ExplorerRoutes, SearchResponse, TraceResponse, WalkResponse } from './api.ts'
+import type { ChoicesResponse, ExplorerRoutes, Path, PathResponse, SearchResponse, TraceResponse, WalkResponse } from './api.ts'
 import { ExplorerSession } from './session.ts'
 
 const never = new AbortController().signal
@@ -206,7 +206,8 @@ describe('the nearest-state search', () => {
       const digest = session.walker.follow(path).at(-1)?.digest as string
       if (digests.has(digest)) return
       digests.add(digest)
-      for (const [choice] of session.walker.successors(session.walker.follow(path).at(-1) as never).entries()) await visit([...path, choice])
+      for (const [choice] of session.walker.successors(session.walker.follow(path).at(-1) as never).entries())
+        await visit([...path, choice])
     }
     await visit([0])
     return digests

@@ -13,14 +13,24 @@ import { executionOf } from '../../traces/drawing/execution.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import { modelFacts } from '../html/trace-report.ts'
 import { pathView, stripOf } from '../html/trace-view.ts'
-import type { ChoicesResponse, ExplorerDocument, Path, PathResponse, ExplorerRoutes, DisabledAction, SearchResponse, TraceResponse, WalkResponse } from './api.ts'
+import type {
+  ChoicesResponse,
+  DisabledAction,
+  ExplorerDocument,
+  ExplorerRoutes,
+  Path,
+  PathResponse,
+  SearchResponse,
+  TraceResponse,
+  WalkResponse,
+} from './api.ts'
 import { listEnabledSteps } from './choices.ts'
+import { disabledActionsAt } from './disabled-actions.ts'
 import { earlierVisits, findLoop } from './lasso.ts'
 import { findNearest } from './nearest.ts'
 import { lassoTrace, pathTrace } from './path-trace.ts'
-import { examplePredicate, type Predicate, compilePredicate } from './predicate.ts'
-import { disabledActionsAt } from './disabled-actions.ts'
-import { digestOf, type WalkerNode, Walker } from './walker.ts'
+import { compilePredicate, examplePredicate, type Predicate } from './predicate.ts'
+import { digestOf, Walker, type WalkerNode } from './walker.ts'
 
 export interface SessionOptions {
   /**
@@ -37,7 +47,10 @@ export interface SessionOptions {
 
 export type ExplorerRouteName = keyof ExplorerRoutes
 type Handlers = {
-  readonly [N in ExplorerRouteName]: (question: ExplorerRoutes[N]['question'], signal: AbortSignal) => RouteResponse<N> | Promise<RouteResponse<N>>
+  readonly [N in ExplorerRouteName]: (
+    question: ExplorerRoutes[N]['question'],
+    signal: AbortSignal,
+  ) => RouteResponse<N> | Promise<RouteResponse<N>>
 }
 type RouteResponse<N extends ExplorerRouteName> = ExplorerRoutes[N]['answer']
 
@@ -89,7 +102,10 @@ export class ExplorerSession {
   async handle(name: ExplorerRouteName, question: unknown, signal: AbortSignal): Promise<RouteResponse<ExplorerRouteName>> {
     const read = schemas[name].safeParse(question)
     if (read.success)
-      return (this.#handlers[name] as (question: unknown, signal: AbortSignal) => Promise<RouteResponse<ExplorerRouteName>>)(read.data, signal)
+      return (this.#handlers[name] as (question: unknown, signal: AbortSignal) => Promise<RouteResponse<ExplorerRouteName>>)(
+        read.data,
+        signal,
+      )
     const [issue] = read.error.issues
     const place = issue === undefined || issue.path.length === 0 ? 'the request' : issue.path.join('.')
     throw new UserError('bad-option', `${name}: ${place}: ${(issue?.message ?? 'is wrong').replace(/\s+/g, ' ')}`)

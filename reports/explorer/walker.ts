@@ -65,7 +65,9 @@ export class Walker {
     if (this.#cachedCount > maxCachedNodes) this.#clearCache()
     const [first = 0, ...choices] = path
     const start = this.initial[first] === undefined ? 0 : first
-    const stops: [WalkerNode, ...WalkerNode[]] = [this.#child(this.#roots, start, () => this.#createNode(this.initial[start] as State, null))]
+    const stops: [WalkerNode, ...WalkerNode[]] = [
+      this.#child(this.#roots, start, () => this.#createNode(this.initial[start] as State, null)),
+    ]
     if (start !== first) return { stops, cut: `initial state ${first} does not exist, of ${this.initial.length}; the model has changed` }
     for (const [i, choice] of choices.entries()) {
       const here = stops.at(-1) as WalkerNode
@@ -75,7 +77,10 @@ export class Walker {
         const what = offer === undefined ? `has no choice ${choice} there` : `has choice ${choice} outside the boundary`
         return { stops, cut: `the model allows ${i} of ${choices.length} steps of the path, and then ${what}; the model has changed` }
       }
-      stops.push(known ?? this.#child(here.children, choice, () => this.#createNode((offer as OutgoingTransition).after, offer as OutgoingTransition)))
+      stops.push(
+        known ??
+          this.#child(here.children, choice, () => this.#createNode((offer as OutgoingTransition).after, offer as OutgoingTransition)),
+      )
     }
     return { stops, cut: null }
   }

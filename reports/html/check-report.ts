@@ -83,7 +83,10 @@ function outcomeOf(result: CheckResult): {
   }
   const those = Object.entries(properties).filter(([, property]) => property.verdict === verdict)
   const why =
-    reason ?? those.map(([one, { message }]) => (message === null ? isolateDirection(one) : `${isolateDirection(one)} (${isolateDirection(message)})`)).join(', ')
+    reason ??
+    those
+      .map(([one, { message }]) => (message === null ? isolateDirection(one) : `${isolateDirection(one)} (${isolateDirection(message)})`))
+      .join(', ')
   if (verdict === 'violated') {
     const rule = those.map(([, property]) => isolateDirection(property.sentence)).join('; ')
     return { tone: 'bad', headline: `violated: ${why}`, rule, sentence: `${name} is violated: ${why}` }

@@ -5,7 +5,7 @@ import { peterson, raft, twoPhaseCommit } from '../../models/index.ts'
 import { checkReport } from './check-report.ts'
 import type { ExplorationView, ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 
 function reportOf(model: Model, options: CheckOptions = {}): ReportDocument {
   return checkReport(check(model, options), program(model, options), 'counterpoint check')

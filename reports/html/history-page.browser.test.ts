@@ -5,7 +5,7 @@ import { isThorough } from '../../core/testing/effort.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticHistory } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 

@@ -1,8 +1,8 @@
 /** Builds the report view for a history and its verdict at one consistency level. */
 
 import { Budget } from '../../core/budget.ts'
-import { truncateDistinctly } from '../../core/truncate.ts'
 import { visible } from '../../core/text/text.ts'
+import { truncateDistinctly } from '../../core/truncate.ts'
 import { equal } from '../../core/value.ts'
 import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
@@ -10,7 +10,7 @@ import { isResourceLimit } from '../../properties/decision.ts'
 import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec, showValue, type Value } from '../../properties/index.ts'
 import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
-import { joinWithAnd, describeInvocation, describeOutcome } from '../../properties/monitors/wording.ts'
+import { describeInvocation, describeOutcome, joinWithAnd } from '../../properties/monitors/wording.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
 import { buildOrderEntries } from './order-entries.ts'
 
@@ -91,7 +91,9 @@ function violationHeadline({ level, decision }: HistoryJudgement, { access }: Sp
   if (results === null || results.possible.length === 0)
     return sentence.length <= headlineMax ? null : visible(`no order explains that the ${describeOutcome(failing, nullResultText(access))}`)
   const { got, possible } = results
-  return visible(`the ${describeInvocation(failing)} returned ${got}, when only ${joinWithAnd(possible)} ${possible.length === 1 ? 'was' : 'were'} possible`)
+  return visible(
+    `the ${describeInvocation(failing)} returned ${got}, when only ${joinWithAnd(possible)} ${possible.length === 1 ? 'was' : 'were'} possible`,
+  )
 }
 
 /** Returns the word for a null result: `empty` for containers, otherwise `null`. */

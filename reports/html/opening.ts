@@ -6,7 +6,12 @@ import { buildHeadline } from '../../traces/drawing/headline.ts'
 import type { NextCommand, ReportSummary } from './document.ts'
 
 /** @param fallbackHeadline the headline for a trace that has no finding */
-export function buildSummary(replayed: Replay | Drawable, drawn: Drawable, fallbackHeadline: string, next: readonly NextCommand[]): ReportSummary {
+export function buildSummary(
+  replayed: Replay | Drawable,
+  drawn: Drawable,
+  fallbackHeadline: string,
+  next: readonly NextCommand[],
+): ReportSummary {
   const { trace, sentence, finding } = drawn
   const { kind, bugs, steps } = trace
   const bugDefinitions = 'program' in replayed ? replayed.program.model.bugs : {}

@@ -9,7 +9,7 @@ import { peterson, raft } from '../../models/index.ts'
 import { checkReport } from './check-report.ts'
 import type { ReportDocument, TraceView } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, openSvg, downloadFrom, startBrowser } from './testing/browser.ts'
+import { browserProgram, browserRemedy, downloadFrom, openHtml, openSvg, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticHistory, syntheticTrace, syntheticTransactions } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 
@@ -65,7 +65,11 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
     const { steps, messages } = document.views[0] as TraceView
     await opened(document, async (page) => {
       const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
-      await expectStandaloneSvg(svg, { '.row': steps.length + 1, '.message': messages.length }, `${document.header.title}: ${document.header.sentence}`)
+      await expectStandaloneSvg(
+        svg,
+        { '.row': steps.length + 1, '.message': messages.length },
+        `${document.header.title}: ${document.header.sentence}`,
+      )
       const [width, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
       expect(width).toBeGreaterThan(1200)
       expect(height).toBeGreaterThan(2 * 26 * steps.length)

@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 
 /** A report with a replay tab that diverges at the second of three steps, followed by the trace tab. */

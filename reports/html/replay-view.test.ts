@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { RecordedRow, RecordedRun } from '../../traces/document/recorded-run.ts'
-import type { ReportSummary, ReportHeader } from './document.ts'
+import type { ReportHeader, ReportSummary } from './document.ts'
 import { replayHeader } from './replay-view.ts'
 
 const opening: ReportSummary = { what: 'counterexample', bugs: ['b'], headline: 'h', rule: null, about: ['it forgets'], step: 3, next: [] }

@@ -2,7 +2,7 @@
 import { formatCount } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import type { RecordedRun } from '../../traces/document/recorded-run.ts'
-import type { ReportSummary, ReplayView, ReportHeader } from './document.ts'
+import type { ReplayView, ReportHeader, ReportSummary } from './document.ts'
 
 export function replayView({ target, verdict, reason, rows }: RecordedRun): ReplayView {
   const differing = rows.findIndex(({ isAllowed }) => !isAllowed)

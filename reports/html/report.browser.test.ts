@@ -5,7 +5,7 @@ import { replay } from '../../traces/document/replay.ts'
 import { checkReport } from './check-report.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 import { traceReport } from './trace-report.ts'
 
 const document = (): ReportDocument => {

@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { TableDocument } from './document.ts'
 import { pageHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 
 /** Two rows and three columns; only the last cell has a trace. */

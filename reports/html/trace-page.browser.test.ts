@@ -6,13 +6,13 @@ import { replay } from '../../traces/document/replay.ts'
 import type { ReportDocument, TraceView } from './document.ts'
 import { reportHtml } from './report.ts'
 import {
+  accessibilityViolations,
+  blockHistoryApi,
   browserProgram,
   browserRemedy,
+  downloadFrom,
   type OpenPage,
   openHtml,
-  blockHistoryApi,
-  downloadFrom,
-  accessibilityViolations,
   startBrowser,
 } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'

@@ -69,7 +69,12 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
   return {
     title: trace.model,
     tone: kind === 'path' || (finding !== null && kind === 'sometimes') ? 'good' : finding === null ? 'unsure' : 'bad',
-    sentence: kind === 'path' ? `${isolateDirection(trace.model)} allows these steps; ${isolateDirection(message)}` : finding === null ? gone : found,
+    sentence:
+      kind === 'path'
+        ? `${isolateDirection(trace.model)} allows these steps; ${isolateDirection(message)}`
+        : finding === null
+          ? gone
+          : found,
     facts: [...modelFacts(bugs, constants), { name: 'steps', value: `${steps.length}${forEver}` }, ...source],
     command: null,
   }

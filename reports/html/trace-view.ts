@@ -12,7 +12,13 @@ import { type Drawable, drawable, selfContained } from '../../traces/drawing/dra
 import { writesOf } from '../../traces/drawing/execution.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import type { ChangeText } from '../../traces/drawing/phrases.ts'
-import { type DrawnMessage, isEnvironmentStep, type TimelineStep, type TraceTimeline, buildTimeline } from '../../traces/drawing/timeline.ts'
+import {
+  buildTimeline,
+  type DrawnMessage,
+  isEnvironmentStep,
+  type TimelineStep,
+  type TraceTimeline,
+} from '../../traces/drawing/timeline.ts'
 import { markOf, operationTexts, shortChanges, stepWords, textOf } from '../../traces/drawing/words.ts'
 import type { DrawnStep, Lane, Partition, PropertyStrip, TraceMessage, TraceView } from './document.ts'
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, openHtml, accessibilityViolations, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTransactions } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 

@@ -1,19 +1,19 @@
 import { basename } from 'node:path'
-import { formatCount, plural, formatShortDuration } from '../../core/text/quantities.ts'
+import { formatCount, formatShortDuration, plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import { transactionsText } from '../../histories/drawing/show-isolation.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
+import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import { type AnyVerdict, levelVerdicts } from '../../histories/verdicts/any-verdict.ts'
 import { worstVerdict } from '../../histories/verdicts/verdict-document.ts'
 import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
 import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
 import type { WorkloadVerdict } from '../../histories/verdicts/verify-workload.ts'
-import type { Fact, ReportSummary, ReportDocument, ReportView } from './document.ts'
+import type { Fact, ReportDocument, ReportSummary, ReportView } from './document.ts'
 import { findingsView } from './findings-view.ts'
 import { historyView, tones } from './history-view.ts'
 import { transactionsView } from './transactions-view.ts'
-import { type CheckedLevel, uncheckedNotes, levelsOpening, levelsText, namesOf, followUpCommands } from './verdict-opening.ts'
+import { type CheckedLevel, followUpCommands, levelsOpening, levelsText, namesOf, uncheckedNotes } from './verdict-opening.ts'
 
 /** The maximum number of levels that get a tab. */
 const levelsMax = 4

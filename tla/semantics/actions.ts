@@ -10,11 +10,11 @@ import { elementsOf, equal, isIn, materialize } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
 import { bindArguments } from './calls.ts'
-import { failure, type Continuation, withLocation, UnassignedReadError } from './code.ts'
+import { type Continuation, failure, UnassignedReadError, withLocation } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { withClearedSlots } from './locals.ts'
-import { unchangedMarker, type TlaMachine } from './machine.ts'
-import { compilePatch, aliasedVariable } from './patches.ts'
+import { type TlaMachine, unchangedMarker } from './machine.ts'
+import { aliasedVariable, compilePatch } from './patches.ts'
 import { isUnrolling, unrollCall } from './recursion.ts'
 import { lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
@@ -212,7 +212,13 @@ export class ActionCompiler {
     return testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
   }
 
-  #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
+  #call(
+    operator: Operator,
+    { args, place }: Extract<Expression, { kind: 'name' }>,
+    scope: Scope,
+    mode: Mode,
+    then: Continuation,
+  ): Continuation {
     const { scope: inner, fresh } = bindArguments(this.#compiler, operator, args, scope, place)
     return withClearedSlots(this.#machine, fresh, this.search(operator.body, inner, mode, then))
   }

@@ -2,7 +2,7 @@
 import { isUserError, UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
-import { TlaAssertError, UnassignedVariableError, type Operand, TlaEvaluationError } from '../values/value.ts'
+import { type Operand, TlaAssertError, TlaEvaluationError, UnassignedVariableError } from '../values/value.ts'
 import type { Code } from './scope.ts'
 
 /** The rest of a backtracking search. Returns true to stop the search. */

@@ -1,31 +1,32 @@
 /** The community modules Functions, FiniteSetsExt, Folds and SequencesExt. */
 import {
   applyExcept,
+  asFunction,
+  asSequence,
+  boundedSequences,
   combinations,
+  concatSequences,
   elementsOf,
   equal,
-  requireSafeInteger,
-  asFunction,
   functionsFrom,
   integer,
   isIn,
   isTrue,
-  concatSequences,
   materialize,
   nonEmpty,
   permutations,
-  asSequence,
-  boundedSequences,
+  requireSafeInteger,
+  setDifference,
   subSequence,
   subsets,
   sumOf,
-  setDifference,
 } from '../values/operators.ts'
 import { functionOf, type Operand, sequence, setInOrder, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { applyFunction } from './machine.ts'
 import { type Callable, type Native, plain } from './scope.ts'
 
-const restricted = (f: Operand, elements: readonly TlaValue[]): TlaValue => functionOf(elements.map((x) => [x, applyFunction(asFunction(f), x)]))
+const restricted = (f: Operand, elements: readonly TlaValue[]): TlaValue =>
+  functionOf(elements.map((x) => [x, applyFunction(asFunction(f), x)]))
 const isInjective = (f: Operand): boolean => new Set(asFunction(f).values).size === asFunction(f).values.length
 const isOnto = (f: Operand, set: Operand): boolean => elementsOf(set).every((element) => asFunction(f).values.includes(element))
 const functionsThat = (from: Operand, to: Operand, test: (f: TlaValue) => boolean): TlaValue =>
@@ -182,7 +183,9 @@ const higherOrderOperators: Readonly<Record<string, Native>> = {
   ),
   Pointwise: plain(
     (f: Operand, g: Operand, join: Callable) =>
-      functionOf(asFunction(f).domain.elements.map((x) => [x, materialize(join(applyFunction(asFunction(f), x), applyFunction(asFunction(g), x)))])),
+      functionOf(
+        asFunction(f).domain.elements.map((x) => [x, materialize(join(applyFunction(asFunction(f), x), applyFunction(asFunction(g), x)))]),
+      ),
     [0, 0, 2],
   ),
   FoldFunction: plain((step: Callable, start: Operand, f: Operand) => foldList(step, start, asFunction(f).values), [2, 0, 0]),

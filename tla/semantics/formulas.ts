@@ -2,7 +2,7 @@
 import type { Expression } from '../syntax/tree.ts'
 import { constantBounds } from './alternatives.ts'
 import { bindArguments, expandDefinition, temporalInfixOperators } from './calls.ts'
-import { tryEvaluate, failure } from './code.ts'
+import { failure, tryEvaluate } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
@@ -78,7 +78,10 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
     }
     case 'if': {
       const otherwise: Expression = { place: e.place, kind: 'name', name: '~', args: [e.test], path: [] }
-      return [...withInitialCondition(at(e.test), claimsOf(compiler, at(e.then))), ...withInitialCondition(at(otherwise), claimsOf(compiler, at(e.else)))]
+      return [
+        ...withInitialCondition(at(e.test), claimsOf(compiler, at(e.then))),
+        ...withInitialCondition(at(otherwise), claimsOf(compiler, at(e.else))),
+      ]
     }
     case 'name': {
       const [from, to] = e.args
@@ -146,7 +149,9 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   if (body.kind === 'forall') {
     const bound = constantBounds(compiler, body, scope, true)
     if (bound !== null)
-      return bound.flatMap(({ inner, texts }) => withQuantifierValues(texts, alwaysClaims(compiler, { body: body.body, scope: inner, fresh })))
+      return bound.flatMap(({ inner, texts }) =>
+        withQuantifierValues(texts, alwaysClaims(compiler, { body: body.body, scope: inner, fresh })),
+      )
   }
   const [from, to] = body.kind === 'name' ? body.args : []
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
@@ -155,7 +160,13 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
     if (then.body.kind === 'always' && !isTemporal(compiler, from, scope) && isSame(compiler, at(from), { ...then, body: then.body.body }))
       return [{ kind: 'steps', ...at({ ...body, args: [from, { place: body.place, kind: 'prime', body: from }] }) }]
     if (then.body.kind === 'eventually')
-      return [{ kind: 'leadsTo', from: requireStatePredicate(compiler, at(from)), to: requireStatePredicate(compiler, { ...then, body: then.body.body }) }]
+      return [
+        {
+          kind: 'leadsTo',
+          from: requireStatePredicate(compiler, at(from)),
+          to: requireStatePredicate(compiler, { ...then, body: then.body.body }),
+        },
+      ]
   }
   // [](P ~> Q) is equivalent to P ~> Q, and [][]P to []P.
   if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open)

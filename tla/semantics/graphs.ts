@@ -1,5 +1,5 @@
 /** The community modules Graphs, UndirectedGraphs and SVG. Their names clash with others, so they are not in the global scope. */
-import { applyExcept, elementsOf, asFunction, isIn, materialize, sequencesOver } from '../values/operators.ts'
+import { applyExcept, asFunction, elementsOf, isIn, materialize, sequencesOver } from '../values/operators.ts'
 import { FunctionValue, functionOf, LazySet, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
 import { applyFunction } from './machine.ts'
 import { type Binding, plain } from './scope.ts'
@@ -123,7 +123,9 @@ function components(g: Operand): TlaValue[] {
 const undirected: Readonly<Record<string, Binding>> = {
   ...pathOperators(false),
   IsUndirectedGraph: plain((g: Operand) => isGraph(g, isUndirectedEdge)),
-  IsLoopFreeUndirectedGraph: plain((g: Operand) => isGraph(g, (edge, nodes) => isUndirectedEdge(edge, nodes) && elementsOf(edge).length === 2)),
+  IsLoopFreeUndirectedGraph: plain((g: Operand) =>
+    isGraph(g, (edge, nodes) => isUndirectedEdge(edge, nodes) && elementsOf(edge).length === 2),
+  ),
   ConnectedComponents: plain((g: Operand) => setOf(components(g))),
   IsStronglyConnected: plain((g: Operand) => components(g).length === 1),
 }

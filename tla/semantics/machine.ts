@@ -1,6 +1,15 @@
 /** The run-time environment of compiled expressions: locals, the current state and the partly assigned next state. */
 import { isIn } from '../values/operators.ts'
-import { FunctionValue, type ListedSet, UnassignedVariableError, type Operand, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import {
+  FunctionValue,
+  type ListedSet,
+  type Operand,
+  setOf,
+  TlaEvaluationError,
+  type TlaValue,
+  textOf,
+  UnassignedVariableError,
+} from '../values/value.ts'
 import { type Changes, partAt, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
 
@@ -188,7 +197,9 @@ export class TlaMachine {
     if (next === undefined || !('changes' in next)) return path.reduce(applyFunction, this.nextOf(variable))
     for (const [{ path: changed }, value] of next.changes) {
       if (!changed.every((argument, i) => i >= path.length || argument === path[i])) continue
-      return changed.length > path.length ? path.reduce(applyFunction, this.nextOf(variable)) : path.slice(changed.length).reduce(applyFunction, value)
+      return changed.length > path.length
+        ? path.reduce(applyFunction, this.nextOf(variable))
+        : path.slice(changed.length).reduce(applyFunction, value)
     }
     // If the path leaves the domain, build the next value, so that the error message shows it.
     return partAt(this.store?.partsOf(variable) as VariablePart, path) === null
@@ -211,7 +222,8 @@ export function setContains(machine: TlaMachine, variable: number, element: TlaV
 }
 
 export function applyFunction(value: TlaValue, argument: TlaValue): TlaValue {
-  if (!(value instanceof FunctionValue)) throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, but is no function`)
+  if (!(value instanceof FunctionValue))
+    throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, but is no function`)
   const index = value.indexOf(argument)
   if (index >= 0) return value.values[index] as TlaValue
   throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, which is outside its domain`)

@@ -1,6 +1,6 @@
 /** Splits function-valued variables recursively into one state slot per element. */
 import { applyExcept } from '../values/operators.ts'
-import { FunctionValue, type ListedSet, indexInDomain, type TlaValue, textOf } from '../values/value.ts'
+import { FunctionValue, indexInDomain, type ListedSet, type TlaValue, textOf } from '../values/value.ts'
 
 /** A node in a variable's slot layout: the variable itself or a nested element. */
 export interface VariablePart {

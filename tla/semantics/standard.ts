@@ -1,32 +1,31 @@
 /** The built-in operators of TLA+, its standard modules and common community modules. */
 import {
+  asFunction,
+  asSequence,
   combinations,
-  setIntersection,
+  concatSequences,
   elementsOf,
   equal,
-  requireSafeInteger,
-  asFunction,
   integer,
   interval,
   isFinite,
   isIn,
   isInfinite,
   isTrue,
-  concatSequences,
   materialize,
   mergeFunctions,
   nonEmpty,
   permutations,
-  asSequence,
+  requireSafeInteger,
   sequencesOver,
+  setDifference,
+  setIntersection,
+  setUnion,
   subSequence,
   subsets,
   sumOf,
-  setUnion,
-  setDifference,
 } from '../values/operators.ts'
 import {
-  TlaAssertError,
   FunctionValue,
   functionOf,
   functionOn,
@@ -35,6 +34,7 @@ import {
   type Operand,
   sequence,
   setOf,
+  TlaAssertError,
   TlaEvaluationError,
   type TlaValue,
   textOf,
@@ -78,7 +78,8 @@ const copies = (bag: Operand, element: TlaValue): number => {
   const index = asFunction(bag).indexOf(element)
   return index < 0 ? 0 : integer(asFunction(bag).values[index] as TlaValue)
 }
-const inEither = (a: Operand, b: Operand): readonly TlaValue[] => (setUnion(asFunction(a).domain, asFunction(b).domain) as ListedSet).elements
+const inEither = (a: Operand, b: Operand): readonly TlaValue[] =>
+  (setUnion(asFunction(a).domain, asFunction(b).domain) as ListedSet).elements
 const addBags = (a: Operand, b: Operand): TlaValue =>
   bagOf(inEither(a, b).map((element) => [element, requireSafeInteger(copies(a, element) + copies(b, element))]))
 const changedBy = (bag: Operand, element: Operand, more: number): TlaValue => addBags(bag, functionOf([[materialize(element), more]]))

@@ -25,7 +25,9 @@ const asymmetricBuiltins = [
   'TLCGet',
   'IOEnv',
 ]
-const symmetricBuiltins: ReadonlySet<Binding> = new Set([...standard].flatMap(([name, binding]) => (asymmetricBuiltins.includes(name) ? [] : [binding])))
+const symmetricBuiltins: ReadonlySet<Binding> = new Set(
+  [...standard].flatMap(([name, binding]) => (asymmetricBuiltins.includes(name) ? [] : [binding])),
+)
 
 /**
  * Returns true if the formulas are provably symmetric.
@@ -82,13 +84,16 @@ export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly 
   const isBinderSymmetric = (bounds: readonly Bound[], body: Expression, scope: Scope): boolean => {
     const names = bounds.flatMap((bound) => bound.names.flat())
     return (
-      bounds.every(({ set }) => set !== null && isSymmetric(set, scope)) && isSymmetric(body, scope.with(names.map((name) => [name, boundPlaceholder])))
+      bounds.every(({ set }) => set !== null && isSymmetric(set, scope)) &&
+      isSymmetric(body, scope.with(names.map((name) => [name, boundPlaceholder])))
     )
   }
   const isSymmetric = (e: Expression, scope: Scope): boolean => {
     switch (e.kind) {
       case 'name':
-        return areSymmetric([e.args, e.path.map(({ args }) => args)], scope) && (temporalInfixOperators.has(e.name) || isNameSymmetric(e, scope))
+        return (
+          areSymmetric([e.args, e.path.map(({ args }) => args)], scope) && (temporalInfixOperators.has(e.name) || isNameSymmetric(e, scope))
+        )
       case 'choose':
       case 'hidden':
         return false

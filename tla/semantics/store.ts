@@ -14,8 +14,18 @@ import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../
 import { badModel } from '../../core/errors.ts'
 import { materialize, sizeOf } from '../values/operators.ts'
 import { storedText, storedValue } from '../values/stored.ts'
-import { FunctionValue, functionOn, ListedSet, type Operand, indexInDomain, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
-import { applyFunction, maxRangeSize, type Patch, type SetPatch, unchangedMarker, type TlaMachine, type VariableStore } from './machine.ts'
+import {
+  FunctionValue,
+  functionOn,
+  indexInDomain,
+  ListedSet,
+  type Operand,
+  setOf,
+  TlaEvaluationError,
+  type TlaValue,
+  textOf,
+} from '../values/value.ts'
+import { applyFunction, maxRangeSize, type Patch, type SetPatch, type TlaMachine, unchangedMarker, type VariableStore } from './machine.ts'
 import { buildLayout, type VariablePart, withChanges } from './parts.ts'
 
 export type Stored = number | boolean | string | readonly string[]
@@ -388,5 +398,10 @@ function chooseLayout(name: string, initial: readonly TlaValue[], range: Operand
   // A set slot can have only one initial value.
   const isSet = range !== null && first instanceof ListedSet && initial.every((value) => value === first)
   const isAsked = isSet && sizeOf(range) <= maxRangeSize
-  return { name, part: isSet ? { name, path: [], domain: null, parts: [], slots: [name] } : buildLayout(name, initial), isSet, hasSmallRange: isAsked }
+  return {
+    name,
+    part: isSet ? { name, path: [], domain: null, parts: [], slots: [name] } : buildLayout(name, initial),
+    isSet,
+    hasSmallRange: isAsked,
+  }
 }

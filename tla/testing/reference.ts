@@ -10,7 +10,9 @@ import type { Bound, Definition, Expression, Parameter } from '../syntax/tree.ts
 import { applyExcept, elementsOf, equal, functionsFrom, isTrue, materialize, productOf, recordsOf } from '../values/operators.ts'
 import { type FunctionValue, functionOf, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
 
-type NameBinding = { readonly value: Operand } | { readonly parameters: readonly Parameter[]; readonly body: Expression; readonly names: Environment }
+type NameBinding =
+  | { readonly value: Operand }
+  | { readonly parameters: readonly Parameter[]; readonly body: Expression; readonly names: Environment }
 
 class Environment {
   readonly #own: Map<string, NameBinding>
@@ -95,7 +97,12 @@ export class Reference {
   }
 
   /** Returns true if `from ~> to` holds in every fair behaviour. */
-  leads(all: readonly State[], from: (state: State) => boolean, to: (state: State) => boolean, promises: readonly ReferenceFairness[]): boolean {
+  leads(
+    all: readonly State[],
+    from: (state: State) => boolean,
+    to: (state: State) => boolean,
+    promises: readonly ReferenceFairness[],
+  ): boolean {
     const without = new Set(all.filter((state) => !to(state)))
     return ![...without].some((state) => from(state) && this.canStay([...this.#reachedFrom(state, without)], () => true, promises))
   }
@@ -221,7 +228,10 @@ export class Reference {
       return name === '<=>' ? operands[0] === operands[1] : (known.run as (...all: readonly Operand[]) => Operand)(...operands)
     }
     if ('value' in meaning) return meaning.value
-    const given = meaning.parameters.map((parameter, i): [string, NameBinding] => [parameter.name, argumentOf(args[i] as Expression, names)])
+    const given = meaning.parameters.map((parameter, i): [string, NameBinding] => [
+      parameter.name,
+      argumentOf(args[i] as Expression, names),
+    ])
     return this.#value(meaning.body, new Environment(meaning.names, given), now, next)
   }
 }

@@ -14,7 +14,10 @@ export function traceItf(replayed: Replay | Drawable): string {
   const { slots, states } = execution
   const customEncoding =
     'simulation' in replayed && replayed.program.itf !== null ? { of: replayed.program.itf, view: replayed.simulation.view } : null
-  const variables = customEncoding === null ? [...new Set(slots.map(({ family }) => family))] : Object.keys(customEncoding.of(customEncoding.view(states[0] as State)))
+  const variables =
+    customEncoding === null
+      ? [...new Set(slots.map(({ family }) => family))]
+      : Object.keys(customEncoding.of(customEncoding.view(states[0] as State)))
   let actionName = 'action'
   while (variables.includes(actionName)) actionName += '_'
   const stateOf = (state: State, i: number): object => {

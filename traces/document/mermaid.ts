@@ -2,7 +2,7 @@
 import { escapeInvisible } from '../../core/text/characters.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { literal } from '../drawing/literal.ts'
-import { type DrawnMessage, type SlotChange, buildTimeline } from '../drawing/timeline.ts'
+import { buildTimeline, type DrawnMessage, type SlotChange } from '../drawing/timeline.ts'
 import { type Replay, stepText } from './replay.ts'
 
 /**

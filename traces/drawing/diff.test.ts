@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../checker/index.ts'
-import { type ValueChange, diff } from './diff.ts'
+import { diff, type ValueChange } from './diff.ts'
 import { literal } from './literal.ts'
 
 function formatDiff(before: Json, after: Json): string[] {
@@ -31,7 +31,9 @@ describe('diff', () => {
   })
 
   it('reports a change of variant as a whole-value replacement', () => {
-    expect(formatDiff({ is: 'candidate', votes: [1] }, { is: 'leader', next: [2] })).toEqual(['x: candidate{votes: [1]} -> leader{next: [2]}'])
+    expect(formatDiff({ is: 'candidate', votes: [1] }, { is: 'leader', next: [2] })).toEqual([
+      'x: candidate{votes: [1]} -> leader{next: [2]}',
+    ])
     expect(formatDiff({ a: 1 }, { b: 2 })).toEqual(['x: {a: 1} -> {b: 2}'])
     expect(formatDiff({ kind: 'on' }, { kind: 'off' })).toEqual(['x.kind: on -> off'])
   })

@@ -9,7 +9,10 @@ export interface Headline {
   readonly rule: { readonly name: string | null; readonly text: string } | null
 }
 
-export function buildHeadline({ trace, sentence }: Pick<Drawable, 'trace' | 'sentence'>, finding: NonNullable<Drawable['finding']>): Headline {
+export function buildHeadline(
+  { trace, sentence }: Pick<Drawable, 'trace' | 'sentence'>,
+  finding: NonNullable<Drawable['finding']>,
+): Headline {
   const { property, kind, loop, steps } = trace
   const name = visible(property)
   const rule = visible(sentence)

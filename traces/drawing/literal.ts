@@ -47,7 +47,9 @@ function formatValue(value: Json): string {
 function formatRecord(value: Readonly<Record<string, Json>>): string {
   const tag = tagOf(value)
   const members = Object.entries(value).filter(([name]) => name !== tag)
-  const inside = members.map(([name, member]) => `${wordPattern.test(name) ? name : escapeInvisible(JSON.stringify(name))}: ${formatValue(member)}`).join(', ')
+  const inside = members
+    .map(([name, member]) => `${wordPattern.test(name) ? name : escapeInvisible(JSON.stringify(name))}: ${formatValue(member)}`)
+    .join(', ')
   if (tag === undefined) return `{${inside}}`
   return members.length === 0 ? String(value[tag]) : `${value[tag]}{${inside}}`
 }

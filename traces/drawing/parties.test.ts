@@ -27,7 +27,7 @@ import { election } from '../testing/models.ts'
 import { type NamedStep, pathOf } from '../testing/paths.ts'
 import { executionOf } from './execution.ts'
 import { showTrace } from './show.ts'
-import { type TraceTimeline, buildTimeline } from './timeline.ts'
+import { buildTimeline, type TraceTimeline } from './timeline.ts'
 
 interface PartyConfig {
   readonly roles?: () => Roles

@@ -18,8 +18,8 @@ import { kindOf, literal } from './literal.ts'
 import type { Parties } from './parties.ts'
 import { describeState, renderLastState, stateRecord } from './show-state.ts'
 import { stepRows, type TextRow } from './show-step.ts'
-import { type DrawnMessage, isEnvironmentStep, type TraceTimeline, buildTimeline } from './timeline.ts'
 import { strategyNames } from './strategies.ts'
+import { buildTimeline, type DrawnMessage, isEnvironmentStep, type TraceTimeline } from './timeline.ts'
 
 export interface ShowOptions {
   /** The maximum width in columns. Defaults to 80; values below 40 are treated as 40. */
@@ -199,9 +199,14 @@ function renderDiagram(
     }
     const ownedSlots = step.lane === null ? [] : story.slotsOf(step.lane)
     const bracket = (line: number): string => (loop === null || i < loop ? '' : i === loop && line === 0 ? '╭' : '│')
-    return stepRows(step, lanes, { at: i + 1, acting, width: textWidthMax, parties: story.parties, own: ownedSlots, updateLanes: become }).flatMap((row, line) =>
-      put(line === 0 ? String(i + 1) : '', row, bracket(line)),
-    )
+    return stepRows(step, lanes, {
+      at: i + 1,
+      acting,
+      width: textWidthMax,
+      parties: story.parties,
+      ownedSlots,
+      updateLanes: become,
+    }).flatMap((row, line) => put(line === 0 ? String(i + 1) : '', row, bracket(line)))
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, story.steps.length, isFair), 'bold')], { width, indent: 6 }))
   if (lanes.width === 0) return { rows, symbols: {} }

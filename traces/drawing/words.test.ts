@@ -3,7 +3,7 @@ import { check, type Model, program, simulation } from '../../checker/index.ts'
 import { chubby, raft, transactions, twoPhaseCommit } from '../../models/index.ts'
 import { replay } from '../document/replay.ts'
 import { executionOf } from './execution.ts'
-import { type TraceTimeline, buildTimeline } from './timeline.ts'
+import { buildTimeline, type TraceTimeline } from './timeline.ts'
 import { shortChanges, stepWords } from './words.ts'
 
 function timelineOf(model: Model, bug: string): TraceTimeline {

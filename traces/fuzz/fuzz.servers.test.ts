@@ -6,7 +6,7 @@ import { replay } from '../document/replay.ts'
 import { replayOn } from '../replay/replayer.ts'
 import { scenarioOf, type Target } from '../replay/target.ts'
 import { type FuzzResult, fuzz } from './fuzz.ts'
-import { pathPrefix, continuations, initialPaths, type StatePath, shrinkPath } from './path.ts'
+import { continuations, initialPaths, pathPrefix, type StatePath, shrinkPath } from './path.ts'
 import { lease, leases, type PlantedBug } from './testing/leases.ts'
 import { WalkRunner } from './walked-target.ts'
 

@@ -82,7 +82,9 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     requireOptions(`${name}: see`, spec.see, { real: true, model: true })
     requireFunctions(`${name}: see`, { real: spec.see.real, model: spec.see.model })
   }
-  const actions = new Map(Object.entries(spec.actions).map(([action, given]) => [action, resolveAction(spec as UntypedSpec, action, given)]))
+  const actions = new Map(
+    Object.entries(spec.actions).map(([action, given]) => [action, resolveAction(spec as UntypedSpec, action, given)]),
+  )
   return {
     name,
     about: `an implementation of ${model.name}`,
@@ -181,7 +183,12 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
       differs ||= refusals.some((other) => !sameJson(other, value))
       const argumentList = toPlainJson(resolvedAction.with?.(...(args as readonly never[])) ?? args, `${spec.name}: with of ${action}`)
       return {
-        step: { kind: 'operation', actor: process === null ? 'environment' : String(process), operation: resolvedAction.call, argument: argumentList },
+        step: {
+          kind: 'operation',
+          actor: process === null ? 'environment' : String(process),
+          operation: resolvedAction.call,
+          argument: argumentList,
+        },
         text: stepText({ action, args }),
         of: i + 1,
         allowed: [{ kind: 'ok', value }],

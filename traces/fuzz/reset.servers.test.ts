@@ -27,7 +27,8 @@ describe.concurrent('resetting a target', () => {
       const order = target.isInProcess ? fc.array(fc.nat(paths.length - 1), { minLength: 2, maxLength: 4 }) : fc.constant(inTurn)
       await fc.assert(
         fc.asyncProperty(order, async (numbers) => {
-          for (const number of numbers) expect(normalizeWalk(await retryOnTimeout(() => again.walk(paths[number] ?? never())))).toEqual(alone[number])
+          for (const number of numbers)
+            expect(normalizeWalk(await retryOnTimeout(() => again.walk(paths[number] ?? never())))).toEqual(alone[number])
         }),
         { numRuns: target.isInProcess ? 20 : 1, seed: 1 },
       )

@@ -52,7 +52,8 @@ export interface Target {
 }
 
 /** The reason for the inconclusive verdict on a silent target. */
-export const silentTargetReason = 'no step has failed, but nothing else was compared; add see to the implementation, or returns to an action'
+export const silentTargetReason =
+  'no step has failed, but nothing else was compared; add see to the implementation, or returns to an action'
 
 /** Plans a trace on a target. A `path` trace has no violation, so only conformance is checked. A silent target is always inconclusive. */
 export function scenarioOf(target: Target, replayed: Replay): Scenario {

@@ -13,8 +13,10 @@ it.each<[SystemName, string, string]>([
   expect(withVersion(system, version)).toBe(heading)
 })
 
-it('docs/replay.md lists the versions that were tried', () => {
-  const [, section = ''] = readFileSync(new URL('../../docs/replay.md', import.meta.url), 'utf8').split('\n### Versions\n')
+it('docs/reference/replay-targets.md lists the versions that were tried', () => {
+  const [, section = ''] = readFileSync(new URL('../../docs/reference/replay-targets.md', import.meta.url), 'utf8').split(
+    '\n### Versions\n',
+  )
   const rows = Object.entries(triedVersions).map(([system, tried]) => `| ${system} | ${tried.join(', ')} |`)
   expect(
     section

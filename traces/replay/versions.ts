@@ -15,8 +15,8 @@ export type SystemName =
   | 'yjs'
 
 /**
- * The versions of each system on which the tests, or the surveys of docs/replay-results.md, were run. A later release of the same series
- * counts as tried: `15` is every PostgreSQL 15. docs/replay.md lists them.
+ * The versions of each system on which the tests, or the surveys of docs/results/replay.md, were run. A later release of the same series
+ * counts as tried: `15` is every PostgreSQL 15. docs/reference/replay-targets.md lists them.
  */
 export const triedVersions: Readonly<Record<SystemName, readonly string[]>> = {
   PostgreSQL: ['13', '15', '16', '17', '18'],

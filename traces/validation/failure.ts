@@ -69,7 +69,9 @@ export function failureAt(search: ExplanationSearch, space: Space, constraint: C
     }
   }
   // List the steps that the event could refer to first, then other instances of its action.
-  const inOrder = sortBy([...instances].map(stepOf), (step) => (step.action !== event.action ? 2 : constraint.isOtherInstance(step) ? 1 : 0))
+  const inOrder = sortBy([...instances].map(stepOf), (step) =>
+    step.action !== event.action ? 2 : constraint.isOtherInstance(step) ? 1 : 0,
+  )
   // A state mismatch is closer than an argument mismatch.
   const nearest = [...differences.values()].sort((a, b) => Number(a.of === 'arguments') - Number(b.of === 'arguments'))
   return {

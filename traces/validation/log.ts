@@ -134,7 +134,8 @@ function parseWithSchema<T>(schema: z.ZodType<T>, data: object, location: string
     const [key = ''] = issue.keys
     throw badLogError(location, unknownText(key, keys))
   }
-  if (issue?.path[0] === 'args') throw badLogError(location, 'args: expected a list, as in a trace, or an object with "each", "over" or both')
+  if (issue?.path[0] === 'args')
+    throw badLogError(location, 'args: expected a list, as in a trace, or an object with "each", "over" or both')
   const at = issue?.path.map(String).join('.') ?? ''
   throw badLogError(
     location,

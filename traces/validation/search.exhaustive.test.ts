@@ -6,7 +6,7 @@ import { canonicalKey } from '../../core/json.ts'
 import { replay } from '../document/replay.ts'
 import { actionNames, randomActions } from '../testing/random-model.ts'
 import type { LogEvent } from './log.ts'
-import { validateByDefinition, matchesState, matchesStep, type ReferenceEvent } from './testing/by-definition.ts'
+import { matchesState, matchesStep, type ReferenceEvent, validateByDefinition } from './testing/by-definition.ts'
 import { type ValidateOptions, type Validation, validate } from './validate.ts'
 
 /** The source of all random choices in a test case. It shrinks towards zeros. */

@@ -1,5 +1,5 @@
 import { Trie, wholeSlots } from '../../memo/trie.ts'
-import { type Transposition, type Transpositions, requireSmallOrbit } from './transpositions.ts'
+import { requireSmallOrbit, type Transposition, type Transpositions } from './transpositions.ts'
 
 /** The result of evaluating a part of the model in a state, as a canonical string. */
 export interface PartResult {

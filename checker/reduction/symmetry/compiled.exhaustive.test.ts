@@ -10,7 +10,7 @@ import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
 import { DiskCanonicalSet } from '../../store/disk-canonical-set.ts'
-import { forceFingerprintIndex, checkWithResumes, comparableResult } from '../../testing/memory-journal.ts'
+import { checkWithResumes, comparableResult, forceFingerprintIndex } from '../../testing/memory-journal.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { WasmExternalSet } from '../../wasm/external-set.ts'
 import { tuning } from '../../wasm/tuning.ts'
@@ -127,6 +127,8 @@ it.each(['action take', 'boundary'])('detects that %s is asymmetric when that sh
     properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
   })
   const checked = vi.spyOn(WasmExternalSet.prototype, 'checkSymmetry')
-  expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(`${what} is not the same after 0 and 1 have been exchanged`)
+  expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(
+    `${what} is not the same after 0 and 1 have been exchanged`,
+  )
   expect(checked.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -19,7 +19,9 @@ export class PermutationImages {
     this.count = count
     this.#transpositions = transpositions
     this.#values = values
-    this.#choices = transpositions.symmetry.ids.flatMap((ids) => ids.map((id, at) => ids.slice(at + 1).map((other) => transpositions.of(id, other))))
+    this.#choices = transpositions.symmetry.ids.flatMap((ids) =>
+      ids.map((id, at) => ids.slice(at + 1).map((other) => transpositions.of(id, other))),
+    )
     this.#closedFamilies = values.families.map((_, family) => ({ slot: values.familyOf.indexOf(family), count: 0 }))
   }
 

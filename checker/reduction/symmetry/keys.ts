@@ -1,6 +1,6 @@
 import type { SlotValues } from '../../engine/slot-values.ts'
 import { transpose } from '../../language/symmetry.ts'
-import { ValueIdMap, type Transpositions } from './transpositions.ts'
+import { type Transpositions, ValueIdMap } from './transpositions.ts'
 
 /** A value with a larger orbit is treated as uninformative, since enumerating it would cost more than trying the permutations. */
 const maxOrbitSize = 1000

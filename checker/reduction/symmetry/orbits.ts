@@ -11,7 +11,7 @@ import type { SlotValues } from '../../engine/slot-values.ts'
 import type { Canonicalizer } from '../../store/canonical-set.ts'
 import type { StateLayout } from '../../store/layout.ts'
 import { ProcessKeys } from './keys.ts'
-import { type Transposition, type Transpositions, requireSmallOrbit } from './transpositions.ts'
+import { requireSmallOrbit, type Transposition, type Transpositions } from './transpositions.ts'
 
 /** One level of the backtracking search: position `at` in a list of interchangeable processes, with its scratch buffers. */
 interface Position {
@@ -91,7 +91,8 @@ export class OrbitCanonicalizer implements Canonicalizer {
       while (first < i && !((alike[first] as number) > 0 && this.#areInterchangeable(position, first, i, state))) first++
       alike[first] = (alike[first] as number) + 1
     }
-    for (let i = at; i < ids.length; i++) if ((alike[i] as number) > 0) this.#swapInto(position, i, state, from, ways * (alike[i] as number))
+    for (let i = at; i < ids.length; i++)
+      if ((alike[i] as number) > 0) this.#swapInto(position, i, state, from, ways * (alike[i] as number))
   }
 
   #swapInto({ at, exchanges, state: next, keys }: Position, i: number, state: Int32Array, from: number, ways: number): void {

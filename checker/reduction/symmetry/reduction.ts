@@ -32,7 +32,7 @@ export class SymmetryReduction {
     this.#exchanges = exchanges
     this.#reserve = reserve
     this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
-    if (this.#check !== null) space.beyond = []
+    if (this.#check !== null) space.prunedStates = []
     const images = PermutationImages.of(exchanges, space.machine.values)
     this.orbits = images && { images, check: this.#check, createVisitedSet: (...args) => this.createVisitedSet(...args) }
   }
@@ -75,7 +75,7 @@ export class SymmetryReduction {
 
   /** Checks symmetry for the successors that the boundary pruned in the last expansion. */
   checkPruned(): void {
-    for (const state of this.#space.beyond ?? []) this.#check?.checkPruned(state)
+    for (const state of this.#space.prunedStates ?? []) this.#check?.checkPruned(state)
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { transpose } from '../../language/symmetry.ts'
-import { ComparedPart, type PartResult, type ImageComparison } from './comparison.ts'
+import { ComparedPart, type ImageComparison, type PartResult } from './comparison.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'
 
 interface Member {
@@ -49,7 +49,9 @@ export class ActionSymmetry {
       .membersOf(index)
       .map((member, i) => ({ member, process: action.process(action.each[i]), source: actions.sourceOf(member, state) }))
     this.#fixed = [...new Set(this.#members.flatMap(({ process, source }) => (source === null ? [this.partOf(process, null)] : [])))]
-    this.#sourceMembers = this.#members.flatMap((member) => (member.source === null ? [] : [{ member, source: member.source, byValue: [] }]))
+    this.#sourceMembers = this.#members.flatMap((member) =>
+      member.source === null ? [] : [{ member, source: member.source, byValue: [] }],
+    )
     // Action properties depend on everything that a step changes, so they require comparing the whole action.
     if (successors.entries.actionProperties.hasProperties || !this.#areMembersClosed()) this.#compareAsWhole()
   }
@@ -61,7 +63,8 @@ export class ActionSymmetry {
 
   /** Returns a transposition under which the action is asymmetric somewhere in the orbit of `state`, or `null`. */
   findAsymmetry(comparison: ImageComparison, state: Int32Array): Transposition | null {
-    if (this.#fixed.every((part) => comparison.findAsymmetry(part, state) === null) && this.areElementStepsSymmetric(comparison, state)) return null
+    if (this.#fixed.every((part) => comparison.findAsymmetry(part, state) === null) && this.areElementStepsSymmetric(comparison, state))
+      return null
     this.#compareAsWhole()
     return comparison.findAsymmetry(this.#fixed[0] as ComparedPart, state)
   }
@@ -91,7 +94,10 @@ export class ActionSymmetry {
     const { process, taken } = part
     if (part.isWhole) return part
     const element = taken && this.#transpositions.elementOf(transposition, taken.slot, taken.element)
-    return this.partOf(processAfter(process, transposition), taken && { slot: transposition.slots[taken.slot] as number, element: element as number })
+    return this.partOf(
+      processAfter(process, transposition),
+      taken && { slot: transposition.slots[taken.slot] as number, element: element as number },
+    )
   }
 
   evaluate({ process, taken, isWhole }: StepsPart, state: Int32Array, reads: number[]): PartResult {
@@ -166,7 +172,9 @@ export class ActionSymmetry {
   #serialize(changes: readonly Change[], transposition: Transposition | null): string {
     const texts = changes.map(({ writes, operations, violated }) => {
       const written = [...writes].map(([slot, value]) =>
-        transposition === null ? `${slot}=${value}` : `${transposition.slots[slot]}=${this.#transpositions.valueOf(transposition, slot, value)}`,
+        transposition === null
+          ? `${slot}=${value}`
+          : `${transposition.slots[slot]}=${this.#transpositions.valueOf(transposition, slot, value)}`,
       )
       const bySlot = new Map<number, { readonly name: string; readonly argument: number }[]>()
       for (const { slot, name, argument } of operations) {

@@ -3,7 +3,7 @@ import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { isLiveness, requireJudgement } from '../../language/properties.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
-import { ComparedPart, type PartResult, ImageComparison } from './comparison.ts'
+import { ComparedPart, ImageComparison, type PartResult } from './comparison.ts'
 import { ActionSymmetry } from './steps.ts'
 import { type Transposition, type Transpositions, tuning } from './transpositions.ts'
 
@@ -37,7 +37,11 @@ export class SymmetryCheck {
       ...[...properties].flatMap(([name, property]) => {
         if (property.kind === 'step' || isLiveness(property)) return []
         const parts = Object.values(property.parts)
-        return [new SymmetricPredicate(machine, `property ${name}`, () => parts.every((part) => requireJudgement(part(view), property.kind) === true))]
+        return [
+          new SymmetricPredicate(machine, `property ${name}`, () =>
+            parts.every((part) => requireJudgement(part(view), property.kind) === true),
+          ),
+        ]
       }),
       ...(done === null ? [] : [new SymmetricPredicate(machine, 'done', () => done(view))]),
       ...(boundary === null ? [] : [new SymmetricPredicate(machine, 'boundary', () => boundary(view))]),

@@ -187,7 +187,9 @@ describe('symmetry', () => {
       actions: () => ({}),
       properties: () => ({}),
     })
-    expect(errorMessageOf(() => symmetric(model))).toContain('order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice')
+    expect(errorMessageOf(() => symmetric(model))).toContain(
+      'order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice',
+    )
   })
 
   it('is rejected when an orbit is too large to verify', () => {

@@ -19,7 +19,7 @@ import {
   set,
 } from '../../index.ts'
 import { type NetworkSlot, network } from '../../language/network.ts'
-import { emptyHistory, recordInvocation, isLinearizable, type RecordedHistory, recordReturn } from './recorded-history.ts'
+import { emptyHistory, isLinearizable, type RecordedHistory, recordInvocation, recordReturn } from './recorded-history.ts'
 
 export type ClientMessage =
   | { kind: 'Put'; req: number; value: string }

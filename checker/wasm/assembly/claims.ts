@@ -13,12 +13,12 @@
  * - Only `withdraw` empties an entry, and only when all other threads are idle.
  */
 
-import { after } from './hashes'
 import { ENTRY, HASH, HELD, PARENT } from './expansion'
+import { after } from './hashes'
 import { indexState } from './indexing'
-import { fourthWord, equalsState, STATE, thirdWord } from './packed'
 import { candidateOf } from './layout'
-import { claimCount, entryCount, index, idAt, states, tagOf } from './states'
+import { equalsState, fourthWord, STATE, thirdWord } from './packed'
+import { claimCount, entryCount, idAt, index, states, tagOf } from './states'
 
 /** Result of `claim`: the candidate equals a visited state or an earlier candidate. */
 export const DUPLICATE: usize = 0

@@ -4,10 +4,10 @@
  */
 
 import { after, hashAt, homeOf } from './hashes'
-import { STATE } from './packed'
 import { scratch } from './layout'
+import { STATE } from './packed'
 import { prefetchForRead } from './prefetch'
-import { entryCount, index, keepLoads, idAt, size, states, tagOf } from './states'
+import { entryCount, idAt, index, keepLoads, size, states, tagOf } from './states'
 
 /** Number of entries prefetched together, so that their cache misses overlap. */
 const PREFETCHED: u32 = 64

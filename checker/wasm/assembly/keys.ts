@@ -5,8 +5,8 @@
 import { isBySymmetry, writeCanonicalForm } from './canonical-form'
 import { hashAt } from './hashes'
 import { fourthWord, STATE, thirdWord, writeState } from './packed'
-import { probeShard, prefetchShard, remixHash } from './shards'
 import { askFetch, askKnown } from './questions'
+import { prefetchShard, probeShard, remixHash } from './shards'
 
 /** Address of the buffer for the keys of a round's candidates. */
 export let keys: usize = 0

@@ -28,14 +28,14 @@
 import { addCounts, generated } from './counts'
 import {
   clearRange,
-  insertPartition,
-  prefetchRange,
   indexOverflow,
+  insertPartition,
   OVERFLOW,
   PARTITION,
   PARTITION_STATES,
-  RANGES,
   partitionStates,
+  prefetchRange,
+  RANGES,
 } from './indexing'
 import { candidates, heads, PLACE, parents, rounds, scratch, switchWorkspace } from './layout'
 import {
@@ -43,7 +43,7 @@ import {
   expandRound,
   isWorthRetrying,
   numberRound,
-  workspaceOf,
+  QUERIES,
   RESERVED,
   RESERVED_MAX,
   retryRound,
@@ -52,10 +52,10 @@ import {
   SLEEP,
   sleepAfterRound,
   storeRound,
-  QUERIES,
+  workspaceOf,
 } from './rounds'
 import { loadGlobals, tell } from './shared-globals'
-import { appendSleep, asleep, resolveIndependence, skipSleepSets, seekSleepSet } from './sleep'
+import { appendSleep, asleep, resolveIndependence, seekSleepSet, skipSleepSets } from './sleep'
 import { move, resize, size } from './states'
 
 export { PARTITION_STATES } from './indexing'

@@ -11,14 +11,12 @@
  * - Once all earlier rounds are numbered, `won - lost` is the number of new states among the round's candidates.
  * - A state is written before its ID appears in the index.
  */
-import { claim, confirm, EMPTY, DUPLICATE, withdraw } from './claims'
-import { count, resetCounts, cut, edge, generated, terminal } from './counts'
+import { claim, confirm, DUPLICATE, EMPTY, withdraw } from './claims'
+import { count, cut, edge, generated, resetCounts, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './expansion'
-import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import {
   candidates,
   claimOf,
-  setLookupCounters,
   heads,
   lists,
   lookups,
@@ -28,12 +26,26 @@ import {
   parts,
   partsEnd,
   rounds,
+  setLookupCounters,
   steps,
   switchWorkspace,
 } from './layout'
+import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import { prefetchForWrite } from './prefetch'
 import { expandInto, firstVerdictMiss, hasFinding } from './search'
-import { asleep, asleepNext, commuting, setStamps, pushSleepSet, outcomes, skipSleepSets, seekSleepSet, sleepFrom, setSleepOutput, wanted } from './sleep'
+import {
+  asleep,
+  asleepNext,
+  commuting,
+  outcomes,
+  pushSleepSet,
+  seekSleepSet,
+  setSleepOutput,
+  setStamps,
+  skipSleepSets,
+  sleepFrom,
+  wanted,
+} from './sleep'
 import { entryCount, fetch, keepLoads, states, tagOf } from './states'
 
 /** The header of a round, stored in the middle of its workspace. */
@@ -140,7 +152,9 @@ export function expandRound(round: SharedRound, from: u32, to: u32): void {
 }
 
 export function isWorthRetrying(round: SharedRound): bool {
-  return RETRY_ONE_IN * round.deferred > round.count && round.failures < FAILURES_MAX && round.cacheVersion !== atomic.load<u32>(CACHE_VERSION)
+  return (
+    RETRY_ONE_IN * round.deferred > round.count && round.failures < FAILURES_MAX && round.cacheVersion !== atomic.load<u32>(CACHE_VERSION)
+  )
 }
 
 /** Retries the deferred states, to leave less sequential work to the coordinator. */

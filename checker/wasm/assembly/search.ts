@@ -6,13 +6,11 @@
  * set in BFS order.
  */
 
-import { count } from './counts'
 import { hasRoomForPruned, recordPruned } from './canonical-form'
-import { hashWords } from './hashes'
+import { count } from './counts'
 import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './expansion'
+import { hashWords } from './hashes'
 import { KEY, keys, writeKeys } from './keys'
-import { findOperationResult, find, findParts, hasBlank, loadPublished } from './maps'
-import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import {
   actionWords,
   bounded,
@@ -34,12 +32,14 @@ import {
   scratch,
   steps,
 } from './layout'
+import { find, findOperationResult, findParts, hasBlank, loadPublished } from './maps'
+import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import { askArguments, askInside, askMayEnd, askOperation, askSuccessors, askVerdict } from './questions'
 import { ASLEEP, asleep, commutingSets, pushSleepSet, seekSleepSet, sleepFrom, stamps } from './sleep'
 import { entryCount, fetch, index, keepLoads, put, putExternal, size, states } from './states'
 
-export * from './counts'
 export { beyond, beyondEnd, imageCount, pieces, piecesEnd } from './canonical-form'
+export * from './counts'
 export { CANDIDATE, HEAD } from './expansion'
 export { indexStates } from './indexing'
 export * from './layout'

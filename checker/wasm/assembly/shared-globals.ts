@@ -1,5 +1,5 @@
 /** Copies the coordinator's globals to the workers through shared memory, since WebAssembly globals are private to an instance. */
-import { countersApart, selectCounters, enabled, enabledApart } from './counts'
+import { countersApart, enabled, enabledApart, selectCounters } from './counts'
 import {
   actionWords,
   bounded,

@@ -7,11 +7,11 @@
  */
 
 import { isBySymmetry } from './canonical-form'
-import { after, hashAt, homeOf } from './hashes'
 import { CANDIDATE, ENTRY, HASH } from './expansion'
-import { probeKey, KEY, keys, writeKeys, orbitSizeOf } from './keys'
-import { fourthWord, equalsState, STATE, thirdWord, writeState } from './packed'
+import { after, hashAt, homeOf } from './hashes'
+import { KEY, keys, orbitSizeOf, probeKey, writeKeys } from './keys'
 import { candidateOf } from './layout'
+import { equalsState, fourthWord, STATE, thirdWord, writeState } from './packed'
 
 export { formAll, isIndexed, keys } from './keys'
 export { partCount } from './shards'

@@ -15,8 +15,8 @@
  * - The home bucket is monotonic in the hash, which lets `move` grow the table in place.
  */
 
-import { fourthWord, equalsState, STATE, thirdWord, writeState } from './packed'
-import { probeShard, partCount } from './shards'
+import { equalsState, fourthWord, STATE, thirdWord, writeState } from './packed'
+import { partCount, probeShard } from './shards'
 
 export { partCount } from './shards'
 

@@ -21,8 +21,8 @@ import { commandText } from '../../output/reproduce.ts'
 import { packageBuild } from '../../package.ts'
 import { loadSpec } from './load-spec.ts'
 import type { VerifyFlags } from './options.ts'
-import type { HistoryJobOptions, HistoryOutcome, CheckedHistory } from './remote-job.ts'
-import { reportDocument, reportFiles, exitStatusOf } from './report.ts'
+import type { CheckedHistory, HistoryJobOptions, HistoryOutcome } from './remote-job.ts'
+import { exitStatusOf, reportDocument, reportFiles } from './report.ts'
 import { formatFileLine } from './verdicts.ts'
 
 /** The payload of a queue job: a history's files and the options for checking it. */

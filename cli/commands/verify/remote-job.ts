@@ -8,10 +8,10 @@ import type { Io, TextOutputOptions } from '../../io.ts'
 import { digestLateFiles, type WithLateFiles } from '../../jobs/snapshot.ts'
 import { sourceFilesOf } from '../../loading/import-graph.ts'
 import { looksLikeFile } from '../../loading/load-model.ts'
-import { findChangedFiles, type SourceDigests, digestSources } from '../../loading/source-digests.ts'
+import { digestSources, findChangedFiles, type SourceDigests } from '../../loading/source-digests.ts'
 import { checkHistory, loadSpecFromFlags } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
-import { type CheckedFile, toCheckedFile, formatFullReport } from './report.ts'
+import { type CheckedFile, formatFullReport, toCheckedFile } from './report.ts'
 
 /** The options of `verify` that are sent to a worker. Output options stay with the submitter. */
 export type HistoryJobOptions = Omit<VerifyFlags, 'json' | 'out' | 'graph' | 'html' | 'queue'>
@@ -82,7 +82,8 @@ export async function runHistoryJob({ parts, flags, printing, edition }: History
     const { model = '' } = flags
     const specFiles = looksLikeFile(model) ? sourceFilesOf(resolve(cwd, model)) : []
     const changedFiles = findChangedFiles(edition, digestSources(specFiles))
-    if (changedFiles.length > 0) return { failed: `a worker has another version of the specification (${changedFiles.join(', ')}); copy the files to it` }
+    if (changedFiles.length > 0)
+      return { failed: `a worker has another version of the specification (${changedFiles.join(', ')}); copy the files to it` }
     const found = await checkHistory({ ...first, merge, onProgress: () => {}, onStage: () => {} }, flags, spec)
     const { summary, document } = toCheckedFile(found)
     // The round trip encodes bigints as the JSON output does, so that the document can be stored in Redis.

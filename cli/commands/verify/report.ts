@@ -10,7 +10,7 @@ import { shellQuote } from '../../output/reproduce.ts'
 import { formatBytes } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './reproduce.ts'
-import { formatVerdictReport, type FileSummary, formatTotals, summaryOf } from './verdicts.ts'
+import { type FileSummary, formatTotals, formatVerdictReport, summaryOf } from './verdicts.ts'
 
 export interface VerifyResults {
   /** The paths as the user wrote them. With `--merge`, they are the parts of one history. */
@@ -20,7 +20,12 @@ export interface VerifyResults {
   readonly errors: readonly string[]
 }
 
-export async function reportResults({ files, found, errors }: VerifyResults, flags: VerifyFlags, printing: TextOutputOptions, io: Io): Promise<void> {
+export async function reportResults(
+  { files, found, errors }: VerifyResults,
+  flags: VerifyFlags,
+  printing: TextOutputOptions,
+  io: Io,
+): Promise<void> {
   const { json, graph, html } = flags
   const [first] = found
   const only = files.length === 1 || flags.merge ? first : undefined

@@ -61,7 +61,12 @@ describe('the last line of a verdict', () => {
 
 describe('a table of levels', () => {
   it('gives a reason for each level, and escapes control characters', () => {
-    const judgements = [createJudgement(violated), createJudgement(unknown, 'sequential'), createJudgement(inapplicable, 'causal'), createJudgement(holds, 'pram')]
+    const judgements = [
+      createJudgement(violated),
+      createJudgement(unknown, 'sequential'),
+      createJudgement(inapplicable, 'causal'),
+      createJudgement(holds, 'pram'),
+    ]
     const [title, , ...rows] = levelsText(createVerdict(judgements), printing).split('\n')
     expect(title).toBe('h.edn · register · 1 operation')
     expect(rows.slice(0, 4)).toEqual([
@@ -75,10 +80,16 @@ describe('a table of levels', () => {
 
 describe('the line of a file', () => {
   it('shows the level with the worst verdict', () => {
-    expect(formatFileLine(summaryOf(createVerdict([createJudgement(holds), createJudgement(violated, 'pram'), createJudgement(unknown, 'safe')])), printing, false)).toMatch(
-      /^✗ h\.edn: not PRAM consistent, 1 operation, 0\.50 s: the .*is wrong\n$/,
-    )
-    expect(formatFileLine(summaryOf(createVerdict([createJudgement(inapplicable), createJudgement(holds, 'pram')])), printing, false)).toMatch(/^✓ h\.edn: PRAM consistent/)
+    expect(
+      formatFileLine(
+        summaryOf(createVerdict([createJudgement(holds), createJudgement(violated, 'pram'), createJudgement(unknown, 'safe')])),
+        printing,
+        false,
+      ),
+    ).toMatch(/^✗ h\.edn: not PRAM consistent, 1 operation, 0\.50 s: the .*is wrong\n$/)
+    expect(
+      formatFileLine(summaryOf(createVerdict([createJudgement(inapplicable), createJudgement(holds, 'pram')])), printing, false),
+    ).toMatch(/^✓ h\.edn: PRAM consistent/)
   })
 
   it('is clipped to the width only on a terminal', () => {
@@ -90,7 +101,11 @@ describe('the line of a file', () => {
 
 describe('the summary of several files', () => {
   it('counts the worst verdict of each', () => {
-    const files = [createVerdict([createJudgement(holds)]), createVerdict([createJudgement(holds), createJudgement(violated)]), createVerdict([createJudgement(unknown)])]
+    const files = [
+      createVerdict([createJudgement(holds)]),
+      createVerdict([createJudgement(holds), createJudgement(violated)]),
+      createVerdict([createJudgement(unknown)]),
+    ]
     expect(formatTotals(files.map(summaryOf), 2, printing)).toBe(
       '\n5 files: 1 hold, 1 violated, 1 unknown, 2 could not be read (checked in 2.00 s)\n',
     )

@@ -4,10 +4,10 @@ import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } fr
 import { formatCount, plural } from '../../../core/text/quantities.ts'
 import { clip, renderLines, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
 import { showValue } from '../../../core/value.ts'
-import { verdictText as verdictOf } from '../../../histories/drawing/verdict-text.ts'
 import { showJudgement } from '../../../histories/drawing/show-history.ts'
 import { isolationReason, showAnomalies, showIsolation } from '../../../histories/drawing/show-isolation.ts'
 import { showWorkload, workloadLevel } from '../../../histories/drawing/show-workload.ts'
+import { verdictText as verdictOf } from '../../../histories/drawing/verdict-text.ts'
 import { levelVerdicts } from '../../../histories/verdicts/any-verdict.ts'
 import { worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
 import type { HistoryJudgement, OracleVerdict, Reading } from '../../../properties/index.ts'
@@ -154,7 +154,10 @@ export function formatTotals(summaries: readonly FileSummary[], unread: number, 
     `${formatCount(count('unknown'))} unknown`,
     ...(unread === 0 ? [] : [`${formatCount(unread)} could not be read`]),
   ]
-  return renderLines([[], [span(`${plural(summaries.length + unread, 'file')}: ${parts.join(', ')} (checked in ${formatSeconds(seconds)})`)]], colour)
+  return renderLines(
+    [[], [span(`${plural(summaries.length + unread, 'file')}: ${parts.join(', ')} (checked in ${formatSeconds(seconds)})`)]],
+    colour,
+  )
 }
 
 function secondsOf(found: AnyVerdict): number {

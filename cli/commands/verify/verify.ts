@@ -7,7 +7,7 @@ import { describeIsolationLevel, isolationLevels } from '../../../properties/iso
 import { levelNames } from '../../../properties/levels/names.ts'
 import { specs } from '../../../properties/specs/index.ts'
 import { describeLevel } from '../../../properties/verify.ts'
-import { parseDuration, parseBytes, integerAtLeast } from '../../quantities.ts'
+import { integerAtLeast, parseBytes, parseDuration } from '../../quantities.ts'
 import type { Command } from '../command.ts'
 import { transactionModels, workloadNames } from './check-history.ts'
 import { defaultTimeMs, parseFailReading, parseGraphPath, parseJsonValue, parseLevel, type VerifyFlags } from './options.ts'
@@ -24,7 +24,11 @@ export const defineVerify: Command = (command, io, end) => {
     .optionsGroup('How to interpret ambiguous histories (defaults depend on the format):')
     .addOption(new Option('--format <name>', 'history format (default: detected from the content)').choices(Object.keys(formats)))
     .option('--initial <json>', 'initial state', parseJsonValue)
-    .option('--fail <meaning>', 'meaning of fail: did-not-happen or observed, or for one operation cas=observed (repeatable)', parseFailReading)
+    .option(
+      '--fail <meaning>',
+      'meaning of fail: did-not-happen or observed, or for one operation cas=observed (repeatable)',
+      parseFailReading,
+    )
     .addOption(
       new Option('--nil <meaning>', 'a completed read of nil returned nil (value), or its result is unknown').choices(['value', 'unknown']),
     )
@@ -51,7 +55,9 @@ export const defineVerify: Command = (command, io, end) => {
     .option('--renumber', 'a process that goes on after an info is another one from there on')
     .optionsGroup('Limits (reaching one makes the verdict unknown):')
     .addOption(
-      new Option('--time <duration>', 'maximum time per file and level, such as 30s or 5m').argParser(parseDuration).default(defaultTimeMs, '1m'),
+      new Option('--time <duration>', 'maximum time per file and level, such as 30s or 5m')
+        .argParser(parseDuration)
+        .default(defaultTimeMs, '1m'),
     )
     .option('--memory <size>', 'maximum memory for the configurations of a search, such as 500m or 4g', parseBytes)
     .addOption(

@@ -7,7 +7,12 @@ import { tables } from './tables.ts'
 
 type Records = { readonly record: number; readonly epoch: number }[]
 /** Creates a broker state. `epoch` is its leader's epoch, or -1 after a crash. `committed` is its high watermark, a count of entries. */
-const follower = (epoch: number, log: Records, highWatermark: number) => ({ isUp: true, epoch, log, committed: Math.min(highWatermark, log.length) })
+const follower = (epoch: number, log: Records, highWatermark: number) => ({
+  isUp: true,
+  epoch,
+  log,
+  committed: Math.min(highWatermark, log.length),
+})
 type Broker = ReturnType<typeof follower>
 
 const state = (c: { readonly brokers: number; readonly crashes: number }) => ({

@@ -1,6 +1,6 @@
 /** Local reads: any server answers from its applied state, which may be stale. */
 import type { Id } from '../../../checker/index.ts'
-import { answerRead, invoke, serverClientPairs, readsNext } from './serving.ts'
+import { answerRead, invoke, readsNext, serverClientPairs } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
 /** Enabled iff the client's next operation is a read. It is answered at once. */

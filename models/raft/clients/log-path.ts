@@ -8,7 +8,7 @@ import type { RaftEntry, RegisterCommand } from '../log.ts'
 import { appendAsLeader } from '../replication.ts'
 import { noRaftBugs } from '../rules.ts'
 import type { Server } from '../server.ts'
-import { answer, invoke, serverClientPairs, program } from './serving.ts'
+import { answer, invoke, program, serverClientPairs } from './serving.ts'
 import { registerAt } from './session.ts'
 import { notLeading, type RaftDraft, type RaftSetting, type RaftState } from './state.ts'
 

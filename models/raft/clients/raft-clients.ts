@@ -15,7 +15,7 @@ import { crash, replicate } from '../actions.ts'
 import { startElection } from '../elections.ts'
 import type { RaftEntry, RegisterCommand } from '../log.ts'
 import { isSettled } from '../replication.ts'
-import { noRaftBugs, handleCoreMessage } from '../rules.ts'
+import { handleCoreMessage, noRaftBugs } from '../rules.ts'
 import { figure3 } from '../safety.ts'
 import { afterFirstElection, fixedCluster, messageNames, newServer, observeTerm, type Server, serverNames } from '../server.ts'
 import { bugs } from './bugs.ts'
@@ -23,7 +23,7 @@ import { handleHeartbeat, handleHeartbeatResult } from './heartbeats.ts'
 import { instances } from './instances.ts'
 import { hearsLeader, heartbeat, leaseClocks, readUnderLease } from './leases.ts'
 import { readLocally } from './local-reads.ts'
-import { stepServer, ask, askAgain, startsWithNoOp, takeCopy } from './log-path.ts'
+import { ask, askAgain, startsWithNoOp, stepServer, takeCopy } from './log-path.ts'
 import { readIndex } from './read-index.ts'
 import { program } from './serving.ts'
 import { type LeaderReadState, notLeading, type RaftClientMessage, type RaftSetting } from './state.ts'
@@ -76,7 +76,9 @@ export const raftClients: Model = defineModel({
   instances,
   tables,
   state: (c) => ({
-    server: cells<Server>(c.servers, (i) => (c.isElected ? afterFirstElection(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer)),
+    server: cells<Server>(c.servers, (i) =>
+      c.isElected ? afterFirstElection(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer,
+    ),
     net: network<RaftClientMessage>({ nodes: c.servers }),
     crashes: cell(c.crashes),
     /** Each leader's volatile state for serving reads. */

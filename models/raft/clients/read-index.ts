@@ -2,7 +2,7 @@
 import type { Id } from '../../../checker/index.ts'
 import type { ClientsBugs } from './bugs.ts'
 import { beginRound, hasCommittedInTerm } from './heartbeats.ts'
-import { answerRead, invoke, serverClientPairs, program } from './serving.ts'
+import { answerRead, invoke, program, serverClientPairs } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
 /**

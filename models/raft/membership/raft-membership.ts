@@ -15,12 +15,12 @@ import { crash } from '../actions.ts'
 import { requestVote, startElection } from '../elections.ts'
 import { type Configuration, termAt } from '../log.ts'
 import type { CoreMessage } from '../messages.ts'
-import { appendEntries, isAwaiting, isSettled, lacksEntries, appendAsLeader } from '../replication.ts'
-import { noRaftBugs, handleCoreMessage } from '../rules.ts'
+import { appendAsLeader, appendEntries, isAwaiting, isSettled, lacksEntries } from '../replication.ts'
+import { handleCoreMessage, noRaftBugs } from '../rules.ts'
 import { figure3 } from '../safety.ts'
 import { afterFirstElection, messageNames, newServer, observeTerm, type Server, serverNames } from '../server.ts'
 import { bugs } from './bugs.ts'
-import { changingCluster, configurationIndex, configurationOf, allMembers, nextMemberSets } from './configurations.ts'
+import { allMembers, changingCluster, configurationIndex, configurationOf, nextMemberSets } from './configurations.ts'
 import { instances } from './instances.ts'
 
 export const raftMembership: Model = defineModel({
@@ -64,7 +64,9 @@ export const raftMembership: Model = defineModel({
     if (c.members > c.servers)
       throw new UserError('bad-constant', `raft-membership has members=${c.members} and servers=${c.servers}; members are servers`)
     return {
-      server: cells<Server>(c.servers, (i) => (i < c.members ? afterFirstElection(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer)),
+      server: cells<Server>(c.servers, (i) =>
+        i < c.members ? afterFirstElection(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer,
+      ),
       net: network<CoreMessage>({ nodes: c.servers }),
       /** Number of membership changes remaining. */
       changes: cell(c.changes),
@@ -120,7 +122,8 @@ export const raftMembership: Model = defineModel({
     /** Section 4.1: returns whether the server is a leader that may begin a change. */
     const mayChange = (server: Server): boolean => {
       const isLatestCommitted = configurationIndex(server.log) <= server.commitIndex || bug('second-change-before-first')
-      const hasCommittedInTerm = termAt(server.log, server.commitIndex) === server.currentTerm || bug('single-server-change-before-own-term')
+      const hasCommittedInTerm =
+        termAt(server.log, server.commitIndex) === server.currentTerm || bug('single-server-change-before-own-term')
       return server.role.is === 'leader' && isLatestCommitted && hasCommittedInTerm
     }
 

@@ -8,15 +8,15 @@ import { match, P } from 'ts-pattern'
 import { cell, cells, defineModel, ids, type Model, network } from '../../../checker/index.ts'
 import { clientRequest, crash, replicate, timeout } from '../actions.ts'
 import type { CoreMessage } from '../messages.ts'
-import { handleAppendEntries, appendEntries, isSettled } from '../replication.ts'
-import { noRaftBugs, handleCoreMessage } from '../rules.ts'
+import { appendEntries, handleAppendEntries, isSettled } from '../replication.ts'
+import { handleCoreMessage, noRaftBugs } from '../rules.ts'
 import { figure3 } from '../safety.ts'
 import { afterFirstElection, fixedCluster, messageNames, newServer, observeTerm, serverNames } from '../server.ts'
 import { bugs } from './bugs.ts'
 import {
-  handleInstallSnapshot,
   type CompactedServer,
   compact,
+  handleInstallSnapshot,
   type InstallSnapshot,
   installSnapshot,
   needsSnapshot,
@@ -57,7 +57,10 @@ export const raftSnapshots: Model = defineModel({
   bugs,
   instances,
   state: (c) => ({
-    server: cells<CompactedServer>(c.servers, (i) => ({ ...(c.isElected ? afterFirstElection(i, c.servers) : newServer), snapshot: noSnapshot })),
+    server: cells<CompactedServer>(c.servers, (i) => ({
+      ...(c.isElected ? afterFirstElection(i, c.servers) : newServer),
+      snapshot: noSnapshot,
+    })),
     net: network<Message>({ nodes: c.servers, duplicates: c.duplicates }),
     crashes: cell(c.crashes),
   }),

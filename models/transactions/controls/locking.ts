@@ -1,6 +1,16 @@
 /** Lock-based concurrency control. An isolation level is defined by how long each kind of lock is held (Berenson et al. 1995). */
 import type { TransactionBugs } from '../bugs.ts'
-import { commitTransaction, type Database, conflictingHolders, installVersion, type Lock, acquireLock, newest, rows, releaseLocks } from '../database.ts'
+import {
+  acquireLock,
+  commitTransaction,
+  conflictingHolders,
+  type Database,
+  installVersion,
+  type Lock,
+  newest,
+  releaseLocks,
+  rows,
+} from '../database.ts'
 import { assignAgeIfNeeded, type DeadlockPolicy, resolveConflict } from './conflicts.ts'
 import { type ConcurrencyControl, grant, type ReadAnswer, sees } from './control.ts'
 

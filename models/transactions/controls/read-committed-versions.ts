@@ -5,7 +5,15 @@
  * Source: PostgreSQL 17 documentation, section 13.2.1; Berenson et al. 1995, section 4.3 (Oracle Consistent Read).
  */
 import type { Id } from '../../../checker/index.ts'
-import { commitTransaction, type Database, installVersion, type Key, newestCommitted, transaction, uncommittedWriters } from '../database.ts'
+import {
+  commitTransaction,
+  type Database,
+  installVersion,
+  type Key,
+  newestCommitted,
+  transaction,
+  uncommittedWriters,
+} from '../database.ts'
 import { assignAgeIfNeeded, type DeadlockPolicy, resolveConflict } from './conflicts.ts'
 import { type ConcurrencyControl, grant, type ReadAnswer, rowByRow, sees } from './control.ts'
 

@@ -24,7 +24,9 @@ export function serializableSnapshots(policy: DeadlockPolicy, time: SnapshotTime
   const checkRead = (answer: ReadAnswer, t: Id): ReadAnswer => {
     if (answer.is !== 'granted') return answer
     const { db, sees } = answer
-    const newer = sees.flatMap(({ key, version }) => overwriters(db, t, key, version)).filter((writer) => hasStatus(db, writer, 'committed'))
+    const newer = sees
+      .flatMap(({ key, version }) => overwriters(db, t, key, version))
+      .filter((writer) => hasStatus(db, writer, 'committed'))
     return hasCommittedPivot(newer, db, (now, writer) => overwritersOf(now, writer).length > 0) ? aborts : answer
   }
   return {

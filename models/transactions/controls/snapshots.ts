@@ -1,7 +1,7 @@
 /** Snapshot reads: a transaction sees the data committed before its snapshot, and its own writes. */
 import type { Id } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { updateTransaction, commitTransaction, type Database, type Key, newestCommitted, transaction, type Version } from '../database.ts'
+import { commitTransaction, type Database, type Key, newestCommitted, transaction, updateTransaction, type Version } from '../database.ts'
 
 /**
  * When a transaction takes its snapshot: at begin, or at its first statement, as in PostgreSQL. Both give strong snapshot isolation, since

@@ -8,7 +8,17 @@
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { assignAge, commitTransaction, type Database, installVersion, isOlder, type Key, newest, transaction, uncommittedWriters } from '../database.ts'
+import {
+  assignAge,
+  commitTransaction,
+  type Database,
+  installVersion,
+  isOlder,
+  type Key,
+  newest,
+  transaction,
+  uncommittedWriters,
+} from '../database.ts'
 import { aborts, type ConcurrencyControl, type ControlAnswer, grant, rowByRow, sees } from './control.ts'
 
 export function timestampOrdering(bug: TransactionBugs): ConcurrencyControl {

@@ -24,9 +24,9 @@ import { type StrongComponents, strongComponents } from '../graph/strong-compone
 import type { LevelOrder } from '../level.ts'
 import { CycleSearch, mergeOrderEdges } from './cycles.ts'
 import { type CycleAutomaton, classOfCycle, cycleAutomaton, type PatternEdge, patternAutomaton } from './cycles-class.ts'
-import { type CyclicSubgraph, cyclicSubgraph, through } from './cyclic-subgraph.ts'
 import { forEachGSingleEdge } from './cycles-single.ts'
-import { type StartEdges, chooseStartEdges } from './cycles-starts.ts'
+import { chooseStartEdges, type StartEdges } from './cycles-starts.ts'
+import { type CyclicSubgraph, cyclicSubgraph, through } from './cyclic-subgraph.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
 export interface CycleOptions {
@@ -93,13 +93,7 @@ class CycleFinder {
     return found
   }
 
-  #findWithoutRw(
-    name: AnomalyName,
-    components: StrongComponents,
-    kinds: number,
-    required: readonly number[],
-    first: number,
-  ): Anomaly[] {
+  #findWithoutRw(name: AnomalyName, components: StrongComponents, kinds: number, required: readonly number[], first: number): Anomaly[] {
     const starts = chooseStartEdges({ part: this.#part, first, required, ...this.#within(components) })
     return this.#collect(name, cycleAutomaton('none', kinds, required), components.component, starts)
   }

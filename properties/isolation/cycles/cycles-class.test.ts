@@ -3,7 +3,14 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import type { CycleStep } from '../anomaly.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
-import { type AntiDependencyPolicy, type CycleAutomaton, classOfCycle, cycleAutomaton, patternAutomaton, transition } from './cycles-class.ts'
+import {
+  type AntiDependencyPolicy,
+  type CycleAutomaton,
+  classOfCycle,
+  cycleAutomaton,
+  patternAutomaton,
+  transition,
+} from './cycles-class.ts'
 import { through } from './cyclic-subgraph.ts'
 
 function cycleOf(kinds: readonly EdgeKind[]): CycleStep[] {

@@ -87,7 +87,12 @@ const phasesOf: Readonly<Record<AntiDependencyPolicy, readonly (readonly [afterR
  * @param required at most two edge kinds, each of which must occur
  * @param first a mask of the kinds of the first edge, for the `none` policy
  */
-export function cycleAutomaton(policy: AntiDependencyPolicy, allowed: number, required: readonly number[], first: number = rw): CycleAutomaton {
+export function cycleAutomaton(
+  policy: AntiDependencyPolicy,
+  allowed: number,
+  required: readonly number[],
+  first: number = rw,
+): CycleAutomaton {
   const phases = phasesOf[policy]
   const readSets = 1 << required.length
   const readSetOf = (kind: number): number => (required.includes(kind) ? 1 << required.indexOf(kind) : 0)

@@ -5,8 +5,8 @@ import { rw, so, wr, ww } from '../edge.ts'
 import { type Csr, EdgeList } from '../graph/edge-list.ts'
 import { strongComponents } from '../graph/strong-components.ts'
 import { sourceOf } from './cycles.ts'
-import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 import { forEachGSingleEdge } from './cycles-single.ts'
+import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 
 type Line = readonly [from: number, to: number, kind: number]
 

@@ -28,7 +28,7 @@ export function forEachGSingleEdge(query: GSingleQuery, found: (edge: number) =>
   const { required, components } = query
   const { to } = query.part.graph
   const layout = layOutComponents(query)
-  const { place } = layout
+  const { position: place } = layout
   const { edges, sources } = candidatesOf(query, place)
   const fulfils = required === 0 ? null : markRequiredEdges(query, place)
   // Per position: bit masks of the current targets that reach it, and of those that reach it through a required edge.
@@ -64,7 +64,7 @@ export function forEachGSingleEdge(query: GSingleQuery, found: (edge: number) =>
  */
 interface ComponentLayout {
   /** Per node: the position of its component. */
-  readonly place: Int32Array
+  readonly position: Int32Array
   /** All nodes, sorted by position. */
   readonly nodes: Int32Array
   /** Per position: its start offset in `nodes`, followed by the final end offset. */
@@ -94,13 +94,13 @@ function layOutComponents({ part, components, closed }: GSingleQuery): Component
     place[node] = at
     nodes[(filled[at] as number)++] = node
   }
-  return { place, nodes, from }
+  return { position: place, nodes, from }
 }
 
 /** Propagates the reachability masks along edges, from position `high` down to `low`. */
 function propagateMasks(
   { part, kinds, closed, required }: GSingleQuery,
-  { place, nodes, from: membersFrom }: ComponentLayout,
+  { position: place, nodes, from: membersFrom }: ComponentLayout,
   reached: Int32Array,
   fulfilled: Int32Array,
   fulfils: Uint8Array | null,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { so, wr, ww } from '../edge.ts'
 import { EdgeList } from '../graph/edge-list.ts'
-import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 import { chooseStartEdges } from './cycles-starts.ts'
+import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 
 /** Builds two-node components, each with a ww edge and a return edge of kind `back(pair)`. */
 function pairs(count: number, back: (pair: number) => number): CyclicSubgraph {

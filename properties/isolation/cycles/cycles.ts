@@ -38,7 +38,8 @@ export class CycleSearch {
   findThrough(edge: number, automaton: CycleAutomaton, component: Int32Array): readonly CycleStep[] | null {
     const walk = this.#findShortestWalk(edge, automaton, component)
     if (walk === null) return null
-    if (automaton.isPattern) return isSimple(mergeOrderEdges(walk)) ? mergeOrderEdges(walk) : this.#findSimpleCycle(edge, automaton, component)
+    if (automaton.isPattern)
+      return isSimple(mergeOrderEdges(walk)) ? mergeOrderEdges(walk) : this.#findSimpleCycle(edge, automaton, component)
     return simpleCycle(walk) ?? this.#findSimpleCycle(edge, automaton, component)
   }
 
@@ -46,7 +47,11 @@ export class CycleSearch {
    * Runs a bounded depth-first search over simple paths, for the rare case that the shortest walk is not simple. In a pattern, consecutive
    * session edges or consecutive real-time edges count as one, so the transactions between them may also occur elsewhere on the path.
    */
-  #findSimpleCycle(first: number, { states, start, next, accepts, keys, isPattern: isForm }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
+  #findSimpleCycle(
+    first: number,
+    { states, start, next, accepts, keys, isPattern: isForm }: CycleAutomaton,
+    component: Int32Array,
+  ): CycleStep[] | null {
     const { graph, transactions } = this.#part
     const { from, to, kind, key } = graph
     const source = sourceOf(first, from)
@@ -90,7 +95,11 @@ export class CycleSearch {
     return null
   }
 
-  #findShortestWalk(first: number, { states, start, next, accepts, keys, avoidsTarget }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
+  #findShortestWalk(
+    first: number,
+    { states, start, next, accepts, keys, avoidsTarget }: CycleAutomaton,
+    component: Int32Array,
+  ): CycleStep[] | null {
     const { graph, transactions } = this.#part
     const { from, to, kind, key } = graph
     const source = sourceOf(first, from)

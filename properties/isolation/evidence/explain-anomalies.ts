@@ -1,7 +1,7 @@
 /** Explains non-cycle anomalies. inference.ts documents the steps that witness each one. */
 import type { Anomaly } from '../anomaly.ts'
 import { initialVersion, transactionOfStep } from '../table/transaction-table.ts'
-import { assumedOrder, orderOfWrites, type ExplanationContext } from './explain-orders.ts'
+import { assumedOrder, type ExplanationContext, orderOfWrites } from './explain-orders.ts'
 import { StepPhrases } from './explain-phrases.ts'
 import { isAppend, observedVersion } from './explain-steps.ts'
 import { keyText } from './explain-words.ts'
@@ -22,7 +22,9 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
   switch (name) {
     case 'G1a':
       return {
-        because: [`${phrases.read(first)}${phrases.listed(first, second)}, which ${phrases.label(second)} ${phrases.verb(second)} before it aborted.`],
+        because: [
+          `${phrases.read(first)}${phrases.listed(first, second)}, which ${phrases.label(second)} ${phrases.verb(second)} before it aborted.`,
+        ],
         conclusion: 'No transaction may see an aborted write.',
       }
     case 'G1b':
@@ -102,7 +104,8 @@ function describeVersionCycle(context: ExplanationContext, { steps = [], key }: 
   const [first = -1, second = -1, third = -1] = steps
   const { table } = context.facts
   const isOfLists = isAppend(table, first)
-  if (isOfLists) return [`${phrases.label(first)} ${phrases.wrote(first)}, and after that ${phrases.value(second)}.`, `${phrases.read(third)}.`]
+  if (isOfLists)
+    return [`${phrases.label(first)} ${phrases.wrote(first)}, and after that ${phrases.value(second)}.`, `${phrases.read(third)}.`]
   if (phrases.isRead(second)) {
     const how = assumedOrder(context, key, table.version[first] as number, initialVersion)
     return [`${phrases.label(first)} ${phrases.wrote(first)}.`, `${phrases.read(second)}${how === null ? '' : `, too late (${how})`}.`]
@@ -123,6 +126,11 @@ function describeMissedWrite(context: ExplanationContext, phrases: StepPhrases, 
   if (version === initialVersion) return `, ${text}`
   const source = versions.writer[version] as number
   if (phrases.isList(read)) return `, which ends with ${phrases.write(source)}, ${text}`
-  const { justification: how } = orderOfWrites(context, transactionOfStep(facts.table, source), transactionOfStep(facts.table, write), key[write] as number)
+  const { justification: how } = orderOfWrites(
+    context,
+    transactionOfStep(facts.table, source),
+    transactionOfStep(facts.table, write),
+    key[write] as number,
+  )
   return `, which ${phrases.label(source)} wrote, ${text} over it${how === null ? '' : ` (${how})`}`
 }

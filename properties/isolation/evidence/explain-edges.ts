@@ -3,8 +3,18 @@ import { processName } from '../../operation-text.ts'
 import { type Edge, rt, rw, so, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { readListStep } from '../table/transaction-table.ts'
-import { orderOfWrites, type ExplanationContext, writeText } from './explain-orders.ts'
-import { appendsTo, chainOf, initialWriter, isAppend, readsOf, observedWriter, unknownWriter, observedVersion, writesOf } from './explain-steps.ts'
+import { type ExplanationContext, orderOfWrites, writeText } from './explain-orders.ts'
+import {
+  appendsTo,
+  chainOf,
+  initialWriter,
+  isAppend,
+  observedVersion,
+  observedWriter,
+  readsOf,
+  unknownWriter,
+  writesOf,
+} from './explain-steps.ts'
 import { keyText, resultText, versionText } from './explain-words.ts'
 
 export interface EdgeJustification {

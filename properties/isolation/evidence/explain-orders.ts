@@ -1,7 +1,7 @@
 /** Justifies the version order between two transactions' writes to a key. */
 import type { Facts } from '../facts.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
-import { chainOf, isAppend, lastVersion, findReadContaining, readsOf, observedWriter, observedVersion, writesOf } from './explain-steps.ts'
+import { chainOf, findReadContaining, isAppend, lastVersion, observedVersion, observedWriter, readsOf, writesOf } from './explain-steps.ts'
 import { keyText, resultText, versionText } from './explain-words.ts'
 import type { TransactionLabels } from './transaction-labels.ts'
 
@@ -31,7 +31,11 @@ export function orderOfWrites(context: ExplanationContext, before: number, after
   const earlier = writesOf(table, before, key).at(-1) ?? -1
   const later = writesOf(table, after, key).at(-1) ?? -1
   cast.show(earlier, later)
-  return { before: earlier, after: later, justification: argued ?? justifyByOverwrite(context, before, after, key) ?? justifyByAssumption(context, before, after, key) }
+  return {
+    before: earlier,
+    after: later,
+    justification: argued ?? justifyByOverwrite(context, before, after, key) ?? justifyByAssumption(context, before, after, key),
+  }
 }
 
 /** Formats a write step, such as `T1's append of 3`. */
@@ -52,7 +56,11 @@ function justifyByListRead(context: ExplanationContext, before: number, after: n
     if (read === -1) return null
     cast.show(first, second, read)
     const list = resultText(table, read, (version) => version === pair[0] || version === pair[1])
-    return { before: first, after: second, justification: `${cast.name(transactionOfStep(table, read))} read ${keyText(table, key)} as ${list}` }
+    return {
+      before: first,
+      after: second,
+      justification: `${cast.name(transactionOfStep(table, read))} read ${keyText(table, key)} as ${list}`,
+    }
   }
   const isInChain = (step: number): boolean => chain.includes(table.version[step] as number)
   const seen = writesOf(table, before, key).findLast((step) => isAppend(table, step) && isInChain(step))
@@ -64,7 +72,11 @@ function justifyByListRead(context: ExplanationContext, before: number, after: n
   cast.show(seen, unseen, read)
   const reader = cast.name(transactionOfStep(table, read))
   const list = resultText(table, read, (element) => element === version)
-  return { before: seen, after: unseen, justification: `${reader} read ${keyText(table, key)} as ${list}, and no read contains the second value` }
+  return {
+    before: seen,
+    after: unseen,
+    justification: `${reader} read ${keyText(table, key)} as ${list}, and no read contains the second value`,
+  }
 }
 
 /**

@@ -7,7 +7,7 @@ import type { CycleProof, EitherProof, ForcedWrites, OrderProof } from '../order
 import { type Story, storyFrom } from './explain.ts'
 import { cycleSentences, type ExplainedEdge, explainCycleEdges } from './explain-cycle.ts'
 import { type ExplanationContext, writeText } from './explain-orders.ts'
-import { readsOf, observedWriter, writesOf } from './explain-steps.ts'
+import { observedWriter, readsOf, writesOf } from './explain-steps.ts'
 import { titleOf } from './explain-titles.ts'
 import { keyText, versionText } from './explain-words.ts'
 import { TransactionLabels } from './transaction-labels.ts'

@@ -94,7 +94,11 @@ export function chainOf(facts: Facts, key: number): Int32Array {
  * Returns a list read that contains `versions` in order, or -1. The reader must have taken effect, and readers that satisfy `isPreferred`
  * win.
  */
-export function findReadContaining(facts: Facts, versions: readonly [number, ...number[]], isPreferred: (transaction: number) => boolean): number {
+export function findReadContaining(
+  facts: Facts,
+  versions: readonly [number, ...number[]],
+  isPreferred: (transaction: number) => boolean,
+): number {
   const { table } = facts
   let found = -1
   for (const step of listReads(facts, table.versions.key[versions[0]] as number)) {

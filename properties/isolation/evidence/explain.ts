@@ -68,7 +68,11 @@ export interface ForbiddenCycle {
  * Explains a forbidden cycle.
  * @param argued creates the callback that justifies write orders which no read reveals
  */
-export function storyOfCycle({ name, title, cycle }: ForbiddenCycle, facts: Facts, argued?: (cast: TransactionLabels) => ExplanationContext['argued']): Story {
+export function storyOfCycle(
+  { name, title, cycle }: ForbiddenCycle,
+  facts: Facts,
+  argued?: (cast: TransactionLabels) => ExplanationContext['argued'],
+): Story {
   const cast = new TransactionLabels(
     facts.table,
     cycle.map(({ transaction }) => transaction),

@@ -80,7 +80,9 @@ export function transactionText(table: TransactionTable, transaction: number): s
   const ended = table.ended[transaction] as number
   const outcome = outcomeSuffix(table.status[transaction] as number)
   if (began === -1 && ended === -1)
-    return process === null ? `transaction ${transaction + 1}${outcome}` : `transaction ${ordinal(table, transaction)} of ${process}${outcome}`
+    return process === null
+      ? `transaction ${transaction + 1}${outcome}`
+      : `transaction ${ordinal(table, transaction)} of ${process}${outcome}`
   const events = ended === -1 ? `from event ${began}` : began === -1 ? `until event ${ended}` : `events ${began} and ${ended}`
   return `${process === null ? events : `${process}, ${events}`}${outcome}`
 }

@@ -31,7 +31,10 @@ export function addAntiDependencies(facts: Facts, edges: Pick<EdgeList, 'add'>, 
 }
 
 /** Adds the rw edges to ordered writes. Returns, per key, the readers whose version is followed only by unordered writes. */
-function addEdgesToOrderedWrites({ table, slotsFrom, writer, place, readsFrom, readSlot, readKey }: Facts, edges: Pick<EdgeList, 'add'>): BareCsr {
+function addEdgesToOrderedWrites(
+  { table, slotsFrom, writer, place, readsFrom, readSlot, readKey }: Facts,
+  edges: Pick<EdgeList, 'add'>,
+): BareCsr {
   const open = new BareEdgeList()
   for (let reader = 0; reader < table.count; reader++) {
     for (let read = readsFrom[reader] as number; read < (readsFrom[reader + 1] as number); read++) {

@@ -58,7 +58,7 @@ function checkProgramOrder({ table, chains, slots, tally }: InferContext): void 
   const { kind, key, version } = table
   if (chains.elements.length === 0) return
   for (let step = 0; step < kind.length; step++) {
-    const earlier = slots.before[step] as number
+    const earlier = slots.previousWrite[step] as number
     if (earlier === -1 || kind[step] !== appendStep) continue
     const at = chains.at[version[step] as number] as number
     if (at === -1) continue

@@ -187,7 +187,7 @@ class ReadScan {
 
     const lastOwn = this.#ownWrite(k)
     let end = from + length
-    for (let own = lastOwn; own !== -1; own = slots.before[own] as number) {
+    for (let own = lastOwn; own !== -1; own = slots.previousWrite[own] as number) {
       if (end === from || elements[end - 1] !== version[own]) {
         this.#context.tally.add('internal', k, [this.#transaction], [step, own])
         return

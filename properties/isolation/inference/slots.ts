@@ -19,7 +19,7 @@ export interface Slots {
   /** Per step: the slot that it writes, or -1 for a read or a write that did not take effect. */
   readonly ofStep: Int32Array
   /** Per write that took effect: the same transaction's previous write to the key, or -1. */
-  readonly before: Int32Array
+  readonly previousWrite: Int32Array
 }
 
 export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: VersionChains): Slots {
@@ -82,7 +82,7 @@ export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: V
       if (earlier !== -1) ofStep[earlier] = ofStep[step] as number
     }
   }
-  return { count, from, writer, place, lastStep, ofStep, before }
+  return { count, from, writer, place, lastStep, ofStep, previousWrite: before }
 }
 
 /** Returns whether the known positions put slot `first` before slot `second` of the same key. */

@@ -43,7 +43,8 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
       if (!(kind[step] === readStep && isRead) && !(kind[step] === writeStep && slots.lastStep[slot] === step)) continue
       const k = key[step] as number
       if (stamp[k] === t) edges.add(last[k] as number, slot, step)
-      else if (assumed === 'sequential' && session[t] !== -1 && sessionStamp[k] === session[t]) edges.add(sessionLast[k] as number, slot, step)
+      else if (assumed === 'sequential' && session[t] !== -1 && sessionStamp[k] === session[t])
+        edges.add(sessionLast[k] as number, slot, step)
       stamp[k] = t
       last[k] = slot
       times?.add(t, slot, step)

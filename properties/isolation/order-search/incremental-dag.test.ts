@@ -42,8 +42,8 @@ describe('the incremental DAG', () => {
           }
           const all = [...known, ...added]
           expect(graph.added).toBe(added.length)
-          expect(Array.from(graph.place).sort((a, b) => a - b)).toEqual(Array.from({ length: nodes }, (_, i) => i))
-          for (const [tail, head] of all) expect(graph.place[tail]).toBeLessThan(graph.place[head] as number)
+          expect(Array.from(graph.position).sort((a, b) => a - b)).toEqual(Array.from({ length: nodes }, (_, i) => i))
+          for (const [tail, head] of all) expect(graph.position[tail]).toBeLessThan(graph.position[head] as number)
           for (let from = 0; from < nodes; from++) {
             const reached = reachedBy(all, from)
             for (let to = 0; to < nodes; to++) expect(graph.reaches(from, to)).toBe(reached.has(to))

@@ -40,7 +40,7 @@ function append({ latest, before, end }: Adjacency, from: number, to: number, ar
 
 export class IncrementalDag {
   /** Per node: its index in the topological order. */
-  readonly place: Int32Array
+  readonly position: Int32Array
   /** The number of arcs examined so far, as a measure of work. */
   steps = 0
   /** The nodes that have been repositioned since the last call to `clearMoves`. */
@@ -62,8 +62,8 @@ export class IncrementalDag {
     const { nodes } = forward
     this.#forward = sideOf(forward, 1)
     this.#backward = sideOf(backward, -1)
-    this.place = new Int32Array(nodes)
-    for (let i = 0; i < nodes; i++) this.place[order[i] as number] = i
+    this.position = new Int32Array(nodes)
+    for (let i = 0; i < nodes; i++) this.position[order[i] as number] = i
     this.#mark = new Int32Array(nodes)
     this.#isMoved = new Uint8Array(nodes)
     this.#distance = new Int32Array(nodes)
@@ -77,12 +77,12 @@ export class IncrementalDag {
   }
 
   get bytes(): number {
-    return 4 * (9 * this.place.length + 5 * this.#label.array.length)
+    return 4 * (9 * this.position.length + 5 * this.#label.array.length)
   }
 
   /** Adds a labelled arc and returns true. Returns false and adds nothing if the arc would close a cycle. */
   add(tail: number, head: number, label: number): boolean {
-    if (tail === head || ((this.place[tail] as number) > (this.place[head] as number) && !this.#reorder(tail, head))) return false
+    if (tail === head || ((this.position[tail] as number) > (this.position[head] as number) && !this.#reorder(tail, head))) return false
     const arc = this.added
     this.#label.push(label)
     append(this.#forward, tail, head, arc)
@@ -108,8 +108,8 @@ export class IncrementalDag {
   /** Returns whether there is a path, possibly empty, using a bidirectional search that stops as soon as either side is exhausted. */
   reaches(from: number, to: number): boolean {
     if (from === to) return true
-    const start = this.place[from] as number
-    const end = this.place[to] as number
+    const start = this.position[from] as number
+    const end = this.position[to] as number
     if (start > end) return false
     const [forward, backward] = [this.#forward, this.#backward]
     const ahead = this.#begin(forward, from)
@@ -143,7 +143,7 @@ export class IncrementalDag {
     this.steps++
     const marked = this.#mark[node] as number
     if (marked === sought) return true
-    if (marked === mark || side.sign * ((this.place[node] as number) - limit) > 0) return false
+    if (marked === mark || side.sign * ((this.position[node] as number) - limit) > 0) return false
     this.#mark[node] = mark
     side.found[side.count++] = node
     return false
@@ -154,7 +154,7 @@ export class IncrementalDag {
    * @param cost the cost of a label; initial arcs are free
    */
   labelsOfWalk(from: number, to: number, cost: (label: number) => 0 | 1): number[] {
-    const limit = this.place[to] as number
+    const limit = this.position[to] as number
     this.#lastMark++
     this.#relax(from, 0, -1, -1, limit)
     // `near` holds the nodes at the current distance, and `far` those at the next.
@@ -188,7 +188,7 @@ export class IncrementalDag {
 
   /** Records a path to `node` and returns true, if it is the cheapest so far and the node is within `limit`. */
   #relax(node: number, distance: number, parent: number, label: number, limit: number): boolean {
-    if ((this.place[node] as number) > limit) return false
+    if ((this.position[node] as number) > limit) return false
     if (this.#mark[node] === this.#lastMark && (this.#distance[node] as number) <= distance) return false
     this.#mark[node] = this.#lastMark
     this.#distance[node] = distance
@@ -208,7 +208,7 @@ export class IncrementalDag {
 
   /** Moves `tail` before `head` in the topological order. Returns false, changing nothing, if `head` reaches `tail`. */
   #reorder(tail: number, head: number): boolean {
-    const { place } = this
+    const { position: place } = this
     const tailMark = ++this.#lastMark
     this.#mark[tail] = tailMark
     const after = this.#reachedBy(this.#forward, head, place[tail] as number, tailMark)
@@ -225,7 +225,7 @@ export class IncrementalDag {
   }
 
   #move(node: number, place: number): void {
-    this.place[node] = place
+    this.position[node] = place
     if (this.#isMoved[node] === 1) return
     this.#isMoved[node] = 1
     this.moved.push(node)
@@ -235,7 +235,7 @@ export class IncrementalDag {
   #reachedBy(side: Adjacency, node: number, limit: number, sought: number): Int32Array | null {
     const mark = this.#begin(side, node)
     while (side.expanded < side.count) if (this.#expand(side, limit, mark, sought)) return null
-    const { place } = this
+    const { position: place } = this
     return side.found.slice(0, side.count).sort((a, b) => (place[a] as number) - (place[b] as number))
   }
 }

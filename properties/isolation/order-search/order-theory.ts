@@ -106,14 +106,14 @@ export class OrderTheory {
 
   /** Returns the nodes in a topological order of the known and asserted arcs. */
   order(): Int32Array {
-    const order = new Int32Array(this.graph.place.length)
-    for (let node = 0; node < order.length; node++) order[this.graph.place[node] as number] = node
+    const order = new Int32Array(this.graph.position.length)
+    for (let node = 0; node < order.length; node++) order[this.graph.position[node] as number] = node
     return order
   }
 
   #positionOf(run: number): number {
     const { facts, runs, shape } = this.#known
-    return this.graph.place[(facts.writer[runs.first[run] as number] as number) * shape.stride + shape.writeNode] as number
+    return this.graph.position[(facts.writer[runs.first[run] as number] as number) * shape.stride + shape.writeNode] as number
   }
 
   #collectOpenPairsOf(key: number, open: [run: number, next: number][]): void {
@@ -131,7 +131,7 @@ export class OrderTheory {
   }
 
   #agrees(run: number, next: number): boolean {
-    const { place } = this.graph
+    const { position: place } = this.graph
     const arcs = this.#arcs
     arcs.length = 0
     this.#known.addOrder(run, next, arcs)

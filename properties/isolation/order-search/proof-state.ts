@@ -43,7 +43,12 @@ export class ProofState {
   /** The cached transitive closure, as a bitset of reachable nodes per node, or null if it must be recomputed. */
   #reached: Int32Array | null = null
 
-  private constructor(context: ProofContext, open: readonly SlotOrder[], forced: readonly ForcedSlotOrder[], arcs: readonly (readonly Arc[])[]) {
+  private constructor(
+    context: ProofContext,
+    open: readonly SlotOrder[],
+    forced: readonly ForcedSlotOrder[],
+    arcs: readonly (readonly Arc[])[],
+  ) {
     this.#context = context
     this.open = open
     this.#forced = forced

@@ -55,7 +55,13 @@ export function runsOf(facts: Facts, readsBind: boolean): Runs {
 }
 
 /** Links each write directly after the version that its transaction read, unless that version already has a successor. */
-function linkReadModifyWrites({ slots, slotsFrom, writer }: Facts, readers: BareCsr, after: Int32Array, isFirst: Uint8Array, headFirst: Int32Array): void {
+function linkReadModifyWrites(
+  { slots, slotsFrom, writer }: Facts,
+  readers: BareCsr,
+  after: Int32Array,
+  isFirst: Uint8Array,
+  headFirst: Int32Array,
+): void {
   // Per transaction: its slot for the current key. Stale entries from other keys are detected by range.
   const own = new Int32Array(
     readers.to.reduce(

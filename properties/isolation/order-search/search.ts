@@ -82,8 +82,17 @@ const strongerBases: Partial<Readonly<Record<StrongBase, StrongBase>>> = {
 }
 
 /** Searches for a version order that satisfies the level. Returns `unknown` if the budget runs out. */
-export function searchOrders(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: OrderSearchOptions = {}): OrderSearchResult {
-  const reached: OrderSearchProgress = { algorithm: knownGraphStage, text: `nothing: the dependencies of ${facts.table.count} transactions were being collected` }
+export function searchOrders(
+  facts: Facts,
+  base: StrongBase,
+  order: LevelOrder,
+  budget: Budget,
+  options: OrderSearchOptions = {},
+): OrderSearchResult {
+  const reached: OrderSearchProgress = {
+    algorithm: knownGraphStage,
+    text: `nothing: the dependencies of ${facts.table.count} transactions were being collected`,
+  }
   const end = withinLimits(() => search(facts, base, order, budget, options, reached))
   if ('value' in end) return end.value
   return { verdict: 'unknown', algorithm: reached.algorithm, limit: end.limit, reached: reached.text }
@@ -95,7 +104,14 @@ interface OrderSearchProgress {
   text: string
 }
 
-function search(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: OrderSearchOptions, reached: OrderSearchProgress): OrderSearchResult {
+function search(
+  facts: Facts,
+  base: StrongBase,
+  order: LevelOrder,
+  budget: Budget,
+  options: OrderSearchOptions,
+  reached: OrderSearchProgress,
+): OrderSearchResult {
   const shape = shapeOf(base)
   budget.requireTime()
   budget.requireBytes(32 * shape.stride * (facts.table.count + facts.slots + facts.readSlot.length))

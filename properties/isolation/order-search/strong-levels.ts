@@ -8,13 +8,13 @@ import { invariant } from '../../../core/invariant.ts'
 import { shrink } from '../../../core/shrink.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
-import { satisfiesLevel } from './verify-order.ts'
 import { type StrongBase, shapeOf } from './level-shape.ts'
 import { type OrderProof, renumberProof } from './proof.ts'
 import { prove } from './prove.ts'
-import { type RestrictedFacts, FactsRestrictor } from './restrict-facts.ts'
+import { FactsRestrictor, type RestrictedFacts } from './restrict-facts.ts'
 import { type OrderSearchOptions, type SearchViolated, searchOrders } from './search.ts'
 import { supportOf } from './support.ts'
+import { satisfiesLevel } from './verify-order.ts'
 
 export type { StrongBase } from './level-shape.ts'
 export type { OrderProof } from './proof.ts'
@@ -94,7 +94,14 @@ export function decideStrong(
   }
 }
 
-function buildEvidence(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, seconds: number, end: SearchViolated): StrongEvidence {
+function buildEvidence(
+  facts: Facts,
+  base: StrongBase,
+  order: LevelOrder,
+  budget: Budget,
+  seconds: number,
+  end: SearchViolated,
+): StrongEvidence {
   const whole = new FactsRestrictor(facts)
   const coreBudget = budget.part(evidenceShare, seconds)
   const isViolated = (part: RestrictedFacts): boolean => searchOrders(part.facts, base, order, coreBudget).verdict === 'violated'

@@ -13,12 +13,17 @@ const positionMax = 2 ** 31 - 1
  */
 export function requireTransaction({ status, steps, began, ended }: Transaction, number: number): void {
   const where = began === null ? `transaction ${number}` : `the transaction that began at ${began}`
-  if (!statuses.includes(status)) throwInvalid('history-operation', where, `its status is ${formatValue(status)}, expected ${statuses.join(', ')}`)
+  if (!statuses.includes(status))
+    throwInvalid('history-operation', where, `its status is ${formatValue(status)}, expected ${statuses.join(', ')}`)
   for (const { f } of steps)
     if (!kinds.includes(f)) throwInvalid('history-operation', where, `it has a step ${formatValue(f)}, expected ${kinds.join(', ')}`)
   for (const position of [began, ended])
     if (position !== null && !(Number.isInteger(position) && position >= 0 && position <= positionMax))
-      throwInvalid('history-events', where, `${position} is not a position in a history; number the beginnings and ends from 0, ordered by time`)
+      throwInvalid(
+        'history-events',
+        where,
+        `${position} is not a position in a history; number the beginnings and ends from 0, ordered by time`,
+      )
   if (began !== null && ended !== null && ended <= began)
     throwInvalid('history-events', where, `it ended at ${ended}; the end comes after the beginning`)
 }

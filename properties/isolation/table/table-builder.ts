@@ -328,7 +328,9 @@ export class TableBuilder {
     const first = this.#writerTransaction.array[version] as number
     const done = f === 'write' ? 'written' : 'appended'
     const by =
-      first === transaction ? `twice by ${this.#describeTransaction(first)}` : `by ${this.#describeTransaction(first)} and again by ${this.#describeTransaction(transaction)}`
+      first === transaction
+        ? `twice by ${this.#describeTransaction(first)}`
+        : `by ${this.#describeTransaction(first)} and again by ${this.#describeTransaction(transaction)}`
     return new HistoryError(
       'history-events',
       `${value} is ${done} to key ${key} ${by}; written values must be unique per key, because a read identifies its write by the value`,

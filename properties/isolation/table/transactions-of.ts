@@ -32,7 +32,10 @@ export function* transactionsOf(events: Iterable<HistoryEvent<Value>>): Generato
     const call = open.get(process)
     if (type === 'invoke') {
       if (call !== undefined)
-        throw invalidEventError(event, `process ${process} begins a transaction while that of event ${call.index} is open; give it another process`)
+        throw invalidEventError(
+          event,
+          `process ${process} begins a transaction while that of event ${call.index} is open; give it another process`,
+        )
       if (crashed.has(process))
         throw invalidEventError(event, `process ${process} begins a transaction after one that ended in info; give it a new process`)
       open.set(process, event)

@@ -176,7 +176,8 @@ function simulate(script: Script, { kind, ordersMax = 150, faults = false }: Tra
   )
   const contents = (key: number): Element[] => {
     const isDirty = script.database === 'dirty'
-    const place = ({ actor, step }: Element): number => effects.indexOf(actor) + (isDirty ? ((actor.steps[step] as SimulatedStep).choice % 4) - 2 : 0)
+    const place = ({ actor, step }: Element): number =>
+      effects.indexOf(actor) + (isDirty ? ((actor.steps[step] as SimulatedStep).choice % 4) - 2 : 0)
     const installed = written.filter((element) => element.key === key && effects.includes(element.actor))
     return installed.filter(({ isLast: isFinal }) => isFinal || isList(key)).sort((a, b) => place(a) - place(b))
   }
@@ -209,12 +210,20 @@ function simulate(script: Script, { kind, ordersMax = 150, faults = false }: Tra
       found.set(planned.key, others)
       const saw = [...others, ...own]
       const values = saw.map(({ value }) => value)
-      return { f: 'read', key, value: readResult(faults ? corruptRead(actor, planned, step, values, own.length) : values, isList(planned.key)) }
+      return {
+        f: 'read',
+        key,
+        value: readResult(faults ? corruptRead(actor, planned, step, values, own.length) : values, isList(planned.key)),
+      }
     })
   }
 
   /** Returns the elements that a read observes before its transaction has written the key. */
-  function othersSeen(actor: SimulatedTransaction, { key, faultCode: whim, choice }: SimulatedStep, view: Set<SimulatedTransaction>): Element[] {
+  function othersSeen(
+    actor: SimulatedTransaction,
+    { key, faultCode: whim, choice }: SimulatedStep,
+    view: Set<SimulatedTransaction>,
+  ): Element[] {
     const all = contents(key)
     const { database } = script
     const drawn = effects.filter((other) => other.at < actor.at && ((choice >> other.number) & 1) === 1)
@@ -231,7 +240,11 @@ function simulate(script: Script, { kind, ordersMax = 150, faults = false }: Tra
   }
 
   /** Returns the prefix before a transaction's own writes: either the one that it read earlier, or the actual one. */
-  function othersBeforeOwn(actor: SimulatedTransaction, { key, choice }: SimulatedStep, found: readonly Element[] | undefined): readonly Element[] {
+  function othersBeforeOwn(
+    actor: SimulatedTransaction,
+    { key, choice }: SimulatedStep,
+    found: readonly Element[] | undefined,
+  ): readonly Element[] {
     if (found !== undefined && choice % 2 === 0) return found
     const all = contents(key)
     const mine = all.findIndex((element) => element.actor === actor)
@@ -239,7 +252,13 @@ function simulate(script: Script, { kind, ordersMax = 150, faults = false }: Tra
   }
 
   /** Applies the step's fault, if any, to a read's result. */
-  function corruptRead(actor: SimulatedTransaction, { key, faultCode: whim }: SimulatedStep, step: number, values: readonly number[], own: number): readonly number[] {
+  function corruptRead(
+    actor: SimulatedTransaction,
+    { key, faultCode: whim }: SimulatedStep,
+    step: number,
+    values: readonly number[],
+    own: number,
+  ): readonly number[] {
     const ofOthers = written.filter((element) => element.key === key && element.actor !== actor)
     const add = (element: Element | undefined, at = values.length): readonly number[] =>
       element === undefined ? values : values.toSpliced(at, 0, element.value)
@@ -280,9 +299,15 @@ function readResult(values: readonly number[], isList: boolean): Value {
 }
 
 /** Returns the earlier transactions that are visible when a transaction starts. */
-function visibleTo(script: Script, actor: SimulatedTransaction, effects: readonly SimulatedTransaction[], sees: ReadonlyMap<SimulatedTransaction, ReadonlySet<SimulatedTransaction>>): Set<SimulatedTransaction> {
+function visibleTo(
+  script: Script,
+  actor: SimulatedTransaction,
+  effects: readonly SimulatedTransaction[],
+  sees: ReadonlyMap<SimulatedTransaction, ReadonlySet<SimulatedTransaction>>,
+): Set<SimulatedTransaction> {
   const { database, delay, seesItsSession } = script
-  const isOfSession = (other: SimulatedTransaction): boolean => seesItsSession && other.session === actor.session && other.ended < actor.began
+  const isOfSession = (other: SimulatedTransaction): boolean =>
+    seesItsSession && other.session === actor.session && other.ended < actor.began
   const drawn = effects.filter((other) => ((actor.unseen >> other.number) & 1) === 0 || isOfSession(other))
   switch (database) {
     case 'serial':

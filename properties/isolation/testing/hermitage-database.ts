@@ -54,7 +54,7 @@ interface ScriptTransaction {
   /** Its queued steps, of which the first is blocked. */
   readonly waiting: ScriptStep[]
   /** The keys that it has read, and the subset that were non-empty. */
-  readonly looked: Set<string>
+  readonly readSet: Set<string>
   readonly locked: Set<string>
   status: 'running' | 'committed' | 'aborted'
   ended: number | null
@@ -106,7 +106,7 @@ class Database {
       snapshot: this.#commits,
       steps: [],
       waiting: [],
-      looked: new Set(),
+      readSet: new Set(),
       locked: new Set(),
       status: 'running',
       ended: null,
@@ -159,7 +159,7 @@ class Database {
 
   #read(actor: ScriptTransaction, key: string): number[] {
     const seen = this.#list(key).filter((element) => this.#sees(actor, element, key))
-    actor.looked.add(key)
+    actor.readSet.add(key)
     if (seen.length > 0) actor.locked.add(key)
     const own = this.#hasSnapshots ? appended(actor, key) : []
     return [...seen.map(({ value }) => value), ...own]
@@ -214,7 +214,7 @@ class Database {
   #mayCommit(actor: ScriptTransaction): boolean {
     if (!this.#hasSnapshots) return true
     const written = new Set(actor.steps.filter(({ f }) => f === 'append').map(({ key }) => String(key)))
-    const mustBeSame = this.#mode === 'serializable' && written.size > 0 ? [...written, ...actor.looked] : [...written]
+    const mustBeSame = this.#mode === 'serializable' && written.size > 0 ? [...written, ...actor.readSet] : [...written]
     return mustBeSame.every((key) => this.#list(key).every(({ by }) => by.commit <= actor.snapshot))
   }
 

@@ -49,7 +49,14 @@ export function allowsDependencies(
   isStale: () => boolean = () => false,
 ): boolean {
   const of = (kinds: number): Relation => relationOf(dependencies, count, kinds)
-  return meetsCondition(base, { WW: of(ww), WR: of(wr), RW: of(rw), O: of(so | rt), isUpdate: (t) => updates.has(t), hasStaleRead: isStale })
+  return meetsCondition(base, {
+    WW: of(ww),
+    WR: of(wr),
+    RW: of(rw),
+    O: of(so | rt),
+    isUpdate: (t) => updates.has(t),
+    hasStaleRead: isStale,
+  })
 }
 
 export function relationOf(dependencies: readonly Dependency[], count: number, kinds: number): Relation {

@@ -8,12 +8,13 @@ import { levelsByGrowingVisibility, levelsByReplay, levelsBySnapshots, levelsByV
 import { referenceLevels } from './reference.ts'
 import { parseTransactions } from './written-transactions.ts'
 
-const operationalDefinitions: readonly [string, (transactions: readonly Transaction[]) => ReadonlyMap<IsolationLevel, boolean>, number][] = [
-  ['the replay of transactions one after another', levelsByReplay, 2],
-  ['snapshots, and commits without conflicts', levelsBySnapshots, 1],
-  ['visibility and arbitration', levelsByVisibility, 6],
-  ['visibility that grows from read to read', levelsByGrowingVisibility, 1],
-]
+const operationalDefinitions: readonly [string, (transactions: readonly Transaction[]) => ReadonlyMap<IsolationLevel, boolean>, number][] =
+  [
+    ['the replay of transactions one after another', levelsByReplay, 2],
+    ['snapshots, and commits without conflicts', levelsBySnapshots, 1],
+    ['visibility and arbitration', levelsByVisibility, 6],
+    ['visibility that grows from read to read', levelsByGrowingVisibility, 1],
+  ]
 
 describe.each(operationalDefinitions)('%s', (_, levelsOf, bases) => {
   it.each(['list', 'register', 'mixed'] as const)('agrees with the dependency-based reference on %s histories', (kind) => {

@@ -46,7 +46,9 @@ export function dependencies(observations: Observations, orders: VersionOrders):
     const saw = source(read)
     if (saw === undefined) return []
     // An intermediate register version takes the position of its transaction's final write.
-    const position = order.findIndex((write) => write === saw || (!observations.isListKey(read.key) && write.transaction === saw?.transaction))
+    const position = order.findIndex(
+      (write) => write === saw || (!observations.isListKey(read.key) && write.transaction === saw?.transaction),
+    )
     return order.slice(position + 1)
   }
   const sources = externalReads.map((read) => ({ reader: read.transaction, writer: source(read)?.transaction }))

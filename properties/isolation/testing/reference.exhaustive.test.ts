@@ -125,7 +125,9 @@ describe('an indeterminate transaction', () => {
 
   it('does not take effect if no committed transaction read from it', () => {
     expect(referenceLevels(parseTransactions('s1 unknown 0-: w x 1\n s2 1-2: r x nil'))['strict-serializable']).toBe(true)
-    expect(referenceLevels(parseTransactions('s1 unknown 0-: a x 1\n s2 aborted 1-2: r x [1]\n s3 3-4: r x []'))['strict-serializable']).toBe(true)
+    expect(
+      referenceLevels(parseTransactions('s1 unknown 0-: a x 1\n s2 aborted 1-2: r x [1]\n s3 3-4: r x []'))['strict-serializable'],
+    ).toBe(true)
   })
 
   it('precedes nothing in real time, even if it has an end position', () => {
@@ -166,7 +168,9 @@ describe('the client orders of variants', () => {
   })
 
   it('constrain the version order at read uncommitted', () => {
-    const levels = referenceLevels(parseTransactions('s1 0-1: a x 1\n s1 2-3: a x 2\n s2 4-5: a y 1\n s3 6-7: a y 2\n s4 8-9: r x [2 1], r y [1 2]'))
+    const levels = referenceLevels(
+      parseTransactions('s1 0-1: a x 1\n s1 2-3: a x 2\n s2 4-5: a y 1\n s3 6-7: a y 2\n s4 8-9: r x [2 1], r y [1 2]'),
+    )
     expect(levels['read-uncommitted']).toBe(true)
     expect(levels['strong-session-read-uncommitted']).toBe(false)
     const others = referenceLevels(parseTransactions('s1 0-1: a x 1\n s2 2-3: a x 2\n s3 4-5: r x [2 1]'))

@@ -44,7 +44,8 @@ export function referenceLevels(
     const isUpdate = (t: number): boolean => observations.writes.some(({ transaction }) => transaction === t)
     const situation = { ...dependent, isUpdate, hasStaleRead: () => hasStaleRead(observations, dependent) }
     for (const [level, { base, order }] of readable)
-      if (!holding.has(level) && (base === 'item-cut-isolation' || meetsCondition(base, { ...situation, O: added[order] }))) holding.add(level)
+      if (!holding.has(level) && (base === 'item-cut-isolation' || meetsCondition(base, { ...situation, O: added[order] })))
+        holding.add(level)
     if (holding.size === readable.length) break
   }
   return Object.fromEntries([...referenceVariants.keys()].map((level) => [level, holding.has(level)])) as Record<IsolationLevel, boolean>

@@ -9,7 +9,7 @@ import { strongComponents } from '../graph/strong-components.ts'
 import type { WrittenSlots } from '../written-slots.ts'
 import type { ForcedOrder, WeakBase, WeakDecision } from './decision.ts'
 import { ForcedOrders, type MissedWrite, readerOf } from './forced-orders.ts'
-import { type PathStep, VisibilityPaths, type ComponentFilter } from './paths.ts'
+import { type ComponentFilter, type PathStep, VisibilityPaths } from './paths.ts'
 
 /** The number of node visits after which the search for a shorter cycle stops. */
 const maxVisits = 4_000_000

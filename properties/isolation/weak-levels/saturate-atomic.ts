@@ -105,7 +105,8 @@ function forceByExtra(facts: Facts, written: WrittenSlots, kinds: number, orders
   for (const { from, to } of visibilityEdges) forceOn(facts, written, from, to, orders)
   for (const { from, to, kind, key } of facts.extra) {
     if (kind !== rw) continue
-    if (isVisible(facts, kinds, to, from) || visibilityEdges.some((edge) => edge.from === to && edge.to === from)) orders.addMissed(to, from, key)
+    if (isVisible(facts, kinds, to, from) || visibilityEdges.some((edge) => edge.from === to && edge.to === from))
+      orders.addMissed(to, from, key)
   }
 }
 

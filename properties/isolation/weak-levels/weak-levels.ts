@@ -41,7 +41,13 @@ export function decideWeak(facts: Facts, base: WeakBase, order: LevelOrder, budg
   budget.requireBytes(bytesPerEntry * (facts.table.count + facts.slots + facts.readSlot.length))
   if (base === 'item-cut-isolation') return decideCut(facts)
   const added = kindsOfOrder(order, facts) | (base === 'causal' ? so : 0)
-  const context: WeakCheckContext = { facts, written: writtenSlots(facts), base, kinds: ww | (base === 'read-uncommitted' ? 0 : wr) | added, budget }
+  const context: WeakCheckContext = {
+    facts,
+    written: writtenSlots(facts),
+    base,
+    kinds: ww | (base === 'read-uncommitted' ? 0 : wr) | added,
+    budget,
+  }
   const orders = new ForcedOrders(facts, budget)
   if (base === 'monotonic-atomic-view') saturateMonotonic(facts, context.written, orders, budget)
   if (base === 'read-atomic') saturateAtomic(facts, context.written, added, orders, budget)

@@ -18,7 +18,7 @@ export class WorkloadFindings {
   readonly #reported: WorkloadFinding[] = []
   readonly #reportedCounts = new Map<string, number>()
 
-  get any(): boolean {
+  get hasFindings(): boolean {
     return this.#reported.length > 0
   }
 
@@ -47,7 +47,7 @@ export class WorkloadFindings {
    */
   decision(operations: number, note: string, unknown: string | null): WorkloadDecision {
     const shared = { findings: this.#reported, counts: this.counts, operations }
-    if (this.any) return { verdict: 'violated', ...shared, note }
+    if (this.hasFindings) return { verdict: 'violated', ...shared, note }
     return unknown === null ? { verdict: 'holds', ...shared, note } : { verdict: 'unknown', ...shared, note: unknown }
   }
 }

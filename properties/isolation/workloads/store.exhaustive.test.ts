@@ -6,7 +6,7 @@ import type { HistoryEvent } from '../../history.ts'
 import { judgeBank, judgeCounter, judgeLongFork, judgeSet, type WorkloadDecision } from './index.ts'
 import { counterErrors, isExplainedBySomeOrder, setOutcomes } from './testing/brute-force.ts'
 import { spans } from './testing/events.ts'
-import { type StoreRun, simulateStore, type Store } from './testing/store.ts'
+import { type Store, type StoreRun, simulateStore } from './testing/store.ts'
 import { bankStore, bankTotal, counterStore, forkStore, setStore } from './testing/stores.ts'
 
 type History = HistoryEvent<Value>[]

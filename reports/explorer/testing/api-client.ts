@@ -1,5 +1,5 @@
 /** A test client for the explorer's JSON API. */
-import type { ExplorerRoutes, ExplorerErrorResponse } from '../api.ts'
+import type { ExplorerErrorResponse, ExplorerRoutes } from '../api.ts'
 import type { RunningExplorer } from '../server.ts'
 
 export async function callApi<N extends keyof ExplorerRoutes>(

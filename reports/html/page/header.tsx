@@ -1,6 +1,6 @@
 /** The header and footer of a report: the verdict, facts and command. */
 import type { JSX } from 'preact'
-import type { Fact, ReportSummary, ReportHeader } from '../document.ts'
+import type { Fact, ReportHeader, ReportSummary } from '../document.ts'
 import { toneSigns } from '../tone-signs.ts'
 import { Command } from './command.tsx'
 import { Folded } from './folded.tsx'

@@ -103,7 +103,9 @@ export class EtcdClient {
   ): Promise<number | null> {
     const { succeeded = false, header } = await this.#call<RawTransaction>('kv/txn', {
       compare: [{ key: toBase64(compared.key), target: 'CREATE', result: 'EQUAL', create_revision: String(compared.createRevision) }],
-      success: [{ requestPut: { key: toBase64(put.key), value: toBase64(put.value), ...(put.lease !== undefined && { lease: put.lease }) } }],
+      success: [
+        { requestPut: { key: toBase64(put.key), value: toBase64(put.value), ...(put.lease !== undefined && { lease: put.lease }) } },
+      ],
     })
     return succeeded ? Number(header.revision) : null
   }

@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
-import { type LockOptions, LockConfig, type LockService, type StoredLock, serverIndexFor } from '../locks/lock-service.ts'
+import { LockConfig, type LockOptions, type LockService, type StoredLock, serverIndexFor } from '../locks/lock-service.ts'
 import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
 import { withVersion } from '../versions.ts'
 import { type EtcdClient, type EtcdEntry, EtcdError, etcdCodes } from './etcd-client.ts'

@@ -1,6 +1,6 @@
 /** A register stored in an etcd key. Reads are either linearizable, or serializable and served locally by the contacted member. */
 import type { Json } from '../../../checker/index.ts'
-import { encodeEntry, RefusedError, type RegisterNodes, decodeEntry } from '../registers/register-nodes.ts'
+import { decodeEntry, encodeEntry, RefusedError, type RegisterNodes } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
 import { withVersion } from '../versions.ts'
 import { type EtcdClient, EtcdError } from './etcd-client.ts'

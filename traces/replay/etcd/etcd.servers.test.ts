@@ -5,7 +5,16 @@ import { LockAdapter } from '../locks/lock-adapter.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { checkRegister, registerPlan } from '../registers/register-plan.ts'
 import { lateHolders, localReads, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
-import { partitionStep, electStep, lostWrite, readStep, rejoinSteps, scenario, blockingReadStep, writeStep } from '../registers/testing/plain-scenario.ts'
+import {
+  blockingReadStep,
+  electStep,
+  lostWrite,
+  partitionStep,
+  readStep,
+  rejoinSteps,
+  scenario,
+  writeStep,
+} from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'

@@ -61,7 +61,8 @@ export function innodbScratchSchema(connect: () => Promise<SqlSessions>, name: s
           `select 1 from ${item} where k = 'none'`,
           'select connection_id()',
         ].join('; '),
-      end: (action, level) => `${action} ${plainEnd}; set innodb_lock_wait_timeout = default${snapshotIsolationAssignment(level, 'default')}`,
+      end: (action, level) =>
+        `${action} ${plainEnd}; set innodb_lock_wait_timeout = default${snapshotIsolationAssignment(level, 'default')}`,
       // Cursors exist only in stored programs, so use a plain SELECT.
       fetch: (table, key) => `select v from ${table} where k = '${key}'`,
       update: (table, key, value) =>

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
-import { rollbackLevel, queryServerInfo } from './innodb-scratch-schema.ts'
-import { headingOf, effectiveLevel } from './innodb-targets.ts'
+import { queryServerInfo, rollbackLevel } from './innodb-scratch-schema.ts'
+import { effectiveLevel, headingOf } from './innodb-targets.ts'
 
 type Recorded = readonly [version: string, ...settings: readonly (readonly string[])[]]
 

@@ -7,7 +7,14 @@ import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { type OpenTarget, openInSandbox, requireInstalled, type Target, type TargetOptions } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { withVersion } from '../versions.ts'
-import { type InnodbServer, innodbScratchSchema, rollbackLevel, queryServerInfo, snapshotLevels, startOptions } from './innodb-scratch-schema.ts'
+import {
+  type InnodbServer,
+  innodbScratchSchema,
+  queryServerInfo,
+  rollbackLevel,
+  snapshotLevels,
+  startOptions,
+} from './innodb-scratch-schema.ts'
 import {
   connect,
   connectTo,
@@ -60,7 +67,11 @@ function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, progr
         : innodbSessions(() => connect(external.config), targetTimeoutMs)
     const server = await queryServerInfo(openSessions)
     const schema = innodbScratchSchema(openSessions, headingOf(target, server), name)
-    return { adapter: new SqlTransactions(schema, effectiveLevel(level, server), keep), where: schema.where, warnings: external?.warnings ?? [] }
+    return {
+      adapter: new SqlTransactions(schema, effectiveLevel(level, server), keep),
+      where: schema.where,
+      warnings: external?.warnings ?? [],
+    }
   })
 }
 

@@ -10,7 +10,7 @@ import { type Envelope, type Json, type State, UserError } from '../../../checke
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { historyOfElection, checkElection } from './check-election.ts'
+import { checkElection, historyOfElection } from './check-election.ts'
 import { clientName } from './lock-plan.ts'
 
 /** The fields of a model replica that correspond to client and server state. */

@@ -6,7 +6,7 @@
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { historyOfLock, checkFencedLock } from './check-lock.ts'
+import { checkFencedLock, historyOfLock } from './check-lock.ts'
 
 /**
  * The operations of a lock adapter. `acquire` returns the holder's 1-based generation, or null if the lock is held. `use` writes to the
@@ -69,7 +69,9 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
         return [controlStep({ kind: 'resume', node: clientName(first) }, `${clientName(first)}: goes on`, of), use]
       }
       case 'endSession':
-        return lockIn(before).holder === first ? [controlStep({ kind: 'expire', what: 'lock' }, `the lease of ${clientName(first)} ends`, of)] : []
+        return lockIn(before).holder === first
+          ? [controlStep({ kind: 'expire', what: 'lock' }, `the lease of ${clientName(first)} ends`, of)]
+          : []
       case 'fail':
       case 'elect':
         throw new UserError('bad-option', 'this trace contains failures of the master; replay one with failovers=0')

@@ -5,7 +5,7 @@
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { effectsFact, historyOfQueue, checkQueue, sendStep, consumerStep } from './check-queue.ts'
+import { checkQueue, consumerStep, effectsFact, historyOfQueue, sendStep } from './check-queue.ts'
 
 interface ModelState {
   readonly log: readonly number[]

@@ -2,7 +2,7 @@
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { effectsFact, historyOfQueue, checkQueue, type QueueGuarantee, sendStep, consumerStep } from './check-queue.ts'
+import { checkQueue, consumerStep, effectsFact, historyOfQueue, type QueueGuarantee, sendStep } from './check-queue.ts'
 
 interface ModelState {
   readonly sent: number

@@ -10,8 +10,8 @@ import { type KeyVersions, merge, valueOf } from '../../../models/dynamo/version
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { type Ended, historyOfQuorum, checkQuorum } from './check-quorum.ts'
-import { unsupportedStepError, requireReplayable } from './replayable.ts'
+import { checkQuorum, type Ended, historyOfQuorum } from './check-quorum.ts'
+import { requireReplayable, unsupportedStepError } from './replayable.ts'
 
 export type QuorumMessage =
   /** A server's read reply to the coordinator of the named client. */
@@ -111,7 +111,10 @@ class QuorumStepPlanner {
     const entries = ids.flatMap((id) => {
       const { isUp, held, hints } = this.#node(id, 1)
       const hinted = (owner: number): KeyVersions => hints.find((hint) => hint.for === owner)?.versions ?? []
-      const all = [[storedFactName(id, null), held[0] ?? []] as const, ...ids.map((owner) => [storedFactName(id, owner), hinted(owner)] as const)]
+      const all = [
+        [storedFactName(id, null), held[0] ?? []] as const,
+        ...ids.map((owner) => [storedFactName(id, owner), hinted(owner)] as const),
+      ]
       return isUp ? all.map(([name, versions]) => [name, { allowed: [valueOf(versions)] }] as const) : []
     })
     return Object.fromEntries(entries)

@@ -8,7 +8,9 @@ export function requireReplayable({ property, kind, constants, bugs }: TraceDocu
   if (kind !== 'path' && !checkableProperties.includes(property))
     throw unsupportedError(`only traces that violate ${checkableProperties.join(', ')} can be replayed; this one violates ${property}`)
   if (bugs.length > 0)
-    throw unsupportedError(`only traces without bugs can be replayed; ${bugs.join(', ')} is a bug of the nodes, which are Redis servers here`)
+    throw unsupportedError(
+      `only traces without bugs can be replayed; ${bugs.join(', ')} is a bug of the nodes, which are Redis servers here`,
+    )
   const supported = { versions: 'lww', keys: 1, tokens: 1, deletes: false } as const
   for (const [name, value] of Object.entries(supported))
     if (constants[name] !== value)

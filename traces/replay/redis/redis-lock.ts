@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../../checker/index.ts'
 import type { OperationResult } from '../adapter.ts'
-import { LockFailure, type LockOptions, LockConfig, type LockService, type StoredLock } from '../locks/lock-service.ts'
+import { LockConfig, LockFailure, type LockOptions, type LockService, type StoredLock } from '../locks/lock-service.ts'
 import { RedisClients } from './redis-clients.ts'
 import type { RedisAddress } from './redis-server.ts'
 

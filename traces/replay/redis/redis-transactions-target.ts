@@ -18,6 +18,10 @@ export const redisTransactionsTarget: Target = {
       const { keep = false } = options
       const level = transactionLevels.find((one) => one === options.level) ?? transactionLevels[0]
       const { address, warnings } = await redisFor(options, sandbox)
-      return { adapter: new RedisTransactions(address, { level, root: keyPrefixOf(name), keep }), where: describeKeys(name, options), warnings }
+      return {
+        adapter: new RedisTransactions(address, { level, root: keyPrefixOf(name), keep }),
+        where: describeKeys(name, options),
+        warnings,
+      }
     }),
 }

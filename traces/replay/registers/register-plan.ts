@@ -10,8 +10,8 @@ import { type HistoryEvent, type LevelName, register, type Value, verify } from 
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { registerHistory } from './register-history.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage } from './register-adapter.ts'
+import { registerHistory } from './register-history.ts'
 import { appliedFactName } from './register-nodes.ts'
 
 /** The consistency level that corresponds to each model property. */
@@ -137,7 +137,9 @@ export function registerPlan(replayed: Replay): Scenario {
     for (const [reader, node] of readsAnsweredBy(at)) {
       const { log, lastApplied } = server(of, node)
       const step: RealStep = { kind: 'operation', actor: clientName(reader), node: String(node), operation: 'read', argument: null }
-      plan(of, step, `${clientName(reader)}: read at ${node}`, [{ kind: 'ok', value: { read: registerAt(log, lastApplied, deduplicates) } }])
+      plan(of, step, `${clientName(reader)}: read at ${node}`, [
+        { kind: 'ok', value: { read: registerAt(log, lastApplied, deduplicates) } },
+      ])
     }
   }
   function writerAnswered(at: number): string | null {

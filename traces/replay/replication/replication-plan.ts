@@ -4,14 +4,14 @@
  */
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import { programs } from '../../../models/replication/clients.ts'
-import { currentPrimary, storedEntries, type ReplicationServer, visibleValue, sourceOf } from '../../../models/replication/server.ts'
+import { currentPrimary, type ReplicationServer, sourceOf, storedEntries, visibleValue } from '../../../models/replication/server.ts'
 import { isReplicated } from '../../../models/replication/shipping.ts'
 import type { ReplicationConstants } from '../../../models/replication/state.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { checkableProperties, checkReplication, replicationHistory } from './check-replication.ts'
-import { writesFactName, emptyLogValue, roleFactName, serverName } from './replicated-server.ts'
+import { emptyLogValue, roleFactName, serverName, writesFactName } from './replicated-server.ts'
 
 /** The fields of the model's state that planning uses. */
 interface ModelState {
@@ -144,9 +144,15 @@ function stepOf(
       return { step: operation(isDue ? 'answer' : 'giveUp'), text, allowed: [{ kind: 'ok', value: null }], acknowledges: id }
     }
     case 'read':
-      return { step: operation('read'), text: `${actor}: read at ${server}`, allowed: [{ kind: 'ok', value: visibleValue(serverBefore) ?? emptyLogValue }] }
+      return {
+        step: operation('read'),
+        text: `${actor}: read at ${server}`,
+        allowed: [{ kind: 'ok', value: visibleValue(serverBefore) ?? emptyLogValue }],
+      }
     case 'ship': {
-      const source = before.servers.indexOf(sourceOf(serverBefore, before.servers as unknown as Parameters<typeof sourceOf>[1]) as ReplicationServer)
+      const source = before.servers.indexOf(
+        sourceOf(serverBefore, before.servers as unknown as Parameters<typeof sourceOf>[1]) as ReplicationServer,
+      )
       const id = storedEntries(serverAfter).find((entry) => !storedEntries(serverBefore).some((had) => had.id === entry.id))?.id ?? 0
       const step: RealStep = { kind: 'deliver', from: serverName(source), to: node, message: id }
       return { step, text: `${source} → ${server}: write ${id}`, allowed: holds(storedEntries(serverAfter)) }
@@ -172,7 +178,10 @@ function refusalsOf(action: string, { servers }: ModelState, acknowledged: reado
   if (action === 'answer') return [{ kind: 'error', codes: [tooFewReplicasCode] }]
   if (action !== 'read') return []
   const primary = currentPrimary(servers as unknown as Parameters<typeof currentPrimary>[0])
-  return [visibleValue(primary), storedEntries(primary).at(-1)?.value, acknowledged.at(-1)].map((value) => ({ kind: 'ok', value: value ?? emptyLogValue }))
+  return [visibleValue(primary), storedEntries(primary).at(-1)?.value, acknowledged.at(-1)].map((value) => ({
+    kind: 'ok',
+    value: value ?? emptyLogValue,
+  }))
 }
 
 /** Plans final reads of the primaries' logs, for the properties that concern stored data. */

@@ -1,5 +1,5 @@
 /** A full mesh of `Link` proxies between the nodes of a cluster, for delaying traffic and creating partitions. */
-import { type LinkDirection, Link, type LinkMode } from './link.ts'
+import { Link, type LinkDirection, type LinkMode } from './link.ts'
 
 export class LinkProxies {
   /** Indexed by connecting node, target node and the target's port index. */

@@ -3,8 +3,8 @@ import { check, type Model } from '../../../checker/index.ts'
 import { chubby, transactions } from '../../../models/index.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import type { Adapter } from '../adapter.ts'
-import { ReusableTarget } from '../reusable-target.ts'
 import { replayOn } from '../replayer.ts'
+import { ReusableTarget } from '../reusable-target.ts'
 import { targetNamed } from '../targets.ts'
 
 function findTrace(model: Model, property: string, constants: Readonly<Record<string, unknown>>, bug?: string): Replay {

@@ -10,7 +10,7 @@ import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { repeats } from '../testing/repeats.ts'
 import { mariadb, mysql, postgresDatabases, type RunningDatabase, type TestDatabase, titleOf } from './testing/databases.ts'
-import { anomalies, type AnomalyOccurrence, plansOf, published, tracesOf } from './testing/hermitage.ts'
+import { type AnomalyOccurrence, anomalies, plansOf, published, tracesOf } from './testing/hermitage.ts'
 
 const plans = new Map(anomalies.map((anomaly) => [anomaly, plansOf(anomaly)]))
 const readOnlyAnomaly = plansOfSnapshots('read-only-anomaly')
@@ -22,7 +22,10 @@ function plansOfSnapshots(workload: string): readonly Scenario[] {
 }
 
 /** Measures which anomalies occur at each level. */
-async function survey(database: RunningDatabase, levels: readonly string[]): Promise<Readonly<Record<string, readonly AnomalyOccurrence[]>>> {
+async function survey(
+  database: RunningDatabase,
+  levels: readonly string[],
+): Promise<Readonly<Record<string, readonly AnomalyOccurrence[]>>> {
   const rows: [string, AnomalyOccurrence[]][] = []
   for (const level of levels) {
     const row: AnomalyOccurrence[] = []

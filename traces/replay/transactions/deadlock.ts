@@ -22,7 +22,11 @@ export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   const requests = victims.map((t, i): PlannedStep => {
     const ends = possibleOutcomes(replayed, last, t, victims)
     // The last request closes the cycle.
-    return { ...requestStep(nextRequest(replayed, last, t), t, of), allowed: i + 1 < victims.length ? [{ kind: 'blocked' }] : ends, later: ends }
+    return {
+      ...requestStep(nextRequest(replayed, last, t), t, of),
+      allowed: i + 1 < victims.length ? [{ kind: 'blocked' }] : ends,
+      later: ends,
+    }
   })
   const commits = victims.map(
     (t): PlannedStep => ({
@@ -30,7 +34,11 @@ export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
       allowed: [{ kind: 'ok' }, { kind: 'error', codes: abortedTransactionCodes }],
     }),
   )
-  return { ...scenario, steps: [...scenario.steps, ...requests, ...commits], judge: (history) => checkDeadlock(history, victims.map(actorOf)) }
+  return {
+    ...scenario,
+    steps: [...scenario.steps, ...requests, ...commits],
+    judge: (history) => checkDeadlock(history, victims.map(actorOf)),
+  }
 }
 
 /**

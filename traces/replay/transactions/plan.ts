@@ -35,7 +35,8 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
       const t = args[0] as number
       const [before, after] = [states[i], states[i + 1]] as [State, State]
       const facts = committedIn(replayed, after, correct[i] ?? [])
-      if (action === 'begin') return [...(limited.includes(t) ? [limitWaitsStep(t, i + 1)] : []), { ...requestStep(begin, t, i + 1), facts }]
+      if (action === 'begin')
+        return [...(limited.includes(t) ? [limitWaitsStep(t, i + 1)] : []), { ...requestStep(begin, t, i + 1), facts }]
       const request = nextRequest(replayed, before, t)
       if (action === 'timeOut') return lockTimeoutSteps(request, t, i + 1)
       const refusals = (correct[i] ?? []).map((state) => expectedOutcome(replayed, before, state, t, request))

@@ -1,6 +1,12 @@
 /** Converts transaction requests to planned steps, and derives their expected results from the model's state. */
 import type { State } from '../../../checker/index.ts'
-import { type TransactionProgram, splitUpdates, type WorkloadTextName, workloads, writesFrom } from '../../../models/transactions/workloads.ts'
+import {
+  splitUpdates,
+  type TransactionProgram,
+  type WorkloadTextName,
+  workloads,
+  writesFrom,
+} from '../../../models/transactions/workloads.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { OutcomePattern, PlannedStep } from '../scenario.ts'
 

@@ -104,7 +104,10 @@ export class ZookeeperEnsemble {
     const serverPort = this.ports[server] ?? 0
     const connected = this.ports.filter((_, i) => !this.mesh.isCut(server, i))
     const newest = Math.max(...(await Promise.all(connected.map(async (port) => (await queryServerState(port)).applied))))
-    await waitForCluster(`server ${server} has applied what the others have`, async () => (await queryServerState(serverPort)).applied >= newest)
+    await waitForCluster(
+      `server ${server} has applied what the others have`,
+      async () => (await queryServerState(serverPort)).applied >= newest,
+    )
   }
 
   async close(): Promise<void> {

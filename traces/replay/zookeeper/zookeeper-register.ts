@@ -2,7 +2,7 @@
  * A register stored in a znode. Each server answers reads from its local state, which may be stale unless the client calls `sync` first.
  */
 import type { Json } from '../../../checker/index.ts'
-import { encodeEntry, RefusedError, type RegisterNodes, decodeEntry } from '../registers/register-nodes.ts'
+import { decodeEntry, encodeEntry, RefusedError, type RegisterNodes } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
 import { withVersion } from '../versions.ts'
 import { ZookeeperConnection, ZookeeperError } from './zookeeper-connection.ts'

@@ -2,10 +2,10 @@
 import { Fragment, type JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { type CrowdSpan, mergeSpans } from './crowd.ts'
-import type { Viewport } from './viewport.ts'
 import { type BarEvidence, type BarLayout, labelRoom, type PlacedBar, pointWidth } from './layout.ts'
 import { barsBetween, pointsBetween } from './search.ts'
 import { fitToWidth, textPixels, timeText } from './text.ts'
+import type { Viewport } from './viewport.ts'
 
 export const rowHeight = 46
 const barHeight = 31

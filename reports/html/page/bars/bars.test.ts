@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type BarEvidence, type BarItem, type BarLayout, layOutBars, noEvidence } from './layout.ts'
 import { barsBetween, barsByRow, nearestInAdjacentRow, pointsBetween } from './search.ts'
-import { fitToWidth, truncateMiddle, textPixels, timeText, wrapToWidth } from './text.ts'
+import { fitToWidth, textPixels, timeText, truncateMiddle, wrapToWidth } from './text.ts'
 
 const choice = fc.record({ process: fc.nat(3), label: fc.string({ maxLength: 12 }), advance: fc.nat(1), crashes: fc.boolean() })
 

@@ -4,10 +4,10 @@
  */
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
-import { BarsPart, headHeight, type BarHighlights, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
-import { useViewport } from './viewport.ts'
+import { type BarHighlights, BarsPart, headHeight, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
 import type { BarLayout, PlacedBar } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
+import { useViewport } from './viewport.ts'
 
 export const virtualizationNote =
   'Only what is in sight is drawn: the rest follows as you scroll. Where that is too much to tell apart, labels and the line are left out: zoom in.'

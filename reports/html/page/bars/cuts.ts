@@ -25,7 +25,10 @@ export function cutsOf({ bars, width }: Pick<BarLayout, 'bars' | 'width'>, room:
     const broken = (x: number): number =>
       crossing.filter(
         (bar) =>
-          bar.from < x && bar.to > x && x - Math.max(bar.from, from) < bar.needs && Math.min(bar.to, x + minLineFraction * room) - x < bar.needs,
+          bar.from < x &&
+          bar.to > x &&
+          x - Math.max(bar.from, from) < bar.needs &&
+          Math.min(bar.to, x + minLineFraction * room) - x < bar.needs,
       ).length
     let [to, fewest] = [end, broken(end)]
     for (const x of edges.sort((a, b) => b - a)) {

@@ -2,7 +2,7 @@
  * Lays out operation bars, with a row per process. The time axis is not to scale: calls and returns keep their order and are spaced as far
  * as labels and points require.
  */
-import { type TimelineOperation, layOutTimeline, type RankedEvent, type Track } from '../../../../core/tracks.ts'
+import { layOutTimeline, type RankedEvent, type TimelineOperation, type Track } from '../../../../core/tracks.ts'
 import type { HistoryObject, OrderEntry } from '../../document.ts'
 import { textPixels } from './text.ts'
 
@@ -175,7 +175,12 @@ function pointsOf(
   })
   if (of === null)
     return {
-      points: orderedBars.map(({ item, position, row, from, to }) => ({ id: item.id, position, x: Math.min((from + to) / 2, from + 60), row })),
+      points: orderedBars.map(({ item, position, row, from, to }) => ({
+        id: item.id,
+        position,
+        x: Math.min((from + to) / 2, from + 60),
+        row,
+      })),
       isInTime: false,
     }
   let before = 0

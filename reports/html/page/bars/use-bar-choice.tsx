@@ -22,13 +22,13 @@ interface Options {
   readonly bars: readonly { readonly id: number }[]
   readonly layout: BarLayout
   /** The ID from the URL, which may not exist. */
-  readonly asked: number | null
+  readonly requested: number | null
   /** The ID to select if the requested one does not exist. */
   readonly first: number | null
   readonly choose: (id: number) => void
 }
 
-export function useBarSelection({ bars, layout, asked, first, choose }: Options): BarSelection {
+export function useBarSelection({ bars, layout, requested: asked, first, choose }: Options): BarSelection {
   const [hovered, hover] = useState<number | null>(null)
   const index = useMemo(() => new Map(bars.map(({ id }, i) => [id, i])), [bars])
   const byRow = useMemo(() => barsByRow(layout), [layout])

@@ -3,11 +3,11 @@ import type { JSX } from 'preact'
 import { windowAround } from '../list-window.ts'
 import { pngPart } from '../picture/png-size.ts'
 import type { Drawing } from '../picture/save-picture.tsx'
-import { BarsPart, headHeight, type BarHighlights, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
+import { type BarHighlights, BarsPart, headHeight, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
 import { type Cut, chunk, cutsOf, withRows } from './cuts.ts'
-import type { Viewport } from './viewport.ts'
 import { type BarEvidence, type BarItem, type BarLayout, layOutBars } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
+import type { Viewport } from './viewport.ts'
 
 /** The maximum number of bars to print. Those around the selection are chosen. */
 export const printedMax = 2000

@@ -7,11 +7,11 @@ export interface Zoom {
   /** True if the whole timeline is visible at full label size. */
   readonly fits: boolean
   readonly zoomIn: () => void
-  readonly further: () => void
+  readonly zoomOut: () => void
   /** Resets the zoom to full label size, or larger to fill the viewport. */
-  readonly plain: () => void
+  readonly reset: () => void
   /** Zooms to fit the whole timeline. */
-  readonly whole: () => void
+  readonly fitAll: () => void
   readonly onWhole: (zoom: number) => void
 }
 
@@ -34,19 +34,23 @@ export function useZoom(width: number): Zoom {
     zoom,
     fits: whole >= 1,
     zoomIn: () => to(zoom * step),
-    further: () => to(zoom / step),
-    plain: () => choose(null),
-    whole: () => to(whole),
+    zoomOut: () => to(zoom / step),
+    reset: () => choose(null),
+    fitAll: () => to(whole),
     onWhole: setWhole,
   }
 }
 
-export function zoomKeys({ zoomIn: closer, further, plain, whole }: Zoom): Readonly<Record<string, () => void>> {
+export function zoomKeys({ zoomIn: closer, zoomOut: further, reset: plain, fitAll: whole }: Zoom): Readonly<Record<string, () => void>> {
   return { '+': closer, '-': further, '1': plain, '0': whole }
 }
 
 /** Renders nothing if the whole timeline already fits. */
-export function ZoomButtons({ zoom: { fits, zoomIn: closer, further, plain, whole } }: { readonly zoom: Zoom }): JSX.Element | null {
+export function ZoomButtons({
+  zoom: { fits, zoomIn: closer, zoomOut: further, reset: plain, fitAll: whole },
+}: {
+  readonly zoom: Zoom
+}): JSX.Element | null {
   if (fits) return null
   return (
     <>

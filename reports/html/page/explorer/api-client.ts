@@ -1,6 +1,6 @@
 /** The client for the explorer's JSON API. */
 import { thrownText } from '../../../../core/errors.ts'
-import type { ExplorerRoutes, ExplorerErrorResponse } from '../../../explorer/api.ts'
+import type { ExplorerErrorResponse, ExplorerRoutes } from '../../../explorer/api.ts'
 
 /** Sends a request to the server. Never rejects: failures, including an abort, resolve to an error response. */
 export async function requestApi<N extends keyof ExplorerRoutes>(
@@ -16,7 +16,9 @@ export async function requestApi<N extends keyof ExplorerRoutes>(
       body: JSON.stringify(question),
       ...(signal !== undefined && { signal }),
     })
-    return response.ok ? ((await response.json()) as ExplorerRoutes[N]['answer'] | ExplorerErrorResponse) : { error: (await response.text()).trim() }
+    return response.ok
+      ? ((await response.json()) as ExplorerRoutes[N]['answer'] | ExplorerErrorResponse)
+      : { error: (await response.text()).trim() }
   } catch (error) {
     if (signal?.aborted) return { error: 'stopped' }
     return { error: `the explorer does not answer (${thrownText(error)}); start it again` }

@@ -2,8 +2,8 @@
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Path, PathResponse } from '../../../explorer/api.ts'
-import { type Line, type PathBranch, pathOf, pathTree, type PathPrefix } from './path-tree.ts'
-import { removeBranch, type Route } from './route.ts'
+import { type Line, type PathBranch, type PathPrefix, pathOf, pathTree } from './path-tree.ts'
+import { type Route, removeBranch } from './route.ts'
 import { useStepTexts } from './use-step-texts.ts'
 
 interface Properties {
@@ -59,7 +59,11 @@ function LimbList({
   )
 }
 
-function BranchList({ ways, label, ...shown }: BranchCallbacks & { readonly ways: readonly PathBranch[]; readonly label: string }): JSX.Element {
+function BranchList({
+  ways,
+  label,
+  ...shown
+}: BranchCallbacks & { readonly ways: readonly PathBranch[]; readonly label: string }): JSX.Element {
   return (
     <ul aria-label={label} class="ways">
       {ways.map((limb, i) => (
@@ -97,7 +101,11 @@ function PlaceItem({ line: { place, isHere, end, ways }, isPresent, ...shown }: 
   )
 }
 
-function Run({ places, isPresent, ...shown }: BranchCallbacks & { readonly places: readonly PathPrefix[]; readonly isPresent: boolean }): JSX.Element {
+function Run({
+  places,
+  isPresent,
+  ...shown
+}: BranchCallbacks & { readonly places: readonly PathPrefix[]; readonly isPresent: boolean }): JSX.Element {
   const [isOpen, setOpen] = useState(false)
   return (
     <li>

@@ -1,7 +1,7 @@
 /** Lists the enabled steps with their effects, and the disabled actions with their guards. */
 import type { JSX } from 'preact'
 import type { Phrase } from '../../../../traces/drawing/phrases.ts'
-import type { ChoicesResponse, EnabledChoice, DisabledAction } from '../../../explorer/api.ts'
+import type { ChoicesResponse, DisabledAction, EnabledChoice } from '../../../explorer/api.ts'
 import { Change } from '../trace/changes.tsx'
 import { byGuard, byProcess, type GuardGroup } from './groups.ts'
 

@@ -1,6 +1,6 @@
 /** Groups enabled steps by process and disabled actions by guard. */
 import { groupsOf } from '../../../../core/groups.ts'
-import type { EnabledChoice, DisabledAction } from '../../../explorer/api.ts'
+import type { DisabledAction, EnabledChoice } from '../../../explorer/api.ts'
 
 export interface Group<T> {
   readonly process: number | null

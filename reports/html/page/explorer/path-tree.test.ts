@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Line, type PathBranch, pathOf, pathTree, type PathPrefix } from './path-tree.ts'
-import { removeBranch, selectStep, type Route, navigateTo } from './route.ts'
+import { type Line, type PathBranch, type PathPrefix, pathOf, pathTree } from './path-tree.ts'
+import { navigateTo, type Route, removeBranch, selectStep } from './route.ts'
 
 /** Random routes over a small alphabet, so that their paths share long prefixes. */
 const routes: fc.Arbitrary<Route> = fc

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { branchesMax, removeBranch, selectStep, type Route, readDigest, readRoute, navigateTo, writeRoute } from './route.ts'
+import { branchesMax, navigateTo, type Route, readDigest, readRoute, removeBranch, selectStep, writeRoute } from './route.ts'
 
 const start: Route = { path: [0], at: 0, branches: [] }
 

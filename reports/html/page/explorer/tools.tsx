@@ -4,7 +4,7 @@ import { useRef, useState } from 'preact/hooks'
 import type { Path, SearchResponse, WalkResponse } from '../../../explorer/api.ts'
 import { save } from '../save.ts'
 import { useKeys } from '../use-keys.ts'
-import { requestApi, isErrorResponse } from './api-client.ts'
+import { isErrorResponse, requestApi } from './api-client.ts'
 
 interface Properties {
   readonly model: string

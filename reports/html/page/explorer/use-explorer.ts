@@ -2,8 +2,8 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ChoicesResponse, Path, PathResponse } from '../../../explorer/api.ts'
 import { setHash } from '../hash.ts'
-import { requestApi, isErrorResponse } from './api-client.ts'
-import { selectStep, type Route, readDigest, readRoute, navigateTo, writeRoute } from './route.ts'
+import { isErrorResponse, requestApi } from './api-client.ts'
+import { navigateTo, type Route, readDigest, readRoute, selectStep, writeRoute } from './route.ts'
 
 export interface ExplorerState {
   readonly route: Route

@@ -1,7 +1,7 @@
 /** Caches the step descriptions for the branch tree, and fetches those of branches restored from a link. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Path, PathResponse } from '../../../explorer/api.ts'
-import { requestApi, isErrorResponse } from './api-client.ts'
+import { isErrorResponse, requestApi } from './api-client.ts'
 import type { PathPrefix } from './path-tree.ts'
 import { type Route, sharedLength } from './route.ts'
 

@@ -5,13 +5,13 @@ import type { DrawnOperation, HistoryObject, HistoryView, NextCommand, ReportHea
 import { virtualizationNote } from '../bars/bars.tsx'
 import { BarsFrame } from '../bars/bars-frame.tsx'
 import { type BarItem, type BarLayout, layOutBars } from '../bars/layout.ts'
-import { truncateMiddle, timeText } from '../bars/text.ts'
+import { timeText, truncateMiddle } from '../bars/text.ts'
 import { useBarSelection } from '../bars/use-bar-choice.tsx'
 import { useZoom, zoomKeys } from '../bars/zoom.tsx'
 import { NextCommands } from '../command.tsx'
-import { VerdictPage } from '../verdict-page.tsx'
 import { usePageLocation } from '../page-location.ts'
 import { useKeys } from '../use-keys.ts'
+import { VerdictPage } from '../verdict-page.tsx'
 import { OperationDetails } from './operation-details.tsx'
 
 /** The maximum length of a bar's label. */
@@ -88,7 +88,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
   const zoom = useZoom(layout.width)
   const position = useMemo(() => new Map(inOrderIds.map((id, i) => [id, i])), [inOrderIds])
   const core = useMemo(() => new Set(operations.flatMap(({ id, isCore }) => (isCore ? [id] : []))), [operations])
-  const choice = useBarSelection({ bars: operations, layout, asked, first: defaultSelection(object), choose: onChoose })
+  const choice = useBarSelection({ bars: operations, layout, requested: asked, first: defaultSelection(object), choose: onChoose })
   const { chosen, at } = choice
   const inOrder = (by: 1 | -1): void => {
     const own = chosen === null ? undefined : position.get(chosen)

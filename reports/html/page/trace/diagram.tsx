@@ -10,7 +10,7 @@ import type { Lane, TraceMessage } from '../../document.ts'
 import { Arrow } from './arrow.tsx'
 import { type LaneWord, RowPicture } from './row-picture.tsx'
 import { type Row, rowIndex } from './rows.ts'
-import { endHeight, endTexts, heightOf, laneX, letterWidth, type DiagramData, type Scale, top, wordWidth } from './scale.ts'
+import { type DiagramData, endHeight, endTexts, heightOf, laneX, letterWidth, type Scale, top, wordWidth } from './scale.ts'
 
 export const headHeight: number = top - 6
 /** The approximate width of a bold character. */

@@ -5,7 +5,7 @@ import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 import type { DrawnStep } from '../../document.ts'
 import { fitChanges, fitWords } from './fit-text.ts'
 import type { Row } from './rows.ts'
-import { laneX, letterWidth, type DiagramData, type Scale, top, wordWidth } from './scale.ts'
+import { type DiagramData, laneX, letterWidth, type Scale, top, wordWidth } from './scale.ts'
 
 /** A lane's status over a range of states. */
 export interface LaneWord extends WordRun {

@@ -3,7 +3,7 @@ import type { JSX, TargetedKeyboardEvent } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { Scrolled } from '../scrolled.tsx'
 import type { StateRecord } from './states.ts'
-import { nodeAt, formatShort, stateTree, type TreeNode } from './tree.ts'
+import { formatShort, nodeAt, stateTree, type TreeNode } from './tree.ts'
 
 interface Properties {
   readonly before: StateRecord

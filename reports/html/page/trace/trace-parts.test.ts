@@ -5,7 +5,7 @@ import type { DrawnStep, TraceMessage } from '../../document.ts'
 import { rowIndex, rowsOf } from './rows.ts'
 import { statesOf } from './states.ts'
 import { stripRuns } from './strip-runs.ts'
-import { nodeAt, formatShort, stateTree, type TreeNode } from './tree.ts'
+import { formatShort, nodeAt, stateTree, type TreeNode } from './tree.ts'
 
 const local = (lane: number | null): DrawnStep => ({
   action: 'work',

@@ -5,7 +5,7 @@ import { pngHeight } from '../picture/png-size.ts'
 import type { Drawing } from '../picture/save-picture.tsx'
 import { Diagram, DiagramHead, headHeight } from './diagram.tsx'
 import { everyRow, type Row } from './rows.ts'
-import { heightOf, letterWidth, type DiagramData, type Scale, scaleOf } from './scale.ts'
+import { type DiagramData, heightOf, letterWidth, type Scale, scaleOf } from './scale.ts'
 
 const widthMin = 760
 const widthMax = 1600

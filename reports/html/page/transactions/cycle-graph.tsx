@@ -5,8 +5,8 @@ import type { TransactionBar } from '../../document.ts'
 import { fitToWidth, textPixels } from '../bars/text.ts'
 import { SavePicture } from '../picture/save-picture.tsx'
 import { Scrolled } from '../scrolled.tsx'
-import { type Arrow, routeArrows, type Box, layOutOnCircle } from './graph-layout.ts'
-import { edgeClass, edgeName, headOf, type ProofProperties, type NumberedEdge } from './proof-picture.ts'
+import { type Arrow, type Box, layOutOnCircle, routeArrows } from './graph-layout.ts'
+import { edgeClass, edgeName, headOf, type NumberedEdge, type ProofProperties } from './proof-picture.ts'
 
 const line = 18
 const widthMax = 300

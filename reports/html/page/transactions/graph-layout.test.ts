@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { routeArrows, type Box, layOutOnCircle, type Point } from './graph-layout.ts'
+import { type Box, layOutOnCircle, type Point, routeArrows } from './graph-layout.ts'
 
 const size = fc.record({ width: fc.integer({ min: 40, max: 300 }), height: fc.integer({ min: 30, max: 200 }) })
 const graphs = fc.array(size, { minLength: 2, maxLength: 9 }).chain((sizes) =>
@@ -63,7 +63,9 @@ describe('the layout of a cycle', () => {
         [1, 2],
         [2, 0],
       ] as const) {
-        const [a, b] = routeArrows(layOutOnCircle(sizes), [{ from, to }, back ? { from: to, to: from } : { from, to }]).map(({ middle }) => middle)
+        const [a, b] = routeArrows(layOutOnCircle(sizes), [{ from, to }, back ? { from: to, to: from } : { from, to }]).map(
+          ({ middle }) => middle,
+        )
         expect(Math.abs((a?.y ?? 0) - (b?.y ?? 0))).toBeGreaterThan(22)
       }
   })

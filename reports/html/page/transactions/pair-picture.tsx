@@ -2,8 +2,8 @@
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { DependencyEdge, TransactionBar } from '../../document.ts'
-import { useViewport } from '../bars/viewport.ts'
 import { fitToWidth, wrapToWidth } from '../bars/text.ts'
+import { useViewport } from '../bars/viewport.ts'
 import { SavePicture } from '../picture/save-picture.tsx'
 import { edgeClass, headOf, type ProofProperties } from './proof-picture.ts'
 

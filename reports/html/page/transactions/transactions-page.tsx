@@ -9,9 +9,9 @@ import { truncateMiddle } from '../bars/text.ts'
 import { useBarSelection } from '../bars/use-bar-choice.tsx'
 import { useZoom, zoomKeys } from '../bars/zoom.tsx'
 import { NextCommands } from '../command.tsx'
-import { VerdictPage } from '../verdict-page.tsx'
 import { usePageLocation } from '../page-location.ts'
 import { useKeys } from '../use-keys.ts'
+import { VerdictPage } from '../verdict-page.tsx'
 import { CycleGraph } from './cycle-graph.tsx'
 import { PairPicture } from './pair-picture.tsx'
 import type { NumberedEdge } from './proof-picture.ts'
@@ -129,7 +129,7 @@ function Timeline({
     [transactions, chosenEdge],
   )
   const choose = (operation: number): void => go({ operation })
-  const choice = useBarSelection({ bars: transactions, layout, asked: place.operation, first, choose })
+  const choice = useBarSelection({ bars: transactions, layout, requested: place.operation, first, choose })
   useKeys({ ...choice.keys, ...zoomKeys(zoom) })
   const shown = transactions[choice.shown]
   const marks = { chosen: choice.chosen, core, failing: null, gap: null }

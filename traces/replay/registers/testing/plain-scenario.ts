@@ -1,8 +1,8 @@
 /** Helpers for handwritten register scenarios. These cover behaviour that violates no guarantee, and so has no counterexample trace. */
 import type { RealStep } from '../../adapter.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../../scenario.ts'
-import { registerHistory } from '../register-history.ts'
 import { allOtherServers } from '../register-adapter.ts'
+import { registerHistory } from '../register-history.ts'
 
 type StepSpec = readonly [text: string, step: RealStep, ...allowed: readonly OutcomePattern[]]
 
