@@ -26,6 +26,7 @@ import {
 } from '../histories/concurrent/concurrent-run.ts'
 import { stepsText } from '../histories/concurrent/concurrent-text.ts'
 import {
+  type CallOutcome,
   type ConsistencyLevel,
   type ConsistencyOptions,
   checkRecordedConsistency,
@@ -166,7 +167,7 @@ export function consistent<S extends Value, C extends Commands>(
   const passed = new Set<string>()
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let hasAnswered = false
-  const reads: ReadTally = { hasSucceeded: false, failure: null }
+  const tally: CallTally = { reads: { hasSucceeded: false, failure: null }, updates: { hasSucceeded: false, failure: null } }
   const property = fc.asyncProperty(programs(commands, pickOptions(options, shapeNames)), async (program) => {
     let [runs, steps] = [0, 0]
     const isBudgetSpent = (): boolean => isLimited && steps >= stepsMax
@@ -182,7 +183,7 @@ export function consistent<S extends Value, C extends Commands>(
         runs++
         steps += run.steps.length
         hasAnswered ||= run.history.some(({ type }) => type !== 'invoke')
-        const problem = describeFailure(run, level, spec, options, passed, reads)
+        const problem = describeFailure(run, level, spec, options, passed, tally)
         if (problem === null) return null
         const again = await attemptProgram(program, createSteeredScheduler(replayChoice), system, options)
         return new Error(`${problem}\n${describeInterleaving(run, program, isSameRun(run, again))}`, { cause: run.failures[0] })
@@ -196,17 +197,15 @@ export function consistent<S extends Value, C extends Commands>(
     if (failure !== null) throw failure
     if (!hasAnswered && tried.programs >= maxProgramsWithoutResult)
       throw new Error(`nothing was checked: in ${tried.programs} programs, no operation has ended; does the system ever answer?`)
-    if (reads.failure !== null && !reads.hasSucceeded && tried.programs >= maxProgramsWithoutResult)
-      throw new Error(`nothing was checked: in ${tried.programs} programs, ${reads.failure}`)
+    for (const { failure: reason, hasSucceeded } of [tally.reads, tally.updates])
+      if (reason !== null && !hasSucceeded && tried.programs >= maxProgramsWithoutResult)
+        throw new Error(`nothing was checked: in ${tried.programs} programs, ${reason}`)
   })
   return Object.assign(property, { tried })
 }
 
-/** One program may have no successful read, but a property in which no read ever succeeds checks nothing. */
-interface ReadTally {
-  hasSucceeded: boolean
-  failure: string | null
-}
+/** In one program all reads or all updates may fail, but a property in which they always do checks nothing. */
+type CallTally = Readonly<Record<'reads' | 'updates', CallOutcome>>
 
 type Attempt = Awaited<ReturnType<typeof attemptProgram>>
 
@@ -220,7 +219,7 @@ function describeFailure<S extends Value>(
   spec: Spec<S>,
   options: ConcurrentOptions<Commands>,
   passed: Set<string>,
-  reads: ReadTally,
+  tally: CallTally,
 ): string | null {
   if (failures.length > 0) return `✗ an operation throws: ${String(failures[0])}\n`
   const stuck = options.mayBlock ? undefined : operations(history).find(({ completion }) => completion === null)?.invocation
@@ -232,14 +231,16 @@ function describeFailure<S extends Value>(
   // Most interleavings of a program produce equivalent histories, so each is checked only once.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceKey(history)
   if (seen !== null && passed.has(seen)) return null
-  const { verdict, isEmpty, hasRead, vacuity, text, save } = checkRecordedConsistency(
+  const { verdict, isEmpty, text, save, ...outcomes } = checkRecordedConsistency(
     history,
     level,
     spec,
     pickOptions(options, consistencyOptionNames),
   )
-  reads.hasSucceeded ||= hasRead
-  reads.failure ??= vacuity
+  for (const kind of ['reads', 'updates'] as const) {
+    tally[kind].hasSucceeded ||= outcomes[kind].hasSucceeded
+    tally[kind].failure ??= outcomes[kind].failure
+  }
   // A program may be so small that no operation completes, which is not a failure.
   if (verdict !== 'holds' && !isEmpty) return `${text()}${save()}`
   if (seen !== null) passed.add(seen)

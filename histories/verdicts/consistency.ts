@@ -32,8 +32,15 @@ export interface RecordingVerdict {
   readonly vacuity: string | null
 }
 
+/** How the calls of one kind, reads or updates, have fared. */
+export interface CallOutcome {
+  hasSucceeded: boolean
+  /** Set if such calls were made and none succeeded. */
+  failure: string | null
+}
+
 /**
- * Checks a history or a recorder. `isEmpty` is set if no operation could be checked, and `hasRead` if any read succeeded.
+ * Checks a history or a recorder. `isEmpty` is set if no operation could be checked.
  * @throws TypeError if `recorded` is neither
  * @throws HistoryError as `verify` does
  */
@@ -42,16 +49,18 @@ export function checkRecordedConsistency<S extends Value>(
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): RecordingVerdict & { readonly isEmpty: boolean; readonly hasRead: boolean } {
+): RecordingVerdict & { readonly isEmpty: boolean; readonly reads: CallOutcome; readonly updates: CallOutcome } {
   requireOptions('matcher', options, consistencyOptionNames)
   const history = historyOf(recorded)
   const { save, ...verifying } = options
   const { judgement, survey } = verifyAndSurvey(history, spec as unknown as Spec, { ...verifying, level })
+  const updates = summarizeUpdates(history, spec as unknown as Spec, options)
   return {
     verdict: judgement.verdict,
     isEmpty: judgement.decision === nothingChecked,
-    hasRead: survey.hasRead,
-    vacuity: survey.failedReads ?? describeFailedUpdates(history, spec as unknown as Spec, options),
+    reads: { hasSucceeded: survey.hasRead, failure: survey.failedReads },
+    updates,
+    vacuity: survey.failedReads ?? updates.failure,
     warnings: [...judgement.warnings, ...describePendingCalls(recorded)],
     text: () => {
       const operations = operationsOf(history, spec as unknown as Spec, options.reading)
@@ -65,20 +74,21 @@ export function checkRecordedConsistency<S extends Value>(
   }
 }
 
-/** Explains that updates were invoked but none had a visible outcome. Returns null if one did, or if there were none. */
-function describeFailedUpdates(
+/** An update counts as successful if its outcome is visible, in its own completion or in a read. */
+function summarizeUpdates(
   history: History,
   spec: Spec,
   { reading, initial = reading?.initial ?? spec.initial }: ConsistencyOptions,
-): string | null {
+): CallOutcome {
   const updates = history.filter(({ type, f }) => type === 'invoke' && !spec.observers.has(f))
   const showsUpdate = ({ type, f, value = null }: History[number]): boolean =>
     spec.observers.has(f)
       ? type === 'ok' && value !== null && !equal(value as Value, initial)
       : type === 'ok' || (type === 'fail' && reading?.fail !== undefined && reading.fail !== 'did-not-happen')
-  if (updates.length === 0 || history.some(showsUpdate)) return null
+  const hasSucceeded = history.some(showsUpdate)
+  if (updates.length === 0 || hasSucceeded) return { hasSucceeded, failure: null }
   const names = [...new Set(updates.map(({ f }) => f))].join(' or ')
-  return `no update succeeded: ${plural(updates.length, 'call')} of ${names} failed or never completed`
+  return { hasSucceeded, failure: `no update succeeded: ${plural(updates.length, 'call')} of ${names} failed or never completed` }
 }
 
 /**
