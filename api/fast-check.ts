@@ -359,6 +359,7 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
   }
 }
 
+/** Returns whether two runs have equal histories and equal steps. A replay that differs shows that the system is nondeterministic. */
 function isSameRun(one: ProgramRun, other: ProgramRun): boolean {
   return keyOf(one.history) === keyOf(other.history) && keyOf(one.steps) === keyOf(other.steps)
 }

@@ -20,7 +20,7 @@ export interface DecodedChunk {
   readonly isWhole: boolean
 }
 
-/** Decodes a file incrementally. Chunks may be split at any byte. */
+/** Decodes a UTF-8 or UTF-16 file incrementally, and normalizes line endings to \n. Chunks may be split at any byte. */
 export class TextFileDecoder {
   /** Detected from the first bytes. */
   encoding: Encoding = 'utf-8'

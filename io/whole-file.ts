@@ -52,6 +52,7 @@ function delaySignals(): void {
   )
 }
 
+/** Sends a delayed signal again so that its default action applies, unless the process has another listener for it. */
 function reraiseSignal(signal: NodeJS.Signals): void {
   removeHandlers()
   if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)

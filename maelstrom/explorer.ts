@@ -54,7 +54,9 @@ export function createScheduler(
   }
 }
 
+/** A client invocation or message delivery that the scheduler may choose next. */
 interface EnabledStep {
+  /** The causal chain that the step continues. PCT assigns priorities to chains, as it does to threads. */
   readonly chain: string
   readonly step: ScheduleStep
 }
@@ -70,6 +72,7 @@ function enabledSteps(view: SchedulerView, random: Random): readonly EnabledStep
   return [...calls, ...arrivals]
 }
 
+/** Probabilistic concurrency testing: picks the step whose chain has the highest priority, and demotes that chain at random points. */
 function createPctChooser(expectedSteps: number, random: Random): (ready: readonly EnabledStep[]) => number {
   const priorities = new Map<string, number>()
   const changes = new Map<number, number>()

@@ -35,7 +35,9 @@ export interface SimulationRecord {
   /** Every step after setup, including recovery and the final reads. */
   readonly log: readonly LogEntry[]
   readonly history: readonly HistoryEvent<Value>[]
+  /** The node that each client process sends its requests to. */
   readonly nodeOf: ReadonlyMap<string, string>
+  /** The index in `history` at which the final reads begin, or infinity if the run ended before them. */
   readonly finalFrom: number
   /** Whether all nodes acknowledged the setup messages. */
   readonly isSetUp: boolean

@@ -25,6 +25,7 @@ export const keyValueWithEmptyAsMissing: Spec<Value> = {
   },
 }
 
+/** A read that accepts either `""` or null as its result when the stored value is `""`. */
 function readEmptyAsMissing(value: Value, _: never, { output }: Operation): Outcome<Value> {
   return { returns: value === '' && output === null ? null : value }
 }

@@ -46,10 +46,12 @@ function leafOf(index: number, { findings }: StateVerdict): number {
   return 2 * index + Math.sign(findings.length)
 }
 
+/** Decodes the index into `PropertyGroup.verdicts` from a cache value that `leafOf` encoded. */
 function verdictIndexOf(leaf: number): number {
   return leaf >> 1
 }
 
+/** Returns whether the verdict that a cache value refers to has no findings. */
 function isClean(leaf: number): boolean {
   return (leaf & 1) === 0
 }

@@ -14,10 +14,14 @@ export interface CellPath {
   readonly path: readonly string[]
 }
 
-/** Rebuilds an element of `over` in a later call on the same state. */
+/**
+ * An element that `over` listed, with its references to objects in the state recorded as paths.
+ * A later call on the same state gets new objects, so the references must be resolved again.
+ */
 export interface ArgumentBinding {
-  /** Equal if the element has the same parts of cells in the same positions; empty if it has none. */
+  /** Encodes the cell paths that the element refers to, and where in the element they occur. Empty if it refers to none. */
   readonly key: string
+  /** Rebuilds the element. `cell` returns the value of a slot in the current call. */
   resolve(cell: (slot: number) => unknown): unknown
 }
 

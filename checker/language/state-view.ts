@@ -24,7 +24,7 @@ export interface SlotNode {
   readonly parts: ReadonlyMap<string, SlotNode>
 }
 
-/** The objects of one state in one call. */
+/** Lazily creates and caches the views through which one call of a model function accesses a state and its non-cell slots. */
 export class StateObjects implements SlotAccess {
   /** In a step property, the state on the other side of the step. Slots that the step leaves unchanged are the same object in both. */
   twin: { readonly objects: StateObjects; readonly isUnchanged: (slot: number) => boolean } | null = null

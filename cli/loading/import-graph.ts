@@ -32,7 +32,10 @@ export function importedFiles(): ReadonlySet<string> {
   return new Set([...importsOf.values()].flatMap((files) => [...files]))
 }
 
-/** Returns a loaded file, followed by everything that it has imported or read so far, directly or indirectly. */
+/**
+ * Returns the real path of a loaded file, followed by everything that it has imported or read so far, directly or indirectly.
+ * Counterpoint's own modules are omitted.
+ */
 export function sourceFilesOf(file: string): readonly string[] {
   receiveImports()
   const parts = new Set([realpathSync(file)])

@@ -24,7 +24,10 @@ const namedCharacters: Readonly<Record<string, string>> = {
 }
 const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '"': '"', '\\': '\\', b: '\b', f: '\f', '/': '/' }
 
-/** Parses EDN values. As with `EdnScanner`, calls must be wrapped in `element`. */
+/**
+ * Parses EDN values from incrementally loaded text. Call its methods inside the callback of `element`, as in
+ * `reader.element(() => reader.value())`, which retries with more text if the buffer ends in the middle of a value.
+ */
 export class EdnReader extends EdnScanner {
   #depth = 0
 

@@ -103,6 +103,7 @@ function requireDefaultCodes(records: readonly PorcupineRecord[], requests: read
   }
 }
 
+/** Interprets the output of Porcupine operations, separating the result from status fields such as an error or a `found` flag. */
 class OutputReader {
   readonly #notes: ReadNotes
   /** The fields of written values. In a result they are data, even if they are called `status` or `found`. */

@@ -44,7 +44,10 @@ export function rawEvent(line: number, column: number): RawEvent {
   }
 }
 
-/** Records a field that is not one of the standard fields of Jepsen's events. */
+/**
+ * Records a field that is not one of Jepsen's standard fields in `event.others`, and also in `event.misnamed` if its name resembles a
+ * standard one and it is not null. A boolean `observed` sets `event.observed` instead.
+ */
 export function noteOther(event: RawEvent, name: string, value: Value): void {
   if (name === 'observed' && typeof value === 'boolean') {
     event.observed = value

@@ -294,6 +294,7 @@ function masters(server: FamilyView<Replica>): Id[] {
   return ids(server.length).filter((i) => isMaster(server[i]))
 }
 
+/** Returns whether a live replica holds the master lease: by its own clock, it has unexpired votes from a majority. */
 function isMaster({ isUp, promised }: Replica): boolean {
   return isUp && 2 * promised.filter((left) => left > 0).length > promised.length
 }

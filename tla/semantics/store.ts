@@ -28,7 +28,9 @@ import {
 import { applyFunction, maxRangeSize, type Patch, type SetPatch, type TlaMachine, unchangedMarker, type VariableStore } from './machine.ts'
 import { buildLayout, type VariablePart, withChanges } from './parts.ts'
 
+/** A TLA+ value as a slot holds it. The file's header describes the encoding. */
 export type Stored = number | boolean | string | readonly string[]
+/** The state object that the checker passes to model functions, keyed by the names in `Storage.slots`. */
 export type Cells = Record<string, unknown>
 type SetView = SetDraft<Stored>
 

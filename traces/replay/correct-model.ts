@@ -23,12 +23,14 @@ export function correctStates(model: Model, { trace, states }: Replay): readonly
   })
 }
 
+/** Returns the state after exactly this step, or null if the correct model lacks the action or refuses the step. */
 function take(correct: Simulation, before: State, step: TraceStep): State | null {
   if (!correct.program.actions.some(({ name }) => name === step.action)) return null
   const taken = correct.take(before, step)
   return 'refused' in taken ? null : taken.after
 }
 
+/** Takes the first transition of the same action with the same `deliveryKey`, ignoring message contents. Returns null if there is none. */
 function takeSimilar(correct: Simulation, before: State, { action, args }: TraceStep): State | null {
   const similar = correct.transitions(before).find((one) => one.action === action && sameJson(deliveryKey(one.args), deliveryKey(args)))
   return similar?.after ?? null

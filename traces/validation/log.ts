@@ -122,6 +122,11 @@ function parseLine(content: string, location: string): object {
   throw badLogError(location, 'not an event; write an object such as {"action": "timeout", "args": [0]}')
 }
 
+/**
+ * Validates `data` against `schema`.
+ * @param keys the valid keys, for the error about an unknown one. Passing `eventKeys` also rejects an event with no action and no state.
+ * @throws UserError `bad-log` at `location`, for the first problem
+ */
 function parseWithSchema<T>(schema: z.ZodType<T>, data: object, location: string, keys: readonly string[]): T {
   const result = schema.safeParse(data)
   if (result.success) {

@@ -32,6 +32,7 @@ interface ProofWriteOrder {
   readonly why: 'as shown' | 'as supposed'
 }
 
+/** Puts into sentences a proof that every order of the writes leads to a forbidden cycle, and collects the edges to draw. */
 class ProofExplainer {
   readonly cast: TransactionLabels
   readonly edges: ExplainedEdge[] = []
@@ -59,6 +60,7 @@ class ProofExplainer {
     }
   }
 
+  /** Returns the context for explaining edges, in which `orders` may be cited as justification. */
   scene(orders: readonly ProofWriteOrder[]): ExplanationContext {
     return { facts: this.#facts, labels: this.cast, argued: (before, after, key) => justifyFromOrders(orders, before, after, key) }
   }

@@ -6,10 +6,10 @@ import { withVersion } from '../versions.ts'
 import { PostgresSessions } from './postgres-sessions.ts'
 
 /**
- * Returns a scratch schema on a PostgreSQL server.
+ * Probes a PostgreSQL server and returns a handle for a scratch schema on it. Nothing is created until `prepare` is called.
  *
  * @param schema The name of a schema that does not exist yet.
- * @param isPrivate False for a server given with --target.
+ * @param isPrivate False for a server given with --target, which gets unlogged tables and a shorter timeout.
  */
 export async function postgresScratchSchema(open: () => Promise<Client>, schema: string, isPrivate = true): Promise<ScratchSchema> {
   const connect = (): Promise<PostgresSessions> =>

@@ -8,6 +8,7 @@ interface Properties {
   readonly step: number
 }
 
+/** Shows what happened in one step: newly violated properties, messages and state changes. Step 0 is the initial state. */
 export function Changes({ view, step }: Properties): JSX.Element {
   const taken = view.steps[step - 1]
   const violated = view.properties.filter(({ first, kind }) => first === step && kind !== 'sometimes')
