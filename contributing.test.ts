@@ -1,5 +1,5 @@
 /// <reference types="vite/types/importMeta.d.ts" />
-/** Places that CONTRIBUTING.md names for an addition. Of each that was forgotten, the failure names the file and what is missing in it. */
+/** Checks that every addition is registered in all the files that CONTRIBUTING.md lists. A failure names the file and the missing entry. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { Variant } from './checker/index.ts'
@@ -19,7 +19,7 @@ import { targets } from './traces/replay/targets.ts'
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
 
-/** The words in the first column of the table whose head begins so. */
+/** Returns the words in the first column of the table whose header row starts with `head`. */
 function listed(page: string, head: string): string[] {
   const [, rest = ''] = read(page).split(`\n| ${head} |`)
   const [table = ''] = rest.split('\n\n')
@@ -30,14 +30,14 @@ type Exported = ReturnType<typeof JSON.parse>
 const exported = (modules: Record<string, unknown>): Exported[] =>
   Object.values(modules).flatMap((module) => Object.values(module as object))
 
-/** Names what is missing in a place, and does not keep the next places from being looked at. */
+/** Asserts that `there` contains every item of `all`. The assertion is soft, so one run reports all incomplete files. */
 function expectIn(place: string, all: Iterable<Exported>, there: readonly unknown[]): void {
   const missing = [...new Set(all)].filter((one) => !there.includes(one))
   const names = missing.map((one) => one.name ?? one)
   expect.soft(names, `missing in ${place}: ${names.join(', ')}`).toEqual([])
 }
 
-it('a specification is in all its places', () => {
+it('every specification is registered, exported, tested and documented', () => {
   const found = exported(import.meta.glob(['./properties/specs/*.ts', '!**/*.test.ts'], { eager: true })).filter(
     (one) => one?.observers instanceof Set,
   )
@@ -51,12 +51,12 @@ it('a specification is in all its places', () => {
     expectIn(`the signatures of ${name}`, Object.keys(operations), Object.keys(signatures))
 })
 
-it('a consistency level is in all its places', () => {
+it('every consistency level is registered and documented', () => {
   expectIn('properties/levels/index.ts', levelNames, ['linearizable', ...Object.keys(levels)])
   expectIn('docs/reference/consistency.md, the levels', levelNames, listed('docs/reference/consistency.md', 'level'))
 })
 
-it('a model is in all its places', async () => {
+it('every model is registered, loadable by name and documented', async () => {
   const found = exported(import.meta.glob(['./models/*/**/*.ts', '!**/*.test.ts', '!**/testing/**'], { eager: true })).filter(isModel)
   expect(found.length).toBeGreaterThanOrEqual(models.length)
   expectIn('models/index.ts', found, models)
@@ -66,7 +66,7 @@ it('a model is in all its places', async () => {
   expectIn('docs/models (npm run docs:models)', models, described)
 })
 
-it('a concurrency control is in all its places', () => {
+it('every concurrency control is registered, tested and documented', () => {
   const files = readdirSync(new URL('models/transactions/controls', import.meta.url))
   const sources = files.map((file) => read(`models/transactions/controls/${file}`)).join('')
   const imported = files.filter((file) => file === 'controls.ts' || sources.includes(`'./${file}'`))
@@ -79,7 +79,7 @@ it('a concurrency control is in all its places', () => {
   expectIn('docs/models/transactions.md (npm run docs:models)', controlNames, read('docs/models/transactions.md').match(/[\w-]+/g) ?? [])
 })
 
-it('a target of replays is in all its places', () => {
+it('every replay target is registered and documented', () => {
   const names = targets.map(({ name }) => name)
   const found = exported(import.meta.glob(['./traces/replay/*/*-{target,targets}.ts', '!**/testing/**'], { eager: true })).filter(
     (one) => typeof one?.open === 'function',
@@ -90,7 +90,7 @@ it('a target of replays is in all its places', () => {
   expectIn('docs/reference/replay-targets.md, the facts', names, listed('docs/reference/replay-targets.md', 'target | facts'))
 })
 
-it('a format of histories is in all its places', () => {
+it('every history format is documented', () => {
   const shown = [...listed('docs/reference/history-formats.md', '`--format`'), ...listed('docs/reference/transactions.md', 'source')]
   expectIn('docs/reference/history-formats.md, the formats (of transactions: docs/reference/transactions.md)', Object.keys(formats), shown)
   expectIn(

@@ -1,6 +1,6 @@
 /**
- * What no single file can promise: imports run one way, nothing unfinished and nothing of the author's machine is left
- * in, links lead somewhere, and what is public is exported.
+ * Checks repository-wide rules: import layering, no unfinished work or machine-specific paths, unambiguous type names, valid links, and
+ * complete package exports.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path/posix'
@@ -45,13 +45,14 @@ interface Manifest {
 
 const manifest = JSON.parse(read('package.json')) as Manifest
 /**
- * What users have beside the package: its dependencies and, for the modules that serve a test library, that library. The clients of
- * servers need not be there: only the replayer and the queue of checks, which load them when they need them, know them.
+ * Returns whether `file` may import the package `name` in a user's installation. Dependencies are allowed everywhere, and peer dependencies
+ * only in their integration modules. Optional dependencies (database clients) are allowed only in the replayer and the job queue, which
+ * load them on demand.
  */
 const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
   (name in manifest.optionalDependencies && /^(traces\/replay|cli\/jobs)\//.test(file)) ||
-  // The build puts what the page needs into it.
+  // The build bundles the report page's dependencies.
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
   (name in (manifest.peerDependencies ?? {}) && /^(api|traces)$/.test(dirname(file)) && file.includes(`/${name}`))
 const files = listFiles('.')
@@ -63,7 +64,7 @@ describe('imports', () => {
     expect(sources.flatMap((file) => misplacedImports(file, read(file)))).toEqual([])
   })
 
-  it('are documented in CONTRIBUTING.md as the layer table has them', () => {
+  it('are documented in CONTRIBUTING.md according to the layer table', () => {
     const rows = [...read('CONTRIBUTING.md').matchAll(/^\| `(\w+)\/` \|.*\| ([^|]*) \|$/gm)]
     const documented = rows.map(([, folder, imports = ''], row) => {
       const above = rows.slice(1, row).map(([, name]) => name)
@@ -90,7 +91,7 @@ describe('imports', () => {
     ['cli/a.ts', "import { sortBy } from 'lodash'"],
     ['cli/a.ts', "import { expect } from 'vitest'"],
     ['checker/a.ts', "import { readFileSync } from 'node:fs'"],
-  ])('of a file %s that says %s are noticed', (file, source) => {
+  ])('are rejected when %s contains %s', (file, source) => {
     expect(misplacedImports(file, source)).toHaveLength(1)
   })
 
@@ -101,27 +102,27 @@ describe('imports', () => {
     ['checker/a.test.ts', "import { reference } from './testing/reference.ts'\nimport { expect } from 'vitest'"],
     ['checker/a.ts', "import { produce } from 'immer'\nimport { memoryUsage } from 'node:process'"],
     ['cli/a.test.ts', "export const model = `import { raft } from 'counterpoint/models'`"],
-  ])('of a file %s that says %s are in order', (file, source) => {
+  ])('are allowed when %s contains %s', (file, source) => {
     expect(misplacedImports(file, source)).toEqual([])
   })
 })
 
-describe('the text', () => {
+describe('the source and documentation', () => {
   const texts = files.filter((file) => file !== 'repository.test.ts' && file !== 'package-lock.json')
 
-  it('has nothing unfinished or switched off', () => {
+  it('contain no unfinished work, focused tests or unexplained skips', () => {
     expect(texts.flatMap((file) => bannedWords(file, read(file)))).toEqual([])
     expect(bannedWords('a.ts', "// TODO\nit.only('a', a)\nit.skip('b', b)")).toHaveLength(3)
     expect(bannedWords('a.ts', "// Skipped because Node 20 cannot.\nit.skip('b', b)")).toEqual([])
   })
 
-  it('has no path of the machine that it was written on', () => {
+  it('contain no machine-specific paths', () => {
     const local = /(?<![\w.~)}\]])\/(?:home|root|Users|work)\/\w/
     expect(texts.filter((file) => local.test(read(file)))).toEqual([])
     expect('see /home/ada/notes').toMatch(local)
   })
 
-  it('names no type after a word that the glossary rules out', () => {
+  it('use no word in a type name that the glossary rules out', () => {
     const [heading, ...retired] = [...read('docs/reference/glossary.md').matchAll(/\| ([a-z]+) \|$/gm)].map(([, word]) => word)
     const wordsOf = (name: string): string[] => name.split(/(?=[A-Z])/).map((word) => word.toLowerCase())
     const types = sources.flatMap((file) =>
@@ -131,7 +132,7 @@ describe('the text', () => {
     expect(types.filter(({ name }) => wordsOf(name).some((word) => retired.includes(word)))).toEqual([])
   })
 
-  it('gives no two exported types the same name, and none of what users import to anything else: one word, one meaning', () => {
+  it('give every exported type a unique name, and do not reuse public type names internally', () => {
     const shipped = sources.filter((file) => (file.split('/')[0] as string) in layers && !isForTests(file))
     const declared = shipped.flatMap((file) =>
       [...read(file).matchAll(/^(export )?(?:abstract )?(?:interface|type|class) (\w+)/gm)].map(([, isExported, name = '']) => ({
@@ -154,7 +155,7 @@ describe('the text', () => {
     expect(groups.filter(isAmbiguous)).toEqual([])
   })
 
-  it('links to files that exist', () => {
+  it('link only to files that exist', () => {
     expect(files.filter((file) => file.endsWith('.md')).flatMap((file) => deadLinks(file, read(file)))).toEqual([])
     expect(deadLinks('docs/a.md', 'See [b](b.md#part), [c](https://example.org) and [d](../package.json).')).toEqual([
       'docs/a.md: b.md#part',
@@ -163,7 +164,7 @@ describe('the text', () => {
 })
 
 describe('package.json', () => {
-  it('has the scripts that the pages tell people to run', () => {
+  it('defines every script that the documentation mentions', () => {
     const pages = files.filter((file) => file.endsWith('.md'))
     const told = pages.flatMap((file) =>
       [...read(file).matchAll(/\bnpm (?:run(?: -s)? )?(test|start|(?<=run(?: -s)? )[\w:-]+)/g)].map(([, script]) => script ?? ''),
@@ -186,12 +187,12 @@ describe('package.json', () => {
       if (typeof target !== 'string') expect(target.types).toBe(target.default.replace(/\.js$/, '.d.ts'))
   })
 
-  it('names only what is built from a source', () => {
+  it('refers only to build outputs that have a source file', () => {
     const built = [...targets, ...Object.values(manifest.bin)].map((path) => path.replace(/^\.\/dist\/(.*?)(\.d\.ts|\.js)$/, '$1.ts'))
     expect(built.filter((source) => !existsSync(source))).toEqual([])
   })
 
-  it('names programs that say which interpreter runs them', () => {
+  it('lists only executables that start with a Node shebang', () => {
     for (const path of Object.values(manifest.bin))
       expect(read(path.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'))).toMatch(/^#!\/usr\/bin\/env node\n/)
   })
@@ -202,7 +203,7 @@ interface Node {
   readonly source?: { readonly value?: unknown } | null
 }
 
-/** The imports of a file that the rules above forbid, each in a sentence. */
+/** Returns one message for each import in a file that violates the rules above. */
 function misplacedImports(file: string, source: string): string[] {
   const layer = file.split('/')[0] as string
   const allowed = layers[layer]
@@ -241,16 +242,16 @@ function followsCheckerLayers(from: string, to: string): boolean {
   return from.startsWith('checker/store/') ? to.startsWith('checker/store/') : rankOf(to) >= 0 && rankOf(to) <= rankOf(from)
 }
 
-/** Tests, their helpers and build scripts, none of which is shipped. */
+/** Returns whether a file is a test, a test helper or a build script. These are not shipped. */
 function isForTests(file: string): boolean {
   return file.endsWith('.test.ts') || /\/(testing|build)\//.test(file)
 }
 
-/** What a file imports or re-exports from: values and types, static and dynamic. */
+/** Returns the specifiers of all imports and re-exports in a file, including type-only and dynamic imports. */
 function importSpecifiers(file: string, source: string): string[] {
   const importing = ['ImportDeclaration', 'ExportNamedDeclaration', 'ExportAllDeclaration', 'ImportExpression', 'TSImportType']
   const found: string[] = []
-  // Only `import()` stands within a statement.
+  // Only `import()` can be nested inside a statement, so most files need no deep traversal.
   const isNested = /\bimport\s*\(/.test(source)
   const { body } = parseAst(source, { lang: file.endsWith('x') ? 'tsx' : 'ts' }, file)
   for (const statement of body) visit(statement)
@@ -264,7 +265,7 @@ function importSpecifiers(file: string, source: string): string[] {
   }
 }
 
-/** Unfinished work, tests that hide others, and skipped ones without a comment that says why. */
+/** Returns the lines with unfinished-work markers, suppressed type checks, focused tests, or skipped tests that lack a comment. */
 function bannedWords(file: string, text: string): string[] {
   const lines = text.split('\n')
   return lines.flatMap((line, i) => {
@@ -275,7 +276,7 @@ function bannedWords(file: string, text: string): string[] {
   })
 }
 
-/** The links of a Markdown page whose files do not exist, code aside. */
+/** Returns the links in a Markdown page that point to missing files. Code blocks and code spans are ignored. */
 function deadLinks(file: string, text: string): string[] {
   const prose = text.replace(/^(```|~~~)[\s\S]*?^\1/gm, '').replace(/`[^`\n]*`/g, '')
   const links = [...prose.matchAll(/\]\(<?([^)\s>]+)|\b(?:href|src)="([^"]+)"/g)].map(([, link, attribute]) => link ?? attribute ?? '')
@@ -285,7 +286,7 @@ function deadLinks(file: string, text: string): string[] {
   return dead.map((link) => `${file}: ${link}`)
 }
 
-/** The files that people write: not what is installed, built, measured or kept by git. */
+/** Recursively lists source and documentation files, excluding dependencies, build output, coverage, benchmark results and Git data. */
 function listFiles(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name)

@@ -5,7 +5,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
-/** Servers that tests start write much that nobody reads again: where there is room, into memory. */
+/** Test servers write a lot of throwaway data, so temporary files go to this in-memory file system if it has room. */
 const memory = '/dev/shm'
 
 function hasRoom(folder: string): boolean {
@@ -33,7 +33,7 @@ const folders = [
   'released',
 ]
 const every = ['*.test.ts', `{${folders.join(',')}}/**/*.test.ts`]
-/** Tests whose names say that they take long, such as `catalogue.exhaustive.test.ts`, are left out of quick runs. */
+/** File name suffixes of slow tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
 const slow = ['exhaustive', 'servers', 'browser'] as const
 function project(
   name: string,
@@ -44,7 +44,7 @@ function project(
 }
 
 export default defineConfig({
-  // Tests run the sources, also where a model or an example imports the package by its name.
+  // Resolve the package name to the sources, so that models and examples that import it do not test a stale build.
   resolve: {
     alias: [
       { find: /^counterpoint$/, replacement: source('checker/index.ts') },
@@ -55,18 +55,18 @@ export default defineConfig({
   test: {
     setupFiles: ['vitest.setup.ts'],
     clearMocks: true,
-    // A worker loads the sources once, not again for each file.
+    // Load the sources once per worker instead of once per test file.
     isolate: false,
-    // Nor is what has not changed compiled again for each project and each run.
+    // Cache compiled modules across projects and runs.
     experimental: { fsModuleCache: true },
-    // Vitest would leave one of two cores to itself, which has next to nothing to do.
+    // Use at least two workers. On two cores, Vitest would reserve one for its mostly idle main process.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     env: {
-      // Generated tests try half as many cases as they say: what is drawn is the same every day.
+      // Run half of each generative test's cases by default, since the fixed seed repeats the same cases in every run.
       EFFORT: process.env['EFFORT'] ?? '0.5',
       ...(process.env['TMPDIR'] === undefined && hasRoom(memory) && { TMPDIR: memory }),
     },
-    // These limits only stop what hangs: a busy machine takes many times as long.
+    // These timeouts only catch hangs. They are generous because tests run many times slower on a busy machine.
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
     expect: { poll: { timeout: 600_000 } },
@@ -75,7 +75,7 @@ export default defineConfig({
         exclude: ['**/node_modules/**', ...slow.map((name) => `**/*.${name}.test.ts`)],
       }),
       ...slow.map((name) => {
-        // Pages are waited for, and servers even longer, while others use the processor.
+        // Use more workers than cores, because these tests spend time waiting for browsers and, above all, for servers.
         const waiting =
           name === 'servers'
             ? { maxWorkers: 3 * availableParallelism(), sequence: { groupOrder: 2 }, globalSetup: ['cli/testing/build.ts'] }

@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import { clock } from './core/clock.ts'
 import { effort } from './core/testing/effort.ts'
 
-/** A test judges the change, not the luck of the day: every run draws the same values, and FUZZ_SEED draws others. */
+/** A fixed seed makes generative tests deterministic. Set FUZZ_SEED to try other values. */
 fc.configureGlobal({ seed: Number(process.env['FUZZ_SEED'] ?? 2026), numRuns: effort(100) })
 
-/** Nor how busy the machine is. */
+/** Measure CPU time instead of wall-clock time, so that time limits do not depend on machine load. */
 clock.now = () => {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000

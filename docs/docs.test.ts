@@ -33,12 +33,12 @@ const snippets = pages.flatMap((page): Snippet[] =>
 
 const models = snippets.filter(({ file, text }) => file.endsWith('.ts') && !text.includes('defineSpec'))
 
-/** What the pages show of a terminal: a command, and all that it prints. */
+/** A command shown in the manual, with its complete output. */
 interface Transcript {
   readonly page: string
   readonly command: string
   readonly output: string
-  /** The last command above it that saves a trace which it reads. */
+  /** The closest earlier command on the page that writes a trace file read by this command. */
   readonly before: string | undefined
 }
 
@@ -51,7 +51,7 @@ const transcripts = pages.flatMap((page): Transcript[] => {
   })
 })
 
-/** Searches for a witness in models of the pages. */
+/** The `check --witness` commands that the manual gives for its own models. */
 const witnesses = pages.flatMap((page) =>
   [...readFileSync(join(root, page), 'utf8').matchAll(/`counterpoint (check \.\/\S+ --witness \w+)`/g)].map(([, command = '']) => ({
     page,
@@ -59,10 +59,13 @@ const witnesses = pages.flatMap((page) =>
   })),
 )
 
-/** `npm run docs:transcripts` writes what the commands print into the pages, where the tests compare it. */
+/** Set by `npm run docs:transcripts`, which updates the transcripts in the pages instead of comparing them. */
 const isWriting = process.env['TRANSCRIPTS'] === 'write'
 
-/** Servers have versions, and large searches take long and say how much memory they took: such transcripts are only written. */
+/**
+ * Returns whether to run a transcript's command. Output that depends on a server version, on timing or on memory use is regenerated but
+ * never compared.
+ */
 function isRun({ command }: Transcript): boolean {
   const [, on] = /^(?:replay|fuzz) .*--on ([\w-]+)(?: |$)/.exec(command) ?? []
   const target = targets.find(({ name }) => name === on)
@@ -79,7 +82,7 @@ describe('the manual', () => {
   })
   afterAll(() => rmSync(folder, { recursive: true }))
 
-  it('has models to read', () => {
+  it('contains the expected model snippets', () => {
     expect(snippets.map(({ file }) => file)).toEqual(
       expect.arrayContaining(['token-ring.ts', 'ping.ts', 'stale-cache.ts', 'lost-update.ts']),
     )
@@ -103,12 +106,12 @@ describe('the manual', () => {
     expect(lines.join('')).toContain(' is witnessed')
   })
 
-  it.each(transcripts.filter(isRun))('$page: $command prints what is shown', async (transcript) => {
+  it.each(transcripts.filter(isRun))('$page: $command prints the documented output', async (transcript) => {
     const { page, command, output, before } = transcript
     const lines: string[] = []
     if (before !== undefined) await run(words(before), io(folder, []))
     await run(words(command), io(folder, lines))
-    // Times stay as they are shown.
+    // Timings vary between runs, so keep the documented ones.
     const times = output.match(time) ?? []
     const printed = lines.join('').replaceAll(time, (now) => times.shift() ?? now)
     if (isWriting) {
@@ -120,7 +123,7 @@ describe('the manual', () => {
     } else expect(printed).toBe(output)
   })
 
-  it('shows how histories and tables are judged, also by a specification of its own', () => {
+  it('has transcripts for verifying histories, using a custom specification and computing a table', () => {
     expect(transcripts.map(({ command }) => command)).toEqual(
       expect.arrayContaining([
         'verify examples/stale-read.edn',
@@ -131,7 +134,7 @@ describe('the manual', () => {
     )
   })
 
-  it('shows the example that is in examples/', () => {
+  it('quotes examples/lost-update.ts verbatim', () => {
     const shown = snippets.find(({ file }) => file === 'lost-update.ts')?.text
     expect(shown).toBe(readFileSync(join(root, 'examples/lost-update.ts'), 'utf8'))
   })
@@ -143,7 +146,7 @@ function words(command: string): string[] {
   return command.match(/'[^']*'|\S+/g)?.map((word) => word.replaceAll("'", '')) ?? []
 }
 
-/** Its clock stands still, so that no progress is printed. */
+/** Returns an `Io` that collects output in `lines`. Its clock is frozen, which suppresses progress output. */
 function io(cwd: string, lines: string[]): Io {
   const output: Output = { write: (text) => void lines.push(text), isTTY: false, columns: 80 }
   return { stdout: output, stderr: output, env: { NO_COLOR: '1' }, cwd, now: () => 0, onInterrupt: () => () => {}, exitNow: () => {} }

@@ -1,4 +1,4 @@
-/** A user's own model, as in their project: two clients and a lock. */
+/** A model as a user would write it in their project: two clients and a lock. */
 import { cell, cells, defineModel, ids } from 'counterpoint'
 
 export default defineModel({

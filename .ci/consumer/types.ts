@@ -1,4 +1,4 @@
-/** The types, in a strict project: what is right compiles and what is misspelt does not. */
+/** Tests the published types in a strict project: correct code must compile, and misspelt names and wrong types must not. */
 import { bags, type CheckResult, cell, check, defineModel, ids, type Model } from 'counterpoint'
 import { models, twoPhaseCommit } from 'counterpoint/models'
 import { defineSpec, type Judgement, verify } from 'counterpoint/properties'
@@ -12,7 +12,7 @@ const model: Model = defineModel({
   actions: (on, c) => ({
     elect: on.action({
       each: ids(c.nodes),
-      // @ts-expect-error: there is no slot of this name
+      // @ts-expect-error: unknown slot
       when: (s) => s.laeder === null,
       then: (s, i) => {
         s.leader = i
@@ -20,7 +20,7 @@ const model: Model = defineModel({
         s.leader = 'first'
       },
     }),
-    // @ts-expect-error: there is no constant of this name
+    // @ts-expect-error: unknown constant
     ready: on.action({ each: ids(c.node), when: (s) => s.leader !== null, then: () => {} }),
   }),
   properties: (on) => ({ elected: on.sometimes('there is a leader', (s) => s.leader !== null) }),
@@ -39,7 +39,7 @@ const switchSpec = defineSpec({
 
 const record: Recorder = recorder({ timeoutMs: 100, errors: (_, { f }) => (f === 'look' ? 'fail' : 'info') })
 export const seen: Promise<boolean> = record.client('ada').call('flip', null, async () => true, { result: (on) => on })
-// @ts-expect-error: errors are failures or of unknown outcome
+// @ts-expect-error: an error must be classified as 'fail' or 'info'
 recorder({ errors: () => 'ok' })
 export const judgement: Judgement = verify(record.history, switchSpec, { limits: { seconds: 1 } })
 export { readTrace, showTrace }

@@ -1,4 +1,4 @@
-/** The library in plain JavaScript, by its public names only. */
+/** Uses the installed package from plain JavaScript, through its public entry points only. */
 import assert from 'node:assert/strict'
 import { cell, check, defineModel } from 'counterpoint'
 import { models, twoPhaseCommit } from 'counterpoint/models'
@@ -31,7 +31,7 @@ assert.ok(models.includes(twoPhaseCommit))
 
 assert.equal(operations([{ index: 0, process: 1, type: 'invoke', f: 'read', value: null }])[0]?.completion, null)
 
-// A register that forgets what was written.
+// The read misses the completed write.
 const record = recorder()
 const client = record.client()
 await client.call('write', 1, () => null)

@@ -4,7 +4,7 @@ import { type Example, exampleBug } from './page.ts'
 
 const diagramWidth = 100
 
-/** The diagram on the page of a model, as `check` draws it, without the first and the last state. */
+/** Returns the counterexample diagram for a model's page, without the initial and final states, or null if the model has no known bugs. */
 export function exampleOf(model: Model): Example | null {
   const bug = exampleBug(model)
   if (bug === null) return null

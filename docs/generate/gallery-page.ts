@@ -1,29 +1,29 @@
-/** docs/gallery.md: pictures of real runs, each with the commands that make it. */
+/** Defines docs/gallery.md: screenshots of reports, each with the commands that produce it. */
 import { shellQuote } from '../../cli/output/reproduce.ts'
 
-/** Beside the page. */
+/** The folder of the screenshots, relative to docs/. */
 export const galleryFolder = 'gallery'
-/** Of all pictures, in pixels. */
+/** The width of every screenshot, in pixels. */
 export const width = 1200
 
 export interface Picture {
-  /** Of its file: `docs/gallery/NAME.png`. */
+  /** The base name of the file `docs/gallery/NAME.png`. */
   readonly name: string
   readonly title: string
-  /** What happens, and how one sees it. */
+  /** The paragraph above the screenshot. */
   readonly about: string
-  /** What the picture shows, for who does not see it. */
+  /** Alternative text for screen readers. */
   readonly alt: string
-  /** What is run, without the program's name; the last one writes the report. */
+  /** The arguments of each `counterpoint` command to run. The last command writes the report. */
   readonly commands: readonly (readonly string[])[]
   readonly report: string
-  /** Where the report is opened. */
+  /** The URL fragment that selects the report's view and step. */
   readonly hash: string
-  /** What the report says first. */
+  /** The expected start of the report's headline. */
   readonly sentence: string
-  /** The real system that it takes, as `replay --on` names it; null: none. */
+  /** The required replay target, as named by `replay --on`, or null. */
   readonly target: string | null
-  /** Pixels; as wide as all others. */
+  /** In pixels. */
   readonly height: number
 }
 
@@ -226,7 +226,7 @@ export function galleryPage(): string {
 ${pictures.map(section).join('\n')}`
 }
 
-/** Commands that the section before has, too, are left out. */
+/** Renders a picture's section, omitting commands that the previous picture also uses. */
 function section({ title, about, alt, name, commands, report, hash }: Picture, index: number): string {
   const before = (pictures[index - 1]?.commands ?? []).map(commandLine)
   const added = commands.map(commandLine).filter((line) => !before.includes(line))

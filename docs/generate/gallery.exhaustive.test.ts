@@ -1,4 +1,4 @@
-/** The gallery shows what its commands find. The pictures themselves are for people to look at. */
+/** Checks that the gallery is up to date and that its commands produce the described reports. Pixels are not compared. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -13,27 +13,27 @@ const folder = join(docs, galleryFolder)
 const missingFor = ({ target }: Picture): string | null => (target === null ? null : targetNamed(target).missing())
 
 describe('the gallery', () => {
-  it('is the page that the script writes', () => {
+  it('matches the generated page', () => {
     expect(readFileSync(join(docs, 'gallery.md'), 'utf8'), 'npm run docs:gallery writes it').toBe(galleryPage())
   })
 
-  it('has each picture, no others, and all of them are small', () => {
+  it('contains exactly the listed pictures, with the right dimensions and within the size limits', () => {
     expect(readdirSync(folder).sort()).toEqual(pictures.map(({ name }) => `${name}.png`).sort())
     for (const { name, height } of pictures) {
       const png = readFileSync(join(folder, `${name}.png`))
       expect(png.length, name).toBeLessThan(120_000)
       expect([png.readUInt32BE(16), png.readUInt32BE(20)], name).toEqual([width, height])
     }
-    // They are in the package, too.
+    // The pictures ship in the npm package, so their total size matters.
     expect(readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)).toBeLessThan(55_000 * pictures.length)
   })
 
-  it('says of each picture what there is to see, in text that Markdown leaves as it is', () => {
+  it('gives each picture distinct alternative text that needs no Markdown escaping', () => {
     for (const { alt } of pictures) expect(alt).toMatch(/^[^[\]\n]{80,}\.$/)
     expect(new Set(pictures.map(({ alt }) => alt)).size).toBe(pictures.length)
   })
 
-  it('is shown in README.md by one of its pictures, and linked there', () => {
+  it('is linked from README.md, which also shows one of its pictures', () => {
     const readme = readFileSync(join(docs, '../README.md'), 'utf8')
     const [, shown = ''] = /!\[[^[\]]{80,}\]\((docs\/gallery\/[\w-]+\.png)\)/.exec(readme) ?? []
     expect(existsSync(join(docs, '..', shown)) && shown !== '').toBe(true)
@@ -51,7 +51,7 @@ describe('the commands of the gallery', () => {
   for (const picture of pictures) {
     const { name, commands, report, hash, sentence } = picture
     const missing = missingFor(picture)
-    // Skipped only where a database is not installed.
+    // Skipped only if the required database is not installed.
     it.skipIf(missing !== null)(`write the report of ${name}${missing === null ? '' : ` (skipped: ${missing})`}`, async () => {
       for (const argv of commands) {
         const { status, stderr } = await runCli(argv, { cwd: work })

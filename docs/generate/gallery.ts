@@ -1,6 +1,6 @@
 /**
- * `npm run docs:gallery`: runs the commands of the gallery, or of the pictures that are named, opens what they write in a browser, and
- * writes the pictures and their page. Needs Debian's packages chromium and pngquant.
+ * `npm run docs:gallery`: runs the commands of the named pictures (all by default), takes screenshots of the reports in a browser, and
+ * writes docs/gallery.md. Requires the Debian packages chromium and pngquant.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -45,13 +45,13 @@ async function write({ name, commands, report, hash, height }: Picture, browser:
   }
   const page = await browser.newPage({ viewport: { width, height }, colorScheme: 'light', reducedMotion: 'reduce' })
   await page.goto(`${pathToFileURL(join(work, report)).href}${hash}`)
-  // How long it took is another matter each time.
+  // Hide timings, which differ between runs.
   for (const fact of await page
     .locator('.facts div')
     .filter({ hasText: /^(time|states per second)/ })
     .all())
     await fact.evaluate((element) => element.setAttribute('hidden', ''))
-  // With a palette, which is all that text and lines need, a picture has a third of its size.
+  // A palette is enough for text and lines, and reduces the file to a third of its size.
   const png = execFileSync('pngquant', ['-'], { input: await page.screenshot() })
   writeFileSync(join(docs, galleryFolder, `${name}.png`), png)
   process.stderr.write(`${name}: ${Math.round(png.length / 1000)} kB\n`)

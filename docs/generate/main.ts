@@ -1,4 +1,4 @@
-/** `npm run docs:models`: writes the pages of all models, or of those that are named. */
+/** `npm run docs:models`: regenerates the pages of the named models (all by default) and the index. */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { writeFileAtomically } from '../../api/traces.ts'

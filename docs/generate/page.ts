@@ -1,4 +1,4 @@
-/** The page of a model, and the index of all pages, written from the models themselves. */
+/** Generates each model's documentation page, and the index of those pages, from the model definitions. */
 import groupBy from 'lodash/groupBy.js'
 import isEqual from 'lodash/isEqual.js'
 import sortBy from 'lodash/sortBy.js'
@@ -7,7 +7,7 @@ import { deadlockProperty, deadlockSentence } from '../../checker/language/progr
 import { reproduceCommand } from '../../cli/output/reproduce.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 
-/** Where the pages are, beside the manual. */
+/** The output folder, relative to the repository root. */
 export const pagesFolder = 'docs/models'
 
 export function pageName(model: Model): string {
@@ -15,8 +15,8 @@ export function pageName(model: Model): string {
 }
 
 /**
- * What one model covers, promises and gets wrong.
- * @param example the known bug that is drawn, with its diagram; a model without bugs has none
+ * Returns a model's page as Markdown.
+ * @param example the known bug to illustrate, with its diagram, or null if the model has no known bugs
  */
 export function modelPage(model: Model, example: Example | null): string {
   const sections: (readonly [string, string])[] = [
@@ -47,13 +47,13 @@ export interface Example {
   readonly diagram: string
 }
 
-/** The bug with the shortest counterexample, of those the one with the fewest states to search. */
+/** Returns the bug with the shortest counterexample, or null if there are no bugs. Ties go to the bug with the fewest distinct states. */
 export function exampleBug(model: Model): string | null {
   const known = Object.keys(model.bugs).map((bug) => ({ bug, ...instanceOf(model, bug) }))
   return sortBy(known, ['depth', 'distinct'])[0]?.bug ?? null
 }
 
-/** All models, with what there is to each. */
+/** Returns the index page, a table with one summary row per model. */
 export function indexPage(models: readonly Model[]): string {
   const rows = models.map((model) => [
     `[${model.name}](${pageName(model)})`,
@@ -113,7 +113,10 @@ interface Promised {
   readonly sentence: string
 }
 
-/** Some properties exist with some constants only, or mean something else with each. */
+/**
+ * Collects a model's properties across its defaults, instances, bugs and table cells, because a property's existence and description can
+ * depend on the constants.
+ */
 function propertiesOf(model: Model): Record<string, Promised> {
   const cells = Object.values(model.tables).flatMap(({ rows, columns }) =>
     Object.values(rows).flatMap((row) =>
@@ -156,7 +159,7 @@ function bugs(model: Model, example: Example | null): string {
   ].join('\n\n')
 }
 
-/** The catalogue's instance of a bug, at the constants that show it. */
+/** Returns the catalogue instance that enables only `bug`, with the bug's default constants. */
 function instanceOf(model: Model, bug: string): Instance | undefined {
   const shown = program(model, { bugs: [bug] }).constants
   return model.instances.find(
@@ -176,7 +179,7 @@ function tableText(model: Model, name: string, { about, source, rows, columns, e
   return `${head}\n\n${table(['', ...Object.keys(columns).map(escaped)], [['**property**', ...asked], ...scopeRows, ...words])}`
 }
 
-/** The smallest and the largest instance that hold. */
+/** Returns a table of the smallest and largest bug-free instances whose properties hold. */
 function stateSpace(model: Model): string {
   const holding = sortBy(
     model.instances.filter(({ expect, bugs: enabled = [] }) => expect === 'holds' && enabled.length === 0),
@@ -208,7 +211,7 @@ function sentence(text: string): string {
   return /[.?!)]$/.test(text) ? text : `${text}.`
 }
 
-/** What Markdown would take for the border of a cell. */
+/** Escapes pipes, which would end a Markdown table cell. */
 function escaped(text: string): string {
   return text.replaceAll('|', '\\|')
 }

@@ -11,28 +11,28 @@ const readPage = (name: string): string => (existsSync(join(folder, name)) ? rea
 const remedy = 'npm run docs:models writes the pages anew'
 
 describe('the page of', () => {
-  it.each(models)('$name is as the model writes it', (model) => {
+  it.each(models)('$name matches the generated text and is at most 120 lines, excluding tables', (model) => {
     const page = readPage(pageName(model))
     expect(page, remedy).toBe(modelPage(model, exampleOf(model)))
-    // A page is for reading; its tables are for looking things up.
+    // Tables are reference material, so they do not count towards the length limit.
     expect(page.split('\n').filter((line) => !line.startsWith('|')).length).toBeLessThanOrEqual(120)
   })
 })
 
-describe('the pages', () => {
-  it('are all in the index, and no others are left', () => {
+describe('the model pages', () => {
+  it('are all listed in the index, with no leftover files', () => {
     expect(readPage('README.md'), remedy).toBe(indexPage(models))
     expect(readdirSync(folder).sort()).toEqual(['README.md', 'smallest.md', 'walks.md', ...models.map(pageName)].sort())
   })
 
-  it('tell how many walks find each known bug', () => {
+  it('include a random-walk measurement for every known bug', () => {
     const told = [...readPage('walks.md').matchAll(/^\| \[([^\]]+)\]\(.*?\) \| \[([^\]]+)\]/gm)].map(([, model, bug]) => `${model}, ${bug}`)
     expect(told, 'npm run bench:walks -- MODEL measures them').toEqual(
       models.flatMap(({ name, bugs }) => Object.keys(bugs).map((bug) => `${name}, ${bug}`)),
     )
   })
 
-  it('tell of each known bug whether smaller constants show it, and of none that they do', () => {
+  it('list the constants of every known bug, and report no smaller constants that expose it', () => {
     const rows = readPage('smallest.md')
       .split('\n')
       .filter((line) => line.startsWith('| ['))
