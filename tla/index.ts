@@ -18,7 +18,7 @@ export interface TlaOptions {
  *
  * @throws UserError if a file is missing, malformed or uses an unsupported feature
  * @example
- * await expect(loadTla('specs/TwoPhase.tla')).toHold()
+ * expect(loadTla('specs/TwoPhase.tla')).toHold()
  */
 export function loadTla(path: string, options: TlaOptions = {}): Model {
   const config = options.config ?? defaultConfigPath(path)

@@ -128,7 +128,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
       whole,
     )
     const either = order === 'fifo' ? [] : ['0>1 b, 0>1 a']
-    // `ends` omits a log that is a prefix of another, although an execution may also end after a alone.
+    // `finalLogs` omits a log that is a prefix of another, although an execution may also end after a alone.
     expect(finalLogs(result)).toEqual(['0>1 a, 0>1 b', ...(order === 'fifo' ? ['0>1 b'] : either)])
     // unordered: before; both in flight, budget 1: logs -, budget 0: a or b in flight; and so on, by hand:
     //   budget 1: {}, {a,b}/-, {b}/a, {a}/b, {}/ab, {}/ba = 6;  budget 0: {b}/-, {a}/-, {}/a, {}/b = 4

@@ -5,7 +5,7 @@
  * These actions do not touch the network. The model's `receive` decides whether messages to a crashed node wait or are lost.
  *
  * @example
- * crash: on.action(crash({ server: c.servers }, (server) => { server.cache = [] })),
+ * crash: on.action(crash({ server: c.servers }, (server: Server) => { server.cache = [] })),
  * restart: on.action(restart({ server: c.servers })),
  */
 import { type FamilyView, type Id, ids } from '../../checker/index.ts'

@@ -23,7 +23,10 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
   const { stepsFrom, kind, key, status, session } = table
   const edges = new VersionEdges(context)
   const times = assumed === 'linearizable' && table.hasTimes ? new VersionTimes(context) : null
-  /** Per key: the slot last accessed by the stamped transaction (`last`) and by a committed transaction of the stamped session (`left`). */
+  /**
+   * Per key: the slot last accessed by the stamped transaction (`last`) and by a committed transaction of the stamped session
+   * (`sessionLast`).
+   */
   const last = new Int32Array(table.keys.length)
   const stamp = new Int32Array(table.keys.length).fill(-1)
   const sessionLast = new Int32Array(table.keys.length)

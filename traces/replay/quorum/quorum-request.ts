@@ -39,7 +39,7 @@ export interface QuorumOptions {
   readonly writeBack: 'none' | 'after' | 'before' | 'at once'
   /**
    * The source of write timestamps: the coordinator's clock, or one more than the newest on R servers. `query at once` queries them
-   * immediately instead of waiting for `readFrom` calls.
+   * immediately instead of waiting for `ask` calls.
    */
   readonly stamps: 'clock' | 'query' | 'query at once'
 }

@@ -40,8 +40,8 @@ export class ServerError extends Error {
 }
 
 /**
- * Owns a temporary directory, reserved ports and server processes. All processes and files are registered with a `Guard`, which removes
- * them if this process dies before calling `close`.
+ * Owns a temporary directory, reserved ports and server processes. All processes and files are registered with a `ProcessReaper`, which
+ * removes them if this process dies before calling `close`.
  */
 export class ServerSandbox {
   readonly folder: string
