@@ -6,7 +6,7 @@
  * expect(raft).toHold({ constants: { servers: 2 } })
  * expect(raft).toBreak('electionSafety', { bugs: ['vote-not-persisted'] })
  * expect(record.history).toBeLinearizable(register, { save: 'history.edn' })
- * expect(log).toBeExplainedBy(raft, { hidden: ['drop'] })
+ * expect(log).toBeExplainedBy(raft, { hidden: ['receive'] })
  */
 import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../checker/index.ts'
@@ -50,7 +50,7 @@ declare module 'vitest' {
      * Asserts that a path of the model matches the events logged by a real run. Fails if a limit stops the search.
      *
      * @example
-     * expect(log).toBeExplainedBy(raft, { hidden: ['drop'] })
+     * expect(log).toBeExplainedBy(raft, { hidden: ['receive'] })
      */
     toBeExplainedBy(model: Model, options?: ValidateOptions): void
     /**
