@@ -8,22 +8,19 @@ interface CommandEntry {
   readonly load: () => Promise<Command>
 }
 
-const modelArgument = 'model name (see `counterpoint list`), file with a model as its default export, or TLA+ specification (.tla)'
+const modelArgument = 'bundled model (see `counterpoint list`), module that default-exports a model, or TLA+ specification (.tla)'
 
 export const commands: readonly CommandEntry[] = [
   {
     name: 'check',
-    about: 'Explore every state of a model, or many random paths, and report which properties hold.',
+    about: 'Check the properties of a model by exhaustive search or random walks.',
     argument: ['<model>', modelArgument],
     load: async () => (await import('./commands/check.ts')).defineCheck,
   },
   {
     name: 'compare',
-    about: 'Show what data stores promise, side by side, with the commands that show why not.',
-    argument: [
-      '[system...]',
-      'rows of the tables of the model stores, such as redis, cassandra and postgresql (default: its table systems)',
-    ],
+    about: 'Compare the guarantees of modelled data stores, with a counterexample for each missing guarantee.',
+    argument: ['[system...]', 'data stores, such as redis, cassandra or postgresql (default: the `systems` table of the `stores` model)'],
     load: async () => (await import('./commands/compare.ts')).defineCompare,
   },
   {
@@ -40,47 +37,47 @@ export const commands: readonly CommandEntry[] = [
   },
   {
     name: 'list',
-    about: 'List the models by theme, or show the constants, known bugs, properties and tables of one.',
-    argument: ['[model]', 'name or file of a model, or what it is about, such as "split brain"'],
+    about: 'List the bundled models, or show the constants, known bugs, properties and tables of a model.',
+    argument: ['[model]', 'model name, model file or topic, such as "split brain"'],
     load: async () => (await import('./commands/list.ts')).defineList,
   },
   {
     name: 'maelstrom',
-    about: 'Run Maelstrom nodes on a simulated network, and check what their clients saw.',
-    argument: ['[argument...]', 'arguments for the program, after --'],
+    about: 'Run Maelstrom nodes on a simulated network, and check the client history.',
+    argument: ['[argument...]', 'arguments to pass to the --bin program, after --'],
     load: async () => (await import('./commands/maelstrom.ts')).defineMaelstrom,
   },
   {
     name: 'replay',
-    about: 'Replay a trace in its model or on a real system, and report whether the violation occurs.',
+    about: 'Replay a trace on its model or on a real system, and report whether the violation occurs.',
     argument: ['<trace>', 'trace file, saved with --out'],
     load: async () => (await import('./commands/replay.ts')).defineReplay,
   },
   {
     name: 'show',
-    about: 'Draw a trace: one lane per node, the messages between them, and the changes of each step.',
+    about: 'Draw a trace as a sequence diagram with the state changes of each step, or export it.',
     argument: ['<trace>', 'trace file, saved with --out'],
     load: async () => (await import('./commands/show.ts')).defineShow,
   },
   {
     name: 'validate',
-    about: 'Check whether a model allows the run that a log records, and if not, report the first impossible event.',
+    about: 'Validate the log of a real run against a model, and report the first event that the model does not allow.',
     argument: ['<log>', 'log file: one JSON event per line, optionally after a header'],
     load: async () => (await import('./commands/validate.ts')).defineValidate,
   },
   {
     name: 'verify',
-    about: 'Check whether recorded histories are consistent, and explain every violation.',
+    about: 'Check recorded histories against a consistency or isolation level, and explain violations.',
     argument: [
       '<file...>',
-      'histories: Jepsen EDN, JSON, JSONL and logs, Porcupine, LiMo, PolyLin, Plume, AWDIT or Counterpoint JSON, optionally gzipped',
+      'history files: Jepsen EDN, JSON, JSONL and logs, Porcupine, LiMo, PolyLin, Plume, AWDIT or Counterpoint JSON, optionally gzipped',
     ],
     load: async () => (await import('./commands/verify/verify.ts')).defineVerify,
   },
   {
     name: 'worker',
-    about: 'Take work from a queue that `check --queue` and `verify --queue` fill, on as many machines as you like.',
-    argument: ['[model...]', 'names or files of the models to check, and files of your specifications; no others are used'],
+    about: 'Run jobs submitted by `check --queue` and `verify --queue`. Workers on several machines can share a queue.',
+    argument: ['[model...]', 'model names, model files or specification files; the worker accepts jobs only for these'],
     load: async () => (await import('./commands/worker.ts')).defineWorker,
   },
 ]

@@ -39,7 +39,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
 function createProgram(io: Io): Command {
   return new Command('counterpoint')
     .description(
-      'Model checker and consistency checker for distributed systems. Explores every state of a model, shows the shortest path to a violation, and checks histories recorded from real systems.',
+      'Model checker and consistency checker for distributed systems. Explores the reachable states of a model, finds shortest counterexamples, and checks histories recorded from real systems.',
     )
     .version(packageVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'print this help')

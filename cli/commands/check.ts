@@ -63,33 +63,39 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
     .addOption(
-      new Option('--witness <name>', 'find a state that satisfies this `sometimes` property, show how to get there, and stop').conflicts(
+      new Option('--witness <name>', 'stop at the first state that satisfies this `sometimes` property, and print its trace').conflicts(
         'maxViolations',
       ),
     )
-    .option('--table [name]', "check this table's cells against the expected results (default: all tables)")
-    .option('--no-fairness', 'ignore declared fairness: an execution may stop anywhere')
-    .optionsGroup('How to search:')
+    .option('--table [name]', 'check a table of the model against its expected results (default: all tables)')
+    .option('--no-fairness', 'ignore fairness constraints, so an execution may stop in any state')
+    .optionsGroup('Search:')
     .addOption(
-      new Option('--strategy <name>', 'bfs finds shortest counterexamples; random and pct take random walks')
+      new Option('--strategy <name>', 'search strategy; bfs finds shortest counterexamples, random and pct run random walks')
         .choices(['bfs', 'dfs', 'random', 'pct'])
         .default('bfs'),
     )
-    .option('--seed <n>', 'seed of the walks (default: 1)', integerAtLeast(Number.MIN_SAFE_INTEGER))
-    .option('--walks <n>', 'number of walks (default: 10000)', integerAtLeast(1))
+    .option('--seed <n>', 'seed for random walks (default: 1)', integerAtLeast(Number.MIN_SAFE_INTEGER))
+    .option('--walks <n>', 'number of random walks (default: 10000)', integerAtLeast(1))
     .option('--bug-depth <n>', 'bug depth for pct: ordering constraints needed to trigger the bug (default: 3)', integerAtLeast(1))
-    .option('--max-violations <n>', 'stop after this many different counterexamples (default: 1)', integerAtLeast(1))
-    .option('--symmetry', 'explore one state for all that are symmetric (default: where a TLA+ configuration has a SYMMETRY)')
-    .option('--no-symmetry', 'explore all states')
-    .option('--workers <n>', 'threads for a large search, walks, tables or sweeps (default: the free cores)', integerAtLeast(1))
-    .option('--no-purity-check', 'skip the purity check: run each model function once, not twice, on a new input')
+    .option('--max-violations <n>', 'stop after this many distinct counterexamples (default: 1)', integerAtLeast(1))
+    .option(
+      '--symmetry',
+      'enable symmetry reduction (default: on where supported, if the model sets isReduced or the TLA+ configuration has SYMMETRY)',
+    )
+    .option('--no-symmetry', 'disable symmetry reduction')
+    .option('--workers <n>', 'maximum number of worker threads (default: based on the available cores)', integerAtLeast(1))
+    .option(
+      '--no-purity-check',
+      'skip the purity check, which reruns model functions on a sample of inputs, and the check for comparisons by object identity',
+    )
     .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory')
     .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
-    .optionsGroup('Many checks at once:')
-    .option('--sweep <name=range>', 'check with each of these values of a constant, such as nodes=3..5 (repeatable)', collect)
-    .option('--seeds <range>', 'take the walks with each of these seeds, such as 1..16')
-    .option('--queue <url>', 'leave the checks to `counterpoint worker`s that take them from this Redis or Valkey')
-    .option('--fail-fast', 'stop at the first check that finds a violation')
+    .optionsGroup('Sweeps and queues:')
+    .option('--sweep <name=range>', 'run one check per value of a constant, such as nodes=3..5 (repeatable)', collect)
+    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random and pct only)')
+    .option('--queue <url>', 'submit the checks to a Redis or Valkey queue, for `counterpoint worker` to run')
+    .option('--fail-fast', 'cancel the remaining checks after the first violation')
     .optionsGroup('Limits (reaching one makes the verdict inconclusive):')
     .option('--max-states <n>', 'maximum number of distinct states', integerAtLeast(1))
     .option('--max-depth <n>', 'maximum number of steps from an initial state (default for walks: 100)', integerAtLeast(0))
@@ -98,10 +104,10 @@ export const defineCheck: Command = (command, io, end) => {
     .optionsGroup('Output:')
     .option('--json', 'print the result as a single JSON document')
     .option('--markdown', 'print tables as Markdown')
-    .option('--out <file>', 'save the counterexample or witness for show and replay; with --table, name a folder')
+    .option('--out <file>', 'save the counterexample or witness for `show` and `replay`; with --table, a directory for all traces')
     .option('--html <file>', 'write an HTML report with the counterexample or witness, and the coverage')
     .option('--minimize', 'remove unnecessary steps from counterexamples (default, except with bfs)')
-    .option('--no-minimize', 'print counterexamples as they were found')
+    .option('--no-minimize', 'do not minimize counterexamples')
     .addHelpText('after', examples)
     .action(async (name: string, flags: CheckFlags) => {
       const request = requestOf(name, flags)

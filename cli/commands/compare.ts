@@ -25,7 +25,7 @@ interface Flags {
 export const defineCompare: Command = (command, io, end) => {
   command
     .option('--json', 'print the result as a single JSON document')
-    .option('--html <file>', 'write a page in which each word leads to the trace that shows it')
+    .option('--html <file>', 'write an HTML table whose cells link to their counterexamples and witnesses')
     .addHelpText(
       'after',
       '\nExamples:\n  counterpoint compare redis cassandra postgresql\n  counterpoint compare "redis with sentinel" mongodb --json\n  counterpoint compare --html stores.html',

@@ -9,7 +9,7 @@ import { UserError } from '../../core/errors.ts'
 /** Adds `--config` to a command. `model` states whether the command takes its model as the first argument or from `--model`. */
 export function addConfigOption(command: Commander, model: 'argument' | 'option'): Commander {
   return command
-    .option('--config <file>', 'configuration of a TLA+ specification (default: the .cfg file beside it)')
+    .option('--config <file>', 'TLA+ configuration file (default: the .cfg file next to the specification)')
     .hook('preAction', () => {
       const { config, model: modelName } = command.opts<{ config?: string; model?: string }>()
       if (config === undefined) return

@@ -30,16 +30,17 @@ export const defineExplore: Command = (command, io, end) => {
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
-    .option('--at <link>', 'start at the state of this explorer link; links from earlier sessions work')
-    .option('--out <folder>', 'folder for saved traces (default: the current folder)')
-    .option('--port <n>', 'port on 127.0.0.1 (default: a free one)', parsePort)
+    .option('--at <link>', 'start at the state in an explorer link, including one from an earlier session')
+    .option('--out <folder>', 'directory for saved traces (default: the current directory)')
+    .option('--port <n>', 'port on 127.0.0.1 (default: any free port)', parsePort)
     .option('--open', 'open the explorer in the default browser')
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => end(await explore(name, flags, io)))
 }
 
 const help = `
-The server listens on 127.0.0.1 only, and answers only the page at the printed address. Ctrl-C stops it.
+The server listens only on 127.0.0.1 and requires the token in the printed URL.
+Press Ctrl-C to stop it.
 
 Examples:
   counterpoint explore raft

@@ -33,17 +33,20 @@ const statuses = { conforms: exitStatus.holds, diverged: exitStatus.violated, in
 
 export const defineFuzz: Command = (command, io, end) => {
   addConfigOption(command, 'argument')
-    .option('--on <target>', `${targets.map(({ name }) => name).join(', ')}, or a file with an implementation as its default export`)
-    .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
-    .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')
-    .optionsGroup('Walks:')
+    .option(
+      '--on <target>',
+      `system to test: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an implementation`,
+    )
+    .option('--level <level>', "target configuration, such as the isolation level 'repeatable read'")
+    .option('--target <url>', 'URL of a running server; the run modifies only objects that it creates (default: start a private server)')
+    .optionsGroup('Random walks:')
     .option('--set <name=value>', 'override a constant of the model (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug of the model, with constants that expose it (repeatable)', collect)
     .option('--runs <n>', 'number of walks (default: 100)', integerAtLeast(1))
     .option('--steps <n>', 'maximum number of steps per walk (default: 30)', integerAtLeast(1))
-    .option('--seed <n>', 'seed of the first walk, increased by 1 for each further walk (default: 1)', integerAtLeast(0))
+    .option('--seed <n>', 'seed of the first walk, incremented for each later walk (default: 1)', integerAtLeast(0))
     .optionsGroup('Output:')
-    .option('--out <file>', 'save the smallest diverging walk, for replay --on')
+    .option('--out <file>', 'save the minimized diverging walk for `replay --on`')
     .option('--json', 'print the result as a single JSON document')
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => end(await runFuzz(name, flags, io)))
@@ -55,7 +58,8 @@ Examples:
   counterpoint fuzz ./lease-model.ts --on ./lease-lock.ts --seed 7 --out diverged.json
   counterpoint replay diverged.json --on ./lease-lock.ts
 
-Exit status: 0 no walk diverged, 1 one did, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+Exit status: 0 no divergence, 1 diverged, 2 bad usage or input, 3 inconclusive,
+130 interrupted.`
 
 async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> {
   const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, json = false } = flags

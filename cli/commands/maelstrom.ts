@@ -46,27 +46,28 @@ const statuses = { holds: exitStatus.holds, violated: exitStatus.violated, incon
 
 export const defineMaelstrom: Command = (command, io, end) => {
   command
-    .option('--bin <program>', 'the node to run: a JavaScript file, or a program in any language')
-    .addOption(new Option('--workload <name>', 'what the clients do, which also selects the check').choices(maelstromWorkloads))
+    .option('--bin <program>', 'node program: a JavaScript file or an executable')
+    .addOption(new Option('--workload <name>', 'client workload, which also selects the checker').choices(maelstromWorkloads))
     .option('--nodes <n>', 'number of nodes (default: 3)', integerAtLeast(1))
     .option('--clients <n>', 'number of clients, each connected to one node (default: the number of nodes)', integerAtLeast(1))
-    .option('--ops <n>', 'operations of all clients together per schedule (default: 20)', integerAtLeast(1))
+    .option('--ops <n>', 'total number of client operations per schedule (default: 20)', integerAtLeast(1))
     .option('--level <level>', 'isolation level for transactions (default: strict-serializable)')
     .optionsGroup('Schedules:')
     .option('--schedules <n>', 'number of schedules (default: 20)', integerAtLeast(1))
-    .option('--seed <n>', 'seed of the first schedule, increased by 1 for each further one (default: 1)', integerAtLeast(0))
-    .addOption(new Option('--strategy <name>', 'how schedules are chosen (default: delays)').choices(maelstromStrategies))
-    .option('--drops <n>', 'maximum number of lost messages between nodes per schedule', integerAtLeast(0))
+    .option('--seed <n>', 'seed of the first schedule, incremented for each later schedule (default: 1)', integerAtLeast(0))
+    .addOption(new Option('--strategy <name>', 'scheduling strategy (default: delays)').choices(maelstromStrategies))
+    .option('--drops <n>', 'maximum number of dropped messages between nodes per schedule', integerAtLeast(0))
     .option('--duplicates <n>', 'maximum number of duplicated messages between nodes per schedule', integerAtLeast(0))
     .option('--partitions <n>', 'maximum number of network partitions per schedule', integerAtLeast(0))
     .addOption(
-      new Option('--clock <clock>', 'virtual: the schedule controls the time, for Node programs only (default: auto)').choices(
-        maelstromClocks,
-      ),
+      new Option(
+        '--clock <clock>',
+        'clock of the nodes; virtual simulates time and requires a Node.js program (default: auto, which is virtual for Node.js)',
+      ).choices(maelstromClocks),
     )
     .option('--time-limit <duration>', 'maximum total running time, such as 30s or 5m', parseDuration)
     .optionsGroup('Output:')
-    .option('--out <file>', 'save the smallest schedule that shows a violation')
+    .option('--out <file>', 'save the minimized failing schedule')
     .option('--replay <file>', 'replay a schedule saved with --out')
     .option('--json', 'print the result as a single JSON document')
     .addHelpText('after', help)

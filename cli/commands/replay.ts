@@ -20,17 +20,20 @@ interface Flags extends TargetFlags {
 
 export const defineReplay: Command = (command, io, end) => {
   addConfigOption(command, 'option')
-    .option('--model <model>', 'model name or file (default: the model that the trace names)')
+    .option('--model <model>', 'model name or file (default: the model named in the trace)')
     .option('--json', 'print the result as a single JSON document')
     .optionsGroup('On a real system:')
-    .option('--on <target>', `run the steps on this system: ${targets.map(({ name }) => name).join(', ')}, or a file`)
-    .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
-    .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')
+    .option(
+      '--on <target>',
+      `system to replay on: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an implementation`,
+    )
+    .option('--level <level>', "target configuration, such as the isolation level 'repeatable read'")
+    .option('--target <url>', 'URL of a running server; the run modifies only objects that it creates (default: start a private server)')
     .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', integerAtLeast(1))
-    .option('--keep', "keep the schema, or the private server's folder, after the run")
-    .option('--out <file>', 'save the client history, for verify (.edn or .json)')
-    .option('--record <file>', 'save the trace with the outcome of every step, for show and replay')
-    .option('--html <file>', 'write an HTML report that shows model and system side by side')
+    .option('--keep', "do not delete the objects that the run creates, or the private server's data directory")
+    .option('--out <file>', 'save the client history for `verify` (.edn or .json)')
+    .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
+    .option('--html <file>', 'write an HTML report that compares the model with the real system')
     .addHelpText('after', help)
     .action(async (file: string, flags: Flags) => {
       const replayed = await openTrace(file, io.cwd, flags.model)
@@ -52,7 +55,8 @@ Examples:
   counterpoint replay trace.json --model ./fixed-model.ts
   counterpoint replay trace.json --on postgres --level 'repeatable read'
 
-Exit status: 0 the violation no longer occurs, 1 it still does, 2 the trace does not fit the model.
+Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
+input, such as a trace that the model does not allow, 3 a witness no longer holds.
 On a real system: 0 prevented, 1 reproduced, 3 diverged from the model, or inconclusive.`
 
 /** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */

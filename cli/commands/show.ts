@@ -37,12 +37,12 @@ const exporters = {
 
 export const defineShow: Command = (command, io, end) => {
   addConfigOption(command, 'option')
-    .option('--model <model>', 'model name or file (default: the model that the trace names)')
-    .option('--width <columns>', 'width of the drawing (default: that of the terminal, or 80)', integerAtLeast(40))
-    .option('--html <file>', 'write a self-contained HTML report instead')
-    .option('--mermaid <file>', 'write a Mermaid sequence diagram instead')
-    .option('--itf <file>', 'write the states as ITF, the format of Apalache and Quint, instead')
-    .option('--tlc <file>', 'write the trace of a TLA+ specification for `tlc -loadTrace json` instead')
+    .option('--model <model>', 'model name or file (default: the model named in the trace)')
+    .option('--width <columns>', 'width of the diagram (default: the terminal width, or 80)', integerAtLeast(40))
+    .option('--html <file>', 'export a self-contained HTML report')
+    .option('--mermaid <file>', 'export a Mermaid sequence diagram')
+    .option('--itf <file>', 'export the states as ITF, the trace format of Apalache and Quint')
+    .option('--tlc <file>', 'export the trace of a TLA+ specification for `tlc -loadTrace json`')
     .addHelpText(
       'after',
       '\nExamples:\n  counterpoint show trace.json\n  counterpoint show trace.json --width 100 > report.txt\n  counterpoint show trace.json --html report.html',

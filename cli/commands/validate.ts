@@ -34,18 +34,18 @@ interface Flags {
 
 export const defineValidate: Command = (command, io, end) => {
   addConfigOption(command, 'option')
-    .option('--model <model>', 'model name or file (default: the model that the header names)')
+    .option('--model <model>', 'model name or file (default: the model named in the log header)')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug (repeatable)', collect)
-    .option('--hidden <actions>', 'actions that may occur without being logged, such as drop,restart, or * (repeatable)', collect)
+    .option('--hidden <actions>', 'actions that may occur without being logged, such as drop,restart; * for all (repeatable)', collect)
     .optionsGroup('Limits (reaching one makes the verdict inconclusive):')
     .option('--max-hidden <n>', 'maximum number of consecutive hidden actions', integerAtLeast(0))
-    .option('--max-states <n>', 'maximum number of pairs of an event and a state', integerAtLeast(1))
+    .option('--max-states <n>', 'maximum number of (log position, state) pairs to visit', integerAtLeast(1))
     .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', parseDuration)
     .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', parseBytes)
     .optionsGroup('Output:')
     .option('--json', 'print the result as a single JSON document')
-    .option('--out <file>', 'save the path that explains the log, or its longest possible part, for show')
+    .option('--out <file>', 'save the trace that matches the log, or its longest valid prefix, for `show`')
     .addHelpText('after', help)
     .action(async (file: string, flags: Flags) => end(await runValidate(file, flags, io)))
 }

@@ -32,12 +32,12 @@ interface Flags {
 
 export const defineWorker: Command = (command, io, end) => {
   command
-    .requiredOption('--queue <url>', 'the Redis or Valkey to which `check --queue` and `verify --queue` give their work')
-    .option('--histories', 'also judge the histories of `verify --queue`, by the specifications of this package')
-    .option('--workers <n>', 'number of checks of each model at a time (default: as many as there are cores)', integerAtLeast(1))
+    .requiredOption('--queue <url>', 'URL of the Redis or Valkey server that holds the queue')
+    .option('--histories', 'also run `verify --queue` jobs that use the bundled specifications')
+    .option('--workers <n>', 'maximum number of concurrent jobs per model (default: the number of cores)', integerAtLeast(1))
     .addHelpText(
       'after',
-      '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nRuns until it is interrupted; its checks then go back to the queue.\nThe password can also be given in COUNTERPOINT_QUEUE_PASSWORD.',
+      '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nThe worker runs until interrupted, then returns unfinished jobs to the queue.\nSet COUNTERPOINT_QUEUE_PASSWORD to keep the password out of the URL.',
     )
     .action(async (names: readonly string[], flags: Flags) => end(await runWorker(names, flags, io)))
 }
