@@ -1,17 +1,34 @@
 import { expect, it } from 'vitest'
+import { stores } from '../../models/stores/stores.ts'
 import type { TableDocument } from '../../reports/html/document.ts'
 import { runCli } from '../testing/io.ts'
 
 it('prints the guarantees of systems side by side, with commands that reproduce the violations', async () => {
   const { status, stdout } = await runCli(['compare', 'redis', 'postgresql'])
   expect(status).toBe(0)
-  expect(stdout).toMatch(/^ +Redis \(CP\) +PostgreSQL with a standby\nnode fails +last +kept\n/)
+  expect(stdout).toMatch(/^ +Redis \(CP\) +PostgreSQL with a standby\nnode crash +may lose recent writes +no writes lost\n/)
   expect(stdout).toContain('\nRedis (CP): control serial, storage flushed, ')
-  expect(stdout).toMatch(/\n +other settings: .*Redis with\s+Sentinel;/s)
-  const command = /node fails: last\n +counterpoint (.+)/.exec(stdout)?.[1] ?? ''
+  expect(stdout).toMatch(/\n +other configurations: .*Redis\s+with\s+Sentinel;/s)
+  const command = /node crash: may lose recent writes\n +counterpoint (.+)/.exec(stdout)?.[1] ?? ''
   const shown = await runCli(command.split(' '))
   expect(shown.status).toBe(1)
   expect(shown.stdout).toContain('no acknowledged write is lost')
+})
+
+it('labels every cell, shows the scope of each column, and fits the table in 80 columns', async () => {
+  const { stdout } = await runCli(['compare', 'redis', 'cassandra', 'dynamo', 'hbase', 'memcached', 'mysql'])
+  const [grid = ''] = stdout.split('\nnode crash: ')
+  expect(grid).not.toMatch(/\b(kept|last|fresh|whole|halves|grouped|yes)\b| [CA-]( |$)/m)
+  for (const line of stdout.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80)
+  const text = stdout.replace(/\s+/g, ' ')
+  expect(text.match(/, no faults: [^:]+ \(while nothing fails\)/g)).toHaveLength(3)
+  expect(text).toContain(`is partitioned (${stores.tables['systems']?.columns['A']?.scope})`)
+})
+
+it('does not call quorum reads linearizable, and keeps the values of the model in JSON', async () => {
+  expect((await runCli(['compare', 'dynamo'])).stdout).toMatch(/^reads, no faults +not linearizable \(regular\)$/m)
+  const { systems } = JSON.parse((await runCli(['compare', 'dynamo', '--json'])).stdout)
+  expect(systems[0].promises).toContainEqual(expect.objectContaining({ promise: 'pairs', word: 'halves' }))
 })
 
 it('prints commands that reproduce the witnesses', async () => {
@@ -36,15 +53,15 @@ it('rejects an unknown system with a suggestion or the list of systems', async (
 it('writes an HTML page that links each cell to its trace, if it has one', async () => {
   const { status, stdout, stderr } = await runCli(['compare', 'memcached', '--html', '-'])
   expect(status).toBe(0)
-  expect(stderr).toMatch(/^ +Memcached\nnode fails +lost\n/)
+  expect(stderr).toMatch(/^ +Memcached\nnode crash +may lose any write\n/)
   const [, data = '{}'] = /<script type="application\/json"[^>]*>(.*?)<\/script>/s.exec(stdout) ?? []
   const { about, cells, reports } = JSON.parse(data) as TableDocument
   expect(about).toBe('What clients get from Memcached')
   const shown = cells.map(({ column, word, report }) => [column, word, reports[report ?? -1]?.header.opening?.headline])
   expect(shown.slice(0, 3)).toEqual([
-    ['node fails', 'lost', 'acknowledged write 1 is lost'],
-    ['power fails', 'lost', 'acknowledged write 1 is lost'],
-    ['reads', 'fresh', undefined],
+    ['node crash', 'may lose any write', 'acknowledged write 1 is lost'],
+    ['power failure', 'may lose any write', 'acknowledged write 1 is lost'],
+    ['reads, no faults', 'linearizable', undefined],
   ])
   expect(reports[0]?.header.command).toMatch(/^counterpoint check stores .*--set fault=crash --property durable$/)
 })

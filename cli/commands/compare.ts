@@ -5,7 +5,6 @@ import { nearest, suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { stores } from '../../models/stores/stores.ts'
-import { meanings } from '../../models/stores/tables.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
@@ -13,6 +12,7 @@ import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
 import { formatGrid } from '../output/table-text.ts'
 import { warningsText } from '../output/warnings.ts'
 import type { Command } from './command.ts'
+import { applyDisplayLabels, findCellDefinitions } from './compare-labels.ts'
 import { runTables } from './run-tables.ts'
 
 const tableName = 'comparison'
@@ -37,12 +37,12 @@ async function compare(names: readonly string[], { json = false, html }: Flags, 
   const writes: readonly OutputFile[] = [['--html', html]]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [], io.cwd)
-  const model: Model = { ...stores, tables: { [tableName]: buildComparisonTable(names) } }
+  const table = buildComparisonTable(names)
+  const model: Model = { ...stores, tables: { [tableName]: table } }
   const [checked] = await runTables(model, [tableName], { model: stores.name }, createCommandProgress(json, io), io)
   if (checked === undefined) return exitStatus.inconclusive
-  const columns = checked.columns.map((column) => ({ ...column, sentence: meanings[column.name] ?? column.sentence }))
-  const result = { ...checked, columns }
-  io.stdout.write(json ? `${JSON.stringify(toJsonDocument(result), null, 2)}\n` : comparisonText(result, textOptionsFor(io)))
+  const result = applyDisplayLabels(checked, table)
+  io.stdout.write(json ? `${JSON.stringify(toJsonDocument(checked), null, 2)}\n` : comparisonText(result, textOptionsFor(io)))
   if (html !== undefined) {
     const { tableHtml } = await import('../../reports/html/table-page.ts')
     const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
@@ -56,6 +56,9 @@ async function compare(names: readonly string[], { json = false, html }: Flags, 
 
 /** With more systems than this, the title gives only their number and the text omits the commands. */
 const maxNamedSystems = 4
+
+/** Keeps "not linearizable" on one line, and still fits three systems in 80 columns. */
+const minWrapWidth = 18
 
 /** Builds a table of the named rows from all tables of the model. Without names, uses all rows of the first table. */
 function buildComparisonTable(names: readonly string[]): Table {
@@ -93,36 +96,36 @@ function systemOf(row: string): string {
   return row.replace(/ \([A-Z]+\)$/, '')
 }
 
-/** Returns legend entries for the words in the cells that have a definition and are not column names. */
-function legendEntries({ cells, columns, rows }: TableResult): readonly { readonly name: string; readonly value: string }[] {
-  const isUsed = (name: string): boolean => cells.some(({ word }) => word === name) && columns.every((column) => column.name !== name)
-  const used = Object.entries(meanings).flatMap(([name, value]) => (isUsed(name) ? [{ name, value }] : []))
-  const isListed = rows.some(({ name }) => systemOf(name) !== name)
-  return [...used, ...(isListed ? [{ name: 'CP, AP, CA', value: 'where the usual lists have a system' }] : [])]
+/** Returns the legend entries for the cell labels and row names. */
+function legendEntries(result: TableResult): readonly { readonly name: string; readonly value: string }[] {
+  const hasCapClass = result.rows.some(({ name }) => systemOf(name) !== name)
+  const capClasses = { name: 'CP, AP, CA', value: 'the CAP class commonly attributed to a system; not a result of these checks' }
+  return [...findCellDefinitions(result), ...(hasCapClass ? [capClasses] : [])]
 }
 
 function comparisonText(result: TableResult, { width, colour }: TextOutputOptions): string {
   const { cells, columns, rows, searches, distinct } = result
   const transposed = { rows: columns, columns: rows, cells: cells.map((cell) => ({ ...cell, row: cell.column, column: cell.row })) }
-  const found = `found by ${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')} of the model ${stores.name}`
-  const searched = `${found}, whose settings "counterpoint list ${stores.name}" explains`
+  const cost = `${plural(searches, 'search', 'searches')} (${plural(distinct, 'state')})`
+  const searched = `Based on ${cost} of the ${stores.name} model, not on tests of the products. "counterpoint list ${stores.name}" explains the settings.`
   const legend = [...columns.map(({ name, sentence }) => ({ name, value: sentence })), ...legendEntries(result)]
   const isLong = rows.length > maxNamedSystems
+  const hint = isLong ? `For traces, name up to ${maxNamedSystems} systems or add --html FILE.` : 'These commands print the traces:'
   const reasons = rows.flatMap(({ name, constants }): StyledText[] => {
     const others = otherConfigurations(name)
     return [
       [],
       ...wrap([span(visible(name), 'bold'), span(`: ${settingsText(constants)}`)], { width, indent: 2 }),
-      ...(others.length === 0 ? [] : wrap([span(`  other settings: ${others.join('; ')}`, 'dim')], { width, indent: 4 })),
+      ...(others.length === 0 ? [] : wrap([span(`  other configurations: ${others.join('; ')}`, 'dim')], { width, indent: 4 })),
       ...cells.flatMap((cell) => (cell.row === name ? commandLinesOf(cell) : [])).flat(),
     ]
   })
   const lines = [
-    ...formatGrid(transposed, width),
+    ...formatGrid(transposed, width, minWrapWidth),
     [],
     ...legend.flatMap(({ name, value }) => wrap([span(`${name}: ${value}`, 'dim')], { width, indent: 2 })),
     [],
-    ...wrap([span(isLong ? `${searched}; compare a few of them, or add --html FILE, to see why` : `${searched}. To see why:`)], { width }),
+    ...wrap([span(`${searched} ${hint}`)], { width }),
     ...(isLong ? [] : reasons),
   ]
   return `${renderLines(lines, colour)}${warningsText(result.warnings, { width, colour })}`

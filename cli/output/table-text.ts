@@ -75,15 +75,19 @@ export interface Grid {
   readonly cells: readonly Pick<TableCell, 'row' | 'column' | 'word' | 'expected' | 'verdict'>[]
 }
 
-/** Lays out the cells within `width`. Wraps cells at spaces if needed, and continues below with the columns that still do not fit. */
-export function formatGrid({ rows, columns, cells }: Grid, width: number): StyledText[] {
+/**
+ * Lays out the cells within `width`. Wraps cells at spaces if needed, and continues below with the columns that still do not fit.
+ * @param minWrapWidth cells up to this width are not wrapped to make room for other columns
+ */
+export function formatGrid({ rows, columns, cells }: Grid, width: number, minWrapWidth = 0): StyledText[] {
   const headings = rows.map(({ name }) => visible(name))
   const margin = Math.min(Math.max(...headings.map(textWidth)), Math.floor(0.4 * width))
   const words = columns.map(({ name }) => [
     { text: visible(name), style: 'dim' } satisfies CellText,
     ...rows.map((row) => cellTextOf(cellAt(cells, row.name, name))),
   ])
-  const narrowest = words.map((column) => Math.max(...column.flatMap(({ text }) => text.split(' ').map(textWidth))))
+  const narrowestOf = ({ text }: CellText): number => Math.max(Math.min(textWidth(text), minWrapWidth), ...text.split(' ').map(textWidth))
+  const narrowest = words.map((column) => Math.max(...column.map(narrowestOf)))
   const widest = words.map((column) => Math.max(...column.map(({ text }) => textWidth(text))))
   const room = width - margin
   const blocks: number[][] = []

@@ -178,7 +178,7 @@ export const pictures: readonly Picture[] = [
     title: 'What 23 data stores promise',
     about:
       'Each word is found by exhaustive search of a model with the settings of that store. An underlined word opens the steps that show it, such as the write that Redis loses with a server.',
-    alt: 'A table of 23 data stores, from Redis to NimbusDB, and nine promises: whether writes survive the failure of a node and of power, whether reads are fresh, updates kept and pairs of records whole, what a server does that is cut off, and C and A of the CAP theorem. No store has both.',
+    alt: 'A table of 23 data stores, from Redis to NimbusDB, and nine promises: whether writes survive the failure of a node and of power, whether reads are linearizable, updates are preserved and writes to two records are atomic, whether a partitioned server serves requests, and C and A of the CAP theorem. No store has both.',
     commands: [['compare', '--html', 'stores.html']],
     report: 'stores.html',
     hash: '',

@@ -29,16 +29,12 @@ const columns: Readonly<Record<string, Column>> = {
   A: { ...column('available', 'A -', { clients: 'w', fault: 'cut' }), scope: standInsReached },
 }
 
-/** Explanations of the labels that are not self-explanatory, and of the columns whose property is narrower than their heading. */
-export const meanings: Readonly<Record<string, string>> = {
+/** Explanations of the labels that are not self-explanatory. */
+const meanings: Readonly<Record<string, string>> = {
   last: 'only what was acknowledged last is lost',
   regular:
     'not linearizable: a read sees every acknowledged write, but during a write, one reader can see the new value and a later one the old',
-  halves: 'a reader can see one of two records changed, and the other not',
   grouped: 'whole if both records are in one group',
-  updates: `two clients that change a record by what it holds, each in one command, do not overwrite each other (${scope})`,
-  C: 'consistent: all clients see the same, though a server is cut off',
-  A: `available: every server takes writes and answers reads, though one is cut off (${standInsReached})`,
 }
 
 /**

@@ -1,0 +1,88 @@
+/**
+ * Display labels for `compare`. The column names and cell values of the `stores` tables are a stable interface (`--json`, `expect`), so
+ * they are translated only for text and HTML output.
+ */
+import type { Table, TableResult } from '../../checker/index.ts'
+
+interface ColumnLabels {
+  readonly heading: string
+  /** The property that the column checks. The legend appends the column's `scope`. */
+  readonly description: string
+  /** The label of each cell value. */
+  readonly cells: Readonly<Record<string, string>>
+}
+
+interface LegendEntry {
+  readonly name: string
+  readonly value: string
+}
+
+const recentWrites = 'may lose recent writes'
+const regular = 'not linearizable (regular)'
+const atomicInGroup = 'atomic within a group'
+
+const durability = { kept: 'no writes lost', last: recentWrites, lost: 'may lose any write' }
+const minority = { yes: 'possible', no: 'unavailable' }
+
+const columnLabels: Readonly<Record<string, ColumnLabels>> = {
+  'node fails': { heading: 'node crash', description: 'whether acknowledged writes survive the crash of one server', cells: durability },
+  'power fails': { heading: 'power failure', description: 'whether acknowledged writes survive a power failure', cells: durability },
+  reads: {
+    heading: 'reads, no faults',
+    description: 'whether reads and writes of one record are linearizable',
+    cells: { fresh: 'linearizable', regular, stale: 'may be stale' },
+  },
+  updates: {
+    heading: 'updates, no faults',
+    description: 'whether two concurrent single-command read-modify-writes both survive, possibly as siblings',
+    cells: { kept: 'no lost updates', lost: 'may lose updates' },
+  },
+  pairs: {
+    heading: '2 records, no faults',
+    description: 'whether a reader sees all or none of a write to two records',
+    cells: { whole: 'atomic', grouped: atomicInGroup, halves: 'not atomic' },
+  },
+  'cut off: writes': { heading: 'minority writes', description: 'whether a partitioned server can acknowledge a write', cells: minority },
+  'cut off: reads': { heading: 'minority reads', description: 'whether a partitioned server can answer a read', cells: minority },
+  C: {
+    heading: 'partition (CAP C)',
+    description: 'whether reads and writes are linearizable while one server is partitioned',
+    cells: { C: 'linearizable', '-': 'not linearizable' },
+  },
+  A: {
+    heading: 'partition (CAP A)',
+    description: 'whether every server accepts reads and writes while one is partitioned',
+    cells: { A: 'available', '-': 'not fully available' },
+  },
+}
+
+const cellDefinitions: readonly LegendEntry[] = [
+  { name: recentWrites, value: 'an acknowledged write can be lost until it is replicated and on disk' },
+  {
+    name: regular,
+    value: 'a read sees every acknowledged write, but during a write, one read can return the new value and a later read the old one',
+  },
+  { name: atomicInGroup, value: 'atomic only if both records are in the same group' },
+]
+
+/** Returns the result of `table` with display labels in place of its column names, column descriptions and cell values. */
+export function applyDisplayLabels(result: TableResult, table: Table): TableResult {
+  const columns = result.columns.map((column) => {
+    const labels = columnLabels[column.name]
+    if (labels === undefined) return column
+    const scope = table.columns[column.name]?.scope
+    return { ...column, name: labels.heading, sentence: scope === undefined ? labels.description : `${labels.description} (${scope})` }
+  })
+  const cells = result.cells.map((cell) => {
+    const labels = columnLabels[cell.column]
+    if (labels === undefined) return cell
+    const translate = (value: string | null): string | null => (value === null ? null : (labels.cells[value] ?? value))
+    return { ...cell, column: labels.heading, word: translate(cell.word), expected: translate(cell.expected) }
+  })
+  return { ...result, columns, cells }
+}
+
+/** Returns the definitions of the cell labels that occur in a result of `applyDisplayLabels`. */
+export function findCellDefinitions({ cells }: TableResult): readonly LegendEntry[] {
+  return cellDefinitions.filter(({ name }) => cells.some(({ word }) => word === name))
+}
