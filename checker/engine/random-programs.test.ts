@@ -313,12 +313,10 @@ const write = (
   name: string,
   of: (p: readonly string[], k: string, newValue: Json, q: readonly string[]) => Writer,
 ): fc.Arbitrary<Program<Writer>> =>
-  fc
-    .tuple(path, key, value, path)
-    .map(([p, k, newValue, q]) => ({
-      text: `${name}(${p.join('.')}, ${k}, ${text(newValue)}, ${q.join('.')})`,
-      run: of(p, k, newValue, q),
-    }))
+  fc.tuple(path, key, value, path).map(([p, k, newValue, q]) => ({
+    text: `${name}(${p.join('.')}, ${k}, ${text(newValue)}, ${q.join('.')})`,
+    run: of(p, k, newValue, q),
+  }))
 /** Assigns to a key. An array is only written at index 0, so that it stays valid JSON. */
 const put = (target: Container, k: string, newValue: unknown): void => {
   if (!Array.isArray(target)) target[k] = newValue

@@ -29,16 +29,14 @@ const lists: readonly RandomSymmetricModel['lists'][] = [
 
 /** @param allowAsymmetry whether generated code may single out a process */
 export function randomSymmetricModel(allowAsymmetry: boolean): fc.Arbitrary<RandomSymmetricModel> {
-  return fc
-    .constantFrom(...lists)
-    .chain((drawn) =>
-      definition(drawn, allowAsymmetry).map((source) => ({
-        source,
-        model: compile(source),
-        lists: drawn,
-        [fc.toStringMethod]: () => source,
-      })),
-    )
+  return fc.constantFrom(...lists).chain((drawn) =>
+    definition(drawn, allowAsymmetry).map((source) => ({
+      source,
+      model: compile(source),
+      lists: drawn,
+      [fc.toStringMethod]: () => source,
+    })),
+  )
 }
 
 const k = text('0', '1', '2')
