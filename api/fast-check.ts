@@ -26,7 +26,7 @@ import {
 } from '../histories/concurrent/concurrent-run.ts'
 import { stepsText } from '../histories/concurrent/concurrent-text.ts'
 import {
-  type CallOutcome,
+  type CallSummary,
   type ConsistencyLevel,
   type ConsistencyOptions,
   checkRecordedConsistency,
@@ -205,7 +205,7 @@ export function consistent<S extends Value, C extends Commands>(
 }
 
 /** In one program all reads or all updates may fail, but a property in which they always do checks nothing. */
-type CallTally = Readonly<Record<'reads' | 'updates', CallOutcome>>
+type CallTally = Readonly<Record<'reads' | 'updates', CallSummary>>
 
 type Attempt = Awaited<ReturnType<typeof attemptProgram>>
 

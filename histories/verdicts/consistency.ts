@@ -33,7 +33,7 @@ export interface RecordingVerdict {
 }
 
 /** How the calls of one kind, reads or updates, have fared. */
-export interface CallOutcome {
+export interface CallSummary {
   hasSucceeded: boolean
   /** Set if such calls were made and none succeeded. */
   failure: string | null
@@ -49,7 +49,7 @@ export function checkRecordedConsistency<S extends Value>(
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): RecordingVerdict & { readonly isEmpty: boolean; readonly reads: CallOutcome; readonly updates: CallOutcome } {
+): RecordingVerdict & { readonly isEmpty: boolean; readonly reads: CallSummary; readonly updates: CallSummary } {
   requireOptions('matcher', options, consistencyOptionNames)
   const history = historyOf(recorded)
   const { save, ...verifying } = options
@@ -79,7 +79,7 @@ function summarizeUpdates(
   history: History,
   spec: Spec,
   { reading, initial = reading?.initial ?? spec.initial }: ConsistencyOptions,
-): CallOutcome {
+): CallSummary {
   const updates = history.filter(({ type, f }) => type === 'invoke' && !spec.observers.has(f))
   const showsUpdate = ({ type, f, value = null }: History[number]): boolean =>
     spec.observers.has(f)
