@@ -61,7 +61,7 @@ export interface Symmetry {
   collection(slot: number): 'ordered' | 'unordered' | null
   /** One sentence for each annotation that has not applied to any of the values renamed so far. */
   findUnusedAnnotations?(): readonly string[]
-  /** The same symmetry if the ids are also the nodes of the networks that the model does not mention; absent if there are none. */
+  /** A variant of this symmetry that also permutes the nodes of every network not listed in `in`. Absent if all networks are listed. */
   readonly withNetworks?: Symmetry
 }
 

@@ -2,7 +2,7 @@ import { implementation, type Target } from 'counterpoint/traces'
 import type { LeaseLock } from './lease-lock.ts'
 import leaseModel, { type LeaseState } from './lease-model.ts'
 
-/** What each action of the model is on a lock, and what of it must be as in the model. */
+/** Maps each action of the model to a call on the lock, and defines which results must match the model. */
 export function leaseOn(name: string, Lock: new (term: number) => LeaseLock): Target {
   return implementation<LeaseLock, LeaseState>({
     name,

@@ -62,7 +62,7 @@ export const primaryBackupRegister: Model = defineModel({
     client: cells<Client>(c.clients, idle),
     net: network<Message>({ nodes: c.replicas, order: bug('unordered-replication') ? 'unordered' : 'fifo' }),
     ops: monitor(sessions(register)),
-    /** The same history checked for linearizability, which this design does not guarantee. */
+    /** Monitors the clients' history for linearizability, which this design does not guarantee. */
     strict: monitor(history(register)),
   }),
   roles: (c) => ({ replica: c.replicas, client: c.clients }),
