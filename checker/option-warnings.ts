@@ -116,6 +116,6 @@ function explainUnusedWorkers({ options, result }: CheckUse): string | false {
   const isLarge = result.distinct >= parallelFromStates && !options.journal?.saved
   return (
     isLarge &&
-    'the search used one thread; each further worker needs a core and 128 MB of the memory limit, and states must fit into 128 bits'
+    'the search used one thread; each additional worker needs a core and 128 MB of the memory limit, and a state must fit in 128 bits'
   )
 }

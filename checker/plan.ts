@@ -78,7 +78,7 @@ export function planSearch(program: Program, options: CheckOptions, context: Pla
     seed: options.seed !== undefined && onlyWalks,
     walks: options.walks !== undefined && onlyWalks,
     bugDepth: options.bugDepth !== undefined && strategy !== 'pct' && `it applies only to the strategy pct, not to ${strategy}`,
-    maxViolations: maxViolations > 1 && witness !== undefined && 'a search for a witness stops at the first one',
+    maxViolations: maxViolations > 1 && witness !== undefined && 'a witness search stops at the first witness',
     workers: workers > 1 && singleThreaded,
     view: program.alikeBy !== null && strategy !== 'bfs' && `it applies only to the strategy bfs, so ${strategy} distinguishes all states`,
     symmetry: symmetryDropped,
@@ -161,7 +161,7 @@ function findSymmetryConflict({ model, properties, unchecked, alikeBy }: Program
     return `symmetry cannot decide ${part} without the other parts of its formula; check them all, or check without symmetry`
   const [liveness] = [...properties].find(([, property]) => isLiveness(property)) ?? []
   if (liveness !== undefined)
-    return `symmetry cannot decide ${liveness} of model ${model.name}: it is about whole executions, in which single processes are told apart; check the other properties alone, or check without symmetry`
+    return `symmetry cannot decide ${liveness} of model ${model.name}: liveness depends on the identity of each process along an execution; check the other properties alone, or check without symmetry`
   return null
 }
 
@@ -178,11 +178,11 @@ function explainSingleThread(
     if (reduction.kind === 'symmetry') return 'a search with symmetry reduction uses one thread'
     return reduction.kind === 'view' && `a search with ${reduction.view.name} uses one thread`
   }
-  if (!hasWalkThreads) return 'only the command line spreads random walks over threads'
+  if (!hasWalkThreads) return 'only the command line runs random walks in parallel'
   // Batches of walks can run in parallel only if none depends on the results of the others.
   const areIndependent = maxStates === undefined && maxViolations === 1 && !hasLiveness(program)
   if (walks > batchSize.walks && areIndependent) return false
-  return `walks are spread over threads only if there are more than ${formatCount(batchSize.walks)}, and no liveness properties, --max-states or --max-violations`
+  return `walks run in parallel only if there are more than ${formatCount(batchSize.walks)}, and no liveness properties, --max-states or --max-violations`
 }
 
 function hasLiveness({ properties }: Program): boolean {
@@ -191,5 +191,5 @@ function hasLiveness({ properties }: Program): boolean {
 
 function requireWhole(name: string, value: number, min: number): number {
   if (Number.isSafeInteger(value) && value >= min) return value
-  throw badOption(`${name} must be a whole number${min > Number.MIN_SAFE_INTEGER ? ` of at least ${min}` : ''}, not ${value}`)
+  throw badOption(`${name} must be an integer${min > Number.MIN_SAFE_INTEGER ? ` of at least ${min}` : ''}, not ${value}`)
 }

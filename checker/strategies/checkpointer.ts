@@ -38,7 +38,7 @@ export class Checkpointer {
       this.states.restore(states, trySpill)
     } catch (error) {
       if (!isOutOfMemory(error)) throw error
-      throw badOption('the saved states need more memory than the search may take; raise the limit on memory, or go on where there is more')
+      throw badOption('the states in the checkpoint exceed the memory limit; raise the limit, or resume on a machine with more memory')
     }
     this.#lastSavedAt = clock.now()
     restoreCounts(this.#search, checkpoint)

@@ -59,7 +59,7 @@ function availableMemory(): number {
 function wholeLimit(name: string, value: number | undefined, least: number): number {
   if (value === undefined) return Number.POSITIVE_INFINITY
   if (value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && value >= least)) return value
-  throw new UserError('bad-option', `${name} must be a whole number of at least ${least}, not ${value}`)
+  throw new UserError('bad-option', `${name} must be an integer of at least ${least}, not ${value}`)
 }
 
 function positiveLimit(name: string, value: number | undefined): number {

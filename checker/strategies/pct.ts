@@ -110,12 +110,12 @@ function computeGuarantee(of: { walks: number; chains: number; steps: number; bu
   const probabilityPerRun = 1 / (of.chains * of.steps ** (of.bugDepth - 1))
   const probability = -Math.expm1(of.walks * Math.log1p(-probabilityPerRun))
   const bound = `1 / (${of.chains} x ${of.steps}^${of.bugDepth - 1})`
-  const what = of.passesMessages ? 'chains of messages and actions' : 'actions with their arguments'
+  const what = of.passesMessages ? 'chains of messages and actions' : 'action instances'
   return {
     bugDepth: of.bugDepth,
     probabilityPerRun,
     probability,
-    explanation: `each walk finds a bug of depth ${of.bugDepth} with probability at least ${bound}: ${of.chains} ${what} and ${of.steps} steps were the most in any walk; ${of.walks} walks together ${formatPercent(probability)}`,
+    explanation: `each walk finds a bug of depth ${of.bugDepth} with probability at least ${bound}, given at most ${of.chains} ${what} and ${of.steps} steps per walk; over ${of.walks} walks, at least ${formatPercent(probability)}`,
   }
 }
 

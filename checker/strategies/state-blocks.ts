@@ -157,7 +157,7 @@ export class BlockStateLog implements ExternalStateLog {
       layout.unpack(words, values, at)
       space.addUnchecked(values)
     }
-    invariant(space.table.size === first + parents.length, 'all states of a journal are different')
+    invariant(space.table.size === first + parents.length, 'the states of a journal are distinct')
     this.#parents.setAll(first, parents)
   }
 

@@ -180,10 +180,7 @@ function rejectUnusableFlags({ workers = 1, failFast, strategy, symmetry }: Chec
   if (failFast !== undefined)
     throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
   if (workers > 1 && (strategy === 'dfs' || symmetry === true))
-    throw new UserError(
-      'bad-option',
-      '--workers is for breadth-first searches without --symmetry, for random walks, and for several checks; remove it',
-    )
+    throw new UserError('bad-option', 'a single check with --strategy dfs or --symmetry uses one thread; remove --workers')
 }
 
 /** Returns an option parser that validates the text with `parse`, but keeps it unparsed. */
@@ -196,8 +193,13 @@ export function validatedText(parse: (text: string) => number): (text: string) =
 
 async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { html, disk, resume, json = false, failFast = false, ...range } = flags
-  if (html !== undefined) throw new UserError('bad-option', '--html is for one check; save the counterexample with --out, and show it')
-  if (disk !== undefined || resume !== undefined) throw new UserError('bad-option', '--disk and --resume are for one check; remove them')
+  if (html !== undefined)
+    throw new UserError(
+      'bad-option',
+      '--html requires a single local check; save the counterexample with --out, then run counterpoint show',
+    )
+  if (disk !== undefined || resume !== undefined)
+    throw new UserError('bad-option', '--disk and --resume require a single local check; remove them')
   const [{ expandSweep: requestsOf }, { runSweep: checkAll }] = await Promise.all([
     import('../jobs/expand-sweep.ts'),
     import('../jobs/sweep.ts'),
@@ -214,7 +216,7 @@ async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io)
 /** Returns a factory for the job runner: local threads, or a queue. */
 async function createRunnerFactory({ queue, workers }: CheckFlags, io: Io): Promise<(loaded: LoadedModel) => Promise<CheckRunner>> {
   if (queue !== undefined && workers !== undefined)
-    throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
+    throw new UserError('bad-option', '--workers cannot be combined with --queue; pass it to counterpoint worker instead')
   if (queue === undefined) {
     const { createLocalRunner: threads } = await import('../jobs/local-runner.ts')
     return async ({ model }) => threads(workers ?? usableCores(), model, io)
@@ -281,7 +283,7 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   if (!json && folder !== undefined && result.limit !== null) {
     const { maxStates: _, maxDepth: __, time: ___, memory: ____, ...unlimited } = request
     const more = [['--workers', request.workers], ...writes, ['--resume', folder]] as const
-    io.stdout.write(`go on: ${reproduceCommand(unlimited, more)}\n`)
+    io.stdout.write(`resume: ${reproduceCommand(unlimited, more)}\n`)
   }
   if (html !== undefined && pages !== null) {
     const next = commandsAfterCheck({ request, isFound: reportedFindings(result).length > 0, saved: written[0], html })

@@ -94,5 +94,5 @@ export function runInThread<Result>(task: WorkerTask, signal: AbortSignal): Prom
 
 /** Prints that the main thread continues alone, for example because the model cannot be loaded twice. */
 export function reportFallback(failure: string, io: Io): void {
-  io.stderr.write(`going on with one thread, as another one failed: ${failure}\n`)
+  io.stderr.write(`continuing on one thread because a worker thread failed: ${failure}\n`)
 }

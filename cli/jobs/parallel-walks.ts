@@ -53,7 +53,7 @@ export async function runParallelWalks(
   signal.addEventListener('abort', stop)
   const progressTimer = setInterval(() => {
     const begun = Math.min(walks, batchSize.walks * Atomics.load(turns, next))
-    progress.show(`${formatCount(begun)} of ${plural(walks, 'walk')} begun`)
+    progress.show(`${formatCount(begun)} of ${plural(walks, 'walk')} started`)
   }, 100)
   // An interrupt must not terminate the threads: they stop through the `end` counter, and return their partial results.
   const cancellation = new AbortController()
