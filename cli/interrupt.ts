@@ -19,7 +19,7 @@ export function handleInterrupts(io: Io, progress: ProgressLine, activity = 'the
     if (controller.signal.aborted) return
     first = now()
     controller.abort()
-    io.stderr.write(`interrupted; stopping ${activity} (press Ctrl-C again to quit at once)\n`)
+    io.stderr.write(`interrupted; stopping ${activity} (press Ctrl-C again to quit immediately)\n`)
   })
   return { signal: controller.signal, end }
 }

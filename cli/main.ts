@@ -3,6 +3,6 @@
 try {
   await import('./start.ts')
 } catch (error) {
-  console.error('error: counterpoint cannot be loaded; install it again.', error)
+  console.error('error: counterpoint cannot be loaded; reinstall it.', error)
   process.exitCode = 70
 }

@@ -78,9 +78,7 @@ export function reportError(error: unknown, io: Io, argv: readonly string[] = []
   }
   const details = error instanceof Error ? (error.stack ?? error.message) : String(error)
   const isIncomplete = (error as Partial<NodeJS.ErrnoException> | null)?.code === 'ERR_MODULE_NOT_FOUND'
-  const remedy = isIncomplete
-    ? 'error: counterpoint cannot be loaded; install it again'
-    : 'internal error in Counterpoint; please report it'
+  const remedy = isIncomplete ? 'error: counterpoint cannot be loaded; reinstall it' : 'internal error in Counterpoint; please report it'
   io.stderr.write(`${remedy}: ${redactText(details, argv)}\n`)
   return exitStatus.internal
 }

@@ -31,10 +31,10 @@ export function guardExit(io: Io): (status: number) => void {
     const file = userFiles.at(-1)
     const message =
       (file && blameAddressSpace(file.shown)) ??
-      `${file?.shown}: ended the process, or awaits a promise that never settles; correct the file`
+      `${file?.shown}: exited the process, or awaits a promise that never settles; correct the file`
     setStatus(
       reportError(
-        file === undefined ? new Error(`the process ended early, with status ${status}`) : new UserError('bad-file', message),
+        file === undefined ? new Error(`the process exited early with status ${status}`) : new UserError('bad-file', message),
         io,
       ),
     )

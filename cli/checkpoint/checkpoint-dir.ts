@@ -70,7 +70,8 @@ export function openCheckpoint(flag: '--disk' | '--resume', directory: string, c
   }
   const requireExpectedContent = (): void => {
     const isSaved = listCheckpoints(root).length > 0
-    if (flag === '--disk' && isSaved) throw root.reject('a checkpoint already exists; continue it with --resume, or name another directory')
+    if (flag === '--disk' && isSaved)
+      throw root.reject('a checkpoint already exists; continue it with --resume, or choose another directory')
     if (flag === '--resume' && !isSaved) throw root.reject('no checkpoint found; start a search with --disk')
   }
   requireExpectedContent()
@@ -105,7 +106,7 @@ function requireNoUserFiles({ path, shown, reject }: Location): void {
   // A lock file shows that the files are those of a search that was killed before its first save.
   if (hasLockFile(path)) return
   const name = ['process', 'states'].find((file) => (statSync(join(path, file), { throwIfNoEntry: false })?.size ?? 0) > 0)
-  if (name !== undefined) throw reject(`the search would overwrite ${join(shown, name)}; move that file, or name another directory`)
+  if (name !== undefined) throw reject(`the search would overwrite ${join(shown, name)}; move that file, or choose another directory`)
 }
 
 function lockDirectory(root: Location): DirectoryLock {
@@ -120,9 +121,9 @@ function lockDirectory(root: Location): DirectoryLock {
 
 function describeHolder({ pid, remoteHost }: LockHolder, { shown }: Location): string {
   if (remoteHost === null)
-    return `in use by process ${pid}; wait until it ends, or delete ${join(shown, 'process')} if that process is another program`
+    return `in use by process ${pid}; wait for it to exit, or delete ${join(shown, 'process')} if that process is an unrelated program`
   const holder = `process ${pid} in another container or on another machine (${visible(remoteHost)})`
-  return `in use by ${holder}; wait until it ends, or try again in ${heartbeatTimeoutMs / 1000} seconds if it was killed`
+  return `in use by ${holder}; wait for it to exit, or try again in ${heartbeatTimeoutMs / 1000} seconds if it was killed`
 }
 
 /** Chooses the newest checkpoint that this version can trust, or restarts the search if there is none. */
@@ -173,7 +174,7 @@ function planRestart(root: Location, outdated: Manifest, identity: SearchIdentit
   tryWrite(root, () => mkdirSync(location.path))
   const reason =
     semantics === semanticsVersion
-      ? `was saved for another definition of model ${identity.model}`
+      ? `was saved for a different definition of model ${identity.model}`
       : `was saved by counterpoint ${visible(writtenBy)} under semantics version ${semantics}, and this build (${packageVersion()}) has version ${semanticsVersion}`
   const restartNotice = `The checkpoint in ${root.shown} ${reason}. Its results may be wrong, so the search restarts in ${location.shown}. The old files are unchanged.`
   return { location, manifest: null, identity, restartNotice }
@@ -182,7 +183,9 @@ function planRestart(root: Location, outdated: Manifest, identity: SearchIdentit
 function requireSameSearch({ reject }: Location, saved: SearchIdentity, requested: SearchIdentity): void {
   const differences = describeDifferences(saved, requested)
   if (differences.length > 0)
-    throw reject(`the checkpoint belongs to another search: ${differences.join('; ')}. Use the original model and options, or ${startOver}`)
+    throw reject(
+      `the checkpoint belongs to a different search: ${differences.join('; ')}. Use the original model and options, or ${startOver}`,
+    )
 }
 
 /** Includes the files that the saved search loaded only while it ran, which this process has not loaded yet. */
@@ -202,7 +205,7 @@ function openJournal({ location, manifest, identity }: Start, lock: DirectoryLoc
     damaged: () => (lock.isHeld ? location.reject(`the states in ${location.shown} are damaged; ${startOver}`) : takenOver()),
   }
   const takenOver = (): UserError =>
-    location.reject('another process has taken over the directory, or its files were deleted; this search stops')
+    location.reject('another process has taken over the directory, or its files were deleted; stopping this search')
   const statesFile = join(location.path, 'states')
   if (manifest !== null && !existsSync(statesFile)) throw guard.damaged()
   const log = new StateLog(statesFile, guard)
@@ -258,5 +261,5 @@ function describeCapacity(path: string, { instance, request }: SearchToSave): st
   const { bavail, bsize } = statfsSync(path)
   const round = (states: number): string => formatCount(Number(Math.floor(states).toPrecision(2)))
   const room = `${round(inMemory)} states in memory and ${round((bavail * bsize) / bytesPerState.onDisk)} on disk`
-  return `room for about ${room}\n(fewer if a state has more than 96 bits, far fewer if an action or property reads most of it)`
+  return `estimated capacity: ${room}\n(fewer if a state exceeds 96 bits, far fewer if an action or property reads most of the state)`
 }

@@ -41,5 +41,5 @@ export function findDisagreement(model: Model, request: CheckRequest, { levels, 
   // A deadlock is found when its state is expanded, one level later than the other findings.
   const expected = findings.first.filter((one) => one.depth <= completeLevels - (one.kind === 'deadlock' ? 1 : 0))
   const changed = found.find((name) => !saved.includes(name)) ?? expected.find(({ property }) => !found.includes(property))?.property
-  return changed === undefined ? null : `property ${changed} now has another result`
+  return changed === undefined ? null : `property ${changed} now has a different result`
 }

@@ -15,14 +15,14 @@ export function addConfigOption(command: Commander, model: 'argument' | 'option'
       if (config === undefined) return
       if (model === 'argument') command.processedArgs[0] = appendConfiguration(command.processedArgs[0], config)
       else if (modelName !== undefined) command.setOptionValue('model', appendConfiguration(modelName, config))
-      else throw new UserError('bad-option', '--config needs the specification that it is for; add --model with its .tla file')
+      else throw new UserError('bad-option', '--config requires a TLA+ specification; add --model with the .tla file')
     })
 }
 
 /** Returns `name#configuration`, with the configuration's path relative to the specification. */
 function appendConfiguration(name: string | undefined, configuration: string): string {
-  if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} names a configuration already; remove --config`)
+  if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} already includes a configuration; remove --config`)
   if (name === undefined || !/\.tla$/i.test(name))
-    throw new UserError('bad-option', '--config is for TLA+ specifications, whose names end in .tla; remove it')
+    throw new UserError('bad-option', '--config applies only to TLA+ specifications (.tla files); remove it')
   return `${name}#${relative(dirname(name), configuration)}`
 }

@@ -68,8 +68,7 @@ async function explore(name: string, { set = [], bug = [], property = [], ...fla
   )
   const url = `${explorer.url}${hash}`
   io.stdout.write(`exploring ${model.name}; press Ctrl-C to stop\n${url}\n`)
-  if (flags.open === true && !(await openBrowser(url)))
-    io.stderr.write('cannot open a browser on this machine; open the address yourself\n')
+  if (flags.open === true && !(await openBrowser(url))) io.stderr.write('cannot open a browser on this machine; open the URL manually\n')
   let stopListening = (): void => {}
   await new Promise<void>((resolve) => {
     stopListening = io.onInterrupt(resolve)
@@ -93,12 +92,12 @@ function parseLinkFragment(link: string): string {
   if (/(?:^|&)path=\d+(?:\.\d+)*(?:&|$)/.test(fragment) && /^[\w.&=~:-]*$/.test(fragment)) return `#${fragment}`
   throw new UserError(
     'bad-option',
-    `--at ${shellQuote(link)}: not an explorer link; expected one that ends in #path= and numbers, such as path=0.2.1`,
+    `--at ${shellQuote(link)}: not an explorer link; expected a link that ends in #path= and numbers, such as path=0.2.1`,
   )
 }
 
 function parsePort(text: string): number {
   const value = integerAtLeast(1)(text)
   if (value < 65_536) return value
-  throw new UserError('bad-option', `--port ${value}: not a port; choose one from 1 to 65535`)
+  throw new UserError('bad-option', `--port ${value}: out of range; choose a port from 1 to 65535`)
 }

@@ -94,7 +94,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
 const barWidth = 20
 
 function progressText({ phase, walks, steps }: FuzzProgress, runs: number): string {
-  if (phase === 'shrink') return `diverged; minimizing the walk: ${plural(walks, 'try', 'tries')}, now ${plural(steps, 'step')}`
+  if (phase === 'shrink') return `diverged; minimizing the walk: ${plural(walks, 'attempt')}, now ${plural(steps, 'step')}`
   const done = Math.floor((barWidth * walks) / runs)
   return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${formatCount(walks)} of ${plural(runs, 'walk')}, ${plural(steps, 'step')}`
 }

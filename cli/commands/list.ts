@@ -80,7 +80,7 @@ function formatCatalogue(chosen: readonly Model[], { width, colour }: TextOutput
     )
     return within.length === 0 ? [] : [[[span(theme, 'dim')], ...lines, []]]
   })
-  const more = wrap([span('counterpoint list MODEL shows the constants, known bugs, properties and tables of one')], { width })
+  const more = wrap([span('counterpoint list MODEL shows its constants, known bugs, properties and tables')], { width })
   return renderLines([...blocks.flat(), ...more], colour)
 }
 

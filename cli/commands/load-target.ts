@@ -10,10 +10,13 @@ export async function loadTarget(name: string, options: TargetOptions, cwd: stri
   const target = looksLikeFile(name) ? await loadDefaultExport(name, cwd, targetKind) : targetNamed(name, options)
   // Check the platform first: on an unsupported one, advice to install the server would not help.
   if (!looksLikeFile(name) && !target.isInProcess && options.url === undefined)
-    requirePosix(`--on ${target.name}: a private server`, target.acceptsUrl ? 'give a server with --target, or run it in WSL' : undefined)
+    requirePosix(
+      `--on ${target.name}: a private server`,
+      target.acceptsUrl ? 'connect to a server with --target, or run it in WSL' : undefined,
+    )
   const missing = options.url === undefined ? target.missing() : null
   if (missing === null) return target
-  const remedy = target.acceptsUrl ? ', or give a server with --target' : ''
+  const remedy = target.acceptsUrl ? ', or connect to a server with --target' : ''
   throw new UserError('bad-option', `--on ${target.name}: not installed; ${missing}${remedy}`)
 }
 

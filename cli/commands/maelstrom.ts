@@ -92,7 +92,7 @@ async function maelstrom(args: readonly string[], flags: Flags, baseIo: Io): Pro
     runOrReplay(args, flags, io, { signal, onRun: ({ kind, count }) => say(progressText(kind, count)) }),
   )
   const hasUnusedArguments = flags.replay !== undefined && args.length > 0
-  const unused = hasUnusedArguments ? ['The arguments for the program have no effect with --replay: the schedule file sets them.'] : []
+  const unused = hasUnusedArguments ? ['Program arguments have no effect with --replay: the schedule file sets them.'] : []
   const result: MaelstromResult = { ...found, warnings: [...found.warnings, ...unused] }
   const { document } = result
   const isSaved = out !== undefined && document !== null && saveSchedule(writeSchedule(document), out, io)

@@ -74,7 +74,7 @@ export async function replayOnTarget(
   if (!target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
-      `--on ${target.name} replays traces of ${target.models.join(', ')}; this trace is of ${replayed.trace.model}`,
+      `--on ${target.name} supports only traces of ${target.models.join(', ')}; this is a trace of ${replayed.trace.model}`,
     )
   validateOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
   const interrupted = handleInterrupts(io, silentProgress(), 'after this step')
@@ -191,7 +191,7 @@ function saveOutputs(
       model: replayed.program.model,
       file: trace.file === undefined ? null : resolve(io.cwd, dirname(file), trace.file),
     })
-    notes.push(`trace with all outcomes: counterpoint show ${shellQuote(record)}`)
+    notes.push(`trace with observed outcomes: counterpoint show ${shellQuote(record)}`)
   }
   if (html !== undefined) {
     const command = commandText('replay', [file], targetOptions(flags))

@@ -43,7 +43,7 @@ export const defineReplay: Command = (command, io, end) => {
         (name) => flags[name] !== undefined,
       )
       if (targetOnlyFlag !== undefined)
-        throw new UserError('bad-option', `--${targetOnlyFlag} requires a real system; name one with --on, or remove --${targetOnlyFlag}`)
+        throw new UserError('bad-option', `--${targetOnlyFlag} requires a real system; select one with --on, or remove --${targetOnlyFlag}`)
       io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, printing))
       end(exitStatus[verdictOf(replayed)])
     })
@@ -102,11 +102,11 @@ function formatReplay(replayed: Replay, file: string, { width, colour }: TextOut
       width,
       indent: 2,
     })
-    return `${renderLines(message, colour)}replay them on an implementation: counterpoint replay ${shellQuote(file)} --on TARGET\n`
+    return `${renderLines(message, colour)}replay on an implementation: counterpoint replay ${shellQuote(file)} --on TARGET\n`
   }
   const verdictSpans =
     trace.kind === 'path'
-      ? [span(`${mark} the model allows it`, ['bold', style]), span(`; it ${visible(trace.message)}`)]
+      ? [span(`${mark} the model allows this trace`, ['bold', style]), span(`; it ${visible(trace.message)}`)]
       : [
           span(`${mark} ${trace.property}`, ['bold', style]),
           span(
@@ -114,10 +114,10 @@ function formatReplay(replayed: Replay, file: string, { width, colour }: TextOut
           ),
         ]
   const lines = wrap(verdictSpans, { width, indent: 2 })
-  return `${steps}\n${renderLines(lines, colour)}draw it: counterpoint show ${shellQuote(file)}\n`
+  return `${steps}\n${renderLines(lines, colour)}diagram: counterpoint show ${shellQuote(file)}\n`
 }
 
 function lassoText({ steps, loop }: Replay['trace']): string {
   if (loop === undefined) return ''
-  return loop === steps.length ? ', then stuttering forever' : `, those after step ${loop} repeated forever`
+  return loop === steps.length ? ', then stuttering forever' : `, with the steps after step ${loop} repeated forever`
 }

@@ -58,7 +58,7 @@ export const defineShow: Command = (command, io, end) => {
       for (const { form, to } of requested) {
         const options = { command: commandOf(replayed, file, model), next: suggestNextCommands(replayed, file, model, to) }
         saveText(exporters[form](replayed, options), to, io, `--${form}`)
-        if (to !== '-') stdout.write(form === 'html' ? `open ${shellQuote(to)} in a browser\n` : `written: ${escapeInvisible(to)}\n`)
+        if (to !== '-') stdout.write(form === 'html' ? `open ${shellQuote(to)} in a browser\n` : `wrote ${escapeInvisible(to)}\n`)
       }
       if (requested.length === 0) {
         const next = suggestNextCommands(replayed, file, model, 'report.html').slice(1)

@@ -92,7 +92,7 @@ async function runValidate(file: string, flags: Flags, baseIo: Io): Promise<numb
   if (json) io.stdout.write(`${JSON.stringify({ file, ...validation, warnings }, null, 2)}\n`)
   else {
     const printing = { where: file, ...textOptionsFor(io) }
-    const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndraw the path: counterpoint show ${shellQuote(flags.out)}\n`
+    const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndiagram: counterpoint show ${shellQuote(flags.out)}\n`
     io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${showHint}`)
   }
   return validation.limit === 'interrupted' ? exitStatus.interrupted : statuses[validation.verdict]
@@ -123,6 +123,6 @@ function resolveOptions(header: LogHeader, flags: Flags, where: string): Validat
 async function loadModelOfLog(file: string, header: LogHeader, flags: Flags, cwd: string): Promise<LoadedModel> {
   if (flags.model !== undefined) return loadModel(flags.model, cwd)
   const { model } = header
-  if (model === undefined) throw new UserError('bad-option', `${file}: no header names a model; name it with --model`)
+  if (model === undefined) throw new UserError('bad-option', `${file}: the log has no header that names a model; specify one with --model`)
   return loadModel(looksLikeFile(model) ? resolveRelativeTo(file, model, cwd) : model, cwd)
 }

@@ -45,7 +45,7 @@ export const defineWorker: Command = (command, io, end) => {
 async function runWorker(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
   const build = packageBuild()
   const count = names.length + (histories ? 1 : 0)
-  if (count === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
+  if (count === 0) throw new UserError('bad-option', 'nothing to check; specify a model, or add --histories')
   const sources: (WorkerSource & { readonly name: string })[] = []
   for (const name of names) sources.push({ name, ...(await loadInThread(name)) })
   const slots = Math.max(1, Math.floor(fitThreads(workers * count, io) / count))
@@ -71,7 +71,7 @@ async function runWorker(names: readonly string[], { queue, histories = false, w
     await Promise.all(consumers.map((consumer) => consumer.announce())).catch((error: unknown) => {
       throw new UserError('bad-option', `--queue: ${connection.explain(error)}`)
     })
-    io.stderr.write(`waiting for checks of ${services.map(({ name }) => name).join(', ')} (Ctrl-C to stop)\n`)
+    io.stderr.write(`waiting for jobs: ${services.map(({ name }) => name).join(', ')} (Ctrl-C to stop)\n`)
     loops = consumers.map((consumer) => consumer.run(monitor))
     await Promise.all(loops)
   }

@@ -65,8 +65,7 @@ function parseAddress(address: string, env: Io['env']): { readonly url: URL; rea
   const encodingHint = 'percent-encode the characters /, ?, # and % in the user name and password, such as %2F for /'
   if (/^rediss?:\/\//i.test(address) && hasUnescapedPassword(address)) throw invalid(encodingHint)
   const url = URL.canParse(address) ? new URL(address) : null
-  if (url === null || !/^rediss?:$/.test(url.protocol))
-    throw invalid('expected the address of a Redis or Valkey, such as redis://localhost:6379')
+  if (url === null || !/^rediss?:$/.test(url.protocol)) throw invalid('expected a Redis or Valkey URL, such as redis://localhost:6379')
   const decode = (text: string): string => {
     try {
       return decodeURIComponent(text)
@@ -79,7 +78,7 @@ function parseAddress(address: string, env: Io['env']): { readonly url: URL; rea
   const password = decode(url.password) || query.get('password') || env['COUNTERPOINT_QUEUE_PASSWORD']
   const db = url.pathname.replace(/^\/|\/$/g, '') || (query.get('db') ?? '0')
   if (!/^\d+$/.test(db)) throw invalid(`the database must be a number, as in redis://localhost:6379/0, not "${db}"`)
-  if (query.has('keyPrefix')) throw invalid('the parameter keyPrefix is not supported; use a database of its own instead')
+  if (query.has('keyPrefix')) throw invalid('the keyPrefix parameter is not supported; use a separate database instead')
   url.username = ''
   url.password = ''
   for (const name of ['username', 'password']) if (query.has(name)) query.delete(name)
@@ -105,11 +104,11 @@ export function isPermissionError(error: unknown): boolean {
 
 /** The wording differs between versions, and between commands and scripts. */
 const remedies: readonly (readonly [error: RegExp, remedy: string])[] = [
-  [/\bOOM\b/, 'free some of its memory, or raise its maxmemory'],
-  [/READONLY|MASTERDOWN/, 'give the address of the primary, not of a replica'],
+  [/\bOOM\b/, 'free memory on the server, or raise its maxmemory'],
+  [/READONLY|MASTERDOWN/, 'connect to the primary, not to a replica'],
   [/CROSSSLOT|MOVED|CLUSTERDOWN|cluster mode/, 'Redis Cluster is not supported, so use a standalone server'],
   [permissionDenied, 'the user needs the ACL rules ~bull:counterpoint* +@all -@dangerous'],
-  [/DB index/, 'correct the database number at the end of the address'],
+  [/DB index/, 'correct the database number at the end of the URL'],
   [/LOADING|BUSY/, 'try again later'],
 ]
 
@@ -119,7 +118,7 @@ function explainError(error: unknown, address: string): string {
     .replace(/\s+/g, ' ')
     .replace(/[. ]+$/, '')
   if (/WRONGPASS|NOAUTH|invalid password/.test(text))
-    return `${new URL(address).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST`
+    return `authentication failed at ${new URL(address).host}; give the credentials as in redis://USER:PASSWORD@HOST`
   if (isServerError(error)) {
     const [, remedy = 'the queue needs a standalone Redis or Valkey server that accepts writes and scripts'] =
       remedies.find(([pattern]) => pattern.test(text)) ?? []
@@ -127,7 +126,7 @@ function explainError(error: unknown, address: string): string {
   }
   if (/certificate/i.test(text))
     return `cannot verify the TLS certificate of ${address}: ${text}; for a private CA, set NODE_EXTRA_CA_CERTS to its certificate file`
-  return `no Redis server answers at ${address}: ${text}; start one there, or correct the address`
+  return `cannot reach a Redis server at ${address}: ${text}; start one, or correct the URL`
 }
 
 /** Whether `work` finished in time. Rejects if `work` rejects in time. */
@@ -177,10 +176,10 @@ export class OutageMonitor {
     this.timedOut.catch(() => {})
     this.#timer = setInterval(() => {
       this.#seconds++
-      if (this.#seconds >= noticeAfterSeconds && this.#notice === null) this.#report('the queue does not answer')
+      if (this.#seconds >= noticeAfterSeconds && this.#notice === null) this.#report('the queue is not responding')
       if (this.#seconds < timeoutSeconds) return
       const reason = connection.explain(this.#lastError ?? new Error('no reply'))
-      giveUp(new QueueOutageError('bad-option', `--queue: gave up after ${timeoutSeconds} s (COUNTERPOINT_QUEUE_TIMEOUT): ${reason}`))
+      giveUp(new QueueOutageError('bad-option', `--queue: timed out after ${timeoutSeconds} s (COUNTERPOINT_QUEUE_TIMEOUT): ${reason}`))
     }, 1000)
     connection.redis.on('close', this.#onClose).on('error', this.#onError)
   }
@@ -190,7 +189,7 @@ export class OutageMonitor {
     this.#lastError = null
     // Failures that alternate with successes are one outage.
     if (this.#notice === null || performance.now() - this.#reportedAt < recoveryMs) return
-    this.#io.stderr.write('the queue works again\n')
+    this.#io.stderr.write('the queue is available again\n')
     this.#notice = null
   }
 
@@ -207,7 +206,7 @@ export class OutageMonitor {
   }
 
   readonly #onClose = (): void => {
-    if (this.#notice === null) this.#report('the connection to the queue is lost')
+    if (this.#notice === null) this.#report('lost the connection to the queue')
   }
 
   /** The server's errors arrive as events if they concern the login or the database of a new connection. */
@@ -217,7 +216,7 @@ export class OutageMonitor {
   }
 
   #report(notice: string): void {
-    if (notice !== this.#notice) this.#io.stderr.write(`${notice}; trying again (Ctrl-C to stop)\n`)
+    if (notice !== this.#notice) this.#io.stderr.write(`${notice}; retrying (Ctrl-C to stop)\n`)
     this.#notice = notice
     this.#reportedAt = performance.now()
   }

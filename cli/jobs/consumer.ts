@@ -209,7 +209,7 @@ export class Consumer {
     for (const held of this.#held.values()) {
       held.orphanedSince = this.#isAlive(held.job.data.submitter) ? null : (held.orphanedSince ?? now)
       if (held.orphanedSince === null || now - held.orphanedSince < orphanGraceMs || held.cancel.signal.aborted) continue
-      if (held.ending === null) this.#log(`${this.#service.name}: cancelled a job, because its submitter has gone`)
+      if (held.ending === null) this.#log(`${this.#service.name}: cancelled a job because its submitter disconnected`)
       else held.ending = 'drop'
       held.cancel.abort()
     }
@@ -238,7 +238,7 @@ export class Consumer {
       const held: HeldJob = { job, channel, token, cancel: new AbortController(), orphanedSince: null, storeTries: 0, ending: null }
       this.#held.set(job.id, held)
       if (!this.#isAlive(job.data.submitter)) held.ending = 'drop'
-      else if (job.stalledCounter >= maxTries) held.ending = { outcome: { failed: `ended ${maxTries} workers without a result` } }
+      else if (job.stalledCounter >= maxTries) held.ending = { outcome: { failed: `${maxTries} workers died while running this job` } }
       else this.#start(held)
       if (held.ending !== null) await this.#releaseJobs()
     }
@@ -358,7 +358,7 @@ export class Consumer {
     this.#loadError = null
     this.#snapshot = source.snapshot
     this.#subscription = this.#subscribe()
-    this.#log(`${name}: the files have changed; loaded them again`)
+    this.#log(`${name}: the files have changed; reloaded them`)
   }
 
   #log(line: string): void {

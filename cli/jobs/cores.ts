@@ -67,6 +67,6 @@ export function fitThreads(wanted: number, io: Io): number {
   const peakBytes = 1024 * Number(/^VmPeak:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? 2 ** 20)
   const fitting = Math.max(0, Math.floor(limit / (1.2 * peakBytes)) - 1)
   if (fitting >= wanted) return wanted
-  io.stderr.write(`using fewer threads: the address space limit of ${formatBytes(limit)} (ulimit -v) has room for ${fitting} more\n`)
+  io.stderr.write(`using fewer threads: the address space limit of ${formatBytes(limit)} (ulimit -v) allows only ${fitting} more\n`)
   return fitting
 }

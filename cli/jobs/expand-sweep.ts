@@ -21,14 +21,14 @@ export function expandSweep(request: CheckRequest, { sweep = [], seeds }: SweepF
   const { constants = {}, strategy = 'bfs' } = request
   const swept = Object.entries(parseAssignments(sweep, '--sweep', 'nodes=3..5')).map(([name, text]) => {
     if (Object.hasOwn(constants, name))
-      throw new UserError('bad-option', `constant ${name} is set by --set and --sweep; remove one of them`)
+      throw new UserError('bad-option', `constant ${name} is set by both --set and --sweep; remove one of them`)
     return { name, values: parseValues(text, `--sweep ${name}=`) }
   })
   if (seeds !== undefined && strategy !== 'random' && strategy !== 'pct')
-    throw new UserError('bad-option', '--seeds is for random walks; add --strategy random or --strategy pct')
+    throw new UserError('bad-option', '--seeds applies only to random walks; add --strategy random or --strategy pct')
   const all = [...swept.map(({ values }) => values), ...(seeds === undefined ? [] : [parseValues(seeds, '--seeds ')])]
   const count = all.reduce((product, values) => product * values.length, 1)
-  if (count > maxRequests) throw new UserError('bad-option', `--sweep and --seeds ask for ${count} checks; ask for at most ${maxRequests}`)
+  if (count > maxRequests) throw new UserError('bad-option', `--sweep and --seeds expand to ${count} checks; the maximum is ${maxRequests}`)
   let requests: readonly CheckRequest[] = [request]
   for (const { name, values } of swept)
     requests = requests.flatMap((each) => values.map((value) => ({ ...each, constants: { ...each.constants, [name]: value } })))

@@ -43,5 +43,5 @@ const request = z
 export function parseJobOptions(data: unknown): CheckJobOptions {
   const { data: options, error } = request.safeParse(data)
   if (options !== undefined) return options as CheckJobOptions
-  throw new UserError('bad-option', `a worker does not know what is asked of it: ${error.issues.map(({ message }) => message).join('; ')}`)
+  throw new UserError('bad-option', `a worker rejected the job's options: ${error.issues.map(({ message }) => message).join('; ')}`)
 }

@@ -33,7 +33,7 @@ export async function runCheckTask({ request, edition }: CheckTask, io: Io): Pro
     const { model, parts } = await loadModel(request.model, io.cwd)
     const changedFiles = edition === undefined ? [] : findChangedFiles(edition, digestSources(parts))
     if (changedFiles.length > 0)
-      return { failed: `a worker has another version of the model (${changedFiles.join(', ')}); copy the files to it` }
+      return { failed: `a worker has a different version of the model (${changedFiles.join(', ')}); copy the files to it` }
     // The caller ends a task by terminating its thread or process, so the search must not handle Ctrl-C itself.
     const outcome = await runCheckJob(model, request, io, new AbortController().signal)
     return edition === undefined ? outcome : { ...outcome, lateFiles: digestLateFiles(parts) }

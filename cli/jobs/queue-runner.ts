@@ -33,7 +33,7 @@ export async function createQueueRunner(loaded: LoadedModel, url: string, io: Io
   return {
     run: (requests, signal, done) => {
       const command = commandText('worker', [requests[0]?.model ?? ''], [])
-      const noWorkerHint = `no worker takes checks of ${loaded.model.name} yet; start one: ${command} --queue <url>`
+      const noWorkerHint = `no worker is available for ${loaded.model.name} yet; start one: ${command} --queue <url>`
       return submit<CheckOutcome>(connection, { ...common, payloads: requests.map(toJobOptions), signal, done, noWorkerHint }, io)
     },
     end: async () => connection.close(),

@@ -85,9 +85,9 @@ export function describeMismatch(
   { noun }: Topic,
 ): string | null {
   if (worker.build !== submitter.build)
-    return `runs another build of Counterpoint (${worker.build}, not ${submitter.build}); install the same one`
+    return `runs a different build of Counterpoint (${worker.build}, not ${submitter.build}); install the same build`
   const files = [...findChangedFiles(submitter.edition, worker.edition), ...(submitter.rejected[worker.id] ?? [])]
-  return files.length === 0 ? null : `has another version of the ${noun} (${files.join(', ')}); copy the files to it`
+  return files.length === 0 ? null : `has a different version of the ${noun} (${files.join(', ')}); copy the files to it`
 }
 
 /** KEYS: peers, own lease. ARGV: prefix of leases, own ID, own description, lease in ms. Returns the descriptions of all live peers. */

@@ -184,7 +184,7 @@ class Submitter<Outcome> {
       } else if (job.isAdded && !queued.has(jobId(job))) {
         this.#replace(job)
         if (++job.losses >= maxLosses)
-          outcomes.set(index, { failed: `was lost with the queue ${maxLosses} times; check the server's maxmemory and maxmemory-policy` })
+          outcomes.set(index, { failed: `the queue lost this job ${maxLosses} times; check the server's maxmemory and maxmemory-policy` })
       }
     }
     this.#observeWorkers(peers, isFirst)
@@ -245,7 +245,7 @@ class Submitter<Outcome> {
     if (this.#unserved.isReported || (waitedMs < noticeDelayMs && (hasOtherWorkers || !isFirst))) return
     this.#unserved.isReported = true
     const notice = hasOtherWorkers
-      ? `no worker matches, waiting up to ${this.#timeoutMs / 1000} s for one: ${visible(reasons)}`
+      ? `no compatible worker, waiting up to ${this.#timeoutMs / 1000} s for one: ${visible(reasons)}`
       : noWorkerHint
     this.#io.stderr.write(`${notice}\n`)
   }

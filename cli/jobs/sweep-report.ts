@@ -46,7 +46,7 @@ export function sweepText(
     ...rows.flatMap((row) => wrap(row, { width, indent: 4 })),
     [],
     ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${formatSeconds(seconds)} of search`)], { width, indent: 2 }),
-    ...(never.length === 0 ? [] : wrap([span(`never enabled in any of them: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
+    ...(never.length === 0 ? [] : wrap([span(`never enabled in any check: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
   ]
   const summary = `${renderLines(lines, colour)}${warningsText(warnings, printing)}`
   const found = findShortestTrace(checked)

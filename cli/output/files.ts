@@ -55,7 +55,7 @@ export function validateOutputs(writes: readonly OutputFile[], reads: readonly I
     const names = file === '-' ? ['-'] : identityKeysOf(resolve(cwd, file))
     const why = names.flatMap((name) => conflicts.get(name) ?? [])[0]
     if (why !== undefined) throw new UserError('bad-file', `${flag} ${file}: ${why}; choose another file`)
-    for (const name of names) conflicts.set(name, `${flag} writes this file, too`)
+    for (const name of names) conflicts.set(name, `${flag} also writes to this file`)
     if (file !== '-') requireWritable(file, cwd, flag)
   }
 }
@@ -108,7 +108,7 @@ export function saveText(text: string, file: string, io: Io, flag = '--out'): vo
     if (file === '-') (io.files ?? io.stdout).write(text)
     else writeFileAtomically(resolve(io.cwd, file), text)
   } catch (error) {
-    throw new UserError('bad-file', `${flag} ${file}: cannot write the file (${(error as Error).message}); choose another place`)
+    throw new UserError('bad-file', `${flag} ${file}: cannot write the file (${(error as Error).message}); choose another location`)
   }
 }
 

@@ -15,12 +15,12 @@ export function commandsAfterCheck({ request, isFound, saved, html }: CheckConte
   const again = reproduceCommand(request)
   const replay =
     saved === undefined || saved === '-'
-      ? { what: 'Save it and replay it', command: `${again} --out trace.json; counterpoint replay trace.json` }
-      : { what: 'Replay it', command: commandText('replay', [saved], []) }
+      ? { what: 'Save and replay the trace', command: `${again} --out trace.json; counterpoint replay trace.json` }
+      : { what: 'Replay the trace', command: commandText('replay', [saved], []) }
   return [
-    { what: isFound ? 'See it again' : 'Check it again', command: again },
+    { what: isFound ? 'Reproduce this result' : 'Rerun the check', command: again },
     ...(isFound ? [replay] : []),
-    { what: 'Make this report', command: `${again} --html ${shellQuote(fileOr(html, 'report.html'))}` },
+    { what: 'Generate this report', command: `${again} --html ${shellQuote(fileOr(html, 'report.html'))}` },
   ]
 }
 
@@ -38,10 +38,10 @@ interface ShowContext {
 export function commandsAfterShow({ file, model, html, isAllowed, check }: ShowContext): readonly NextCommand[] {
   const options: readonly CommandOption[] = [['--model', model]]
   return [
-    { what: 'See it again', command: commandText('show', [file], options) },
-    ...(isAllowed ? [{ what: 'Replay it', command: commandText('replay', [file], options) }] : []),
-    ...(isAllowed && check !== null ? [{ what: 'Search for it again', command: check }] : []),
-    { what: 'Make this report', command: commandText('show', [file], [...options, ['--html', fileOr(html, 'report.html')]]) },
+    { what: 'Show the trace', command: commandText('show', [file], options) },
+    ...(isAllowed ? [{ what: 'Replay the trace', command: commandText('replay', [file], options) }] : []),
+    ...(isAllowed && check !== null ? [{ what: 'Rerun the search', command: check }] : []),
+    { what: 'Generate this report', command: commandText('show', [file], [...options, ['--html', fileOr(html, 'report.html')]]) },
   ]
 }
 
@@ -53,19 +53,19 @@ interface ReplayContext extends Omit<ShowContext, 'isAllowed' | 'check'> {
 export function commandsAfterReplay({ file, model, target, html }: ReplayContext): readonly NextCommand[] {
   const options: readonly CommandOption[] = [['--model', model], ...target]
   return [
-    { what: 'Replay it again', command: commandText('replay', [file], options) },
-    { what: 'See the steps in the model', command: commandText('show', [file], [['--model', model]]) },
-    { what: 'Make this report', command: commandText('replay', [file], [...options, ['--html', fileOr(html, 'report.html')]]) },
+    { what: 'Rerun the replay', command: commandText('replay', [file], options) },
+    { what: 'Show the steps in the model', command: commandText('show', [file], [['--model', model]]) },
+    { what: 'Generate this report', command: commandText('replay', [file], [...options, ['--html', fileOr(html, 'report.html')]]) },
   ]
 }
 
 const labels: Readonly<Record<string, string>> = {
-  'See it again': 'reproduce',
-  'Check it again': 'reproduce',
-  'Search for it again': 'reproduce',
-  'Replay it': 'replay',
-  'Save it and replay it': 'replay',
-  'Make this report': 'report',
+  'Reproduce this result': 'reproduce',
+  'Rerun the check': 'reproduce',
+  'Rerun the search': 'reproduce',
+  'Replay the trace': 'replay',
+  'Save and replay the trace': 'replay',
+  'Generate this report': 'report',
 }
 
 /** Formats commands for a terminal, one per line with aligned labels. */

@@ -133,7 +133,7 @@ function propertyRows({ properties, unchecked }: CheckResult, width: number, sto
     const hanging = column + 18
     return wrap(row, { width, indent: width - hanging >= 32 ? hanging : 4 })
   })
-  const left = isFolded ? [[span(`? ${undecided} not decided: the search stopped at the violation`, 'yellow')]] : []
+  const left = isFolded ? [[span(`? ${undecided} undecided: the search stopped at the violation`, 'yellow')]] : []
   return [...rows, ...left, ...others]
 }
 
@@ -159,20 +159,20 @@ function coverageLines(result: CheckResult, program: Program, stopped: boolean):
   const walked = walks === null ? '' : ` in ${plural(walks, 'walk')}`
   const states = `${symmetry === null ? '' : `${plural(symmetry.orbits, 'orbit')} of `}${plural(statesSeen(result), 'distinct state')}`
   lines.push(`${states}${walked}, ${formatCount(generated)} generated, depth ${formatCount(depth)}`)
-  if (result.alikeBy !== null) lines.push(`states that ${result.alikeBy} does not tell apart count as one, and the first is explored`)
-  if (symmetry !== null) lines.push('all other counts are of the one state of each orbit that was explored')
+  if (result.alikeBy !== null) lines.push(`states are deduplicated by ${result.alikeBy}; only the first with each value is explored`)
+  if (symmetry !== null) lines.push('all other counts include only one representative state per orbit')
   if (limit !== null && strategy === 'bfs' && levels.length > 0)
     lines.push(`all states up to depth ${formatCount(Math.max(levels.length - 1, 0))} were explored`)
   if (levels.length > 0) lines.push(`${symmetry === null ? 'states' : 'orbits'} per depth: ${levelsText(levels)}`)
   if (program.model.spec.done !== undefined) lines.push(plural(terminal, 'terminal state'))
   else if (terminal > 0) {
-    const why = program.tlc === null ? 'the model declares no `done`' : 'the configuration does not ask for it'
+    const why = program.tlc === null ? 'the model declares no `done`' : 'the configuration disables the check'
     lines.push(`${plural(terminal, 'terminal state')}, not checked for deadlock: ${why}`)
   }
   if (outside > 0) lines.push(`${plural(outside, 'successor')} outside the boundary, not explored`)
   if (result.growing.length > 0)
     lines.push(
-      `still growing: ${result.growing.slice(0, 3).join(', ')}; if this never ends, ${program.tlc === null ? 'add a `boundary` to the model' : 'limit it by a CONSTRAINT'}`,
+      `still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${program.tlc === null ? 'add a `boundary` to the model' : 'add a CONSTRAINT'}`,
     )
   if (limit === null && stopped)
     lines.push(`partial counts: the search stopped at the ${result.witness === null ? 'violation' : 'witness'}`)
@@ -232,9 +232,9 @@ function costLines({
   guarantee,
 }: CheckResult): StyledText[] {
   const speed = `${formatSeconds(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${formatCount(statesPerSecond)} states/s, ${bytesPerState.toFixed(1)} bytes/state`
-  const memory = `states ${formatBytes(stateBytes)}, memo ${formatBytes(memoBytes)}`
+  const memory = `states ${formatBytes(stateBytes)}, cache ${formatBytes(memoBytes)}`
   return [
-    [span(`${speed} (${memory}); the model's functions ran ${formatCount(modelRuns)} times`)],
+    [span(`${speed} (${memory}); ${plural(modelRuns, 'model function call')}`)],
     ...(guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]),
   ]
 }

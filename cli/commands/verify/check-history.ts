@@ -47,7 +47,7 @@ function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found
   return describeUnusedOptions([
     ['--merge', flags.merge === true && merge.length === 0, 'there is only one file'],
     ['--algorithm', flags.algorithm === 'general' && !searches, 'it applies only to linearizability'],
-    ['--time', flags.time !== defaultTimeMs && kind === 'workload', 'the check of an invariant has no time limit'],
+    ['--time', flags.time !== defaultTimeMs && kind === 'workload', 'invariant checks have no time limit'],
     ...(['k', 'delta', 'quiet'] as const).map(
       (name) => [flagOf(name), flags[name] !== undefined && kind !== 'operations', onlyOperations] as const,
     ),
@@ -84,9 +84,9 @@ async function checkOperations(
   if (levels.length === 0)
     throw new UserError(
       'bad-option',
-      `--level ${flags.level}: only for transactions (--model ${transactionModels.join(' or ')}), not for ${spec?.name}`,
+      `--level ${flags.level}: applies only to transactions (--model ${transactionModels.join(' or ')}), not to ${spec?.name}`,
     )
-  rejectFlags(flags, ['versions', 'anomalies', 'graph'], 'histories of transactions')
+  rejectFlags(flags, ['versions', 'anomalies', 'graph'], 'transaction histories')
   rejectFlags(flags, ['negativeBalances'], '--level invariant')
   const { delta, quiet } = flags
   const { verifyFile } = await import('../../../histories/verdicts/verify-file.ts')
@@ -109,7 +109,7 @@ async function checkTransactions({ path, ...source }: HistorySource, flags: Veri
   if (levels.length === 0)
     throw new UserError(
       'bad-option',
-      `--level ${flags.level}: not for transactions; choose one of their isolation levels (see counterpoint verify --help)`,
+      `--level ${flags.level}: does not apply to transactions; choose an isolation level (see counterpoint verify --help)`,
     )
   rejectFlags(flags, ['fail', 'nil', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
   rejectFlags(flags, ['negativeBalances'], '--level invariant')
@@ -128,13 +128,17 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
   const { level = 'invariant' } = flags
   const model = workloadNames.find((name) => name === flags.model)
   if (flags.model !== undefined && model === undefined)
-    throw new UserError('bad-option', `--level invariant: only for --model ${workloadNames.join(', ')}, not for ${flags.model}`)
+    throw new UserError('bad-option', `--level invariant: applies only to --model ${workloadNames.join(', ')}, not to ${flags.model}`)
   if (level !== 'invariant' && level !== 'all')
     throw new UserError(
       'bad-option',
-      `--level ${level}: ${model} has only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
+      `--level ${level}: ${model} supports only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
     )
-  rejectFlags(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'], 'other levels')
+  rejectFlags(
+    flags,
+    ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'],
+    'levels other than invariant',
+  )
   const options = pick(flags, ['format', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
   return verifyWorkloadFile(path, { ...options, ...(model && { model }), file, merge, onProgress })
@@ -151,7 +155,7 @@ function limitsOf({ time, memory }: VerifyFlags): NonNullable<VerifyFileOptions[
 /** Throws if one of the flags is set, because it would otherwise be ignored silently. */
 function rejectFlags(flags: VerifyFlags, names: readonly (keyof VerifyFlags)[], appliesTo: string): void {
   const present = names.find((name) => flags[name] !== undefined)
-  if (present !== undefined) throw new UserError('bad-option', `${flagOf(present)}: only for ${appliesTo}; remove it`)
+  if (present !== undefined) throw new UserError('bad-option', `${flagOf(present)}: applies only to ${appliesTo}; remove it`)
 }
 
 /** The levels to which each option applies. */
@@ -168,6 +172,6 @@ export function validateLevelOptions(flags: VerifyFlags): void {
     if (flags[name] !== undefined && level !== 'all' && !levels.includes(level))
       throw new UserError(
         'bad-option',
-        `--${name}: only for --level ${levels.join(' or ')}, not for ${level}; remove --${name}, or change the level`,
+        `--${name}: applies only to --level ${levels.join(' or ')}, not to ${level}; remove --${name}, or change the level`,
       )
 }

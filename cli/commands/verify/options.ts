@@ -63,10 +63,10 @@ export function parseJsonValue(text: string): Value {
 export function parseFailReading(text: string, previous: Reading['fail']): Reading['fail'] {
   const [, f, meaning] = /^(?:([^=]+)=)?(did-not-happen|observed)$/.exec(text) ?? []
   if (meaning === undefined)
-    throw new InvalidArgumentError('Expected did-not-happen, observed, or a meaning of one operation, such as cas=observed.')
+    throw new InvalidArgumentError('Expected did-not-happen, observed, or a per-operation value such as cas=observed.')
   if (previous !== undefined && (f === undefined || typeof previous === 'string'))
     throw new InvalidArgumentError(
-      'A meaning for all operations cannot be combined with others; name each operation, as in cas=observed, or none.',
+      'A value for all operations cannot be combined with other values; use one value, or one per operation, as in cas=observed.',
     )
   if (f === undefined) return meaning as FailReading
   return { ...(typeof previous === 'object' ? previous : {}), [f]: meaning as FailReading }

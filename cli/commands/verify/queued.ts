@@ -82,7 +82,7 @@ export async function verifyQueued(
     outcomes[index] = outcome
     progress.clear()
     for (let next = outcomes[reported]; next !== undefined; next = outcomes[++reported]) reportOutcome(next, histories[reported] ?? [])
-    progress.show(`${++settled} of ${plural(histories.length, 'history', 'histories')} judged`)
+    progress.show(`${++settled} of ${plural(histories.length, 'history', 'histories')} checked`)
   }
 
   const submittedIndexes: number[] = []
@@ -107,7 +107,7 @@ export async function verifyQueued(
       payloads: jobs(),
       signal: interruption.signal,
       done: (i, outcome) => settle(submittedIndexes[i] as number, outcome),
-      noWorkerHint: `no worker takes these histories yet; start one: ${commandText('worker', [spec === null ? '--histories' : model], [])} --queue <url>`,
+      noWorkerHint: `no worker is available for these histories yet; start one: ${commandText('worker', [spec === null ? '--histories' : model], [])} --queue <url>`,
     }
     await submit(connection, submission, io)
   } catch (error) {
@@ -134,7 +134,7 @@ export async function verifyQueued(
 /** Builds the `unknown` result for a history whose job failed. */
 function toFailedResult(file: string, why: string): CheckedHistory {
   const judged = { level: 'consistency', verdict: 'unknown' } as const
-  const summary = { file, verdict: judged.verdict, judged, extent: 'not judged', seconds: 0, allSeconds: 0, skippedLines: 0, why }
+  const summary = { file, verdict: judged.verdict, judged, extent: 'not checked', seconds: 0, allSeconds: 0, skippedLines: 0, why }
   return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why }, text: null }
 }
 
@@ -146,7 +146,7 @@ function packFile(file: string, cwd: string): PackedFile {
     chunks.push(chunk)
     bytes += chunk.length
     if (bytes > maxMegabytes * 2 ** 20)
-      throw new HistoryError('option', `${file}: larger than ${maxMegabytes} MB, which a queue does not take; check it without --queue`)
+      throw new HistoryError('option', `${file}: exceeds the queue's size limit of ${maxMegabytes} MB; check it without --queue`)
   }
   return { file, content: gzipSync(Buffer.concat(chunks)).toString('base64') }
 }

@@ -18,7 +18,7 @@ export type HistoryJobOptions = Omit<VerifyFlags, 'json' | 'out' | 'graph' | 'ht
 
 const flags = z
   .strictObject({
-    model: z.string().refine((name) => !looksLikeFile(name), 'only the command line of a worker names files'),
+    model: z.string().refine((name) => !looksLikeFile(name), "a specification file must be given on the worker's command line"),
     level: z.string(),
     format: z.string(),
     initial: z.json(),
@@ -47,7 +47,7 @@ const flags = z
 export function parseHistoryJobOptions(data: unknown): HistoryJobOptions {
   const { data: parsed, error } = flags.safeParse(data)
   if (parsed !== undefined) return parsed as HistoryJobOptions
-  throw new UserError('bad-option', `a worker does not know what is asked of it: ${error.issues.map(({ message }) => message).join('; ')}`)
+  throw new UserError('bad-option', `a worker rejected the job's options: ${error.issues.map(({ message }) => message).join('; ')}`)
 }
 
 /** A history job whose files the worker has written to a temporary folder. */
@@ -83,7 +83,7 @@ export async function runHistoryJob({ parts, flags, printing, edition }: History
     const specFiles = looksLikeFile(model) ? sourceFilesOf(resolve(cwd, model)) : []
     const changedFiles = findChangedFiles(edition, digestSources(specFiles))
     if (changedFiles.length > 0)
-      return { failed: `a worker has another version of the specification (${changedFiles.join(', ')}); copy the files to it` }
+      return { failed: `a worker has a different version of the specification (${changedFiles.join(', ')}); copy the files to it` }
     const found = await checkHistory({ ...first, merge, onProgress: () => {}, onStage: () => {} }, flags, spec)
     const { summary, document } = toCheckedFile(found)
     // The round trip encodes bigints as the JSON output does, so that the document can be stored in Redis.

@@ -38,7 +38,7 @@ export async function reportResults(
     // There is no graph unless a cycle violates a level.
     const graphText = 'kind' in only && only.kind === 'transactions' ? cycleGraph(only, graph.endsWith('.mmd') ? 'mermaid' : 'dot') : null
     if (graphText !== null) saveText(graphText, graph, io, '--graph')
-    print(graphText === null ? 'no graph: no cycle violates a level\n' : `graph: ${shellQuote(graph)}\n`)
+    print(graphText === null ? 'no graph written: no dependency cycle violates a checked level\n' : `graph: ${shellQuote(graph)}\n`)
   }
   if (html !== undefined) {
     const { reportHtml, verdictReport } = await import('../../../reports/html/index.ts')
@@ -103,5 +103,5 @@ function worstOf(summaries: readonly FileSummary[]): OracleVerdict {
 
 /** Returns the advice that accompanies an unknown verdict. */
 function limitHint({ time, memory }: VerifyFlags): string {
-  return `raise --time (now ${time / 1000} s) or --memory (now ${memory === undefined ? '1 GiB' : formatBytes(memory)}), or check a part of the history`
+  return `raise --time (now ${time / 1000} s) or --memory (now ${memory === undefined ? '1 GiB' : formatBytes(memory)}), or check part of the history`
 }

@@ -55,9 +55,9 @@ function validateOutputPaths(files: readonly string[], flags: VerifyFlags, io: I
   validateOutputs(writes, [['specification', spec], ...files.map((file): InputFile => ['history', file])], io.cwd)
   for (const flag of ['graph', 'html'] as const)
     if (flags[flag] !== undefined && files.length > 1 && !flags.merge)
-      throw new UserError('bad-option', `--${flag}: only for a single history; name one file`)
+      throw new UserError('bad-option', `--${flag}: requires a single history; pass only one file`)
   for (const flag of ['graph', 'html'] as const)
     if (flags[flag] !== undefined && flags.queue !== undefined)
-      throw new UserError('bad-option', `--${flag}: only for a history that is judged on this machine; remove --queue`)
+      throw new UserError('bad-option', `--${flag}: requires the history to be checked locally; remove --queue`)
   return redirectForOutputs(io, writes, flags.json)
 }

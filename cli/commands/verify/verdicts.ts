@@ -176,7 +176,7 @@ function describeReadingChoices(found: FileVerdict): string[] {
     ...(unknownReads === 0 ? [] : [`${plural(unknownReads, 'read')} of nil ignored`]),
     ...(unwrittenReads === 0 ? [] : [`${plural(unwrittenReads, 'read')} of unwritten values ignored`]),
     ...(isSorted ? ['sorted by time'] : []),
-    ...(isOneClient ? ['no process names, so one client'] : []),
+    ...(isOneClient ? ['no process IDs (one client assumed)'] : []),
     ...(timeUnit === 'ns' ? [] : [`--time-unit ${timeUnit}`]),
     ...(independent ? ['split by key'] : []),
     ...(failures === undefined ? [] : [`--fail ${[failures].flat().join(' ')}`]),
@@ -197,18 +197,25 @@ function formatReadingFooter(found: AnyVerdict, events: number, choices: readonl
   const { renumbered = 0, calls = 0, areOfOneClient } = mended ?? {}
   const parts = [
     plural(events - calls, 'event'),
-    ...(calls === 0 ? [] : [areOfOneClient ? 'completions alone without processes (sessions assume one client)' : 'completions alone']),
+    ...(calls === 0 ? [] : [areOfOneClient ? 'completions only, no process IDs (session levels assume one client)' : 'completions only']),
     ...(renumbered === 0 ? [] : [`${plural(renumbered, 'process', 'processes')} renumbered`]),
     ...(annotations === 0 ? [] : [`${plural(annotations, 'annotation')} ignored`]),
     ...choices,
   ]
   const read = [
     ...warnings.flatMap((warning) => wrap([span(`warning: ${visible(warning)}`, 'yellow')], { width, indent: 2 })),
-    ...wrap([span(`read: ${parts.join(', ')}`, 'dim')], { width, indent: 2 }),
+    ...wrap([span(`parsed ${joinReadingNotes(parts)}`, 'dim')], { width, indent: 2 }),
   ]
   if (!setAside) return [[], ...read]
   const { file, line, text } = setAside.first
   const location = file === undefined ? `line ${line}` : visible(`${file}:${line}`)
   const skippedNote = `${plural(setAside.lines, 'line')} skipped, the first at ${location}: ${visible(text.replaceAll('\t', ' '))}`
   return [[], ...wrap([span(skippedNote, 'yellow')], { width, indent: 2 }), ...read]
+}
+
+/** Joins the notes with commas, and introduces the options: `4 events, sorted by time; using --nil value`. */
+function joinReadingNotes(notes: readonly string[]): string {
+  const firstOption = notes.findIndex((note) => note.startsWith('--'))
+  if (firstOption === -1) return notes.join(', ')
+  return `${notes.slice(0, firstOption).join(', ')}; using ${notes.slice(firstOption).join(', ')}`
 }
