@@ -38,7 +38,7 @@ export function describeBuiltInChecks(result: Checked): string | null {
 export function findCoverageWarnings(result: Checked & Pick<CheckResult, 'unasked' | 'misspelt'>, isTla: boolean): string[] {
   return [
     ...warnOfMissingProperties(result, isTla),
-    ...result.unasked.map((name) => `Property ${name} says nothing: no state satisfies its first condition.`),
+    ...result.unasked.map((name) => `Property ${name} holds vacuously: no state satisfies its first condition.`),
     ...result.misspelt.map((field) => `A field may be misspelt: ${field}`),
   ]
 }

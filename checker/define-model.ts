@@ -60,10 +60,11 @@ function requireParts(spec: {
   readonly actions: unknown
   readonly properties: unknown
 }): void {
-  if (typeof spec?.name !== 'string' || spec.name === '') throw badModel("a model has no name; give defineModel({ name: 'lock', ... })")
+  if (typeof spec?.name !== 'string' || spec.name === '')
+    throw badModel("a model has no name; add one, as in defineModel({ name: 'lock', ... })")
   for (const part of ['state', 'actions', 'properties'] as const)
     if (typeof spec[part] !== 'function')
-      throw badModel(`model ${spec.name} lacks \`${part}\`, which is a function; see docs/reference/model-language.md`)
+      throw badModel(`model ${spec.name} needs a \`${part}\` function; see docs/reference/model-language.md`)
 }
 
 /** Returns the model's `properties` function, extended by a step property named `refines`. */
@@ -72,15 +73,15 @@ function withRefinementProperty<C extends ConstantDecls, B extends Readonly<Reco
   refines: RefinedModel<C, L>,
 ): ErasedSpec['properties'] {
   if (!isModel(refines.model) || typeof refines.view !== 'function')
-    throw badModel(`\`refines\` of model ${name} is not a model and a view of it; give { model, view: (s) => ({ ... }) }`)
+    throw badModel(`\`refines\` of model ${name} needs a model and a view function; use { model, view: (s) => ({ ... }) }`)
   requireOptions(`\`refines\` of model ${name}`, refines, ['model', 'view', 'constants'], badModel)
   const { model, view, constants } = refines
   const all: ModelSpec<C, B, L>['properties'] = (on, c, bug) => {
     const declared = requireRecord(properties(on, c, bug))
     if (Object.hasOwn(declared, 'refines'))
-      throw new UserError('bad-model', `property refines of model ${name} has the name of the property that \`refines\` adds; rename it`)
+      throw new UserError('bad-model', `property refines of model ${name} conflicts with the property that \`refines\` adds; rename it`)
     const stepCheck = refinement<Parameters<typeof view>[0]>(model, (s) => view(s, c), constants && { constants: constants(c) })
-    return { ...declared, refines: on.step(`each step is one of ${model.name}, or changes nothing there`, stepCheck) }
+    return { ...declared, refines: on.step(`every step maps to a step of ${model.name} or to a stuttering step`, stepCheck) }
   }
   return all as unknown as ErasedSpec['properties']
 }

@@ -72,7 +72,7 @@ class AbstractModel {
   checkInitial(mapped: Readonly<Record<string, unknown>>): Judgement {
     const start = this.#toAbstractState(mapped)
     if (this.#interpreter.initialStates().some((state) => sameJson(state, start))) return true
-    return `${this.#model.name} does not start with ${this.#format(start)}`
+    return `${this.#model.name} has no initial state with ${this.#format(start)}`
   }
 
   get #interpreter(): Simulation {
@@ -92,13 +92,13 @@ class AbstractModel {
       const value = index === null || familyValue === undefined ? familyValue : (familyValue as readonly unknown[])[index]
       if (value === undefined) {
         const near = nearest(family, Object.keys(mapped))
-        throw badModel(`${view} has no ${name}${near === null ? '' : `, but ${near}; rename that to ${family}`}`)
+        throw badModel(`${view} has no ${name}${near === null ? '' : `, but has ${near}; rename it to ${family}`}`)
       }
       const isLast = index !== null && this.#slots[i + 1]?.family !== family
       if (isLast && (familyValue as readonly unknown[])[index + 1] !== undefined)
-        throw badModel(`${view} has more of ${family} than the ${index + 1} that this model has`)
+        throw badModel(`${view} has too many members in ${family}; expected ${index + 1}`)
       if (slot.kind === 'accumulator' && typeof (value as Partial<Iterable<unknown>>)[Symbol.iterator] !== 'function')
-        throw badModel(`${view} has ${kindOf(value)} for ${name}; give a list of its elements`)
+        throw badModel(`${view} has ${kindOf(value)} for ${name}; return a list of its elements`)
       return valueFor(slot, value, name)
     })
   }

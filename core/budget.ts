@@ -76,7 +76,7 @@ export class LimitReached extends Error {
   readonly limit: 'time' | 'memory'
 
   constructor(limit: 'time' | 'memory') {
-    super(`the ${limit} limit is reached`)
+    super(`the ${limit} limit was reached`)
     this.limit = limit
   }
 }

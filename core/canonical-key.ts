@@ -98,7 +98,7 @@ const maxDepth = 1000
 
 /** Returns the path and description of the first part of a value that is not plain data, or `null`. */
 function findInvalidPart(value: unknown, path: string, bigints: boolean, ancestors: ReadonlySet<unknown>): InvalidPart | null {
-  if (value === undefined) return { path, what: 'undefined (use null, or leave the key out)' }
+  if (value === undefined) return { path, what: 'undefined (use null, or omit the key)' }
   if (typeof value === 'number') return Number.isFinite(value) ? null : { path, what: String(value) }
   if (typeof value === 'function' || typeof value === 'symbol' || (typeof value === 'bigint' && !bigints))
     return { path, what: `a ${typeof value}` }

@@ -22,9 +22,9 @@ export interface TlaOptions {
  */
 export function loadTla(path: string, options: TlaOptions = {}): Model {
   const config = options.config ?? defaultConfigPath(path)
-  if (!existsSync(path)) throw new UserError('bad-file', `${path}: file not found; give the path of a .tla file`)
+  if (!existsSync(path)) throw new UserError('bad-file', `${path}: file not found; pass the path of a .tla file`)
   if (!existsSync(config))
-    throw new UserError('bad-file', `${config}: file not found; a specification needs a configuration, which says what to check`)
+    throw new UserError('bad-file', `${config}: file not found; a specification needs a configuration that defines what to check`)
   const read = (name: string): { text: string; file: string } | null => {
     const file = findSiblingModule(path, name)
     return file === null ? null : { text: readText(file), file: basename(file) }
@@ -34,6 +34,6 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
   const configuration = parseConfiguration(readText(config), basename(config))
   const mayHaveVariables = module.units.some(({ kind }) => kind === 'variables') || module.extends.some(({ name }) => read(name) !== null)
   if (/--(fair\s+)?algorithm\b/.test(text) && !mayHaveVariables && (configuration.specification ?? configuration.next) !== null)
-    throw new UserError('bad-file', `${path}: its PlusCal algorithm is not translated; run pcal.trans of the TLA+ tools on it`)
+    throw new UserError('bad-file', `${path}: its PlusCal algorithm has not been translated; run pcal.trans from the TLA+ tools on it`)
   return modelOf(module, read, configuration, basename(path))
 }

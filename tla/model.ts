@@ -77,7 +77,7 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
       }),
     ...(configuration.constraints.length > 0 && {
       boundary: (s, c) => boundaryAt(at(c))(s as Cells),
-      ignoreOutside: `${configuration.constraints.join(' and ')} says which ones count, as in TLC`,
+      ignoreOutside: `the state space is constrained by ${configuration.constraints.join(' and ')}, as in TLC`,
     }),
     ...(configuration.symmetry !== null && {
       symmetry: (c) => buildSymmetry(at(c), processesAt(at(c)), configuration.symmetry as string),
@@ -87,7 +87,7 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
       alikeBy: (c) => ({ name: `VIEW ${configuration.view}`, parts: at(c).view(configuration.view as string) }),
     }),
     omits: {
-      ...(configuration.view !== null && { [`VIEW ${configuration.view}`]: 'of the states that it does not tell apart, one is explored' }),
+      ...(configuration.view !== null && { [`VIEW ${configuration.view}`]: 'only one state is explored for each value of the view' }),
     },
   })
 }
@@ -110,20 +110,20 @@ function buildSymmetry(specification: Specification, processes: Processes, name:
   if (sets !== null)
     return symmetryOf(sets, specification.storage, (value) => processes.numberOf(textOf(value)), isCertain, 'check without symmetry')
   throw badModel(
-    `SYMMETRY ${name} is not supported, as it is no union of sets Permutations(S) of separate sets of model values; check without symmetry`,
+    `SYMMETRY ${name} is not supported, because it is not a union of Permutations(S) over disjoint sets of model values; check without symmetry`,
   )
 }
 
 /** Returns the model's description, which mentions any action constraints. */
 function aboutOf({ actionConstraints }: TlcConfiguration, file: string): string {
-  const without = actionConstraints.length > 0 ? `, without the steps that ${actionConstraints.join(' and ')} rules out` : ''
+  const without = actionConstraints.length > 0 ? `, without the steps excluded by ${actionConstraints.join(' and ')}` : ''
   return `The TLA+ specification ${file}${without}`
 }
 
 function rejectUnsupported({ postcondition, invariants, properties }: TlcConfiguration, file: string): void {
   // Results are objects keyed by property name, and `__proto__` is not usable as a key.
   if ([...invariants, ...properties].includes('__proto__'))
-    throw new UserError('bad-file', `${file}: a property cannot be called __proto__; give it another name`)
+    throw new UserError('bad-file', `${file}: a property cannot be named __proto__; rename it`)
   if (postcondition !== null)
     throw new UserError('bad-file', `${file}: POSTCONDITION ${postcondition} is not supported; remove it from the configuration`)
 }
@@ -262,7 +262,7 @@ function conditionalProperty(
 ): Property {
   const begins = specification.holdsInitially(condition)
   if (begins === 'all') return propertyOf(on, specification, name, then)
-  if (begins === 'none') return on.always(`${name}: no execution begins so`, () => true)
+  if (begins === 'none') return on.always(`${name}: no initial state satisfies its condition`, () => true)
   const from = specification.holds(condition)
   if (then.kind === 'begins') {
     const isSo = specification.holds(then)
@@ -306,7 +306,7 @@ function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, n
         : on.stabilizes(sentence, isDisabled, takes as never)
     }
     case 'last':
-      throw failure(claim.body.place, '<>[][A]_v is supported in SPECIFICATION only; state what the steps lead to, as in <>[]P')
+      throw failure(claim.body.place, '<>[][A]_v is supported only in SPECIFICATION; use a state predicate instead, as in <>[]P')
     default:
       return on[claim.kind](sentence, specification.holds(claim))
   }

@@ -108,8 +108,7 @@ export class Specification {
 
   #checkAssumptions(): void {
     for (const { body, scope } of this.#modules.assumptions)
-      if (!this.#compiler.test(body, scope, 'now').run())
-        throw failure(body.place, 'this assumption is false with the constants of the configuration')
+      if (!this.#compiler.test(body, scope, 'now').run()) throw failure(body.place, 'this assumption is false for the configured constants')
   }
 
   #behaviour(module: Module): {
@@ -128,26 +127,27 @@ export class Specification {
     }
     if (specification === null) {
       if (init === null || next === null)
-        throw new UserError('bad-file', 'the configuration names no behaviour; add SPECIFICATION Spec, or INIT and NEXT')
+        throw new UserError('bad-file', 'the configuration specifies no behaviour; add SPECIFICATION Spec, or INIT and NEXT')
       return { init: [named(init)], next: named(next), fairnessClaims: [] }
     }
     if (init !== null || next !== null)
-      throw new UserError('bad-file', 'the configuration names two behaviours; remove SPECIFICATION, or INIT and NEXT')
+      throw new UserError('bad-file', 'the configuration specifies two behaviours; remove SPECIFICATION, or INIT and NEXT')
     const claims = claimsOf(this.#compiler, named(specification)).flatMap((claim) => this.#resolveConstantCondition(claim))
     const steps = claims.flatMap((claim) => (claim.kind === 'steps' ? [claim] : []))
     const [step] = steps
-    if (step?.body.kind !== 'box' || steps.length > 1) throw failure(place, `${specification} must have one part [][Next]_vars`)
+    if (step?.body.kind !== 'box' || steps.length > 1)
+      throw failure(place, `${specification} must have exactly one conjunct of the form [][Next]_vars`)
     const [free] = this.#uncoveredVariables({ ...step, body: step.body.variables })
     if (free !== undefined)
       throw failure(
         step.body.variables.place,
-        `${specification} allows any change of ${free} here; the tuple behind [Next]_ must have all variables`,
+        `${specification} allows ${free} to change arbitrarily; the subscript of [Next]_ must include all variables`,
       )
     const other = claims.find(({ kind }) => !['begins', 'steps', 'fair', 'last'].includes(kind))
     if (other !== undefined)
       throw failure(
         (other.kind === 'from' ? other.condition : other.kind === 'leadsTo' ? other.from : other).body.place,
-        `${specification} may promise fairness besides Init and [][Next]_vars, but nothing else; say this with WF or SF, or leave it out`,
+        `${specification} may contain only Init, [][Next]_vars and fairness conditions; express this conjunct with WF or SF, or remove it`,
       )
     return {
       init: claims.flatMap((claim) => (claim.kind === 'begins' ? [claim] : [])),
@@ -167,7 +167,7 @@ export class Specification {
     const found = new Map<TlaValue, readonly TlaValue[]>()
     const end: Continuation = () => {
       const state = machine.names.map((name, variable) => {
-        if (machine.next[variable] === undefined) throw failure(init[0]?.body.place, `Init gives ${name} no value`)
+        if (machine.next[variable] === undefined) throw failure(init[0]?.body.place, `Init does not assign a value to ${name}`)
         return machine.nextOf(variable)
       })
       // Deduplicate by interned value, which is cheap enough for millions of initial states.

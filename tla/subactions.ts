@@ -63,7 +63,8 @@ function compileSubaction(
     (place: SourcePlace): Continuation =>
     () => {
       for (const [variable, name] of names.entries())
-        if (machine.next[variable] === undefined) throw failure(place, `this action gives ${name}' no value; add UNCHANGED ${name}`)
+        if (machine.next[variable] === undefined)
+          throw failure(place, `this action does not assign a value to ${name}'; add UNCHANGED ${name}`)
       return isKept() && found()
     }
   const before = choices.count
@@ -127,10 +128,10 @@ function compileSubaction(
   }
 }
 
-const beyondAssert = 'nothing is defined beyond it, and a check without --property and --max-violations shows the trace'
+const beyondAssert = 'the search cannot continue past it, so check without --property and --max-violations to get the trace'
 
 const hiddenChoice =
-  'this action chooses among next states behind =>, in a part such as A!1 or deep in a recursion, which is not supported; choose outside of it, or write IF for =>'
+  'a nondeterministic choice of next state is not supported on the right of =>, in a subexpression such as A!1, or deep in a recursion; move the choice outside, or replace => with IF'
 
 /** Joins with a newline, which the text of a value never contains. */
 function keyOf(outcome: readonly string[]): string {

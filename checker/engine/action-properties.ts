@@ -34,7 +34,7 @@ export class ActionPropertyChecker {
     const count = slots.length
     this.#slots = count
     this.#pair = new Int32Array(2 * count)
-    const impossible = (): never => invariant(false, 'a check of steps changes nothing') as never
+    const impossible = (): never => invariant(false, 'a step property must not write to the state') as never
     const pairValues: TrackedValues = {
       terms: values.terms,
       nameOf: (slot) => `${values.nameOf(slot % count)} ${slot < count ? 'before' : 'after'} the step`,

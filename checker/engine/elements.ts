@@ -96,7 +96,9 @@ function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: Read
       const target = sets.get(symmetry.slot(set, to))?.of(after)
       if (target !== undefined) return target.slot
       const [one, other] = [element, after].map((each) => JSON.stringify(each))
-      throw badModel(`symmetry: ${slots[set]?.name} is expected to have ${one}, but not ${other}; ${symmetry.remedy}`)
+      throw badModel(
+        `symmetry: the declared elements of ${slots[set]?.name} include ${one}, but not its permutation ${other}; ${symmetry.remedy}`,
+      )
     },
     value: (slot, value, to) => (elementSlots.has(slot) ? value : symmetry.value(slot, value, to)),
     element: (slot, element, to) => symmetry.element(slot, element, to),

@@ -155,7 +155,7 @@ export class SlotValues implements TrackedValues {
 
   answer(slot: number, query: string, argument: number, value: number): Json {
     const answer = this.#kinds[this.familyOf[slot] as number]?.queries[query]
-    invariant(answer !== undefined, `handles ask only queries that their kind has, not ${query}`)
+    invariant(answer !== undefined, `a handle must use only the queries of its kind, not ${query}`)
     return answer(this.valueOf(slot, value), this.argumentValue(argument))
   }
 
@@ -198,7 +198,7 @@ export class SlotValues implements TrackedValues {
       return (value) => this.#cellInternerOf(slot).patched(value, patch)
     }
     const operation = this.#kinds[this.familyOf[slot] as number]?.operations[name]
-    invariant(operation !== undefined, `handles do only operations that their kind has, not ${name}`)
+    invariant(operation !== undefined, `a handle must use only the operations of its kind, not ${name}`)
     return (value, where) => this.#internerOf(slot).idOf(operation(this.valueOf(slot, value), given), where)
   }
 

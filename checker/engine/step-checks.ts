@@ -122,7 +122,7 @@ function createStepCheck(
   slotValues: SlotValues,
   member: number,
 ): StepCheck {
-  const impossible = (): never => invariant(false, 'a step check is given values, not slots') as never
+  const impossible = (): never => invariant(false, 'a step check must only read its two values') as never
   const values: TrackedValues = {
     nameOf: (slot) => `${property.slot} ${slot === before ? 'before' : 'after'} the step`,
     terms: slotValues.terms,

@@ -65,7 +65,7 @@ export function fairnessViolation(sim: Simulation, { states, steps, loop }: Lass
   const other = sim.program.fairSteps.find(
     ({ name, strength, test }) => strength === 'last' && !changes.every(([before, after]) => sim.testStep(before, after, name, test)),
   )
-  return other === undefined ? null : `${other.name} allows other steps for some time only`
+  return other === undefined ? null : `${other.name} allows only finitely many other steps, but the loop takes one`
 }
 
 /** Returns the distinct fairness units that are enabled in a state. A condition's own `enabled` overrides the transitions. */

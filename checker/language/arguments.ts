@@ -110,5 +110,5 @@ export function resolveArgument(bindings: readonly ArgumentBinding[], cell: (slo
 }
 
 export function ambiguityText(source: string, example: string): string {
-  return `${source} lists equal objects, which count as one argument, but the result depends on which of them is taken; list their indexes instead, as in ${example}`
+  return `${source} lists equal objects, which count as one argument, but the result depends on which one is chosen; list their indexes instead, as in ${example}`
 }

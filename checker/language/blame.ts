@@ -14,7 +14,7 @@ export function blameModel(error: unknown, where: string, missing: () => string 
   const hint = /\b(undefined|NaN)\b|is not (a function|iterable)/.test(blamed.message)
     ? missing()
     : /not extensible|read only property|Cannot delete property/.test(blamed.message)
-      ? 'what has been part of a state cannot be changed outside it; change a copy'
+      ? 'an object is frozen once it has been part of a state; change a copy'
       : undefined
   return new UserError(blamed.code, `${location && `${location}: `}${blamed.message}${hint === undefined ? '' : `; ${hint}`}`)
 }

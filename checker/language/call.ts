@@ -117,7 +117,7 @@ export function pickAmongEqual<T>(candidates: readonly T[], ambiguity: () => Use
   return candidates[(call.picks[call.nextPick++] as Pick).index] as T
 }
 
-const repeated = new Error('the function is called again with native objects; let this pass')
+const repeated = new Error('the checker is restarting this function with native objects; do not catch this error')
 
 /** Aborts the current call and repeats it with native sets. */
 export function requireNative(): never {
@@ -128,7 +128,7 @@ export function requireNative(): never {
   throw repeated
 }
 
-export const outdatedText = 'uses a part of the state that an earlier call was given; keep what it needs in the state'
+export const outdatedText = 'uses a reference to the state that was saved from an earlier call; store the data in the state instead'
 
 /** Throws an error into the model function. The call fails with it even if the function catches it. */
 export function fail(code: ErrorCode, message: string): never {

@@ -37,10 +37,10 @@ const running = shared[key]
  */
 export function choose<const T>(from: Iterable<T>): T {
   const { run } = running
-  if (run === null) return fail('bad-operation', 'choose(...) picks an outcome of a step, and works in `then` only')
+  if (run === null) return fail('bad-operation', 'choose(...) selects the outcome of a step and can be called only in `then`')
   if (run.offered === null && run.next < run.args.length) return findChosen(from, run.args[run.next++], run.reveal) as T
   if (run.args.length >= choicesMax)
-    fail('bad-model', `one step chooses more than ${choicesMax} times; end the loop, or make several steps of it`)
+    fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
   run.offered ??= elementsOf(from)
   if (calls.current !== null) calls.current.isAborted = true
   throw stopped
@@ -61,7 +61,7 @@ function findChosen(from: Iterable<unknown>, chosen: unknown, reveal: Reveal | u
 }
 
 /** Thrown to abort an effect that needs a further choice. */
-const stopped = new Error('choose(...) stops `then` to try each element; let this pass')
+const stopped = new Error('choose(...) restarts `then` for each element; do not catch this error')
 
 /**
  * Runs an effect, answering its `choose` calls with `args` from index `first` on.

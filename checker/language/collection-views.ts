@@ -194,7 +194,7 @@ class FifoHandle extends ListHandle {
 
   #shift(): Json | undefined {
     const first = this.#first()
-    if (first === undefined) fail('bad-operation', 'shift() of a fifo that is empty; check its length first')
+    if (first === undefined) fail('bad-operation', 'shift() of an empty fifo; check its length first')
     this.access.operate(this.slot, 'shift', null)
     this.#shifts++
     if (calls.current !== null) calls.current.shifted = first

@@ -109,7 +109,7 @@ function defaultOf(decl: ConstantDecl): ConstantValue {
 }
 
 function rangeOf(decl: ConstantDecl): string {
-  if (isChoice(decl)) return decl.oneOf?.join(' | ') ?? 'a text'
+  if (isChoice(decl)) return decl.oneOf?.join(' | ') ?? 'a string'
   if (typeof defaultOf(decl) === 'boolean') return 'true | false'
   const { min, max } = numberRange(decl)
   return max === Number.POSITIVE_INFINITY ? `at least ${min}` : `${min} to ${max}`

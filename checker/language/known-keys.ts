@@ -40,7 +40,7 @@ const validated = new WeakSet<Model>()
 /** @throws UserError `bad-model` if the value is not a model or has an unknown key */
 export function requireKnownKeys(model: Model): void {
   if (validated.has(model)) return
-  if (!isModel(model)) throw new UserError('bad-model', `expected a model, made by defineModel, not ${kindOf(model)}`)
+  if (!isModel(model)) throw new UserError('bad-model', `expected a model created by defineModel, got ${kindOf(model)}`)
   const { spec, constants, bugs, instances, tables } = model
   const of = `of model ${model.name}`
   requireOptions(`model ${model.name}`, spec, [...dataKeys, ...functionKeys], badModel)

@@ -149,12 +149,12 @@ function stateProperty(kind: 'always' | 'sometimes', first: string | Erased, sec
   const sentence = typeof first === 'string' ? first : ''
   const check = typeof first === 'string' ? second : first
   const parts = typeof check === 'function' ? { '': check } : (check ?? {})
-  requireChecks(kind, Object.values(parts), 'a sentence and then a function of the state, or a record of them')
+  requireChecks(kind, Object.values(parts), 'a description followed by a function of the state, or by a record of such functions')
   return { kind, sentence, parts }
 }
 
 function stepProperty(sentence: string, slot: string | null, check: unknown): StepProperty {
-  requireChecks('step', [check], 'a sentence, a slot if it is about one, and then a function of what was before and after')
+  requireChecks('step', [check], 'a description, an optional slot name and a function of (before, after)')
   return { kind: 'step', sentence, slot, check: check as StepProperty['check'] }
 }
 
@@ -166,9 +166,9 @@ function livenessProperty(
   step: LivenessProperty['step'] | undefined = null,
 ): LivenessProperty {
   const hasTwo = kind === 'leadsTo' || kind === 'remains'
-  const needed = `a sentence and then ${hasTwo ? 'two functions' : 'a function'} of the state`
+  const needed = `a description followed by ${hasTwo ? 'two functions' : 'a function'} of the state`
   requireChecks(kind, hasTwo ? [from, check] : [check], needed)
-  requireFunction(step, `the steps of on.${kind}`)
+  requireFunction(step, `the step predicate of on.${kind}`)
   return { kind, sentence, from, check, step }
 }
 
@@ -179,13 +179,14 @@ function requireChecks(kind: keyof PropertyBuilder<Layout>, checks: readonly unk
 /** @throws UserError `bad-model` unless the result is a boolean, or a message for a kind of property that allows one */
 export function requireJudgement(result: unknown, kind: Property['kind']): Judgement {
   if (typeof result === 'boolean' || (typeof result === 'string' && kindsWithMessages.includes(kind))) return result
-  const wanted = !kindsWithMessages.includes(kind) ? 'true or false' : 'true, false or a sentence that says what is wrong'
+  const wanted = !kindsWithMessages.includes(kind) ? 'true or false' : 'true, false or a failure message'
   throw new UserError('bad-model', `it returned ${kindOf(result)}; return ${wanted}`)
 }
 
 /** Returns the message for a check that did not return `true`. */
 export function violationMessage(judgement: Judgement, sentence: string): string {
-  if (judgement === '') return `${defaultViolationMessage(sentence)} (the check returned an empty text; return true where nothing is wrong)`
+  if (judgement === '')
+    return `${defaultViolationMessage(sentence)} (the check returned an empty string; return true if the property holds)`
   return typeof judgement === 'string' ? judgement : defaultViolationMessage(sentence)
 }
 

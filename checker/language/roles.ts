@@ -43,7 +43,7 @@ export function requireRoles(model: string, declared: Roles): readonly Role[] {
     if (name === '' || (count !== null && (!Number.isInteger(count) || count < 0))) {
       throw new UserError(
         'bad-model',
-        `roles of model ${model}: ${JSON.stringify(name)} has the count ${JSON.stringify(count)}; expected a whole number, or null for a single one without a number`,
+        `roles of model ${model}: ${JSON.stringify(name)} has the count ${JSON.stringify(count)}; expected a non-negative integer, or null for a single unnumbered process`,
       )
     }
     return { name, count: count ?? 1, isNumbered: count !== null }

@@ -329,7 +329,7 @@ export function composite<View, Draft>(
 export function ids(count: number, first: number = 0): Id[] {
   // Usually caused by a misspelt name. It would silently produce no slots or actions.
   for (const given of [count, first])
-    if (given === undefined || Number.isNaN(Number(given))) fail('bad-model', `a number of slots or ids is ${given}`)
+    if (given === undefined || Number.isNaN(Number(given))) fail('bad-model', `expected a number of slots or ids, got ${given}`)
   return Array.from({ length: count }, (_, index) => (Number(first) + index) as Id)
 }
 
@@ -341,7 +341,7 @@ export function ids(count: number, first: number = 0): Id[] {
  */
 export function id(number: number): Id {
   if (Number.isInteger(number) && number >= 0) return number as Id
-  return fail('bad-model', `id(${number}): an id is a whole number of at least 0`)
+  return fail('bad-model', `id(${number}): an id must be a non-negative integer`)
 }
 
 function isAnyOf<T>(value: T | AnyOf<T>): value is AnyOf<T> {

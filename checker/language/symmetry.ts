@@ -98,7 +98,7 @@ export function symmetryOf(model: string, layout: Layout, slots: readonly FlatSl
   const networks = Object.fromEntries(unlisted.map((name) => [name, {}]))
   return {
     ...declared,
-    remedy: `add ${unlisted.map((name) => `${name}: {}`).join(', ')} to \`in\` if they are nodes of the network, ${declared.remedy}`,
+    remedy: `add ${unlisted.map((name) => `${name}: {}`).join(', ')} to \`in\` if the processes are network nodes, ${declared.remedy}`,
     withNetworks: declaredSymmetry(where, slots, ids, namesByFamily(where, layout, { ...given, ...networks })),
   }
 }
@@ -112,7 +112,7 @@ function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmet
     const perId = index !== null && isPerId(names) ? names : null
     const kind = slot.kind === 'accumulator' ? slot.type.name : null
     if (byFamily.has(family) && kind !== null && collectionOrders[kind] === undefined)
-      throw badModel(`${where}: slot ${name} is a ${kind}, in which processes cannot be exchanged; leave it out`)
+      throw badModel(`${where}: slot ${name} is a ${kind}, which does not support permuting process ids; remove it from \`in\``)
     return {
       perId,
       kind,
@@ -130,14 +130,16 @@ function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmet
   return {
     ids,
     nameOf: String,
-    remedy: 'take them apart in `ids`, say where else the state holds their numbers, or check without symmetry',
+    remedy: 'put them in separate groups in `ids`, declare in `in` every slot that holds their ids, or check without symmetry',
     slot: (slot, to) => {
       const { perId: per } = named[slot] as (typeof named)[number]
       const { family, index } = slots[slot] as FlatSlot
       if (per === null || index === null) return slot
       const moved = members.get(`${family} ${movedIndex(index, per, to)}`)
       if (moved !== undefined) return moved
-      throw badModel(`${where}: ${family} has no member for each process of \`ids\`; perId(..., first) says which one has the first`)
+      throw badModel(
+        `${where}: ${family} does not have a member for every process in \`ids\`; use perId(..., first) to set the id of its first member`,
+      )
     },
     value: of,
     element: of,
@@ -159,7 +161,7 @@ function idsOf(where: string, given: unknown): readonly (readonly number[])[] {
   const all = lists.flat()
   const wrong = all.find((id, i) => !Number.isInteger(id) || id < 0 || all.indexOf(id) !== i)
   if (wrong === undefined) return lists
-  throw badModel(`${where}: ids has ${JSON.stringify(wrong)}; each process must be there once, as a whole number of at least 0`)
+  throw badModel(`${where}: ids contains ${JSON.stringify(wrong)}; ids must be distinct non-negative integers`)
 }
 
 function namesByFamily(where: string, layout: Layout, given: Readonly<Record<string, Names | undefined>>): ReadonlyMap<string, Names> {
@@ -179,7 +181,7 @@ function namesByFamily(where: string, layout: Layout, given: Readonly<Record<str
 function requireNames(where: string, names: Names): void {
   if (names === 'id' || names === 'ids' || typeof names === 'function') return
   if (typeof names !== 'object' || names === null || Array.isArray(names))
-    throw badModel(`${where} is ${JSON.stringify(names)}; say 'id', 'ids', perId(...) or { field: ... }`)
+    throw badModel(`${where} is ${JSON.stringify(names)}; expected 'id', 'ids', perId(...) or { field: ... }`)
   if (isPerId(names)) requireNames(where, names['~perId'])
   else for (const [field, inner] of Object.entries(names)) requireNames(`${where}.${field}`, inner)
 }
@@ -194,7 +196,7 @@ function movedIndex(index: number, { first, side }: PerId, to: Renaming): number
 }
 
 function describeUnmoved(where: string, path: string): string {
-  return `In the ${where}, perId moves no member of ${path}, because none belongs to one of the ids. If its first member is that of process n, write perId(..., n).`
+  return `In the ${where}, perId permutes no member of ${path}, because none belongs to one of the ids. If its first member belongs to process n, write perId(..., n).`
 }
 
 /** Applies a `Names` at one position in a slot, and records whether it has ever matched a value. */
@@ -263,7 +265,7 @@ class Annotation {
     for (const field of this.#inner.keys()) {
       const meant = field.length < 3 || this.#seenFields.has(field) ? null : nearest(field, others)
       if (meant !== null)
-        found.push(`In the ${this.#where}, ${this.#path}.${field} has no effect: no value has that field, but there is "${meant}".`)
+        found.push(`In the ${this.#where}, ${this.#path}.${field} has no effect: no value has that field. Did you mean "${meant}"?`)
     }
     return found
   }
@@ -289,7 +291,7 @@ class Annotation {
     if (!Array.isArray(value)) return Object.fromEntries(moved)
     if (moved.every(([index]) => isIndex(index) && Number(index) < value.length)) return Object.assign([], Object.fromEntries(moved))
     throw badModel(
-      `${this.#where}: slot ${this.#path} holds a list of ${value.length} that perId is said of, which has no member for each process of \`ids\``,
+      `${this.#where}: slot ${this.#path} is declared with perId, but holds a list of length ${value.length} that does not have a member for every process in \`ids\``,
     )
   }
 }

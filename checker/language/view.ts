@@ -152,7 +152,7 @@ const checkedSearches = new Map<unknown, unknown>(
     const createError = (): Error =>
       errorWithCallers(
         'bad-operation',
-        `${name}() looks for an object that is equal to an element but not the same object; compare by value, as in ${alternative}((x) => x.id === wanted.id)`,
+        `${name}() compares by identity, but its argument is a copy of an element; compare by value, as in ${alternative}((x) => x.id === wanted.id)`,
       )
     function checked(this: unknown[], ...args: unknown[]): unknown {
       const found = search.apply(this, args)

@@ -18,7 +18,7 @@ export function lassoTrace(lasso: Lasso, search: Search, provenance: SearchProve
   const steps = [...lasso.prefix, ...lasso.loop].map((instance) => stepOf(search, instance))
   const sim = simulation(program)
   const first = initialStateOf(sim, initial)
-  if (first === null) throw impureModelError(model.name, 'its initial state is no longer one')
+  if (first === null) throw impureModelError(model.name, 'its first state is no longer an initial state')
   const states: State[] = [first]
   for (const step of steps) {
     const taken = sim.take(states.at(-1) as State, step)
@@ -47,6 +47,6 @@ export function lassoTrace(lasso: Lasso, search: Search, provenance: SearchProve
 function impureModelError(model: string, reason: string): UserError {
   return new UserError(
     'impure',
-    `model ${model}: an execution ran differently when repeated (${reason}); some function of the model is impure`,
+    `model ${model}: an execution ran differently when replayed (${reason}); a function of the model is impure`,
   )
 }

@@ -114,7 +114,7 @@ export class LoopBuilder {
       }
     }
     for (const state of queue) this.#parentEdge[state] = -1
-    invariant(path !== null, 'a fair component pays every debt, and its states reach each other')
+    invariant(path !== null, 'a fair component must be strongly connected and satisfy every fairness condition')
     return path
   }
 

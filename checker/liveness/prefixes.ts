@@ -97,7 +97,7 @@ export class PrefixSearch {
     const { starts, targets, instances } = this.#graph
     const range = targets.subarray(starts[from] as number, starts[from + 1] as number)
     const at = range.indexOf(to)
-    invariant(at >= 0, 'the search went along an edge')
+    invariant(at >= 0, 'consecutive states of a path must be joined by an edge')
     return instances[(starts[from] as number) + at] as number
   }
 }

@@ -34,7 +34,7 @@ export function* findSampledLassos(search: Search, { initial, depth, how }: Walk
   limits.reserve(4 * size)
   const parents = new StateIntArray()
   for (let state = 0; state < size; state++) {
-    invariant(space.add(walkedSpace.peek(state)) === state, 'different states get the numbers that they have already, in order')
+    invariant(space.add(walkedSpace.peek(state)) === state, 'copied states must keep their IDs')
     parents.set(state, initial.has(state) ? -1 : 0)
   }
   let edges = 0

@@ -266,7 +266,7 @@ class DraftNode extends View {
   /** Does not read the old value. The engine determines later whether the step changed the state. */
   protected write(key: string, value: unknown): void {
     if (this.isArray && key !== 'length' && Number.isNaN(Number(key)))
-      fail('not-plain-data', `assigns "${key}" of an array, which keeps only its elements; use a record for named members`)
+      fail('not-plain-data', `assigns "${key}" of an array, but only its elements are stored; use a record for named members`)
     this.#noteAssigned(key)
     if (typeof value === 'object' && value !== null) this.drafts.stored.push(value)
     Reflect.set(this.copy, key, this.drafts.partOf(value)?.copy ?? value)

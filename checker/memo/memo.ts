@@ -199,7 +199,7 @@ export class MemoizedFunction<T> {
       if (!twice) return result
       const reads = tracker.reads.join()
       const again = this.#attemptLater(state)
-      if (!this.#same(result, again)) throw this.#impurityError('it gave two different results for the same state')
+      if (!this.#same(result, again)) throw this.#impurityError('it returned two different results for the same state')
       if (tracker.reads.join() !== reads) throw this.#impurityError('it read different parts of the same state')
       return result
     }
@@ -246,7 +246,10 @@ export class MemoizedFunction<T> {
   }
 
   #impurityError(what: string): UserError {
-    return new UserError('impure', `${this.#where} is impure: ${what} (does it use random numbers, the time, or variables outside?)`)
+    return new UserError(
+      'impure',
+      `${this.#where} is impure: ${what} (does it use random numbers, the clock, or variables outside the state?)`,
+    )
   }
 }
 

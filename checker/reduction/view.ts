@@ -38,7 +38,7 @@ export class ViewCanonicalizer implements Canonicalizer {
 
 function slotComponent({ program, values }: Machine, wanted: string, viewName: string): ViewComponent {
   const slot = program.shape.slots.findIndex(({ name }) => name === wanted)
-  if (slot < 0) throw badModel(`${viewName} of model ${program.model.name} names ${wanted}, which is no slot of its state`)
+  if (slot < 0) throw badModel(`${viewName} of model ${program.model.name} refers to ${wanted}, which is not a slot of its state`)
   return { of: (state) => state[slot] as number, size: () => values.sizeOf(slot) }
 }
 

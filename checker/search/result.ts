@@ -128,7 +128,7 @@ export function statesSeen({ distinct, symmetry }: CheckResult): number {
 
 /** Returns a clause to append to a state count if a VIEW was used, or else an empty string. */
 export function viewQualifier({ alikeBy }: CheckResult): string {
-  return alikeBy === null ? '' : ` that ${alikeBy} tells apart`
+  return alikeBy === null ? '' : ` (modulo ${alikeBy})`
 }
 
 /** Returns the counterexamples of a check, or the witness of a witness search. */

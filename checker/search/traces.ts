@@ -44,7 +44,7 @@ export function firstBoundaryExit(search: Search, parents: StateIntArray | null)
 function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): { initial: Record<string, Json>; instances: number[] } {
   const { space } = search
   if (place.walk) return { initial: stateRecord(search, search.initial.at(place.walk.initial)), instances: [...place.walk.instances] }
-  invariant(parents !== null, 'a search that does not record walks keeps parents')
+  invariant(parents !== null, 'a search must record either walks or parents')
   const instances = place.instance === undefined ? [] : [place.instance]
   let state = place.state
   for (let parent = parents.get(state); parent >= 0; parent = parents.get(state)) {
@@ -52,7 +52,7 @@ function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): 
     space.load(parent)
     const count = space.revisit()
     const at = space.successors.subarray(0, count).indexOf(state)
-    invariant(at >= 0, 'a state is among the successors of its parent')
+    invariant(at >= 0, 'a state must be a successor of its parent')
     instances.push(space.instances[at] as number)
     state = parent
   }

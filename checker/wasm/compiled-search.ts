@@ -232,7 +232,7 @@ export class WasmExpander implements Expander {
       module[name].value = at
       at += bytes
     }
-    invariant(half > 0, 'a round fits its place')
+    invariant(half > 0, 'the buffers of a round must fit in their memory region')
   }
 
   #hostCallbacks(): HostCallbacks {

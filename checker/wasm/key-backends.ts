@@ -40,7 +40,7 @@ export interface KeyBackend {
 }
 
 function unexpectedCallback(): never {
-  invariant(false, 'the loop looks into buckets by itself')
+  invariant(false, 'the compiled search must probe buckets without a callback')
 }
 
 export class CompactKeyBackend implements KeyBackend {
@@ -99,7 +99,7 @@ export class FingerprintKeyBackend implements KeyBackend {
   }
 
   get set(): FingerprintIndex {
-    invariant(this.#index !== null, 'keys are asked for after they have begun')
+    invariant(this.#index !== null, 'the key index must be created before it is used')
     return this.#index
   }
 

@@ -40,7 +40,7 @@ export class DiskSleepSets extends SleepSets {
     const { module, size } = this.states
     this.measure()
     if (this.areDropped) this.#resetQueue()
-    invariant(head <= this.#readEnd, 'no state is expanded before its sleep set is at hand')
+    invariant(head <= this.#readEnd, 'a sleep set must be loaded before its state is expanded')
     if (head === this.#readEnd) this.#readNext()
     const unqueued = this.#unqueued()
     if (unqueued.length >= tuning.queuedBytesMin) {

@@ -127,7 +127,7 @@ export class SearchWorkerPool implements IndexOperations {
       this.#localWorker[name].value = value
     }
     const { PLACE, CANDIDATES } = this.#module
-    invariant(PLACE.value === workspaceBytes && CANDIDATES.value === candidatesMax, 'the memory has places of the right size')
+    invariant(PLACE.value === workspaceBytes && CANDIDATES.value === candidatesMax, 'the workspace size must match the WebAssembly module')
     this.#start = (thread) => {
       const names = Object.keys(questions)
       const workerData = { module, memory, names, variables: { ...common, thread }, awake: this.#spinMs, flags: inlineAsUsual() }
@@ -261,7 +261,7 @@ export class SearchWorkerPool implements IndexOperations {
     Atomics.add(words, futex + 1, 1)
     try {
       if (!tryProgress()) {
-        invariant(this.#module.hasFailed() === 0, 'the threads of a search finish their rounds')
+        invariant(this.#module.hasFailed() === 0, 'a search worker failed during a round')
         Atomics.wait(words, futex, sequence)
       }
     } finally {

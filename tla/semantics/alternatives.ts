@@ -195,7 +195,7 @@ export function constantBounds(
   const sets: (readonly TlaValue[])[] = []
   const names: (string | readonly string[])[] = []
   for (const { names: bound, set, place } of bounds) {
-    if (set === null) throw failure(place, 'a quantifier without a set cannot be evaluated; add \\in and a set')
+    if (set === null) throw failure(place, 'an unbounded quantifier cannot be evaluated; add \\in and a set')
     const code = compiler.code(set, scope, 'now')
     if (code.level > 0 || (code.from < noLocals && !mayHaveLocals)) return null
     for (const name of bound) {

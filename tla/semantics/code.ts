@@ -84,7 +84,7 @@ export function addLocation(error: unknown, place: SourcePlace): unknown {
   if (error instanceof TlaAssertError) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof UnassignedVariableError) return new UnassignedReadError('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof RangeError && error.message.includes('call stack'))
-    return failure(place, 'the recursion here is too deep; see that it comes to an end')
+    return failure(place, 'the recursion is too deep; check that it terminates')
   return error instanceof TlaEvaluationError ? failure(place, error.message) : error
 }
 

@@ -41,7 +41,7 @@ const inverse = (f: Operand, from: Operand, to: Operand): TlaValue =>
     elementsOf(to).map((value) => {
       const isReached = asFunction(f).values.includes(value)
       const found = elementsOf(from).find((x) => !isReached || applyFunction(asFunction(f), x) === value)
-      if (found === undefined) throw new TlaEvaluationError('Inverse finds no such argument')
+      if (found === undefined) throw new TlaEvaluationError('Inverse found no preimage in the given set')
       return [value, found]
     }),
   )
@@ -73,7 +73,7 @@ const reversed = (s: Operand): TlaValue => sequence([...asSequence(s)].reverse()
 const prefixes = (s: Operand): TlaValue[] => [0, ...indices(s)].map((end) => sequence(asSequence(s).slice(0, end as number)))
 const longestCommonPrefix = (set: Operand): TlaValue => {
   const [first, ...others] = elementsOf(set).map(asSequence)
-  if (first === undefined) throw new TlaEvaluationError('LongestCommonPrefix of no sequence')
+  if (first === undefined) throw new TlaEvaluationError('LongestCommonPrefix of the empty set')
   const end = first.findIndex((value, i) => others.some((other) => other[i] !== value))
   return sequence(end < 0 ? first : first.slice(0, end))
 }
@@ -207,7 +207,7 @@ const higherOrderOperators: Readonly<Record<string, Native>> = {
       for (let rest = set; elementsOf(rest).length > 0; rest = setDifference(rest, setOf(chosen.slice(-1)))) {
         const next = materialize(choose(rest))
         if (!isIn(next, rest))
-          throw new TlaEvaluationError(`MapThenFoldSet: ${textOf(next)} was chosen from ${textOf(rest)}, which does not have it`)
+          throw new TlaEvaluationError(`MapThenFoldSet: the chosen value ${textOf(next)} is not an element of ${textOf(rest)}`)
         chosen.push(next)
       }
       // The first element chosen is folded in last.
@@ -220,7 +220,7 @@ const higherOrderOperators: Readonly<Record<string, Native>> = {
   ChooseUnique: plain(
     (set: Operand, test: Callable) => {
       const found = elementsOf(set).filter((value) => isTrue(test(value)))
-      if (found.length !== 1) throw new TlaEvaluationError(`ChooseUnique finds ${found.length} such elements`)
+      if (found.length !== 1) throw new TlaEvaluationError(`ChooseUnique found ${found.length} matching elements instead of 1`)
       return found[0] as TlaValue
     },
     [0, 1],

@@ -170,7 +170,7 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   }
   // [](P ~> Q) is equivalent to P ~> Q, and [][]P to []P.
   if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open)
-  throw failure(body.place, 'this formula behind [] is not supported; write []P, [][A]_v, []<>P or [](P => <>Q)')
+  throw failure(body.place, 'this formula is not supported under []; write []P, [][A]_v, []<>P or [](P => <>Q)')
 }
 
 /**
@@ -191,7 +191,7 @@ function shapeOf(e: Expression): string {
 
 function requireStatePredicate(compiler: Compiler, formula: Formula): Formula {
   if (!isTemporal(compiler, formula.body, formula.scope)) return formula
-  throw failure(formula.body.place, 'temporal formulas inside one another are not supported here; P and Q must be predicates of a state')
+  throw failure(formula.body.place, 'nested temporal formulas are not supported here; P and Q must be state predicates')
 }
 
 const temporal = ['always', 'eventually', 'fair', 'hidden', 'box', 'angle']

@@ -130,7 +130,7 @@ const undirected: Readonly<Record<string, Binding>> = {
   IsStronglyConnected: plain((g: Operand) => components(g).length === 1),
 }
 
-const svgAdvice = 'show --html draws traces'
+const svgAdvice = 'use show --html to draw a trace'
 /** Stubs, so that specifications that use SVG in an ALIAS can load. */
 const svgStubs = createStubs({
   Line: [5, svgAdvice],

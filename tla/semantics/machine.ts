@@ -120,12 +120,12 @@ export class TlaMachine {
 
   now(variable: number): TlaValue {
     if (variable >= this.names.length) return (this.mapped[variable - this.names.length] as () => TlaValue)()
-    if (this.store === null) throw new TlaEvaluationError(`${this.names[variable]} is read where there is no state`)
+    if (this.store === null) throw new TlaEvaluationError(`variable ${this.names[variable]} is read outside any state`)
     return this.store.whole(variable)
   }
 
   nowAt(variable: number, path: readonly TlaValue[]): TlaValue {
-    if (this.store === null) throw new TlaEvaluationError(`${this.names[variable]} is read where there is no state`)
+    if (this.store === null) throw new TlaEvaluationError(`variable ${this.names[variable]} is read outside any state`)
     return this.store.at(variable, path)
   }
 
@@ -171,9 +171,9 @@ export class TlaMachine {
   }
 
   #unassignedMessage(name: string): string {
-    if (this.store === null) return `${name} is read before it has a value; give it one further up`
+    if (this.store === null) return `${name} is read before it has a value; assign it in an earlier conjunct`
     return this.next.length === 0
-      ? `${name}' stands in a formula about one state; remove the prime, or write [][...]_vars as a PROPERTY`
+      ? `${name}' appears in a state predicate; remove the prime, or write [][...]_vars as a PROPERTY`
       : `${name}' is read before it has a value`
   }
 
@@ -223,7 +223,7 @@ export function setContains(machine: TlaMachine, variable: number, element: TlaV
 
 export function applyFunction(value: TlaValue, argument: TlaValue): TlaValue {
   if (!(value instanceof FunctionValue))
-    throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, but is no function`)
+    throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, but only a function can be applied`)
   const index = value.indexOf(argument)
   if (index >= 0) return value.values[index] as TlaValue
   throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, which is outside its domain`)

@@ -66,7 +66,10 @@ export class Modules {
           `the configuration names ${value.name}, which is not defined${suggest(value.name, [...this.root.own.keys()])}`,
         )
       if (value.module === null && this.root.get(name)?.kind === 'variable')
-        throw new UserError('bad-file', `the configuration gives a value to ${name}, which is a variable; do so in the initial states`)
+        throw new UserError(
+          'bad-file',
+          `the configuration assigns a value to ${name}, which is a variable; assign it in the initial predicate`,
+        )
       if (value.module !== null || this.root.has(name)) continue
       // What is built in is replaced for all modules.
       if (this.#base.has(name)) this.#base.set(name, this.#configured(value))
@@ -282,7 +285,7 @@ export class Modules {
     const file = this.#read(name)
     if (file === null) {
       if (builtIn.has(name) || libraries.has(name) || forProvers.test(name)) return null
-      throw failure(place, `module ${name} is not there; put ${name}.tla beside the specification`)
+      throw failure(place, `module ${name} not found; put ${name}.tla in the same directory as the specification`)
     }
     const module = parseModule(file.text, file.file)
     this.#parsed.set(name, module)
@@ -316,7 +319,7 @@ function announced(unit: Unit, units: readonly Unit[]): Unit[] {
 function refuseSecond({ name, text, body }: Extract<Definition, { kind: 'operator' }>, scope: Scope): void {
   const first = scope.own.get(name)
   if (first?.kind === 'operator' && first.name === name && first.text !== text)
-    throw failure(body.place, `${name} is defined at ${placeText(first.body.place)} already; give one of them another name`)
+    throw failure(body.place, `${name} is already defined at ${placeText(first.body.place)}; rename one of the definitions`)
 }
 
 /** What stands outside under the name that an instance does not replace. */

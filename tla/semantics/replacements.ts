@@ -21,7 +21,10 @@ export function whereDefined(constants: Constants, family: Family): Constants {
   )
   for (const { name, value } of all)
     if (all.some((other) => other.name === name && other.value.module === value.module && !isDeepStrictEqual(other.value, value)))
-      throw new UserError('bad-file', `the configuration replaces ${name} in two ways, in modules that share it; keep one`)
+      throw new UserError(
+        'bad-file',
+        `the configuration has two conflicting replacements for ${name}, in modules that share it; remove one`,
+      )
   return all
 }
 
@@ -35,7 +38,8 @@ function modulesWith(name: string, module: string, family: readonly Module[]): r
   if (standard.has(name)) return family.length === 0 ? [null] : family.map((one) => one.name)
   const known = family.flatMap((one) => definedIn(one, false))
   const near = nearest(name, known)
-  const hint = near === null ? 'name the module that defines it, or none for a constant of the specification' : `did you mean "${near}"?`
+  const hint =
+    near === null ? 'name the module that defines it, or omit the module for a constant of the specification' : `did you mean "${near}"?`
   throw new UserError('bad-file', `the configuration replaces ${name} in ${module}, which has no such definition; ${hint}`)
 }
 

@@ -111,7 +111,7 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   },
   '\\div': floorDivide,
   '%': (a: Operand, b: Operand) => {
-    if (integer(b) < 0) throw new TlaEvaluationError(`${textOf(a)} % ${textOf(b)}: the second number is negative`)
+    if (integer(b) < 0) throw new TlaEvaluationError(`${textOf(a)} % ${textOf(b)}: the divisor is negative`)
     return integer(a) - integer(b) * floorDivide(a, b)
   },
   '<': (a: Operand, b: Operand) => integer(a) < integer(b),
@@ -191,7 +191,9 @@ const higherOrder: Readonly<Record<string, Native>> = {
 
 /** A placeholder for `A \cdot B`, which the action compiler recognizes. Evaluating it directly is an error. */
 export const composition: Native = plain((_a: Operand, _b: Operand): Operand => {
-  throw new TlaEvaluationError('\\cdot joins actions, and cannot be primed or be an argument; write the step that both make together')
+  throw new TlaEvaluationError(
+    '\\cdot composes actions, and cannot be primed or passed as an argument; write the combined step as one action',
+  )
 })
 
 type UnsupportedOperators = Readonly<Record<string, readonly [arity: number, advice: string]>>
@@ -210,18 +212,18 @@ export function createStubs(operators: UnsupportedOperators): Readonly<Record<st
 
 /** Unsupported operators that depend on the search, on files or on randomness. */
 const unsupported: UnsupportedOperators = {
-  TLCSet: [2, 'keep the value in a variable'],
-  Trace: [0, '--out saves the trace of a violation'],
-  JsonSerialize: [2, '--out saves the trace of a violation as JSON'],
-  ndJsonSerialize: [2, '--out saves the trace of a violation as JSON'],
-  JsonDeserialize: [1, 'write the value into the module'],
-  ndJsonDeserialize: [1, 'write the value into the module'],
-  ToJson: [1, '--out saves the trace of a violation as JSON'],
-  IOSerialize: [3, '--out saves the trace of a violation'],
-  IODeserialize: [2, 'write the value into the module'],
-  IOExec: [1, 'write the value into the module'],
-  IOExecTemplate: [2, 'write the value into the module'],
-  RandomElement: [1, 'use \\E, by which every element is tried'],
+  TLCSet: [2, 'store the value in a variable'],
+  Trace: [0, 'use --out to save a counterexample'],
+  JsonSerialize: [2, 'use --out to save a counterexample as JSON'],
+  ndJsonSerialize: [2, 'use --out to save a counterexample as JSON'],
+  JsonDeserialize: [1, 'define the value in the module'],
+  ndJsonDeserialize: [1, 'define the value in the module'],
+  ToJson: [1, 'use --out to save a counterexample as JSON'],
+  IOSerialize: [3, 'use --out to save a counterexample'],
+  IODeserialize: [2, 'define the value in the module'],
+  IOExec: [1, 'define the value in the module'],
+  IOExecTemplate: [2, 'define the value in the module'],
+  RandomElement: [1, 'use \\E, which explores every element'],
 }
 
 /** The supported TLCGet keys. This one reports that action composition is available. */
@@ -232,12 +234,14 @@ const others: Readonly<Record<string, Native>> = {
   TLCGet: plain((key: Operand) => {
     const setting = settings.get(key)
     if (setting !== undefined) return setting
-    throw new TlaEvaluationError(`TLCGet(${textOf(key)}) is not supported: states do not know of the search; --max-depth bounds it`)
+    throw new TlaEvaluationError(
+      `TLCGet(${textOf(key)}) is not supported: a specification cannot read the progress of the search; use --max-depth to bound it`,
+    )
   }),
   IOEnv: plain(() => functionOf(Object.entries(process.env).map(([name, value]) => [name, value ?? '']))),
   atoi: plain((text: Operand) => {
     if (typeof text === 'string' && /^-?\d+$/.test(text)) return requireSafeInteger(Number(text))
-    throw new TlaEvaluationError(`${textOf(text)} is not a whole number`)
+    throw new TlaEvaluationError(`${textOf(text)} is not an integer`)
   }),
 }
 

@@ -125,7 +125,7 @@ export class Storage {
     const path = part.path.map(after)
     const there = this.#leaves.findIndex((leaf) => leaf.place === place && isSamePath(leaf.part.path, path))
     if (there >= 0) return there
-    throw badModel(`symmetry: ${place.name} begins with a value at ${part.path.map(textOf)}, but not at ${path.map(textOf)}; ${remedy}`)
+    throw badModel(`symmetry: ${place.name} initially has a value at ${part.path.map(textOf)}, but not at ${path.map(textOf)}; ${remedy}`)
   }
 
   /** Applies a permutation of model values to a stored value. */
@@ -224,7 +224,7 @@ export class Storage {
 
   #elements(value: TlaValue): readonly Stored[] {
     if (value instanceof ListedSet) return value.elements.map(encodeValue)
-    throw new TlaEvaluationError(`an invariant says that this is a set, but it is ${textOf(value)}`)
+    throw new TlaEvaluationError(`an invariant requires this variable to be a set, but it is ${textOf(value)}`)
   }
 
   #patch(s: Cells, variable: number, { changes }: Patch): void {

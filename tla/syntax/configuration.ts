@@ -96,7 +96,7 @@ function reading(text: string, file: string): { readonly configuration: () => Tl
   }
   const constant = (): TlaValue => {
     const given = value()
-    return token().kind === 'end' ? given : fail('the end')
+    return token().kind === 'end' ? given : fail('the end of the value')
   }
   const configuration = (): TlcConfiguration => {
     const result: { -readonly [K in keyof TlcConfiguration]: TlcConfiguration[K] } & {
@@ -119,7 +119,7 @@ function reading(text: string, file: string): { readonly configuration: () => Tl
     while (token().kind !== 'end') {
       const statement = token().text
       if (!statements.includes(statement)) refuse(`unknown statement ${statement}${suggest(statement, statements)}`)
-      if (statement in single && result[single[statement as keyof typeof single]] !== null) refuse(`${statement} is there twice; keep one`)
+      if (statement in single && result[single[statement as keyof typeof single]] !== null) refuse(`${statement} appears twice; remove one`)
       at++
       if (statement in single) result[single[statement as keyof typeof single]] = word()
       else if (statement in many) {
@@ -139,7 +139,7 @@ function reading(text: string, file: string): { readonly configuration: () => Tl
           const given: ConfiguredValue = isOperator ? { kind: 'operator', name: word(), module } : { kind: 'value', value: value(), module }
           if (result.constants.some((other) => other.name === name && other.value.module === module)) {
             at = first
-            refuse(`${name} is there twice; keep one`)
+            refuse(`${name} is assigned twice; remove one assignment`)
           }
           result.constants.push({ name, value: given })
         }

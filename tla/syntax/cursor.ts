@@ -89,7 +89,7 @@ export class Cursor {
 
   /** Adds a name to those of a module, a LET or a record, where it must be new. */
   once(names: Set<string>, name: string, place: SourcePlace): void {
-    if (names.has(name)) throw new UserError('bad-file', `${placeText(place)}: ${name} is there twice; remove one, or give it another name`)
+    if (names.has(name)) throw new UserError('bad-file', `${placeText(place)}: ${name} is declared twice; remove or rename one`)
     names.add(name)
   }
 

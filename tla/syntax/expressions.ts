@@ -51,7 +51,7 @@ export abstract class ExpressionParser extends Cursor {
   #belongsLeft(before: string, text: string, operator: Precedence): boolean {
     const first = (prefix.get(before) ?? infix.get(before)) as Precedence
     if (first.loosest > operator.tightest || (before === text && operator.isChained)) return true
-    return first.tightest < operator.loosest ? false : this.fail(`parentheses, since ${before} binds as tightly`)
+    return first.tightest < operator.loosest ? false : this.fail(`parentheses to resolve a precedence conflict with ${before}`)
   }
 
   #operand(): Expression {

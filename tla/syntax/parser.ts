@@ -142,7 +142,7 @@ class ModuleParser extends ExpressionParser {
     if (this.is('INSTANCE')) return this.#instance(name, parameters, place)
     const { body, text } = this.#body()
     if (!this.#recursive.has(name) && !parameters.some((parameter) => parameter.name === name) && uses(body, name))
-      throw new UserError('bad-file', `${placeText(place)}: ${name} uses itself; announce it with RECURSIVE`)
+      throw new UserError('bad-file', `${placeText(place)}: ${name} refers to itself; declare it with RECURSIVE`)
     return { kind: 'operator', name, parameters, body, text }
   }
 

@@ -84,7 +84,7 @@ const signs = [
 export function moduleTokens(text: string, file: string): Token[] {
   const start = /-{4,}[ \t]*MODULE/.exec(text)?.index
   if (start === undefined)
-    throw new UserError('bad-file', `${file}: there is no module; it begins with a line such as ---- MODULE Name ----`)
+    throw new UserError('bad-file', `${file}: no module found; a module begins with a line such as ---- MODULE Name ----`)
   return tokensOf(text, file, start)
 }
 
@@ -124,7 +124,7 @@ export function tokensOf(text: string, file: string, start = 0): Token[] {
           depth--
           at += 2
         } else pass()
-        if (at > text.length) throw new UserError('bad-file', `${placeText(from)}: this comment has no end; close it with *)`)
+        if (at > text.length) throw new UserError('bad-file', `${placeText(from)}: unterminated comment; close it with *)`)
       } while (depth > 0)
       continue
     }
@@ -147,14 +147,14 @@ function tokenAt(
   if (number !== undefined) {
     const value = Number(number.replace('\\', '0').replace(/^0h/i, '0x'))
     if (!Number.isSafeInteger(value))
-      throw new UserError('bad-file', `${placeText(place)}: ${number} is too large; numbers end at 2^53 - 1`)
+      throw new UserError('bad-file', `${placeText(place)}: ${number} is too large; the maximum is 2^53 - 1`)
     return { kind: 'number', length: number.length, value: String(value) }
   }
   const word = /^(?:[0-9]*[A-Za-z_][A-Za-z0-9_]*)/.exec(rest)?.[0]
   if (word !== undefined && word !== '_') return { kind: 'word', length: word.length, value: word }
   if (rest.startsWith('"')) {
     const whole = /^"(?:[^"\\\n]|\\.)*"/.exec(text.slice(at))?.[0]
-    if (whole === undefined) throw new UserError('bad-file', `${placeText(place)}: this string has no end; close it with "`)
+    if (whole === undefined) throw new UserError('bad-file', `${placeText(place)}: unterminated string; close it with "`)
     return {
       kind: 'string',
       length: whole.length,

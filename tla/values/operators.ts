@@ -40,7 +40,7 @@ export function integer(value: Operand): number {
 /** Returns `result`, or throws if it is not a safe integer. */
 export function requireSafeInteger(result: number): number {
   if (Number.isSafeInteger(result)) return result
-  throw new TlaEvaluationError(`the result, about ${result}, is no whole number between -2^53 and 2^53`)
+  throw new TlaEvaluationError(`the result, about ${result}, is not an integer between -2^53 and 2^53`)
 }
 
 export function sumOf(numbers: readonly Operand[]): number {
@@ -67,7 +67,7 @@ export function nonEmpty(s: Operand, what: string): readonly TlaValue[] {
 export function subSequence(s: Operand, first: number, last: number): TlaValue {
   const values = typeof s === 'string' ? s : asSequence(s)
   if (first <= last && (first < 1 || last > values.length))
-    throw new TlaEvaluationError(`SubSeq(${textOf(s)}, ${first}, ${last}) reaches beyond the sequence`)
+    throw new TlaEvaluationError(`SubSeq(${textOf(s)}, ${first}, ${last}) is out of bounds`)
   const part = first > last ? values.slice(0, 0) : values.slice(first - 1, last)
   return typeof part === 'string' ? part : sequence(part)
 }
@@ -98,7 +98,7 @@ export function equal(a: Operand, b: Operand): boolean {
 
 export function isIn(value: Operand, set: Operand): boolean {
   if (set instanceof LazySet) return set.has(materialize(value))
-  if (!(set instanceof ListedSet)) throw new TlaEvaluationError(`expected a set behind \\in, found ${textOf(set)}`)
+  if (!(set instanceof ListedSet)) throw new TlaEvaluationError(`expected a set after \\in, found ${textOf(set)}`)
   const element = materialize(value)
   if (set.has(element)) return true
   const [first] = set.elements
@@ -163,7 +163,7 @@ export function isInfinite(set: Operand): boolean {
 /** `IsFiniteSet(set)`. A set that cannot be enumerated may still be finite, such as `{} \X Nat`. */
 export function isFinite(set: Operand): boolean {
   const size = sizeOf(set)
-  if (Number.isNaN(size)) throw new TlaEvaluationError(`whether ${textOf(set)} is finite cannot be told from its definition`)
+  if (Number.isNaN(size)) throw new TlaEvaluationError(`cannot determine from its definition whether ${textOf(set)} is finite`)
   return !isInfinite(set) || size < Number.POSITIVE_INFINITY
 }
 

@@ -31,7 +31,7 @@ export function parseValueText(text: string): TlaValue {
   let at = 0
   const next = (): string => {
     const found = tokens[at++]
-    invariant(found !== undefined, 'a stored value is whole')
+    invariant(found !== undefined, 'a stored value must not be truncated')
     return found
   }
   const until = <T>(end: string, member: () => T): T[] => {

@@ -77,9 +77,9 @@ export class LazySet {
   }
   get listed(): ListedSet {
     if (this.#listed !== null) return this.#listed
-    if (this.list === null) throw new TlaEvaluationError(`${this.about} is infinite, so its elements cannot be listed`)
+    if (this.list === null) throw new TlaEvaluationError(`${this.about} is infinite and cannot be enumerated`)
     const count = this.count()
-    if (count > listedMax) throw new TlaEvaluationError(`${this.about} has ${count} elements; at most ${listedMax} can be listed`)
+    if (count > listedMax) throw new TlaEvaluationError(`${this.about} has ${count} elements; at most ${listedMax} can be enumerated`)
     this.#listed = setOf(this.list())
     return this.#listed
   }
@@ -231,7 +231,7 @@ export function compare(a: TlaValue, b: TlaValue, areParts = false): number {
   if (left !== right) {
     // Only a model value may be compared with a value of another kind.
     if (!areParts && left !== 3 && right !== 3)
-      throw new TlaEvaluationError(`${textOf(a)} and ${textOf(b)} are of different kinds and cannot be compared`)
+      throw new TlaEvaluationError(`${textOf(a)} and ${textOf(b)} have different types and cannot be compared`)
     return left - right
   }
   if (left < 2) return Number(a) - Number(b)

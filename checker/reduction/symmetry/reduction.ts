@@ -62,7 +62,7 @@ export class SymmetryReduction {
         if (all.has(other.join())) continue
         const slot = other.findIndex((value, at) => value !== state[at])
         throw badModel(
-          `symmetry of model ${this.#space.machine.program.model.name}: it starts with other values of ${this.#space.machine.values.nameOf(slot)} after ${this.#exchanges.namesOf(exchange)} have been exchanged; ${this.#exchanges.symmetry.remedy}`,
+          `symmetry of model ${this.#space.machine.program.model.name}: the initial values of ${this.#space.machine.values.nameOf(slot)} change when ${this.#exchanges.namesOf(exchange)} are swapped; ${this.#exchanges.symmetry.remedy}`,
         )
       }
     }

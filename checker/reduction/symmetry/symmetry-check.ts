@@ -87,7 +87,7 @@ export class SymmetryCheck {
   #requireSymmetric(label: string, difference: Transposition | null): void {
     if (difference === null) return
     throw badModel(
-      `symmetry of model ${this.#machine.program.model.name}: ${label} is not the same after ${this.#transpositions.namesOf(difference)} have been exchanged; ${this.#transpositions.symmetry.remedy}`,
+      `symmetry of model ${this.#machine.program.model.name}: ${label} behaves differently when ${this.#transpositions.namesOf(difference)} are swapped; ${this.#transpositions.symmetry.remedy}`,
     )
   }
 }

@@ -111,7 +111,7 @@ export class Transpositions {
     if (this.#rename(transposition, targetSlot, after) !== value) {
       const [before, name] = [JSON.stringify(this.#values.valueOf(slot, value)), this.#values.nameOf(slot)]
       throw badModel(
-        `symmetry: ${name} can be ${before}, which is not the same after ${this.namesOf(transposition)} were exchanged twice; 'ids' is for lists in ascending order, 'id' for all others`,
+        `symmetry: ${name} can be ${before}, which is not restored by swapping ${this.namesOf(transposition)} twice; use 'ids' for lists in ascending order and 'id' for all others`,
       )
     }
     transposition.values[slot]?.set(value, after)
@@ -151,6 +151,6 @@ export const tuning: { othersMax: number; statesAlone: number; imagesMax: number
 export function requireSmallOrbit(imageCount: number): void {
   if (imageCount <= tuning.othersMax) return
   throw badOption(
-    `symmetry: processes can be exchanged in more than ${tuning.othersMax.toLocaleString('en')} ways that all make a difference, too many to compare; check fewer processes, or check without symmetry`,
+    `symmetry: a state has more than ${tuning.othersMax.toLocaleString('en')} distinct permutations, too many to compare; check fewer processes, or check without symmetry`,
   )
 }

@@ -197,13 +197,13 @@ export function closeBatch(): void {
 
 /** Returns the address of a partition. No states are expanded during a rebuild, so each borrows the first half of a workspace. */
 function partitionAt(number: u32): usize {
-  if (PARTITION > PLACE / 2) ERROR('a partition would overwrite the stage of its place')
+  if (PARTITION > PLACE / 2) ERROR('a partition must fit in the first half of a workspace')
   return rounds + <usize>number * PLACE
 }
 
 /** Returns the address of the overflow list, which borrows the sleep-set area of the first workspace. */
 function overflow(): usize {
-  if (SLEEP + OVERFLOW > PLACE) ERROR('the overflow does not fit into a place')
+  if (SLEEP + OVERFLOW > PLACE) ERROR('the overflow list must fit in a workspace')
   return rounds + SLEEP
 }
 
