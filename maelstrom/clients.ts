@@ -109,6 +109,6 @@ function parseReply<T>(node: string, { f }: ClientRequest, parse: () => T): T {
     return parse()
   } catch (error) {
     if (!(error instanceof BadAnswer)) throw error
-    throw new NodeFault(node, 'bad-answer', `${node} sent an invalid answer to ${f}: ${error.message}`)
+    throw new NodeFault(node, 'bad-answer', `${node} sent an invalid reply to ${f}: ${error.message}`)
   }
 }

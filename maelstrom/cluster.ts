@@ -186,7 +186,8 @@ export class SimulatedCluster {
    */
   #validateMessage(node: string, message: Message, line: string): void {
     const { src, dest, body } = message
-    if (!this.#exists(src)) throw new NodeFault(node, 'unknown-sender', `${node} sent a message with src ${src}: ${truncate(line)}`)
+    if (!this.#exists(src))
+      throw new NodeFault(node, 'unknown-sender', `${node} sent a message with the unknown src ${src}: ${truncate(line)}`)
     if (!this.#exists(dest))
       throw new NodeFault(node, 'unknown-receiver', `${node} sent a message to ${dest}, which does not exist: ${truncate(line)}`)
     if (this.names.includes(dest)) return
@@ -197,7 +198,7 @@ export class SimulatedCluster {
     requireFields(node, message, 'client', line)
     const request = body.in_reply_to ?? null
     if (this.#requestIds.get(dest)?.has(request)) return
-    throw new NodeFault(node, 'unasked', `${node} answered message ${request} of ${dest}, which ${dest} never sent: ${truncate(line)}`)
+    throw new NodeFault(node, 'unasked', `${node} replied to message ${request} from ${dest}, which ${dest} never sent: ${truncate(line)}`)
   }
 
   #exists(name: string): boolean {

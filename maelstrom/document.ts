@@ -51,7 +51,7 @@ export function writeSchedule({ steps, ...head }: ScheduleDocument): string {
  * @throws UserError `bad-trace` if the text is not a valid schedule
  */
 export function readSchedule(text: string, where: string): ScheduleDocument {
-  const remedy = 'give a file saved with counterpoint maelstrom --out'
+  const remedy = 'pass a file saved with counterpoint maelstrom --out'
   let data: unknown
   try {
     data = JSON.parse(normalizeText(text))

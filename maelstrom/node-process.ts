@@ -97,7 +97,7 @@ export class NodeProcess implements SimulatedNode {
         resolve()
       }
       this.#child.once('error', (error) => end(`could not be started: ${error.message}`))
-      this.#child.once('close', (code, signal) => end(signal === null ? `exited with status ${code}` : `was ended by ${signal}`))
+      this.#child.once('close', (code, signal) => end(signal === null ? `exited with status ${code}` : `was terminated by ${signal}`))
     })
     this.#stream('stdout').on('data', (text: string) => this.#onStdout(text))
     this.#stream('stderr').on('data', (text: string) => {
@@ -154,7 +154,9 @@ export class NodeProcess implements SimulatedNode {
     return new Promise((resolve, reject) => {
       const timeout = setTimeout(() => {
         this.#waiting.delete(id)
-        reject(new NodeFault(this.id, 'no-rest', `${this.id} was still busy after ${busyTimeoutMs / 1000} s; it may be in an endless loop`))
+        reject(
+          new NodeFault(this.id, 'no-rest', `${this.id} was still busy after ${busyTimeoutMs / 1000} s; it may be in an infinite loop`),
+        )
       }, busyTimeoutMs)
       this.#waiting.set(id, (rest) => {
         clearTimeout(timeout)

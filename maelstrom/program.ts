@@ -27,7 +27,7 @@ export function resolveProgram({ bin, args = [], folder: requestedFolder, clock 
   if (file !== null && ['.js', '.mjs', '.cjs'].includes(extname(bin)))
     return { command: process.execPath, args: [file, ...args], source: file, folder, clock: clock === 'auto' ? 'virtual' : clock }
   const found = file ?? findProgram(bin)
-  if (found === null) throw new UserError('bad-option', `--bin ${bin}: file not found; give a JavaScript file or a program`)
+  if (found === null) throw new UserError('bad-option', `--bin ${bin}: file not found; pass a JavaScript file or an executable`)
   if (!isExecutable(found)) throw new UserError('bad-option', `--bin ${bin}: not executable; run chmod +x on it`)
   const interpreter = interpreterOf(found)
   const isOfNode = interpreter.some((word) => /\bnode\b/.test(word))

@@ -63,7 +63,7 @@ const nextTimestamp: ServiceTransition<number> = (state, { type }) =>
   type === 'ts' ? { state: state + 1, reply: { type: 'ts_ok', ts: state } } : { state, reply: notSupported }
 
 const notFound: Body = { type: 'error', code: 20, text: 'key does not exist' }
-const mismatch: Body = { type: 'error', code: 22, text: 'the value is another one' }
+const mismatch: Body = { type: 'error', code: 22, text: 'the current value does not match' }
 const notSupported: Body = { type: 'error', code: 10, text: 'not supported' }
 
 export function linearizableService<S>(initial: S, change: ServiceTransition<S>): Service<S> {

@@ -156,8 +156,8 @@ class NodeSimulation {
       const reply = this.#cluster.replyTo(request)
       if (reply?.type === `${type}_ok`) return
       if (reply !== undefined)
-        throw new NodeFault(node, 'bad-answer', `${node} answered ${type} with ${bodyText(reply)}, expected ${type}_ok`)
-      if (this.#cluster.now >= until) throw new NodeFault(node, 'bad-answer', `${node} did not answer ${type}`)
+        throw new NodeFault(node, 'bad-answer', `${node} replied to ${type} with ${bodyText(reply)}, expected ${type}_ok`)
+      if (this.#cluster.now >= until) throw new NodeFault(node, 'bad-answer', `${node} did not reply to ${type}`)
       await this.#cluster.advance(100)
     }
   }

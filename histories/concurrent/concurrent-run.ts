@@ -126,7 +126,7 @@ export async function attemptProgram(
   async function perform(call: ClientCall, recording: RecordingClient): Promise<void> {
     const { f, input, key } = call
     const run = implementation[f] as ((input: Value, key?: Value) => unknown) | undefined
-    if (typeof run !== 'function') throw new TypeError(`unknown function "${f}" of the system`)
+    if (typeof run !== 'function') throw new TypeError(`the system has no function "${f}"`)
     await step(callText(call))
     try {
       await recording.call(f, input, () => run.call(implementation, input, key), key === undefined ? {} : { key })
@@ -153,7 +153,7 @@ const nobody: Actor = { client: -1, isDone: true }
 
 function actingClient(): number {
   const actor = acting.getStore()
-  if (actor === undefined) throw new Error('no client is calling; ask schedule.client() inside an operation')
+  if (actor === undefined) throw new Error('no client is active; call schedule.client() inside an operation')
   return actor.client
 }
 

@@ -77,7 +77,7 @@ function holdsLines({ witness, note }: Holds, width: number): StyledText[] {
   const texts = witness.slice(0, witnessShown).map((operation) => unbreakable(operationText(operation, 30)))
   const order =
     witness.length > witnessShown ? `${texts.join(', ')}, … ${unbreakable(`(${plural(witness.length, 'operation')})`)}` : texts.join(', ')
-  return [...lines, ...paragraph([span('explaining order: ', 'dim'), span(order)], width)]
+  return [...lines, ...paragraph([span('valid order: ', 'dim'), span(order)], width)]
 }
 
 function unknownLines({ limit, reached }: Unknown, width: number, hint: string | undefined): StyledText[] {

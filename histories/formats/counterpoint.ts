@@ -39,6 +39,6 @@ function checkField(reader: JsonReader, name: string): void {
   const column = source.column
   const value = reader.value()
   if (value === expected) return
-  const remedy = name === 'version' ? 'read it with the Counterpoint version that wrote it' : 'give a recorded history'
+  const remedy = name === 'version' ? 'read it with the Counterpoint version that wrote it' : 'pass a recorded history'
   throw source.refuse(line, column, `${name}: found ${showValue(value, 40)}, expected ${expected}; ${remedy}`)
 }

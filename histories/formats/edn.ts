@@ -220,7 +220,7 @@ export class EdnReader extends EdnScanner {
   }
 
   #failUnclosed(start: number, closer: number): never {
-    this.fail(`the file ends inside what starts here, expected ${String.fromCharCode(closer)}; it may be truncated`, start)
+    this.fail(`the file ends inside the collection that starts here, expected ${String.fromCharCode(closer)}; it may be truncated`, start)
   }
 }
 

@@ -91,7 +91,7 @@ class LogReader {
         throw this.#source.refuse(
           this.#source.lineNumber,
           index + 1,
-          `found ${quoted(found)}, expected an event such as 0 :invoke :write 1; correct the line, or begin it with # if it is none`,
+          `found ${quoted(found)}, expected an event such as 0 :invoke :write 1; correct the line, or comment it out with # if it is not an event`,
         )
   }
 
@@ -128,7 +128,7 @@ class LogReader {
       throw this.#source.refuse(
         event.line,
         start + 1,
-        `found ${quoted(text)}, expected one value; put several into brackets, or a text into quotes`,
+        `found ${quoted(text)}, expected one value; put multiple values in brackets and strings in quotes`,
       )
     const trailing = rest.trim()
     // Jepsen prints the error after the value. After an ok, the text may be any other output of the logger.

@@ -188,7 +188,7 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
     const match = token.exec(text)
     mark = match?.[1] ?? match?.[2] ?? match?.[3] ?? ''
     start = match === null ? at : token.lastIndex - mark.length
-    if (mark === '' && start < text.length) fail(start, 'the string that starts here has no end, expected "; it may be truncated')
+    if (mark === '' && start < text.length) fail(start, 'unterminated string, expected "; the input may be truncated')
   }
 
   function value(): Value {
@@ -238,7 +238,7 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
     try {
       return JSON.parse(literal) as string
     } catch {
-      return fail(at, `found the string ${quoted(literal)}, expected one without line breaks and unknown escapes`)
+      return fail(at, `found the string ${quoted(literal)}, expected one without line breaks or invalid escapes`)
     }
   }
 

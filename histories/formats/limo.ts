@@ -64,7 +64,8 @@ export function* limoEvents(source: TextSource, model: string | null, notes: Rea
       if (announced !== null && !equal(announced, event.value))
         notes.warn(
           'announced',
-          () => `The argument of a removal was ignored where it differs from the result, first at ${source.file}:${number}.`,
+          () =>
+            `Some removals have an argument that differs from their result, first at ${source.file}:${number}. The argument was ignored.`,
         )
       event.process = endCall(threads, thread)
     }

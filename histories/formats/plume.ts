@@ -69,7 +69,7 @@ export function* plumeEvents(source: TextSource): Generator<RawEvent, void, unde
         throw source.refuse(
           number,
           columnOf(line),
-          `found another step of transaction ${transaction} of session ${name}, after steps of the session's transaction ${session.transaction}; a session's transactions come one after another, so put their steps together`,
+          `found another step of transaction ${transaction} of session ${name} after its transaction ${session.transaction} began; the transactions of a session cannot interleave, so group their steps`,
           'history-events',
         )
       yield* committedEvents(session.process, session.steps, session.line, session.column)

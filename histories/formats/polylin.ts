@@ -69,7 +69,7 @@ function resolveMinusOne(intervals: readonly Interval[], source: TextSource, not
   const isValue = notes.raise('minus one', () => ({
     place: `${source.file}:${first.line}`,
     question: 'whether the result -1 means that the object was empty or is the inserted value -1',
-    remedy: 'insert other values than -1',
+    remedy: 'do not insert the value -1',
     threatens: 'both',
   }))
   return isValue ? intervals.map((interval) => (isEmptyResult(interval) ? { ...interval, output: -1 } : interval)) : intervals
@@ -110,7 +110,11 @@ function parseInterval(text: string, model: string | null, line: number, column:
   const scalar = parseScalar(value)
   if (flag !== undefined) return { ...interval, input: scalar, output: flag === '1' || flag === 'true' }
   if (model === 'set')
-    throw source.refuse(line, column, `found ${quoted(text)}, expected also what a set answered, 0 or 1, as in insert 7 1 0 5`)
+    throw source.refuse(
+      line,
+      column,
+      `found ${quoted(text)}, expected the result of the set operation (0 or 1) as well, as in insert 7 1 0 5`,
+    )
   if (!returnsItem.test(method)) return { ...interval, input: scalar, output: null }
   return { ...interval, input: null, output: scalar === -1 ? null : scalar }
 }

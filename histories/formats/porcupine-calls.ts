@@ -68,7 +68,7 @@ function parseRequest({ input, refuse }: PorcupineRecord): Request {
   const refuseInput = (expected: string): never => refuse(`found the Input ${showValue(input, 60)}, expected ${expected}`)
   if (typeof name !== 'string') return refuseInput(`the name of its operation under op, as in ${porcupineExample}`)
   if (code !== null && Object.keys(rest).some((field) => field !== 'value'))
-    return refuseInput('only Op, Key and Value where Op is a number; give the operation a name')
+    return refuseInput('only Op, Key and Value when Op is a number; give the operation a name')
   const argument = unwrapValue(rest)
   // Go writes the zero value of fields that an operation does not use.
   const isUnused = (isLookupName(name) || /^delete$/i.test(name)) && isZero(argument)
@@ -148,7 +148,7 @@ class OutputReader {
         this.#notes.raise(`${signal} ${f}`, () => ({ place, question: `whether ${shown} means ${meaning}`, remedy, threatens: 'holds' }))
       if (isLookupName(f) && signal === 'missing') {
         if (isZero(result) || result === false || result === -1) return missing
-        record.refuse(`found a ${f} that returned ${showValue(result, 40)}, but ${shown} says that there was no value; correct one of them`)
+        record.refuse(`found a ${f} that returned ${showValue(result, 40)}, but ${shown} indicates a missing value; correct one of them`)
       }
       if (
         isLookupName(f) &&
@@ -160,7 +160,7 @@ class OutputReader {
       if (isReadName(f) && mayMeanMissing && raise('that the key was missing', 'record a missing key as "found": false')) return missing
       const mayBeDefinite =
         updateName.test(f) && (signal === 'conflict' || (!documentedName.test(normalizeName(name)) && /^(?:negative|error)$/.test(signal)))
-      if (mayBeDefinite && raise(`that ${f} certainly had no effect`, 'remove the operation if so, otherwise record "error": "unknown"'))
+      if (mayBeDefinite && raise(`that ${f} definitely had no effect`, 'remove the operation if so, otherwise record "error": "unknown"'))
         return null
       const isRejected = signal === 'conflict' || signal === 'missing'
       if (f === 'cas' && isRejected && raise('that the comparison failed', 'record a failed comparison as the Output false'))

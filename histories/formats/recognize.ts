@@ -76,7 +76,7 @@ function jsonFormat(start: string, file: string): FormatName {
   if (/"counterpoint"\s*:\s*"history"/.test(start)) return 'counterpoint'
   const hasEvents = /"type"\s*:\s*"(?:invoke|ok|fail|info)"/.test(start)
   if (!hasEvents && /"schema"\s*:/.test(start) && /"model"\s*:/.test(start))
-    throw syntaxError(file, 'this is a trace of a model, not a recorded history; show it with counterpoint show, or give a history')
+    throw syntaxError(file, 'this is a model trace, not a recorded history; view it with counterpoint show, or pass a history')
   return isPorcupineJson(start) ? 'porcupine-json' : 'jepsen-json'
 }
 

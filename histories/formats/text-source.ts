@@ -167,7 +167,7 @@ export class TextSource {
   #refuseBytes(before: string): never {
     this.#setWindow(before)
     const encoding = this.#decoder.encoding.slice(0, 6).toUpperCase()
-    this.fail(before.length, `found bytes that are not ${encoding}, expected text in ${encoding}; convert the file`)
+    this.fail(before.length, `found bytes that are not valid ${encoding}; convert the file to ${encoding}`)
   }
 
   /** Decodes the next piece, up to the first invalid bytes. */

@@ -106,13 +106,13 @@ export class ClientEvents {
     let value = raw.value ?? null
     if (this.#options.tuples) {
       if (!isTuple(value))
-        throw this.#tupleError(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
+        throw this.#tupleError(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in earlier events`)
       key = value[0]
       value = value[1]
     }
     this.#hasKeys ??= key !== undefined
     if (this.#hasKeys !== (key !== undefined) && !this.#options.allowsMixedKeys)
-      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasKeys, 'key')}; give every event its key`)
+      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasKeys, 'key')}; add a key to every event`)
     if (client === undefined) {
       this.#clients.set(process, { state: 'open', f, key, input: value, line, endLine: 0, time: Number.NEGATIVE_INFINITY })
       if (this.#clients.size > this.#evictAt) this.#evictIdleClients()
@@ -141,7 +141,7 @@ export class ClientEvents {
     if (f !== client.f)
       throw this.#sequenceError(
         raw,
-        `process ${process} returns ${type} of ${name(f)}, but its open operation is ${client.f} (line ${client.line}); a completion has the f of its invocation`,
+        `process ${process} completes ${name(f)} with ${type}, but its open operation is ${client.f} (line ${client.line}); a completion must have the same f as its invocation`,
       )
     let value = raw.value ?? null
     const { key } = client
@@ -154,7 +154,7 @@ export class ClientEvents {
           )
         value = value[1]
       } else if (type === 'ok') {
-        throw this.#tupleError(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
+        throw this.#tupleError(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in earlier events`)
       }
     } else if (raw.key !== undefined && raw.key !== key && !equal(raw.key, key ?? null)) {
       throw this.#sequenceError(
@@ -225,7 +225,7 @@ export class ClientEvents {
     const process = raw.process ?? undefined
     this.#hasProcesses ??= process !== undefined
     if (this.#hasProcesses !== (process !== undefined))
-      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasProcesses, 'process')}; give every event its process`)
+      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasProcesses, 'process')}; add a process to every event`)
     if (process === undefined) return this.#assignImplicitProcess(raw, type)
     if (typeof process === 'string' && process !== '') return process
     if (typeof process === 'number' && Number.isInteger(process)) return process
@@ -240,7 +240,7 @@ export class ClientEvents {
     if (client?.state === 'open')
       throw this.#syntaxError(
         raw,
-        `found an event without a process, invoked while the ${client.f} of line ${client.line} is open; give every event its process`,
+        `found an event without a process, invoked while the ${client.f} of line ${client.line} is open; add a process to every event`,
       )
     return client?.state === 'crashed' ? ++this.#implicitProcess : this.#implicitProcess
   }
@@ -262,7 +262,7 @@ export class ClientEvents {
     const read = moment === null ? null : this.#options.clock.read(moment, typeof time === 'string' && time.includes('-'))
     if (read !== null) return read
     const expected =
-      moment === null ? 'nanoseconds as a number, or a date such as 2026-12-01T10:00:00.123456Z' : 'one as in the events before'
+      moment === null ? 'nanoseconds as a number, or a date such as 2026-12-01T10:00:00.123456Z' : 'the same format as in earlier events'
     throw this.#syntaxError(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)
   }
 
@@ -294,11 +294,11 @@ export class ClientEvents {
   }
 
   #unmatchedCompletionError(raw: RawEvent, type: EventType, process: number | string, client: ClientState | undefined): Error {
-    const what = raw.f === undefined ? type : `${type} of ${name(raw.f)}`
+    const what = raw.f === undefined ? `an operation with ${type}` : `${name(raw.f)} with ${type}`
     return this.#sequenceError(
       raw,
       client === undefined
-        ? `process ${process} completes ${what}, which it did not invoke; add the invocation before it, or remove this event`
+        ? `process ${process} completes ${what}, but there is no matching invocation; add one before it, or remove this event`
         : `process ${process} completes ${what}, but its ${client.f} (line ${client.line}) has already completed (line ${client.endLine}); remove one of the two completions`,
     )
   }
@@ -321,7 +321,7 @@ function name(value: Value | undefined): string {
 }
 
 function describeInconsistentField(has: boolean, field: Field): string {
-  return has ? `an event with a ${field} after others without` : `an event without a ${field} after others with`
+  return has ? `an event with a ${field}, but earlier events have none` : `an event without a ${field}, but earlier events have one`
 }
 
 function isTransaction(value: Value | undefined): boolean {

@@ -114,7 +114,7 @@ export class CompletionOutcomes {
     if (signal === 'present') return
     if (outcome.value !== null && this.#classifyPlaceholder(outcome.value) !== 'missing') {
       const found = `found a ${f} that returned ${showValue(outcome.value, 40)}`
-      throw this.#refuse(raw, `${found}, but its field ${quoted(name)} says that there was no value; correct one of them`)
+      throw this.#refuse(raw, `${found}, but its field ${quoted(name)} indicates a missing value; correct one of them`)
     }
     if (initial === undefined || !equal(outcome.value, initial)) outcome.value = null
     raw.value ??= null
@@ -162,7 +162,7 @@ export class CompletionOutcomes {
     if (signal === 'unavailable' || signal === 'timeout') outcome.observed = false
     if (signal === 'timeout' && !isLookup(f)) {
       const mayHaveHappened = this.#raise(raw, 'failure after a timeout', () => ({
-        question: `whether a ${f} with the type fail and ${show()} can have taken effect`,
+        question: `whether a ${f} with the type fail and ${show()} may have taken effect`,
         remedy: 'use the type info for operations that time out',
         threatens: 'violated',
       }))
@@ -188,8 +188,8 @@ export class CompletionOutcomes {
     const meaning = this.#classifyPlaceholder(value)
     if (meaning === null) return
     const isPlaceholder = this.#raise(raw, placeholderId(value), () => ({
-      question: `whether the value ${JSON.stringify(value)} of a ${f}, which nothing writes, means ${meaning === 'missing' ? 'that there was no value' : 'that it failed'}`,
-      remedy: meaning === 'missing' ? 'record null if there is no value, or give --initial' : 'record a failed operation as an error',
+      question: `whether the value ${JSON.stringify(value)} returned by a ${f}, which no operation writes, means ${meaning === 'missing' ? 'that there was no value' : 'that it failed'}`,
+      remedy: meaning === 'missing' ? 'record a missing value as null, or pass --initial' : 'record a failed operation as an error',
       threatens: 'violated',
     }))
     if (isPlaceholder) Object.assign(outcome, meaning === 'missing' ? { value: null, observed: true } : { type: 'fail', observed: false })

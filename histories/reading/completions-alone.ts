@@ -40,7 +40,7 @@ export function* addInvocations(
     const { line, column, process, type, f, value, time, key, index } = event
     if (type === 'invoke') {
       const found = `found an invocation after ${mended.calls} completions without one`
-      throw source.refuse(line, column, `${found}; add the missing invocations, or remove all`, 'history-events')
+      throw source.refuse(line, column, `${found}; add the missing invocations, or remove all invocations`, 'history-events')
     }
     const isClient = !isNemesis(process) && (type !== 'info' || (typeof process === 'number' && process >= 0))
     if (isClient) {

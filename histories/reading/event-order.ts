@@ -49,7 +49,7 @@ export class EventOrder {
     const { line } = this.#firstWithoutTime
     throw this.#refuse(
       this.#firstOutOfOrder,
-      `found an event older than others above it, and the events cannot be sorted: that of line ${line} has no time; give every event its time`,
+      `found an out-of-order event, and the events cannot be sorted because the event on line ${line} has no time; add a time to every event`,
     )
   }
 
@@ -73,7 +73,7 @@ export class EventOrder {
     if (this.isFileOrder || this.#firstOutOfOrder === null) return null
     const { code, message } = this.#refuse(
       this.#firstOutOfOrder,
-      'found an event older than others above it, and a streamed file cannot be sorted; sort it by time first, or add --no-stream',
+      'found an out-of-order event, and a streamed file cannot be sorted; sort it by time first, or add --no-stream',
     )
     return new OrderError(code, message)
   }
@@ -82,7 +82,7 @@ export class EventOrder {
   get timeless(): HistoryError | null {
     if (this.#firstWithoutTime === null) return null
     const { name } = this.#firstWithoutTime.misnamed?.time ?? {}
-    const remedy = name === undefined ? 'give every event its time' : `rename ${quoted(name)} to time`
+    const remedy = name === undefined ? 'add a time to every event' : `rename ${quoted(name)} to time`
     return this.#refuse(this.#firstWithoutTime, `found an event without a time; ${remedy}`)
   }
 
@@ -92,7 +92,7 @@ export class EventOrder {
     if (moment === null) return
     const time = Number(moment)
     if (time < this.#latestMisnamedTime && !this.#hasIndexes)
-      throw this.#refuse(raw, `found events that are not sorted by ${name}, and have no time; rename ${name} to time`)
+      throw this.#refuse(raw, `found events that are not sorted by ${name} and have no time field; rename ${name} to time`)
     this.#latestMisnamedTime = Math.max(this.#latestMisnamedTime, time)
   }
 }

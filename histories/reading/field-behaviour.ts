@@ -107,7 +107,7 @@ export class FieldBehaviour {
     if (evidence.hasMatchingRead && labels.size > 1)
       this.#notes.raise(id, () => ({
         place: `${this.#file}:${line}`,
-        question: `whether the field ${quoted(name)} names the object of an operation`,
+        question: `whether the field ${quoted(name)} identifies the object of an operation`,
         remedy: 'make it the key, or remove it',
         threatens: 'violated',
       }))

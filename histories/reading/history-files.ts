@@ -130,7 +130,7 @@ export function openHistoryFiles(
       if (spec.perProcess && isOneClient())
         throw new HistoryError(
           'history-events',
-          `${file}: the events have no process, which the check of a ${spec.name} needs; give every event its process`,
+          `${file}: the events have no process, which checking a ${spec.name} requires; add a process to every event`,
         )
     },
   }
@@ -140,11 +140,7 @@ export function openHistoryFiles(
 export function describeUnusedReadOptions(open: HistoryFiles, { ties, timeUnit, independent, renumber }: ReadFileOptions): string[] {
   const { timeless, hasIndexes } = open.found()
   const hasTimes = timeless === null && open.timed
-  const whyNoTies = !hasTimes
-    ? 'the events have no times'
-    : hasIndexes
-      ? 'the indexes order the events'
-      : 'no equal times are left to order'
+  const whyNoTies = !hasTimes ? 'the events have no times' : hasIndexes ? 'the events are ordered by index' : 'there are no ties to break'
   return describeUnusedOptions([
     ['--ties', ties !== undefined && open.format !== 'polylin' && !open.ties.hasTies, whyNoTies],
     ['--time-unit', timeUnit !== undefined && !hasTimes, 'the events have no times'],

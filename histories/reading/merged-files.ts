@@ -33,7 +33,7 @@ export function openParts(
   if (other !== undefined)
     throw new HistoryError(
       'option',
-      `${other.file}: its format is ${other.format}, but that of ${first.file} is ${first.format}; merge files of the same format`,
+      `${other.file}: its format is ${other.format}, but ${first.file} is ${first.format}; merge files of the same format`,
     )
   const independent = options.independent ?? probes.some((look) => look.independent)
   const timeUnit = commonTimeUnit(probes)
@@ -69,7 +69,7 @@ export function eventsOfParts(
       else if (before !== part)
         throw new HistoryError(
           'history-events',
-          `${file}: process ${process} also occurs in ${before.file}; give every client its own process, or join the files of one client first`,
+          `${file}: process ${process} also occurs in ${before.file}; give every client its own process, or concatenate each client's files first`,
         )
       events.push({ event, fileIndex: open.fileIndex })
     }
@@ -88,6 +88,6 @@ function commonTimeUnit(probes: readonly (OpenFile & { readonly file: string })[
   if (other === undefined) return unit
   throw new HistoryError(
     'option',
-    `${other.file}: its times seem to be in ${other.times.unit}, and those of ${sure?.file} in ${unit}; name the unit with --time-unit`,
+    `${other.file}: its times seem to be in ${other.times.unit}, but those of ${sure?.file} in ${unit}; set the unit with --time-unit`,
   )
 }

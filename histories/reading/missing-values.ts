@@ -56,7 +56,7 @@ export class MissingValues {
       const raw = nil === 'unknown' && repeatsArgument(spec, f) ? unnamed.get(f) : call
       // An operation whose function takes exactly the state and an argument requires that argument.
       if (raw !== undefined && spec.operations[f]?.length === 2)
-        throw this.#refuse(raw, `found a ${f} without a value; add its argument, null if that is null`)
+        throw this.#refuse(raw, `found a ${f} without a value; add its argument, even if it is null`)
     }
   }
 
@@ -64,7 +64,7 @@ export class MissingValues {
     for (const [f, raw] of this.#results) {
       if (!isNeeded(f)) continue
       const { name } = raw.misnamed?.value ?? {}
-      const remedy = name === undefined ? 'add its result, null if there was none' : `rename ${quoted(name)} to value`
+      const remedy = name === undefined ? 'add its result, or null if it had none' : `rename ${quoted(name)} to value`
       throw this.#refuse(raw, `found a completed ${f} without a value; ${remedy}`)
     }
   }

@@ -42,7 +42,7 @@ export function* detectOrderConflicts(
       if (isConstant && !indexesRise && process !== firstProcess)
         notes.raise(constantTimeId, () => ({
           place: `${file}:${line}`,
-          question: 'whether the field time, which is the same in every event, or the order of the lines gives the order of the events',
+          question: 'whether the events are ordered by line or by the field time, which is the same in every event',
           remedy: 'record real times, or remove the field',
           threatens: 'holds',
         }))
@@ -50,8 +50,8 @@ export function* detectOrderConflicts(
       else if (indexesRise && time < latestTime)
         notes.raise(indexConflictId, () => ({
           place: `${file}:${line}`,
-          question: 'whether the field index or the field time, which contradict each other, gives the order of the events',
-          remedy: 'remove the one that is wrong',
+          question: 'whether the events are ordered by the field index or the field time, which contradict each other',
+          remedy: 'remove the incorrect field',
           threatens: 'both',
         }))
     }

@@ -131,7 +131,7 @@ export class OtherFields {
     else if (!equal(first, value))
       this.#notes.raise(id, () => ({
         place: `${this.#source.file}:${event.line}`,
-        question: `whether the field ${quoted(name)} names the object of an operation`,
+        question: `whether the field ${quoted(name)} identifies the object of an operation`,
         remedy: 'make it the key or a part of the key, or remove it',
         threatens: 'both',
       }))
@@ -167,7 +167,7 @@ export class OtherFields {
     if (evidence.advances && evidence.disagreesAt !== null)
       this.#notes.raise(id, () => ({
         place: `${this.#source.file}:${evidence.disagreesAt}`,
-        question: `whether the field ${quoted(name)} or the order of the lines gives the order of the events`,
+        question: `whether the events are ordered by line or by the field ${quoted(name)}`,
         remedy: `rename ${quoted(name)} to time, or remove it`,
         threatens: 'both',
       }))
@@ -179,7 +179,7 @@ export class OtherFields {
     const { latest } = evidence
     if (typeof latest === 'string' && latest.length === text.length && text < latest) {
       const remedy = `rename ${quoted(name)} to time, and write it as a number or a date such as 2026-12-01T10:00:00.123456Z`
-      throw this.#source.refuse(line, column, `found events that are not sorted by ${quoted(name)}, and have no time; ${remedy}`)
+      throw this.#source.refuse(line, column, `found events that are not sorted by ${quoted(name)} and have no time field; ${remedy}`)
     }
     evidence.latest = text
   }

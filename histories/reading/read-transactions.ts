@@ -144,7 +144,7 @@ function* requireOneObject(events: Iterable<HistoryEvent<Value>>): Generator<His
       const both = `${showValue(object as Value)} and ${showValue(key)}`
       throw new HistoryError(
         'history-operation',
-        `event ${event.index}: transactions of the objects ${both} are in one history; give each a file of its own`,
+        `event ${event.index}: the history mixes transactions on the objects ${both}; use a separate file for each object`,
       )
     }
     yield event
@@ -182,8 +182,8 @@ class ModelEvidence {
     const other = f === 'append' ? 'list-append' : 'rw-register'
     const why =
       this.#explicit === undefined
-        ? `but earlier operations are of ${this.model}; use one of the two in a history`
-        : `but the model given is ${this.model}; use --model ${other}, or remove it`
+        ? `but earlier operations belong to ${this.model}; a history cannot mix the two models`
+        : `but the selected model is ${this.model}; use --model ${other}, or remove the option`
     return new HistoryError('history-operation', `event ${began}: found ${step}, ${why}`)
   }
 }

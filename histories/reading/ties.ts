@@ -181,7 +181,7 @@ export function settleOpenTies<E extends TiedEvent, R extends { readonly verdict
 }
 
 export const openTiesReason =
-  'it is violated in some orders of the events that have the same time, and there are too many orders to try; record finer times, or an index'
+  'some orders of the events with equal times are violations, and there are too many orders to try them all; record more precise times or an index'
 
 /** For each event of a sorted history, the positions of the first and the last event with the same time. */
 export function findTieBounds(history: readonly TiedEvent[]): { readonly first: Int32Array; readonly last: Int32Array } {

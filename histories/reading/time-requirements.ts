@@ -68,7 +68,7 @@ export function inapplicableVerdict(
   { level = 'linearizable' }: JudgeOptions,
   reason: string,
 ): HistoryJudgement {
-  const algorithm = 'a look at the times'
+  const algorithm = 'timestamp check'
   return {
     model: spec.name,
     level,
@@ -94,7 +94,7 @@ function describeMissingTimes(
   { level = 'linearizable', k, deltaNs, quietNs = 0 }: JudgeOptions,
 ): string | null {
   if (!timed && (spec.timed || !processOrderLevels.includes(level)))
-    return 'its events are completions alone, so nobody knows when the operations began; choose a level that needs no times, such as --level sequential'
+    return 'the history has only completions, so the start times of its operations are unknown; choose a level that needs no times, such as --level sequential'
   const isStaleness = level === 'bounded-staleness' && (deltaNs !== undefined || k === undefined)
   if (!spec.timed && !isStaleness && !(level === 'eventual' && quietNs > 0)) return null
   // Without times, the staleness bound counts events. A bound larger than the history must be meant as a duration.

@@ -13,7 +13,7 @@ export function plainCopy(value: unknown, what: string): Value {
   try {
     keyOf(value, what)
   } catch (error) {
-    if (error instanceof RangeError) throw new HistoryError('not-plain-data', `${what} is nested too deeply, or contains itself`)
+    if (error instanceof RangeError) throw new HistoryError('not-plain-data', `${what} is nested too deeply or has a circular reference`)
     throw error
   }
   return (typeof value === 'object' ? structuredClone(value) : value) as Value

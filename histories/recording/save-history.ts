@@ -32,7 +32,7 @@ export function saveAndDescribe(history: History, save: string | undefined): str
   const source = sourcePaths.get(history)
   if (source !== undefined && existsSync(save) && isSameFile(source, save)) return `the history was read from ${save}, which is unchanged\n`
   saveHistory(history, save)
-  return `the history is in ${save}\n`
+  return `the history was saved to ${save}\n`
 }
 
 function isSameFile(one: string, other: string): boolean {

@@ -15,7 +15,7 @@ export async function withTimeout<T>(run: () => T | PromiseLike<T>, timeoutMs: n
   if (timeoutMs === undefined) return run()
   let expire = (): void => {}
   const timeout = new Promise<never>((_, reject) => {
-    expire = () => reject(new TimeoutError(`${what} took longer than ${timeoutMs} ms; its result is unknown`))
+    expire = () => reject(new TimeoutError(`${what} timed out after ${timeoutMs} ms; its result is unknown`))
   })
   const timer = setTimeout(expire, timeoutMs)
   const cancelRealTimer = startRealTimer(timeoutMs, expire)

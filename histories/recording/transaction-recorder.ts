@@ -173,7 +173,7 @@ function requireNotEnded({ process, outcome }: TransactionState): void {
   if (outcome === 'ok' || outcome === 'fail')
     throw new HistoryError(
       'history-events',
-      `a transaction of process ${process} continues after it was ${outcome === 'ok' ? 'committed' : 'aborted'}; begin another one`,
+      `a transaction of process ${process} was used after it was ${outcome === 'ok' ? 'committed' : 'aborted'}; begin a new transaction`,
     )
 }
 

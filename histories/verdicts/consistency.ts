@@ -67,7 +67,7 @@ export function checkRecordedConsistency<S extends Value>(
       return showJudgement(judgement, {
         colours: false,
         operations,
-        hint: 'raise limits.seconds or limits.megabytes, or judge a shorter history',
+        hint: 'raise limits.seconds or limits.megabytes, or check a shorter history',
       })
     },
     save: () => saveAndDescribe(history, save),
@@ -103,7 +103,7 @@ export function historyOf(recorded: unknown): History {
       throw new TypeError('no recorded call succeeded, so there is nothing to check; await the calls, or fix their errors')
   }
   if (Array.isArray(history) && history.every(isEvent)) return history
-  throw new TypeError('expected a history, or a recorder of one')
+  throw new TypeError('expected a history or a recorder')
 }
 
 /** The warning for a recorder whose calls have not all returned, which usually means that an `await` is missing. */

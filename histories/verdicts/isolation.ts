@@ -33,7 +33,7 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   return {
     verdict: judgement.levels[0]?.verdict ?? 'unknown',
     text: () =>
-      showIsolation(judgement, { model: 'transactions', colours: false, hint: 'raise limits.seconds, or judge a shorter history' }),
+      showIsolation(judgement, { model: 'transactions', colours: false, hint: 'raise limits.seconds, or check a shorter history' }),
     warnings: describePendingCalls(recorded),
     vacuity: describeFailedReads(transactions),
     save: () => saveAndDescribe(history, save),
@@ -47,5 +47,5 @@ function describeFailedReads(transactions: readonly Transaction[]): string | nul
   const failed = transactions.some(
     (one) => one.status === 'unknown' || (one.status === 'aborted' && (one.steps.length === 0 || reads(one))),
   )
-  return failed ? 'no read succeeded: no committed transaction reads, and the others failed or never completed' : null
+  return failed ? 'no read succeeded: no committed transaction contains a read, and the others failed or never completed' : null
 }

@@ -113,7 +113,7 @@ export interface FileVerdict {
 }
 
 const allReadsUnknownWarning =
-  'No read was checked, because every read returned nil, which is read as an unknown result. If nil means that there was no value, add --nil value.'
+  'No read was checked, because every read returned nil, which is treated as an unknown result. If nil means that there was no value, add --nil value.'
 
 const streamingThresholdBytes = 64 * 2 ** 20
 
@@ -129,7 +129,7 @@ const streamingThresholdBytes = 64 * 2 ** 20
 export function verifyFile(path: string, options: VerifyFileOptions = {}): FileVerdict {
   requireOptions('verifyFile', options, optionNames)
   const { levels = ['linearizable'], merge = [] } = options
-  const obstacle = merge.length > 0 ? 'files are merged as a whole' : whyNotStreamable(levels, options.reading)
+  const obstacle = merge.length > 0 ? 'merged files cannot be streamed' : whyNotStreamable(levels, options.reading)
   if (options.stream && obstacle !== null) throw new HistoryError('option', `${obstacle}; remove --stream`)
   const streams = options.stream ?? (obstacle === null && sizeOfFile(path) >= streamingThresholdBytes)
   const { spec, initial = options.reading?.initial } = options
@@ -277,7 +277,7 @@ function resolveReading(format: Reading, { reading = {}, initial = reading.initi
 function whyNotStreamable(levels: readonly LevelName[], { neverWritten }: Reading = {}): string | null {
   const other = levels.find((level) => level !== 'linearizable')
   if (other !== undefined) return `only linearizability can be checked while streaming, and ${other} needs the whole history`
-  return neverWritten === 'ignored' ? 'only the whole history shows which values are never written' : null
+  return neverWritten === 'ignored' ? 'finding values that are never written requires the whole history' : null
 }
 
 function withInitial<T extends object>(options: T, { initial }: StartingPoint): T {
@@ -437,7 +437,10 @@ function inferSpec(open: OpenHistory, events: PeekableEvents, file: string): Spe
       `${file}: its values are transactions; choose an isolation level, such as --level serializable, or a --model`,
     )
   if (names.includes('send'))
-    throw new HistoryError('option', `${file}: its operations are those of logs of messages, which have an invariant; add --model kafka`)
+    throw new HistoryError(
+      'option',
+      `${file}: its operations belong to a message log, which is checked against an invariant; add --model kafka`,
+    )
   const having = [...specs.values()].filter((spec) => names.every((f) => Object.hasOwn(spec.operations, f)))
   const fitting = having.length > 1 ? having.filter(({ name }) => name !== lastResortSpec) : having
   const chosen = fitting.find(({ name }) => preferredSpecs.includes(name)) ?? (fitting.length === 1 ? fitting[0] : undefined)
@@ -446,7 +449,7 @@ function inferSpec(open: OpenHistory, events: PeekableEvents, file: string): Spe
   const why = names.length === 0 ? 'it has no events' : `its operations are ${names.slice(0, 8).join(', ')}`
   throw new HistoryError(
     'option',
-    `${file}: cannot tell which specification applies (${why}); choose one with --model: ${choice.map(({ name }) => name).join(', ')}, or a file`,
+    `${file}: cannot infer the specification (${why}); choose one with --model: ${choice.map(({ name }) => name).join(', ')}, or a file`,
   )
 }
 

@@ -60,10 +60,10 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
   if (versions !== undefined && model === 'list-append')
     throw new HistoryError(
       'option',
-      `--versions ${versions}: only for rw-register; the reads of list-append show the order of the writes; remove it`,
+      `--versions ${versions}: applies only to rw-register, because list-append reads reveal the version order; remove it`,
     )
   if (options.initial !== undefined && model === 'list-append')
-    throw new HistoryError('option', `--initial: only for rw-register; the lists of list-append start empty; remove it`)
+    throw new HistoryError('option', `--initial: applies only to rw-register, because list-append lists start empty; remove it`)
   const checkOptions = pickOptions(options, isolationOptionNames)
   const judgement = judgeIsolation(table, checkOptions)
   const verdictsOf = ({ levels }: IsolationJudgement): LevelJudgement['verdict'][] => levels.map(({ verdict }) => verdict)

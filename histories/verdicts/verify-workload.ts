@@ -109,7 +109,7 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
 
 function describeUnknownWorkload(history: readonly HistoryEvent<Value>[]): string {
   const names = [...new Set(history.map(({ f }) => f))].slice(0, 8)
-  return `cannot tell which workload this is (${names.length === 0 ? 'it has no events' : `its operations are ${names.join(', ')}`})`
+  return `cannot infer the workload (${names.length === 0 ? 'it has no events' : `its operations are ${names.join(', ')}`})`
 }
 
 function checkInvariant(
@@ -118,7 +118,7 @@ function checkInvariant(
   { initial, negativeBalances }: VerifyWorkloadOptions,
 ): WorkloadDecision {
   if (negativeBalances !== undefined && model !== 'bank')
-    throw new HistoryError('option', `--negative-balances: only for a bank, not for a ${model} workload; remove it`)
+    throw new HistoryError('option', `--negative-balances: applies only to the bank workload, not to ${model}; remove it`)
   switch (model) {
     case 'bank':
       return workloads.bank(history, {
@@ -129,17 +129,21 @@ function checkInvariant(
       return workloads.counter(history, initial === undefined ? {} : { initial: requireInteger(initial, model) })
     case 'set':
       if (initial !== undefined && !isList(initial))
-        throw new HistoryError('option', `--initial ${showValue(initial)}: a set starts from the list of its elements, such as [1, 2]`)
+        throw new HistoryError(
+          'option',
+          `--initial ${showValue(initial)}: the initial value of a set must be a list of elements, such as [1, 2]`,
+        )
       return workloads.set(history, initial === undefined ? {} : { initial })
     case 'long-fork':
     case 'kafka':
-      if (initial !== undefined) throw new HistoryError('option', `--initial: not for ${model}, whose keys start without values; remove it`)
+      if (initial !== undefined)
+        throw new HistoryError('option', `--initial: does not apply to ${model}, whose keys start empty; remove it`)
       return workloads[model](history)
   }
 }
 
 function requireInteger(value: Value, model: 'bank' | 'counter'): number | bigint {
   if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) return value
-  const expected = model === 'bank' ? 'balances such as {"0": 50, "1": 50}, or their total, an integer' : 'an integer'
-  throw new HistoryError('option', `--initial ${showValue(value)}: a ${model} starts from ${expected}`)
+  const expected = model === 'bank' ? 'balances such as {"0": 50, "1": 50}, or their total as an integer' : 'an integer'
+  throw new HistoryError('option', `--initial ${showValue(value)}: the initial value of a ${model} must be ${expected}`)
 }

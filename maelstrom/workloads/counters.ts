@@ -33,7 +33,7 @@ function counterWorkload(name: string, about: string, delta: (random: Random) =>
       if (f === 'add') return requireAcknowledgement(reply, 'add_ok')
       const value = requireField(reply, 'value', 'read_ok')
       if (integerOf(value) !== null) return value
-      throw new BadAnswer(`expected a whole number, found ${showValue(value)}`)
+      throw new BadAnswer(`expected an integer, found ${showValue(value)}`)
     },
     final: [{ f: 'read', value: null }],
     judge: checkFinalSums,

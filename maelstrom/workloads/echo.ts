@@ -12,9 +12,9 @@ export const echo: Workload = {
     const calls = completedRequests(history, 'echo')
     const wrong = calls.filter(({ argument, result }) => !equal(argument, result))
     return resultFromProblems(
-      'every answer equals the message sent',
+      'every reply equals the message sent',
       wrong.map(({ process, argument, result }) => `${process} sent ${showValue(argument)} and received ${showValue(result)}`),
-      `${calls.length} answers equal the messages sent`,
+      `${calls.length} replies equal the messages sent`,
       calls.length,
     )
   },

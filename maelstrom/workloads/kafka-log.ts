@@ -59,9 +59,9 @@ function checkPollStart({ process, key, from, offsets, at }: Poll, knownOffsets:
   const [first] = offsets
   if (first === undefined) return []
   const begins = `the poll of ${key} by ${process} (event ${at}) begins at offset ${first}`
-  if (first < from) return [`${begins}, before ${from}, the requested offset`]
+  if (first < from) return [`${begins}, before the requested offset ${from}`]
   const skipped = [...knownOffsets].filter((offset) => offset >= from && offset < first).sort((a, b) => (a < b ? -1 : 1))
-  return skipped.length === 0 ? [] : [`${begins}, but from ${from}, the requested offset, the next message is at ${skipped[0]}`]
+  return skipped.length === 0 ? [] : [`${begins}, but the first message from the requested offset ${from} is at ${skipped[0]}`]
 }
 
 function findInventedCommits(history: readonly HistoryEvent<Value>[], polls: readonly Poll[]): readonly string[] {

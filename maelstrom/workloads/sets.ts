@@ -20,7 +20,7 @@ import {
 
 export const broadcast: Workload = {
   name: 'broadcast',
-  about: 'every value sent to one node finally reaches all nodes',
+  about: 'every value sent to one node eventually reaches all nodes',
   operations: addsAndReads,
   request: ({ f, value }) => (f === 'add' ? { type: 'broadcast', message: value } : { type: 'read' }),
   answer: ({ f }, reply) =>

@@ -57,7 +57,7 @@ function requireSameTransaction(write: Write, requested: Value, answered: Value)
   const found = isList(answered) ? answered : []
   const isSame = wanted.length === found.length && wanted.every((step, i) => isFilledIn(write, step, found[i] ?? null))
   if (isSame) return answered
-  throw new BadAnswer(`the answer to transaction ${showValue(requested)} contains another one, ${showValue(answered)}`)
+  throw new BadAnswer(`the reply to transaction ${showValue(requested)} contains a different transaction, ${showValue(answered)}`)
 }
 
 function isFilledIn(write: Write, requested: Value, answered: Value): boolean {

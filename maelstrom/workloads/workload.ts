@@ -86,7 +86,7 @@ export function requireField(reply: Body, name: string, type: string): Value {
 export function errorCode(reply: Body): Integer {
   const code = requireField(reply, 'code', 'error')
   if (typeof code === 'number' || typeof code === 'bigint') return code
-  throw new BadAnswer(`expected the code of an error, a number, found ${bodyText(reply)}`)
+  throw new BadAnswer(`expected a numeric error code, found ${bodyText(reply)}`)
 }
 
 /** Checks the type of a reply that carries no result. */
@@ -117,7 +117,7 @@ const maxProblemsShown = 5
 
 /** Builds the `unknown` result for a node that did not answer its final read. */
 export function unansweredResult(property: string, node: string, checked: number): WorkloadResult {
-  const reason = `${node} did not answer the final read, although the network is not partitioned`
+  const reason = `${node} did not reply to the final read, although the network is not partitioned`
   return { ...resultFromProblems(property, [reason], reason, checked), verdict: 'unknown' }
 }
 

@@ -17,7 +17,7 @@ export function rejectionReason({ headers }: IncomingMessage, suppliedToken: str
   if (host === undefined || !allowedHosts.includes(host))
     return `the host is not 127.0.0.1:${port}; open the address that counterpoint explore printed`
   if (origin !== undefined && origin !== `http://${host}`)
-    return 'the request comes from another page; open the address that counterpoint explore printed'
+    return 'the request comes from another origin; open the address that counterpoint explore printed'
   if (suppliedToken === null || !constantTimeEquals(suppliedToken, token))
     return 'the token is missing or wrong; open the address that counterpoint explore printed'
   return null

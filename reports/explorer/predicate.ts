@@ -25,7 +25,7 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
   if (label === '') throw new UserError('bad-option', 'the predicate is empty; type an expression over s, such as s.crashes === 0')
   // Asynchronous code could fail after the call has returned, with no handler.
   const [waiting] = /\b(?:async|await|import|Promise)\b/.exec(text) ?? []
-  if (waiting !== undefined) throw fault(`it cannot wait; remove ${waiting}`)
+  if (waiting !== undefined) throw fault(`must be synchronous; remove ${waiting}`)
   const context = createContext({}, { microtaskMode: 'afterEvaluate', codeGeneration: { strings: false, wasm: false } })
   const test = compileExpression(text, context, fault)
   const run = new Script('run()')
@@ -38,7 +38,7 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
         const { user, system } = cpuUsage(before)
-        if (user + system >= 1000 * limitMs) throw fault(`takes more than ${limitMs} ms; it may be in an endless loop`)
+        if (user + system >= 1000 * limitMs) throw fault(`timed out after ${limitMs} ms; it may be in an infinite loop`)
       }
     }
   }
@@ -46,7 +46,7 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
   function satisfies(state: State): boolean {
     const answer = evaluate(state)
     if (typeof answer === 'boolean') return answer
-    throw fault(`gives ${kindOf(answer)}; expected true or false`)
+    throw fault(`returned ${kindOf(answer)}; expected true or false`)
   }
 
   function evaluate(state: State): unknown {

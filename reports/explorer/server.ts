@@ -78,7 +78,7 @@ async function respond(request: IncomingMessage, { session, page, admission, sig
   if (isPage) return { status: 200, type: 'text/html', text: page }
   const [, question = ''] = /^\/api\/(\w+)$/.exec(path) ?? []
   if (request.method !== 'POST' || !session.hasRoute(question)) return textReply(404, 'not found')
-  if (request.headers['content-type'] !== 'application/json') return textReply(415, 'a request must have the type application/json')
+  if (request.headers['content-type'] !== 'application/json') return textReply(415, 'the content type must be application/json')
   const body = await readBody(request)
   if (body === null) return textReply(413, `the request is larger than ${maxBodyBytes} bytes`)
   const answer = await handleApiRequest(session, question, { body, signal })
@@ -137,7 +137,7 @@ function listen(server: Server, port: number): Promise<number> {
         error.code === 'EADDRINUSE'
           ? 'is already in use'
           : error.code === 'EACCES'
-            ? 'needs special permission'
+            ? 'requires elevated privileges'
             : `cannot be used (${error.message})`
       reject(new UserError('bad-option', `port ${port} of 127.0.0.1 ${taken}; choose another one, or remove --port`))
     })

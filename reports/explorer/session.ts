@@ -108,7 +108,7 @@ export class ExplorerSession {
       )
     const [issue] = read.error.issues
     const place = issue === undefined || issue.path.length === 0 ? 'the request' : issue.path.join('.')
-    throw new UserError('bad-option', `${name}: ${place}: ${(issue?.message ?? 'is wrong').replace(/\s+/g, ' ')}`)
+    throw new UserError('bad-option', `${name}: ${place}: ${(issue?.message ?? 'is invalid').replace(/\s+/g, ' ')}`)
   }
 
   #path(path: Path): PathResponse {
@@ -230,7 +230,7 @@ const limitTexts: Readonly<Record<Limit, (states: number, ms: number) => string>
   states: (states) => `${states.toLocaleString('en')} states`,
   time: (_, ms) => `${ms / 1000} s`,
   memory: () => 'the available memory',
-  depth: () => 'the depth',
-  walks: () => 'the walks',
-  interrupted: () => 'your stopping it',
+  depth: () => 'the depth limit',
+  walks: () => 'the walk limit',
+  interrupted: () => 'the time before you stopped the search',
 }

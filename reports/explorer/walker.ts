@@ -68,14 +68,18 @@ export class Walker {
     const stops: [WalkerNode, ...WalkerNode[]] = [
       this.#child(this.#roots, start, () => this.#createNode(this.initial[start] as State, null)),
     ]
-    if (start !== first) return { stops, cut: `initial state ${first} does not exist, of ${this.initial.length}; the model has changed` }
+    if (start !== first)
+      return { stops, cut: `initial state ${first} does not exist (the model has ${this.initial.length}); the model has changed` }
     for (const [i, choice] of choices.entries()) {
       const here = stops.at(-1) as WalkerNode
       const known = here.children.get(choice)
       const offer = known === undefined ? this.successors(here)[choice] : undefined
       if (known === undefined && offer?.isInside !== true) {
-        const what = offer === undefined ? `has no choice ${choice} there` : `has choice ${choice} outside the boundary`
-        return { stops, cut: `the model allows ${i} of ${choices.length} steps of the path, and then ${what}; the model has changed` }
+        const what = offer === undefined ? `choice ${choice} does not exist` : `choice ${choice} is outside the boundary`
+        return {
+          stops,
+          cut: `the model allows only ${i} of the path's ${choices.length} steps, after which ${what}; the model has changed`,
+        }
       }
       stops.push(
         known ??

@@ -71,11 +71,11 @@ function sentenceOf({ decision, objects }: HistoryJudgement): string {
       return (
         decision.note ??
         (decision.witness === null
-          ? 'nothing that the clients saw contradicts it'
-          : `an order of the operations${objects > 1 ? ' on each key' : ''} explains what the clients saw`)
+          ? 'no result that the clients observed contradicts it'
+          : `an order of the operations${objects > 1 ? ' on each key' : ''} explains the observed results`)
       )
     case 'unknown':
-      return !isResourceLimit(decision.limit) ? decision.reached : `stopped by the limit on ${decision.limit}: ${decision.reached}`
+      return !isResourceLimit(decision.limit) ? decision.reached : `stopped by the ${decision.limit} limit: ${decision.reached}`
     case 'inapplicable':
       return decision.reason
   }
@@ -210,7 +210,7 @@ function notesOf({ operations }: FileVerdict, { decision }: HistoryJudgement, { 
     )
   else if (shown < total)
     notes.push(
-      `Of ${count(total)} operations ${count(shown)} are in this page${decision.verdict === 'violated' ? ', around the one that fails' : ''}${keys < keysTotal ? `; ${count(keysTotal - keys)} of ${count(keysTotal)} keys are left out` : ''}.`,
+      `This page shows ${count(shown)} of ${count(total)} operations${decision.verdict === 'violated' ? ', around the failing one' : ''}${keys < keysTotal ? `; ${count(keysTotal - keys)} of ${count(keysTotal)} keys are omitted` : ''}.`,
     )
   if (decision.verdict === 'violated' && decision.isMinimal === false)
     notes.push('Finding the smallest conflict took too long: bold outlines mark the operations concurrent with the failing one.')

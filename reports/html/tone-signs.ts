@@ -4,5 +4,5 @@ import type { Tone } from './document.ts'
 export const toneSigns: Readonly<Record<Tone, { readonly sign: string; readonly word: string }>> = {
   good: { sign: '✓', word: 'good:' },
   bad: { sign: '✗', word: 'wrong:' },
-  unsure: { sign: '?', word: 'not certain:' },
+  unsure: { sign: '?', word: 'uncertain:' },
 }

@@ -30,7 +30,7 @@ export interface TraceReportOptions {
 export function traceReport(replayed: Replay | Drawable, options: TraceReportOptions = {}): ReportDocument {
   requireOptions('traceReport', options, { command: true, next: true, facts: true, others: true, views: true })
   const { command, facts, others = [], views = [] } = options
-  const { next = command === undefined ? [] : [{ what: 'See it again', command }] } = options
+  const { next = command === undefined ? [] : [{ what: 'Show it again', command }] } = options
   const drawn = drawable(replayed)
   const header = headerOf(drawn)
   const { real } = replayed.trace
@@ -40,7 +40,7 @@ export function traceReport(replayed: Replay | Drawable, options: TraceReportOpt
       ...(real === undefined ? { ...header, opening } : replayHeader(header, opening, real)),
       facts: [
         ...header.facts,
-        ...(others.length > 0 ? [{ name: 'violated, too', value: others.join(', ') }] : []),
+        ...(others.length > 0 ? [{ name: 'also violated', value: others.join(', ') }] : []),
         ...(facts ?? searchFacts(replayed)),
       ],
       command: command ?? null,
@@ -61,11 +61,10 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
   const { property, kind, message, constants, bugs, steps, loop } = trace
   const because = says === '' ? '' : `: ${isolateDirection(says)}`
   const name = isolateDirection(property)
-  const gone = `${name} is not ${kind === 'sometimes' ? 'witnessed' : 'violated'} any more${refused === undefined ? '' : `, because ${isolateDirection(refused)}`}`
+  const gone = `${name} is no longer ${kind === 'sometimes' ? 'witnessed' : 'violated'}${refused === undefined ? '' : `, because ${isolateDirection(refused)}`}`
   const found = `${name} is ${kind === 'sometimes' ? 'witnessed' : 'violated'}${because}${reasonOf(says, finding?.message ?? '')}`
-  const forEver =
-    loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, those after step ${loop} repeated forever`
-  const source = outdated === undefined ? [] : [{ name: 'drawn from the trace itself', value: outdated }]
+  const forEver = loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, repeating forever after step ${loop}`
+  const source = outdated === undefined ? [] : [{ name: 'drawn from the saved trace', value: outdated }]
   return {
     title: trace.model,
     tone: kind === 'path' || (finding !== null && kind === 'sometimes') ? 'good' : finding === null ? 'unsure' : 'bad',

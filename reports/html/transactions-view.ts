@@ -57,13 +57,13 @@ function contradictionOf({ name, explanation: { title, conclusion }, cast, edges
 function sentenceOf({ because }: LevelJudgement): string {
   switch (because.kind) {
     case 'implied':
-      return `${because.by} holds, which is stronger`
+      return `implied by ${because.by}, which holds`
     case 'limit':
-      return `stopped by the limit on ${because.limit}: ${because.reached}`
+      return `stopped by the ${because.limit} limit: ${because.reached}`
     case 'inapplicable':
       return because.reason
     default:
-      return 'no dependencies of the transactions contradict each other'
+      return 'the dependencies between the transactions do not contradict each other'
   }
 }
 
@@ -152,11 +152,11 @@ const kindNames: Readonly<Record<EdgeKind, string>> = { [ww]: 'ww', [wr]: 'wr', 
 
 function notesOf(table: TransactionTable, shown: number, story: Story | null, { because }: LevelJudgement): string[] {
   const notes: string[] = []
-  if (because.kind === 'implied' && story !== null) notes.push(`${because.by} is violated by this, and so is every level above it.`)
+  if (because.kind === 'implied' && story !== null) notes.push(`This violates ${because.by}, and therefore every stronger level.`)
   const { recorded = table.count } = table
   if (shown < recorded)
     notes.push(
-      `Of ${recorded.toLocaleString('en')} transactions ${shown.toLocaleString('en')} are in this page: ${story === null ? 'the first ones' : 'those nearest to the transactions of the proof'}.`,
+      `This page shows ${shown.toLocaleString('en')} of ${recorded.toLocaleString('en')} transactions: ${story === null ? 'the first ones' : 'those nearest to the transactions of the proof'}.`,
     )
   if (!table.hasTimes) notes.push('The transactions have no times: in the diagram, only the order within a lane is meaningful.')
   return notes

@@ -40,8 +40,8 @@ export function levelsText(levels: readonly CheckedLevel[]): string {
   const judged = levels.length - count('inapplicable')
   if (count('violated') > 0) return `${count('violated')} of ${judged} levels are violated`
   return count('unknown') > 0
-    ? `of ${judged} levels ${count('unknown')} are unknown, and none is violated`
-    : `all ${judged} levels that apply hold`
+    ? `${count('unknown')} of ${judged} levels are unknown, and none is violated`
+    : `all ${judged} applicable levels hold`
 }
 
 export function namesOf(levels: readonly CheckedLevel[], verdict: CheckedLevel['verdict']): string {
@@ -55,12 +55,12 @@ export function namesOf(levels: readonly CheckedLevel[], verdict: CheckedLevel['
 export function uncheckedNotes(found: AnyVerdict): readonly string[] {
   const { unknownReads = 0, unwrittenReads = 0 } = 'kind' in found ? {} : found
   const sentences: readonly (readonly [count: number, what: string, why: string])[] = [
-    [found.setAside?.lines ?? 0, 'line', 'that are no events'],
+    [found.setAside?.lines ?? 0, 'line', 'without an event'],
     [unknownReads, 'read', 'of nil, whose results are unknown'],
     [unwrittenReads, 'read', 'of values that were never written'],
   ]
   const parts = sentences.flatMap(([count, what, why]) => (count === 0 ? [] : [`${plural(count, what)} ${why}`]))
-  return parts.length === 0 ? [] : [`Not judged: ${parts.join('; ')}.`]
+  return parts.length === 0 ? [] : [`Not checked: ${parts.join('; ')}.`]
 }
 
 /**
@@ -73,8 +73,8 @@ export function followUpCommands(found: AnyVerdict, command: string): readonly N
   // These options cannot be combined with --level all.
   const hasLevels = !('kind' in found && found.kind === 'workload') && !/ --(level|stream|algorithm)\b/.test(command)
   return [
-    { what: 'See it again', command },
+    { what: 'Run the check again', command },
     ...(hasLevels ? [{ what: 'Check every level', command: `${command} --level all` }] : []),
-    { what: 'Make this report', command: `${command} --html report.html` },
+    { what: 'Generate this report', command: `${command} --html report.html` },
   ]
 }

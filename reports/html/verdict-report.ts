@@ -91,7 +91,7 @@ function transactionsParts(found: TransactionsVerdict): Parts {
       levels,
       shown: views[0],
       extent: allOf(transactions.committed, 'committed transaction'),
-      summary: `${weakest.join(', ')} and what is stronger; ${strongest.length === 0 ? 'no level holds' : `${strongest.join(', ')} and what is weaker hold`}`,
+      summary: `${weakest.join(', ')} and all stronger levels; ${strongest.length === 0 ? 'no level holds' : `${strongest.join(', ')} and all weaker levels hold`}`,
     }),
     sentence: sentenceOf(levels),
     facts: [
@@ -107,7 +107,7 @@ function transactionsParts(found: TransactionsVerdict): Parts {
             ...levelFacts(levels, ['unknown', 'inapplicable']),
           ]),
       ...(names.length === 0 ? [] : [{ name: 'anomalies', value: names.join(', ') }]),
-      ...(levels.length === 1 && levels[0] !== undefined ? [{ name: 'by', value: levels[0].algorithm }] : []),
+      ...(levels.length === 1 && levels[0] !== undefined ? [{ name: 'algorithm', value: levels[0].algorithm }] : []),
       { name: 'time', value: formatShortDuration(seconds) },
     ],
     views,
@@ -170,13 +170,13 @@ function levelFacts(levels: readonly CheckedLevel[], verdicts: readonly CheckedL
   })
 }
 
-const factNames = { violated: 'violated', holds: 'hold', unknown: 'unknown', inapplicable: 'do not apply' } as const
+const factNames = { violated: 'violated', holds: 'hold', unknown: 'unknown', inapplicable: 'not applicable' } as const
 
 function timeFacts(judgements: FileVerdict['judgements']): Fact[] {
   const [only] = judgements
   const seconds = judgements.reduce((sum, one) => sum + one.seconds, 0)
   return [
-    ...(only !== undefined && judgements.length === 1 ? [{ name: 'by', value: only.algorithm }] : []),
+    ...(only !== undefined && judgements.length === 1 ? [{ name: 'algorithm', value: only.algorithm }] : []),
     { name: 'time', value: formatShortDuration(seconds) },
   ]
 }

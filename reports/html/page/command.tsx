@@ -7,7 +7,7 @@ export function NextCommands({ next }: { readonly next: readonly NextCommand[] }
   if (next.length === 0) return null
   return (
     <section class="next" aria-labelledby="next">
-      <h2 id="next">Go on from here</h2>
+      <h2 id="next">What to run next</h2>
       {next.map(({ what, command }) => (
         <div key={what}>
           <p class="faint">{what}</p>

@@ -22,7 +22,7 @@ export default defineConfig({
       apply: 'serve',
       transformIndexHtml(html: string) {
         const report = process.env['REPORT']
-        if (report === undefined) throw new Error('REPORT=report.html npm run dev:page, of a file that show --html has written')
+        if (report === undefined) throw new Error('set REPORT to a file written by show --html: REPORT=report.html npm run dev:page')
         const [data = ''] = /<script type="application\/json".*?<\/script>/s.exec(readFileSync(report, 'utf8')) ?? []
         return html.replace('<!-- data -->', () => data)
       },

@@ -10,7 +10,7 @@ import { barsBetween, barsById, barsByRow } from './search.ts'
 import { useViewport } from './viewport.ts'
 
 export const virtualizationNote =
-  'Only what is in sight is drawn: the rest follows as you scroll. Where that is too much to tell apart, labels and the line are left out: zoom in.'
+  'Only the visible part is drawn; scroll to see the rest. If the view is too dense, labels and the line are hidden; zoom in to see them.'
 
 interface Properties extends BarHighlights {
   readonly layout: BarLayout

@@ -62,7 +62,7 @@ interface ButtonProperties {
 }
 
 export function ChoiceButtons({ choice: { at, count, toIndex }, what }: ButtonProperties): JSX.Element {
-  const names = [`first ${what}`, `${what} before`, `next ${what}`, `last ${what}`] as const
+  const names = [`first ${what}`, `previous ${what}`, `next ${what}`, `last ${what}`] as const
   return (
     <WalkButtons at={at} last={count - 1} goTo={toIndex} names={names} keys={['←', '→']}>
       <output>

@@ -41,7 +41,7 @@ export function barDrawings({ layout, marks, what }: Whole): readonly [Drawing, 
   )
   return [
     { width, height, part: null, draw: draw({ x: 0, y: 0, width, height }) },
-    { ...part, part: `the ${what} around the chosen one`, draw: draw(near) },
+    { ...part, part: `the ${what} around the selected one`, draw: draw(near) },
   ]
 }
 
@@ -72,7 +72,7 @@ export function PrintedBars({ items, evidence, marks, what }: PrintedProperties)
     <>
       {printed.length < items.length && (
         <p>
-          Of {count(items.length)} {what}, {count(from + 1)} to {count(to + 1)} are on this paper: those around the chosen one.
+          Of {count(items.length)} {what}, {count(from + 1)} to {count(to + 1)} are printed, around the selected one.
         </p>
       )}
       <Lines layout={layout} marks={marks} since={items.find(({ callTime }) => callTime !== null)?.callTime ?? null} />

@@ -61,7 +61,7 @@ export function ZoomButtons({
         −
       </button>
       <button type="button" title="1" onClick={plain}>
-        every label
+        fit labels
       </button>
       <button type="button" title="0" onClick={whole}>
         show all

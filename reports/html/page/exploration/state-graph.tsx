@@ -75,7 +75,7 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
   })
   const inSight = { width: savedWidth, height: savedWidth * ratio, viewBox: boxOf(window) }
   return (
-    <section aria-label="graph of states" class="graph">
+    <section aria-label="state graph" class="graph">
       <div class="controls">
         <button type="button" aria-label="zoom in" title="+" onClick={() => zoom(0.8)}>
           +
@@ -133,7 +133,7 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
         name={`${name} states`}
         title={title}
         style="states"
-        drawings={[drawing(savedBox(placed), null), drawing(inSight, 'what is in sight')]}
+        drawings={[drawing(savedBox(placed), null), drawing(inSight, 'the visible part')]}
       />
     </section>
   )
@@ -207,13 +207,13 @@ function SelectedState({ graph, chosen, onChoose }: ChosenProperties): JSX.Eleme
   )
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
-    <section class="beside" tabIndex={0} aria-label="the chosen state">
+    <section class="beside" tabIndex={0} aria-label="selected state">
       <h2>
         State {chosen} <span class="faint">at depth {node?.depth}</span>
       </h2>
       <pre>{node?.text}</pre>
-      {list('Steps from here', out, 'to')}
-      {list('Steps to here', into, 'from')}
+      {list('Outgoing steps', out, 'to')}
+      {list('Incoming steps', into, 'from')}
     </section>
   )
 }

@@ -21,7 +21,7 @@ export async function requestApi<N extends keyof ExplorerRoutes>(
       : { error: (await response.text()).trim() }
   } catch (error) {
     if (signal?.aborted) return { error: 'stopped' }
-    return { error: `the explorer does not answer (${thrownText(error)}); start it again` }
+    return { error: `the explorer is not responding (${thrownText(error)}); restart it` }
   }
 }
 

@@ -24,11 +24,11 @@ export function Branches({ route, drawn, goTo, change }: Properties): JSX.Elemen
   }
   const shown = { nameOf, goTo, forget: (branch: Path) => change(removeBranch(route, branch)) }
   return (
-    <section aria-label="what has been walked" class="branches">
+    <section aria-label="explored paths" class="branches">
       <h2>
-        What has been walked <span class="faint">the present path ● and {counted(route.branches.length, 'other branch', 'es')} ○</span>
+        Explored paths <span class="faint">the current path ● and {counted(route.branches.length, 'other branch', 'es')} ○</span>
       </h2>
-      <LimbList limb={path} isPresent={true} label="the present path" {...shown} />
+      <LimbList limb={path} isPresent={true} label="the current path" {...shown} />
       {elsewhere.length > 0 && <BranchList ways={elsewhere} label="from other initial states" {...shown} />}
     </section>
   )
@@ -90,7 +90,7 @@ function PlaceItem({ line: { place, isHere, end, ways }, isPresent, ...shown }: 
       </button>
       {isHere && <span class="faint"> you are here</span>}
       {end !== null && (
-        <button type="button" class="pin" aria-label={`forget the branch that ends with ${name}`} onClick={() => shown.forget(end)}>
+        <button type="button" class="pin" aria-label={`remove the branch that ends with ${name}`} onClick={() => shown.forget(end)}>
           ✕
         </button>
       )}

@@ -18,7 +18,7 @@ export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.El
   return (
     <section aria-label="next steps" aria-busy={isStale} class="choices">
       <h2>
-        Next steps <span class="faint">{possible.length === 0 ? 'none is possible here' : `${possible.length} possible`}</span>
+        Next steps <span class="faint">{possible.length === 0 ? 'none enabled' : `${possible.length} enabled`}</span>
       </h2>
       {byProcess(possible).map(({ process, members }) => (
         <section key={process} aria-label={`by ${nameOf(members)}`}>
@@ -35,7 +35,7 @@ export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.El
       {refused.length > 0 && (
         <details>
           <summary>
-            {refused.length + refusedMore} not possible here, and why{refusedMore > 0 && ` (the first ${refused.length})`}
+            {refused.length + refusedMore} disabled, with reasons{refusedMore > 0 && ` (the first ${refused.length})`}
           </summary>
           {byGuard(refused).map((group, i) => (
             <Guard key={`${i} ${group.action}`} group={group} />
@@ -68,7 +68,7 @@ interface ChoiceProperties {
 }
 
 function Choice({ one: { choice, step, messages, isOutside, isIdle }, number, isSeen, onChoose }: ChoiceProperties): JSX.Element {
-  const remarks = [isOutside && "outside of the model's boundary", isIdle && 'changes nothing', isSeen && !isIdle && 'seen'].filter(Boolean)
+  const remarks = [isOutside && "outside the model's boundary", isIdle && 'changes nothing', isSeen && !isIdle && 'seen'].filter(Boolean)
   return (
     <li>
       <button type="button" class="choice" disabled={isOutside} onClick={() => onChoose(choice)}>
@@ -120,11 +120,11 @@ function Guard({ group: { action, by, source, also, instances } }: { readonly gr
       )}
       {also !== '' && (
         <p class="faint">
-          The network {source === null ? 'asks' : 'also asks'} for {also}.
+          The network {source === null ? 'requires' : 'also requires'} {also}.
         </p>
       )}
       {source === null && also === '' && by !== 'then' && (
-        <p class="faint">The text of its guard cannot be shown: it was made by other code.</p>
+        <p class="faint">The source of this guard is unavailable, because other code generated it.</p>
       )}
       <ul class="effects">
         {instances.map((one) => (
@@ -141,7 +141,7 @@ function Instance({ one: { text, slots } }: { readonly one: DisabledAction }): J
       <code>
         <bdi>{text}</bdi>
       </code>
-      {slots.length === 0 ? ' looked at no slot' : ' looked at '}
+      {slots.length === 0 ? ' read no slots' : ' read '}
       {slots.map(({ name, value }) => (
         <code key={name} class="looked">
           <bdi>{name}</bdi>: <bdi>{value}</bdi>

@@ -23,7 +23,7 @@ export function Controls({ explored: { route, moveTo, goTo }, initial, initialTo
       </output>
       {initialTotal > 1 && (
         <label>
-          begin in{' '}
+          initial state{' '}
           <select value={String(path[0] ?? 0)} onChange={(event) => goTo([Number(event.currentTarget.value)])}>
             {initial.map((text, i) => (
               <option key={text} value={String(i)}>

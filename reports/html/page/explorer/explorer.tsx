@@ -24,7 +24,7 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
   const { model, about, facts, command, initial, initialTotal, example } = document
   const explored = useExplorer()
   const { route, choices, drawn, notice, goTo, change } = explored
-  const next = [{ what: 'Come back to this state', command: `${command} --at '${writeRoute(route).slice(1)}'` }]
+  const next = [{ what: 'Return to this state', command: `${command} --at '${writeRoute(route).slice(1)}'` }]
   const here = route.path.slice(0, route.at + 1)
   // Until the server responds, the steps and verdict belong to the previous state.
   const isStale = choices !== null && choices.from.join('.') !== here.join('.')
@@ -78,10 +78,10 @@ const emptyView: PathResponse['view'] = {
 }
 
 function verdictOf(answer: ChoicesResponse | null): Pick<ReportHeader, 'tone'> & Pick<ReportSummary, 'headline' | 'rule'> {
-  if (answer === null) return { tone: 'unsure', headline: 'nothing is known of this place yet', rule: null }
+  if (answer === null) return { tone: 'unsure', headline: 'this state has not been checked yet', rule: null }
   const violated = [
     ...answer.findings.map((one) => ({ ...one, when: 'here' })),
-    ...(answer.lasso?.violated ?? []).map((one) => ({ ...one, when: 'if it goes on like this forever' })),
+    ...(answer.lasso?.violated ?? []).map((one) => ({ ...one, when: 'if this repeats forever' })),
   ]
   const [first] = violated
   if (first === undefined) return { tone: 'good', headline: 'nothing is violated here', rule: null }

@@ -3,9 +3,9 @@ import type { LassoPath } from '../../../explorer/api.ts'
 /** Describes a path that has returned to an earlier state, or is stuck, after `at` steps. */
 export function describeLoop({ loop, unfair, violated }: LassoPath, at: number): string {
   const names = violated.map(({ property }) => property).join(', ')
-  if (loop === at) return `nothing can happen any more; that it stays like this forever violates ${names}`
+  if (loop === at) return `no step is enabled; staying in this state forever violates ${names}`
   const back = loop === 0 ? 'the initial state again' : `the same state as after step ${loop}`
   const steps = at - loop === 1 ? `step ${at}` : `steps ${loop + 1} to ${at}`
-  if (unfair !== null) return `${back}; no execution repeats ${steps} forever, as ${unfair}`
-  return `${back}; to repeat ${steps} forever violates ${names === '' ? 'nothing' : names}`
+  if (unfair !== null) return `${back}; no execution repeats ${steps} forever, because ${unfair}`
+  return `${back}; repeating ${steps} forever violates ${names === '' ? 'no property' : names}`
 }

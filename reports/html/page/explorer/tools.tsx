@@ -42,7 +42,7 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
       if (isErrorResponse(answer)) return answer
       goTo(answer.path)
       setSeed(seed + 1)
-      return `${counted(answer.path.length - from.length, 'step')} at random${walkEnds[answer.ended]}`
+      return `${counted(answer.path.length - from.length, 'random step')}${walkEnds[answer.ended]}`
     })
   const next = (): Promise<void> =>
     runRequest(async (signal) => {
@@ -59,8 +59,8 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
       const distance = (answer.path?.length ?? 0) - from.length
       return searchText(
         answer,
-        'state that satisfies it',
-        distance === 0 ? 'the state here satisfies it' : `${counted(distance, 'step')} from where you were`,
+        'matching state',
+        distance === 0 ? 'the current state matches' : `${counted(distance, 'step')} from your previous state`,
       )
     })
   const saveTrace = (loop: number | null): Promise<void> =>
@@ -69,12 +69,12 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
       if (isErrorResponse(answer)) return answer
       const name = `${model.replace(/[^\w-]+/g, '-').slice(0, 60)}-trace.json`
       if (answer.file === null) save(new Blob([answer.text], { type: 'application/json' }), name)
-      return `saved${answer.file === null ? '' : ` as ${answer.file}`}: ${answer.message}; counterpoint show and replay take it`
+      return `saved${answer.file === null ? '' : ` as ${answer.file}`}: ${answer.message}; open it with counterpoint show or replay`
     })
   useKeys({ n: () => void next(), r: () => void walk(), '/': () => field.current?.focus() })
   const isBusy = stop !== null
   return (
-    <section aria-label="further" class="tools">
+    <section aria-label="tools" class="tools">
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -110,7 +110,7 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
           seed <input type="number" step="1" value={seed} onInput={(event) => setSeed(event.currentTarget.valueAsNumber)} />
         </label>
         <button type="submit" disabled={isBusy} title="r">
-          walk at random
+          random walk
         </button>
       </form>
       <div>
@@ -142,15 +142,15 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
 const walkEnds: Readonly<Record<WalkResponse['ended'], string>> = {
   steps: '',
   violated: ': a property is violated here',
-  stuck: ': nothing can happen any more',
-  'too long': ': the path is too long to go on',
+  stuck: ': no step is enabled',
+  'too long': ': the path has reached its maximum length',
 }
 
 function searchText({ path, states, limit }: SearchResponse, what: string, found: string): string {
   const looked = `${states.toLocaleString('en')} ${states === 1 ? 'state' : 'states'}`
-  if (path !== null) return `${found}; ${looked} looked at`
-  if (limit !== null) return `not found within ${limit}, ${looked} looked at; there may be one further away`
-  return `there is no ${what}: all ${looked} that can be reached within the model's boundary were looked at`
+  if (path !== null) return `${found}; searched ${looked}`
+  if (limit !== null) return `not found within ${limit}; searched ${looked}, and there may be a match further away`
+  return `there is no ${what}: searched all ${looked} reachable within the model's boundary`
 }
 
 function counted(count: number, noun: string): string {

@@ -77,7 +77,7 @@ export function useExplorer(): ExplorerState {
     if (drawn === null || drawn.path.join('.') !== path) return
     const digest = drawn.digests[route.at] ?? ''
     if (linkDigest.current !== null && linkDigest.current !== digest)
-      say('this link led to another state when it was made: the model or its constants are others now')
+      say('this link originally led to a different state: the model or its constants have changed')
     linkDigest.current = null
     setHash(writeRoute(route, digest), 'replaceState')
   }, [drawn, route])

@@ -31,7 +31,7 @@ export function FindingsList({ view: { note, findings, counts } }: { readonly vi
       ))}
       {counts.length > 0 && (
         <section>
-          <h2>Counted</h2>
+          <h2>Counts</h2>
           <dl class="facts">
             {counts.map(({ name, value }) => (
               <div key={name}>

@@ -123,7 +123,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
       zoom={zoom}
       choice={choice}
       onChoose={onChoose}
-      label="operations in time"
+      label="timeline of operations"
       saved={{ name, title }}
       buttons={
         <>
@@ -134,16 +134,16 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
           )}
           {core.size > 1 && (
             <button type="button" title="m" onClick={toNextInConflict}>
-              next of the conflict
+              next in conflict
             </button>
           )}
           {inOrderIds.length > 1 && (
             <span class="walk">
               order{' '}
-              <button type="button" aria-label="back in the order" title="k" onClick={() => inOrder(-1)}>
+              <button type="button" aria-label="previous in the order" title="k" onClick={() => inOrder(-1)}>
                 ◀
               </button>
-              <button type="button" aria-label="on in the order" title="j" onClick={() => inOrder(1)}>
+              <button type="button" aria-label="next in the order" title="j" onClick={() => inOrder(1)}>
                 ▶
               </button>
             </span>
@@ -204,7 +204,7 @@ function Legend({ object: { order, failing, gap, operations }, layout }: LegendP
         )}
       </ul>
       <p class="faint legend">
-        Time goes to the right, not to scale: only the order of calls and returns is meaningful.
+        Time runs left to right, not to scale: only the order of calls and returns is meaningful.
         {operations.length > 1000 && ` ${virtualizationNote}`}
       </p>
     </>
@@ -212,8 +212,8 @@ function Legend({ object: { order, failing, gap, operations }, layout }: LegendP
 }
 
 function orderText(order: HistoryObject['order'], { isInTime }: BarLayout): string {
-  const what = order?.isWhole ? 'an order that explains the history' : 'the longest order found of what comes before the violation'
-  return isInTime ? what : `${what}; it need not agree with time`
+  const what = order?.isWhole ? 'an order that explains the history' : 'the longest valid order found before the violation'
+  return isInTime ? what : `${what}; it need not respect real time`
 }
 
 /** Returns text such as `write 3 had returned 2 ms before read → 1 was called`. */

@@ -17,7 +17,7 @@ export function OperationDetails({ operation, object, place }: Properties): JSX.
   const got = isFailing ? results : null
   const rows: readonly (readonly [name: string, value: string, isWrong?: boolean])[] = [
     ...(got === null ? [] : [['returned', got.got, true] as const, ['possible', got.possible.join(' or ') || 'nothing'] as const]),
-    ...(isFailing && got === null && possible.length > 0 ? [['state then', possible.join(' or ')] as const] : []),
+    ...(isFailing && got === null && possible.length > 0 ? [['possible state', possible.join(' or ')] as const] : []),
     ['by', `process ${process}`],
     ['from', `event ${call}${callTime === null ? '' : `, at ${timeText(callTime)}`}`],
     ['to', end === null ? 'never returned' : `event ${end}${returnTime === null ? '' : `, at ${timeText(returnTime)}`}`],
@@ -25,9 +25,7 @@ export function OperationDetails({ operation, object, place }: Properties): JSX.
     ...(order === null || isFailing
       ? []
       : [['in the order', place === null ? absenceReason(operation, object) : `${place.position} of ${order.length}`] as const]),
-    ...(place === null
-      ? []
-      : [['state before', place.before ?? 'not known'] as const, ['state after', place.after ?? 'not known'] as const]),
+    ...(place === null ? [] : [['state before', place.before ?? 'unknown'] as const, ['state after', place.after ?? 'unknown'] as const]),
   ]
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
@@ -64,6 +62,6 @@ function failingWords(order: HistoryObject['order']): string {
 
 function absenceReason({ return: end, call }: DrawnOperation, { failing, operations, order }: HistoryObject): string {
   const fails = operations.find((one) => one.id === failing)
-  if (order !== null && !order.isWhole && fails?.return != null && call > fails.return) return 'after the one that cannot be placed'
-  return end === null ? 'not in it: it need not have happened' : 'not in it'
+  if (order !== null && !order.isWhole && fails?.return != null && call > fails.return) return 'after the operation that cannot be placed'
+  return end === null ? 'no: it may not have taken effect' : 'no'
 }

@@ -49,7 +49,7 @@ export function svgOf({ title, style, content, width, height }: Picture): SvgPic
     container,
   )
   const svg = container.firstElementChild
-  if (!(svg instanceof SVGElement)) throw new Error('the picture is not there')
+  if (!(svg instanceof SVGElement)) throw new Error('the picture was not rendered')
   // Declare the namespace for programs that read the file.
   svg.setAttribute('xmlns', 'http://www.w3.org/2000/svg')
   const text = sanitizeXml(new XMLSerializer().serializeToString(svg))
@@ -68,7 +68,7 @@ export async function pngOf({ text, width, height }: SvgPicture, scale: number):
   canvas.height = Math.floor(height * scale)
   canvas.getContext('2d')?.drawImage(image, 0, 0, canvas.width, canvas.height)
   return new Promise((resolve, reject) => {
-    canvas.toBlob((blob) => (blob === null ? reject(new Error('the browser draws no picture of this size')) : resolve(blob)), 'image/png')
+    canvas.toBlob((blob) => (blob === null ? reject(new Error('the picture is too large for this browser')) : resolve(blob)), 'image/png')
   })
 }
 

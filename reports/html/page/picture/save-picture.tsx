@@ -40,7 +40,7 @@ export function SavePicture({ name, title, style, drawings, children }: Properti
       save(await pngOf(picture, pngScale(picture) ?? 1), `${file}.png`)
       setStatus('')
     } catch {
-      setStatus('This browser could not draw the PNG: save it as SVG.')
+      setStatus('This browser could not render the PNG. Save it as SVG instead.')
     }
   }
   const notes = notesOf(largest, forPng)
@@ -79,9 +79,9 @@ function titleOf(title: string, { part }: Drawing): string {
 }
 
 function notesOf(largest: Drawing, forPng: Drawing | undefined): readonly string[] {
-  const svg = largest.part === null ? [] : [`Only ${largest.part}.`]
+  const svg = largest.part === null ? [] : [`Includes only ${largest.part}.`]
   if (forPng === largest) return svg
   const size = `${Math.ceil(largest.width).toLocaleString('en')} × ${Math.ceil(largest.height).toLocaleString('en')} pixels`
-  if (forPng === undefined) return [...svg, `No PNG: browsers draw none of ${size}. The SVG is whole.`]
-  return [...svg, `The PNG is of ${forPng.part ?? 'all'}: browsers draw none of ${size}.`]
+  if (forPng === undefined) return [...svg, `PNG is unavailable: ${size} is too large for browsers. The SVG is complete.`]
+  return [...svg, `The PNG shows ${forPng.part ?? 'everything'}: ${size} is too large for browsers.`]
 }

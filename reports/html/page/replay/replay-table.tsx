@@ -19,7 +19,7 @@ export function ReplayTable({ view: { target, rows, firstDifference }, onStep, n
           <thead>
             <tr>
               <th scope="col">step</th>
-              <th scope="col">what is done</th>
+              <th scope="col">action</th>
               <th scope="col">the model allows</th>
               <th scope="col">
                 <bdi>{target}</bdi>

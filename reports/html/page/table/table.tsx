@@ -23,7 +23,7 @@ export function Table({ document: table }: { readonly document: TableDocument })
   return (
     <>
       <nav class="back">
-        <a href="#table">← all of the table</a>
+        <a href="#table">← back to the table</a>
         <span>
           <bdi>{cell.row}</bdi>, <bdi>{cell.column}</bdi>: <strong>{cell.word}</strong>
         </span>
@@ -51,8 +51,8 @@ function VerdictGrid({ table }: { readonly table: TableDocument }): JSX.Element 
           <bdi>{about}</bdi>
         </h1>
         <p class="rule">
-          Found by {cost}. Underlined words lead to the steps that show them; the others hold in every state that can be reached
-          {cells.some(({ word }) => word.startsWith('?')) && ', but for those with a question mark, which are not decided'}.
+          Computed by {cost}. Underlined results link to a trace; the others hold in every reachable state
+          {cells.some(({ word }) => word.startsWith('?')) && ', except those with a question mark, which are undecided'}.
         </p>
         <Warnings warnings={table.warnings} />
       </header>

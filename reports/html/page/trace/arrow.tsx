@@ -43,7 +43,7 @@ export function Arrow({ message, scale, y, reach, isOwn, step, head }: Propertie
       {!isOwn && <circle class="source" cx={x1} cy={y1} r="3" />}
       {kind === 'waiting' && <circle class="waiting-end" cx={endX} cy={endY} r="3" />}
       {isLost && <path class="lost-end" d={`M${endX - 5},${endY - 5} l10,10 m0,-10 l-10,10`} />}
-      <title>{`${isCall ? (text === '' ? 'a call' : 'at once') : name}${copyOf === null ? '' : `, a copy of ${copyOf}`}: ${text}${isLost ? ' (lost)' : ended === null ? ' (in flight)' : ''}`}</title>
+      <title>{`${isCall ? (text === '' ? 'a call' : 'synchronous') : name}${copyOf === null ? '' : `, a copy of ${copyOf}`}: ${text}${isLost ? ' (lost)' : ended === null ? ' (in flight)' : ''}`}</title>
     </g>
   )
 }

@@ -12,7 +12,7 @@ interface Properties {
 export function Changes({ view, step }: Properties): JSX.Element {
   const taken = view.steps[step - 1]
   const violated = view.properties.filter(({ first, kind }) => first === step && kind !== 'sometimes')
-  const lane = (index: number | null): string => (index === null ? 'somebody' : (view.lanes[index]?.name ?? ''))
+  const lane = (index: number | null): string => (index === null ? 'an unknown sender' : (view.lanes[index]?.name ?? ''))
   const about = view.messages.filter(({ sent, ended }) => step > 0 && (sent === step || ended === step))
   return (
     <section aria-label="this step" class="changes">

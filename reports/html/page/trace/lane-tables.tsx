@@ -46,7 +46,9 @@ export function LaneTables({ lanes, initial, before, after }: Properties): JSX.E
         others.filter((slot) => !isUnchanged(slot)),
       )}
       {count > 0 && (
-        <Folded summary={`${count} more, as in the beginning`}>{draw(({ fields }) => fields.filter(isUnchangedField), still)}</Folded>
+        <Folded summary={`${count} more, at ${count === 1 ? 'its initial value' : 'their initial values'}`}>
+          {draw(({ fields }) => fields.filter(isUnchangedField), still)}
+        </Folded>
       )}
     </>
   )
@@ -149,7 +151,7 @@ function linesOf(value: Json | undefined): readonly string[] {
   const isList = Array.isArray(value) && value.length > 1 && value.every((one) => typeof one === 'object' && one !== null)
   if (!isList) return [cut(shortText(value))]
   const lines = (value as readonly Json[]).map((one) => cut(literal(one)))
-  return lines.length <= linesMax + 1 ? lines : [`… ${lines.length - linesMax} before`, ...lines.slice(-linesMax)]
+  return lines.length <= linesMax + 1 ? lines : [`… ${lines.length - linesMax} earlier`, ...lines.slice(-linesMax)]
 }
 
 function cut(text: string): string {

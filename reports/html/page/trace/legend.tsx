@@ -17,7 +17,7 @@ export function Legend({ view: { steps, messages, partitions, lanes, words }, ha
   const signs = [
     ['●', 'takes a step', steps.length > 0],
     ['◆', 'a timer or a timeout', has('timer')],
-    ['✗', 'a crash, or a message that is lost', has('crash') || messages.some(({ isLost }) => isLost)],
+    ['✗', 'a crash or a lost message', has('crash') || messages.some(({ isLost }) => isLost)],
     ['↻', 'a restart', has('restart')],
     ['▒', statusWords(false), !hasWords && statusWords(false) !== ''],
     ['█', statusWords(true), !hasWords && statusWords(true) !== ''],

@@ -38,7 +38,7 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
     row.kind === 'start'
       ? [{ text: 'initially', is: 'aside' }]
       : row.kind === 'run'
-        ? [{ text: `${row.last - row.first + 1} steps by itself: open`, is: 'message' }]
+        ? [{ text: `${row.last - row.first + 1} local steps: expand`, is: 'message' }]
         : (step?.words ?? [])
   const letters = Math.floor((width - textX - 8) / letterWidth)
   // The initial row consists of an aside, so it must not be dropped.

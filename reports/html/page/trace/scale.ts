@@ -92,7 +92,7 @@ export function endTexts({
   return [
     ...(loop === null
       ? []
-      : [{ is: 'lasso', text: loop === last ? '⟲ and then nothing, forever' : `⟲ back to ${back}, forever` } as const]),
+      : [{ is: 'lasso', text: loop === last ? '⟲ stays in this state forever' : `⟲ back to ${back}, forever` } as const]),
     ...(violated === undefined
       ? []
       : [

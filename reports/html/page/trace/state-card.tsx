@@ -36,7 +36,7 @@ export function StateCard({ view, states, step, compared = null, compare }: Prop
             <Changes view={view} step={step} />
           </Folded>
         )}
-        <Folded summary="All of the state">
+        <Folded summary="Full state">
           {compare !== undefined && <Compare step={step} last={last} compared={compared} compare={compare} />}
           <StateTree before={before} after={after} />
         </Folded>
@@ -71,7 +71,7 @@ function Compare({ step, last, compared, compare }: CompareProperties): JSX.Elem
           value={compared === null ? '' : String(compared)}
           onChange={(event) => compare(event.currentTarget.value === '' ? null : Number(event.currentTarget.value))}
         >
-          <option value="">the step before</option>
+          <option value="">the previous step</option>
           {compared !== null && <option value={String(compared)}>{stateName(compared)}</option>}
           {[0, step, last]
             .filter((one, i, all) => one !== compared && all.indexOf(one) === i)

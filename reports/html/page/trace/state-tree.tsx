@@ -33,7 +33,7 @@ export function StateTree({ before, after }: Properties): JSX.Element {
       )}
       {/* biome-ignore lint/a11y/noStaticElementInteractions: the buttons inside have the focus, or the place that scrolls */}
       <div onKeyDown={walkButtons}>
-        <Scrolled label="the state as a tree: arrow keys go through it">
+        <Scrolled label="state tree: use the arrow keys to navigate">
           <ul class="tree">
             {roots.map((node) => (
               <Branch key={node.path} node={node} context={context} />
@@ -83,7 +83,7 @@ function Branch({ node, context }: { readonly node: TreeNode; readonly context: 
         tabIndex={-1}
         aria-pressed={isPinned}
         aria-label={`watch ${node.name}`}
-        title={isPinned ? 'watched: stays on top' : 'watch'}
+        title={isPinned ? 'watched: pinned to the top' : 'watch'}
         onClick={() => context.pin(node.path)}
       >
         {isPinned ? '★' : '☆'}
@@ -114,8 +114,8 @@ function Pinned({ path, node, onPin }: { readonly path: string; readonly node: T
   const name = (JSON.parse(path) as string[]).join(' · ')
   return (
     <li class={node?.isChanged ? 'changed' : undefined}>
-      <bdi>{name}</bdi> {node === null ? <span class="faint">is not there</span> : <Value node={node} />}
-      <button type="button" class="pin" aria-label={`no longer watch ${name}`} onClick={onPin}>
+      <bdi>{name}</bdi> {node === null ? <span class="faint">does not exist</span> : <Value node={node} />}
+      <button type="button" class="pin" aria-label={`stop watching ${name}`} onClick={onPin}>
         ★
       </button>
     </li>

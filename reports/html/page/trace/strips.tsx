@@ -19,7 +19,7 @@ export function Strips({ strips, own = null, step, onStep }: Properties): JSX.El
   const draw = (strip: PropertyStrip): JSX.Element => <Strip key={strip.name} strip={strip} step={step} onStep={onStep} />
   return (
     <section aria-label="properties over time" class="strips">
-      {strips.some(isOtherViolation) && <h2>{own === null ? 'Violated' : 'Violated, too'}</h2>}
+      {strips.some(isOtherViolation) && <h2>{own === null ? 'Violated' : 'Also violated'}</h2>}
       {strips.filter(isOtherViolation).map(draw)}
       {others.length > 0 && (
         <Folded
@@ -42,7 +42,7 @@ function othersText(others: readonly PropertyStrip[], isFirst: boolean): string 
   const held = others.filter(({ kind }) => kind === 'always' || kind === 'step').length
   if (held === 0) return noun
   const verb = held === 1 ? 'holds' : 'hold'
-  return held === others.length ? `${noun} ${verb} all along this trace` : `${noun}: ${held} ${verb} all along this trace`
+  return held === others.length ? `${noun} ${verb} throughout this trace` : `${noun}: ${held} ${verb} throughout this trace`
 }
 
 function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly strip: PropertyStrip }): JSX.Element {
@@ -115,7 +115,7 @@ function toneOf(holds: boolean | null, isWitness: boolean): StripTone {
 }
 
 function nowText(holds: boolean | null, isWitness: boolean): string {
-  if (holds === null) return 'not about this state alone'
-  if (isWitness) return holds ? 'witnessed here' : 'not here'
+  if (holds === null) return 'not decided by this state alone'
+  if (isWitness) return holds ? 'witnessed here' : 'not witnessed here'
   return holds ? 'holds here' : 'violated here'
 }

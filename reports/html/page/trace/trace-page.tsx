@@ -61,7 +61,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
           {isPrinting && <PrintedDiagram view={drawn} step={step} />}
           <Legend view={drawn} hasWords={diagram.scale.hasWords} />
           {diagram.to - diagram.from + 1 < diagram.rows.length && (
-            <p class="faint on-screen">Only what is near is drawn, of {diagram.rows.length} rows: the rest follows as you scroll.</p>
+            <p class="faint on-screen">Only the visible part of the {diagram.rows.length} rows is drawn; scroll to see the rest.</p>
           )}
           <Strips strips={view.properties} own={0} step={step} onStep={toStep} />
           <Exports view={view} drawn={drawn} name={header.title} title={`${header.title}: ${header.sentence}`} step={step} />

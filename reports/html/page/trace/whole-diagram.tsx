@@ -37,7 +37,7 @@ function drawing(view: DiagramData, rows: readonly Row[], step: number, scale: S
   return {
     width: scale.width,
     height: headHeight + heightOf(view, rows, scale, from, to),
-    part: to - from + 1 === rows.length ? null : `${partText(from, to)}, around the one that is looked at`,
+    part: to - from + 1 === rows.length ? null : `${partText(from, to)}, around the selected one`,
     draw: () => (
       <>
         <DiagramHead lanes={view.lanes} scale={scale} />
@@ -63,8 +63,7 @@ export function PrintedDiagram({ view, step }: { readonly view: DiagramData; rea
     <>
       {to - from + 1 < rows.length && (
         <p>
-          Of {view.steps.length.toLocaleString('en')} steps, {partText(from, to)} are on this paper: those around step{' '}
-          {step.toLocaleString('en')}.
+          Of {view.steps.length.toLocaleString('en')} steps, {partText(from, to)} are printed, around step {step.toLocaleString('en')}.
         </p>
       )}
       <table class="printed">

@@ -23,7 +23,7 @@ export function CycleGraph({ name, title, ...properties }: ProofProperties): JSX
   const drawing = { width, height, part: null, draw: () => <Cycle {...properties} graph={graph} /> }
   return (
     <div class="cycle-place">
-      <Scrolled label="graph of dependencies">
+      <Scrolled label="dependency graph">
         <Cycle {...properties} graph={graph} />
       </Scrolled>
       <SavePicture name={`${name} cycle`} title={title} style="cycle" drawings={[drawing]} />
@@ -64,7 +64,7 @@ function Cycle({ transactions, edges, edge, onEdge, graph }: PictureProperties &
       height={frame.height}
       viewBox={`${frame.x} ${frame.y} ${frame.width} ${frame.height}`}
       role="img"
-      aria-label={`${transactions.length} transactions, ${edges.length} dependencies; the list of dependencies says the same`}
+      aria-label={`${transactions.length} transactions, ${edges.length} dependencies; the list of dependencies has the same information`}
     >
       {edges.map((one, i) => (
         <EdgePicture key={one.index} edge={one} curve={curves[i]} isChosen={one === chosen} onChoose={() => onEdge(one.index)} />

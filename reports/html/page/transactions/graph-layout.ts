@@ -69,7 +69,7 @@ function isApart(a: Box, b: Box): boolean {
 export function routeArrows(boxes: readonly Box[], edges: readonly { readonly from: number; readonly to: number }[]): readonly Arrow[] {
   return edges.map(({ from, to }, i) => {
     const [a, b] = [boxes[from], boxes[to]]
-    if (a === undefined || b === undefined) throw new RangeError('an edge of a box that there is not')
+    if (a === undefined || b === undefined) throw new RangeError('an edge refers to a box that does not exist')
     const same = edges.flatMap((edge, j) => (isBetween(edge, from, to) ? [j] : []))
     const place = same.indexOf(i) - (same.length - 1) / 2
     const bend = controlPoint(a, b, place * edgeSpacing * 2)

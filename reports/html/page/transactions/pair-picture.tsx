@@ -86,7 +86,7 @@ function Pair({ transactions, edges, edge, onEdge, layout }: PairProperties): JS
       width={width}
       height={height}
       role="img"
-      aria-label="two transactions, and why each must come first; the list beside it says the same"
+      aria-label="two transactions, and why each must come first; the adjacent list has the same information"
     >
       {transactions.map((transaction, i) => (
         <ColumnPicture key={transaction.id} transaction={transaction} column={columns[i]} width={columnWidth} edges={edges} />

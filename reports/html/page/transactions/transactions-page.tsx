@@ -52,7 +52,7 @@ export function TransactionsPage({ view, header }: Properties): JSX.Element {
         first={shown[0]?.id ?? view.transactions[0]?.id ?? null}
         above={
           shown.length > 0 && (
-            <section class="drawing" aria-label="what contradicts itself">
+            <section class="drawing" aria-label="conflicting transactions">
               <Picture {...saved} transactions={shown} edges={drawn} edge={edge} onEdge={toEdge} />
             </section>
           )
@@ -143,7 +143,7 @@ function Timeline({
       zoom={zoom}
       choice={choice}
       onChoose={choose}
-      label="transactions from beginning to end"
+      label="timeline of transactions"
       saved={{ name: `${name} in time`, title }}
       above={above}
       details={
@@ -155,10 +155,10 @@ function Timeline({
       }
       legend={
         <p class="faint legend">
-          Time goes to the right, not to scale.
+          Time runs left to right, not to scale.
           {core.size > 0 &&
             ` Bold outlines: ${chosenEdge === undefined ? 'the transactions of the proof' : 'those of the selected dependency'}.`}
-          {transactions.some(({ return: end }) => end === null) && ' Dashed, and open at the right: it never returned.'}
+          {transactions.some(({ return: end }) => end === null) && ' Dashed and open-ended: never returned.'}
           {transactions.length > 1000 && ` ${virtualizationNote}`}
         </p>
       }
@@ -195,7 +195,7 @@ function TransactionDetails({ transaction, hasTimes }: DetailsProperties): JSX.E
         </h2>
         <p>
           {status}
-          {hasTimes && `; from event ${call} ${end === null ? 'on' : `to event ${end}`}`}
+          {hasTimes && `; from event ${call}${end === null ? ', never returned' : ` to event ${end}`}`}
         </p>
         <ol class="steps">
           {whole.map((operation, i) => (
