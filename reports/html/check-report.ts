@@ -51,7 +51,7 @@ function buildReport(result: CheckResult, instance: Program, command: string, ne
         rule: { name: null, text: rule },
         about: bugs.flatMap((bug) => instance.model.bugs[bug]?.about ?? []),
         step: 0,
-        next: next ?? [{ what: 'Run the check again', command }],
+        next: next ?? [{ what: 'Rerun the check', command }],
       },
     },
     views: [explorationView(result, instance, null)],

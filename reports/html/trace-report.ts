@@ -30,7 +30,7 @@ export interface TraceReportOptions {
 export function traceReport(replayed: Replay | Drawable, options: TraceReportOptions = {}): ReportDocument {
   requireOptions('traceReport', options, { command: true, next: true, facts: true, others: true, views: true })
   const { command, facts, others = [], views = [] } = options
-  const { next = command === undefined ? [] : [{ what: 'Show it again', command }] } = options
+  const { next = command === undefined ? [] : [{ what: 'Reproduce this result', command }] } = options
   const drawn = drawable(replayed)
   const header = headerOf(drawn)
   const { real } = replayed.trace

@@ -73,7 +73,7 @@ export function followUpCommands(found: AnyVerdict, command: string): readonly N
   // These options cannot be combined with --level all.
   const hasLevels = !('kind' in found && found.kind === 'workload') && !/ --(level|stream|algorithm)\b/.test(command)
   return [
-    { what: 'Run the check again', command },
+    { what: 'Reproduce this result', command },
     ...(hasLevels ? [{ what: 'Check every level', command: `${command} --level all` }] : []),
     { what: 'Generate this report', command: `${command} --html report.html` },
   ]
