@@ -11,13 +11,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { clients: 2, lease: 2, prompt: true, deaths: 1, isHeld: true },
   },
   'no-lock-delay': {
-    about: 'A lock that was lost with its session can be acquired at once, while requests of its last holder are still in flight',
+    about: 'A lock freed by session expiry can be acquired immediately, while requests from its previous holder are still in flight',
     source: 'the paper, section 2.4: lock-delay',
     violates: 'ordered',
     constants: { clients: 2, lease: 2, resource: 'trusts', latency: 2, lockDelay: 1, prompt: true, deaths: 1, isHeld: true },
   },
   'lease-from-receipt': {
-    about: 'A client counts its lease from the arrival of the reply, as if the reply had taken no time',
+    about: 'A client measures its lease from the arrival of the reply, ignoring the message delay',
     source: 'the paper, section 2.8; Gray & Cheriton, Leases, SOSP 1989, section 3.1',
     violates: 'exclusive',
     constants: { clients: 2, lease: 2, grace: 1, isHeld: true },
@@ -35,25 +35,25 @@ export const cacheBugs: Readonly<Record<CacheBugName, Bug>> = {
   },
   'epoch-not-checked': {
     about:
-      'A new master treats a call made to its predecessor as the acknowledgement of the fail-over, though the client does not know of it',
+      'A new master treats a call to its predecessor as an acknowledgement of the fail-over, although the client has not been notified of it',
     source: 'the paper, section 2.9, step 1',
     violates: 'linearizable',
     constants: { clients: 1, reads: 2, writes: 1, failovers: 1, prompt: true },
   },
   'lease-from-receipt': {
-    about: 'A client counts its lease from the arrival of the reply, and reads from its cache after the master has ended its session',
+    about: 'A client measures its lease from the arrival of the reply, and reads from its cache after the master has ended its session',
     source: 'the paper, section 2.8; Gray & Cheriton, Leases, SOSP 1989, section 3.1',
     violates: 'linearizable',
     constants: { clients: 1, reads: 2, writes: 1, grace: 1 },
   },
   'late-fill': {
-    about: 'A client caches an answer that arrives after the invalidation of its content',
+    about: 'A client caches a reply that arrives after its content has been invalidated',
     source: 'the same race with a cache server: Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1 (stale sets)',
     violates: 'linearizable',
     constants: { clients: 1, reads: 2, writes: 1, prompt: true },
   },
   'event-before-write': {
-    about: 'Clients are notified of a modification when it begins, while it still waits for the invalidations to be acknowledged',
+    about: 'Clients are notified when a write begins, while it is still waiting for invalidations to be acknowledged',
     source: 'the paper, section 2.5: events are delivered after the corresponding action has taken place',
     violates: 'eventsAfter',
     constants: { clients: 1, reads: 2, writes: 1, events: true, prompt: true },
@@ -64,19 +64,19 @@ type CellBugName = 'lease-from-receipt' | 'promise-forgotten' | 'lease-not-check
 
 export const cellBugs: Readonly<Record<CellBugName, Bug>> = {
   'lease-from-receipt': {
-    about: 'A master counts its lease from the arrival of the votes, as if they had taken no time',
+    about: 'A master measures its lease from the arrival of the votes, ignoring the message delay',
     source: 'the paper, section 2.8, of sessions; Gray & Cheriton, Leases, SOSP 1989, section 3.1',
     violates: 'oneMaster',
     constants: { replicas: 2, candidates: 2, lease: 1 },
   },
   'promise-forgotten': {
-    about: 'A restarted replica votes at once, though it may have promised its vote before the crash',
+    about: 'A restarted replica votes immediately, although it may have promised its vote before the crash',
     source: 'Gray & Cheriton, Leases, SOSP 1989, section 2: a server that recovers waits for as long as leases may last',
     violates: 'oneMaster',
     constants: { replicas: 3, candidates: 2, lease: 1, crashes: 1, prompt: true },
   },
   'lease-not-checked': {
-    about: 'A master answers reads until it learns of another master, though its lease may have expired',
+    about: 'A master serves reads until it learns of another master, although its lease may have expired',
     source:
       'the paper, section 2.1; Chandra, Griesemer & Redstone, Paxos made live, PODC 2007, section 5.2: without a lease, reads may be stale',
     violates: 'linearizable',

@@ -56,28 +56,27 @@ export const chubbyCache: Model = defineModel({
   about: 'Clients with leased sessions cache a file, and writes wait until no client has the old content cached',
   source: 'Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006',
   covers: [
-    'A file that clients cache; writes that wait until every client that may have it cached has acknowledged the invalidation or lost its session (section 2.7)',
-    'No client may cache the file while acknowledgements are pending, so that one round is enough',
-    'The event that a file has been modified, after the fact (section 2.5)',
+    'Client-side caching of a file: a write waits until every client that may have cached the file has acknowledged the invalidation or lost its session (section 2.7)',
+    'The file is uncachable while acknowledgements are pending, so one round of invalidations is enough',
+    'File modification events, delivered after the write takes effect (section 2.5)',
     ...about.covers,
   ],
   omits: {
     ...about.omits,
-    'the session of the writer': 'A writer without a session would be refused; its completed writes would be the same',
-    'several files, meta-data and handles': 'Each is cached and dropped on its own',
-    'caches of clients that write': 'A client that also writes can be modelled as two, a writer and a reader',
-    'events that travel with KeepAlives':
-      'They are separate messages here, so they can arrive in any order relative to other messages of the master',
+    "the writer's session": 'A writer without a session would be rejected, which does not affect its completed writes',
+    'multiple files, metadata and handles': 'Each is cached and invalidated independently',
+    "writers' caches": 'A client that also writes can be modelled as two, a writer and a reader',
+    'events piggybacked on KeepAlives': 'Events are separate messages here, so they can be reordered with other messages from the master',
   },
   constants: {
-    clients: { default: 1, min: 1, max: 3, about: 'clients that read' },
-    reads: { default: 2, min: 1, max: 4, about: 'how often each of them does' },
-    writes: { default: 1, min: 1, max: 3, about: 'how often the writer writes' },
+    clients: { default: 1, min: 1, max: 3, about: 'number of reading clients' },
+    reads: { default: 2, min: 1, max: 4, about: 'reads per client' },
+    writes: { default: 1, min: 1, max: 3, about: 'number of writes' },
     ...about.sessionConstants,
     events: { default: false, about: 'whether clients are notified of modifications' },
-    failovers: { default: 0, min: 0, max: 3, about: 'how often a master fails' },
-    prompt: { default: false, about: 'whether messages take no time' },
-    deaths: { default: 0, min: 0, max: 2, about: 'how many clients die' },
+    failovers: { default: 0, min: 0, max: 3, about: 'maximum number of master failures' },
+    prompt: { default: false, about: 'whether messages are delivered without delay' },
+    deaths: { default: 0, min: 0, max: 2, about: 'maximum number of clients that die' },
   },
   bugs: cacheBugs,
   instances: cacheInstances,
@@ -276,17 +275,17 @@ export const chubbyCache: Model = defineModel({
     ),
     ...(c.events && {
       eventsAfter: on.always(
-        'a client that was notified of a modification reads that content, or newer content',
+        'a client that was notified of a write reads that value or a newer one',
         (s) => !s.client.some(({ isMisled }) => isMisled),
       ),
     }),
     ...(c.failovers > 0 && {
-      cachedAgain: on.sometimes('a client has a file cached that it has read from the master after the first', (s) =>
+      cachedAgain: on.sometimes('a client has cached the file after a fail-over', (s) =>
         s.client.some(({ cached, epoch }) => cached !== null && epoch > 1),
       ),
     }),
     ...(c.grace > 0 && {
-      jeopardy: on.sometimes('a client that is in jeopardy waits for an answer', (s) =>
+      jeopardy: on.sometimes('a client in jeopardy is waiting for a reply', (s) =>
         s.client.some((client) => client.isWaiting && isInJeopardy(client, c)),
       ),
     }),

@@ -47,37 +47,37 @@ export const chubbyCell: Model = defineModel({
   about: 'Replicas elect a master: a majority promises not to elect another one during the master lease',
   source: 'Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006, section 2.1',
   covers: [
-    'Election of a master by a majority, and its renewal, where each vote is a promise not to elect another one during the master lease (section 2.1)',
-    'A lease that the master counts from its request, shortened by the bound on clock drift; replicas that vote again only after their promise has expired',
-    'Clocks that run at different rates within a bound, so that they drift apart with time; messages with any delay and in any order',
-    'Crashes that lose promises, and restarted replicas that wait until any promise has expired',
+    'Master election and lease renewal by majority vote; each vote is a promise not to elect another master during the master lease (section 2.1)',
+    'A master lease measured from the vote request and shortened by the clock drift bound; a replica votes for another candidate only after its promise expires',
+    'Bounded clock drift, which accumulates over time; arbitrary message delay and reordering',
+    'Crashes that erase promises; a restarted replica waits until any promise would have expired',
     'Clients that read and write the database through the master',
   ],
   omits: {
     'the consensus protocol that replicates the database':
-      'This model is about which replica may read and write; replicating writes to a majority is the task of Paxos. A write takes effect at once if its master has all earlier writes, and a newly elected replica learns them',
-    'requests and answers of clients':
-      'An operation is requested and answered in one step. With messages it would take longer, which would only allow more results',
-    'lost messages': 'A lost message is one that is never delivered; a candidate without an answer gains nothing',
+      'This model checks which replica may serve reads and writes; Paxos replicates the writes. A write takes effect immediately if the master has all earlier writes, and a newly elected master catches up',
+    'client requests and replies':
+      'An operation is invoked and completed in one step. Messages would lengthen it, which would only make more results valid',
+    'lost messages': 'A lost message is one that is never delivered; a candidate that gets no reply gains no vote',
     refusals:
-      'A request for a vote that is promised to another candidate waits, and is worthless once it has waited for the length of a lease',
-    'how candidates avoid each other':
-      'This matters for liveness only, and uses random delays; a cell with one candidate shows that a master returns',
-    'pauses of processes': 'Whether a replica is the master is asked in every state, whatever its last step was',
+      'A vote request is not rejected but waits while the vote is promised to another candidate. It is useless after waiting for a full lease',
+    'backoff between candidates':
+      'Randomized backoff affects only liveness; with one candidate, the model checks that a master is always re-elected',
+    'process pauses': 'Mastership is evaluated in every state, regardless of when the replica last took a step',
   },
   constants: {
     replicas: { default: 3, min: 1, max: 5 },
-    candidates: { default: 2, min: 1, max: 5, about: 'how many of them may become the master' },
-    lease: { default: 2, min: 1, max: 12, about: 'ticks for which a replica promises' },
+    candidates: { default: 2, min: 1, max: 5, about: 'number of replicas that may become the master' },
+    lease: { default: 2, min: 1, max: 12, about: 'length of the master lease, in ticks' },
     driftEvery: sessionConstants.driftEvery,
-    boundEvery: { default: 0, min: 0, max: 12, about: 'the drift that a master allows for, in the same unit' },
-    crashes: { default: 0, min: 0, max: 2, about: 'how often replicas crash' },
-    prompt: { default: false, about: 'whether messages take no time' },
+    boundEvery: { default: 0, min: 0, max: 12, about: 'drift bound that a master assumes, in the same unit as driftEvery' },
+    crashes: { default: 0, min: 0, max: 2, about: 'maximum number of replica crashes' },
+    prompt: { default: false, about: 'whether messages are delivered without delay' },
     operations: {
       default: 0,
       min: 0,
       max: 5,
-      about: 'how many operations each of two clients does: one writes and reads in turn, the other reads and writes',
+      about: 'operations for each of two clients; both alternate writes and reads, and one starts with a write, the other with a read',
     },
     judged: { default: 'linearizability', oneOf: ['linearizability', 'sessions'], about: 'the consistency level that is checked' },
   },
@@ -86,11 +86,14 @@ export const chubbyCell: Model = defineModel({
   tables: cellTables,
   state: (c) => {
     if (c.candidates > c.replicas)
-      throw new UserError('bad-constant', `chubby-cell has candidates=${c.candidates} and replicas=${c.replicas}; candidates are replicas`)
+      throw new UserError(
+        'bad-constant',
+        `chubby-cell has candidates=${c.candidates} and replicas=${c.replicas}; candidates must not exceed replicas`,
+      )
     if (safeLeaseTicks(c.lease, c.boundEvery) < 1)
       throw new UserError(
         'bad-constant',
-        `chubby-cell has lease=${c.lease} and boundEvery=${c.boundEvery}; a lease must be longer than the drift that a master allows for`,
+        `chubby-cell has lease=${c.lease} and boundEvery=${c.boundEvery}; the lease is too short for this drift bound, so increase lease`,
       )
     return {
       /** Ticks until each clock may run ahead again. */
@@ -238,25 +241,27 @@ export const chubbyCell: Model = defineModel({
   properties: (on, c) => ({
     oneMaster: on.always('at most one replica is the master', (s) => {
       const all = masters(s.server)
-      return all.length <= 1 || `replicas ${all.join(' and ')} are`
+      return all.length <= 1 || `replicas ${all.join(' and ')} are masters at the same time`
     }),
     ...(c.operations > 0 &&
       c.judged === 'linearizability' && { linearizable: on.always('the database is linearizable', (s) => s.ops.linearizable) }),
     ...(c.operations > 0 &&
       c.judged === 'sessions' && {
         readYourWrites: on.always('a client reads its own last write, or a newer one', (s) => s.sessions.readYourWrites),
-        monotonicReads: on.always('a client reads nothing older than it has read', (s) => s.sessions.monotonicReads),
+        monotonicReads: on.always('a client never reads an older value than before', (s) => s.sessions.monotonicReads),
         monotonicWrites: on.always(
-          'the writes of one client are seen in the order in which they were made',
+          "each client's writes are observed in the order in which it issued them",
           (s) => s.sessions.monotonicWrites,
         ),
         writesFollowReads: on.always(
-          'a write is never seen without the writes that its client had read before',
+          'a write is never observed without the writes that its client had previously read',
           (s) => s.sessions.writesFollowReads,
         ),
       }),
     ...(c.operations > 0 && {
-      allAnswered: on.sometimes('both clients have all their answers', (s) => s.client.every(({ answers }) => answers === c.operations)),
+      allAnswered: on.sometimes('both clients have completed all their operations', (s) =>
+        s.client.every(({ answers }) => answers === c.operations),
+      ),
       ...(c.candidates > 1 && {
         bothAsked: on.sometimes(
           'clients have written through two masters',
@@ -266,7 +271,7 @@ export const chubbyCell: Model = defineModel({
     }),
     elected: on.sometimes('there is a master', (s) => masters(s.server).length > 0),
     ...(c.replicas > 1 && {
-      renewed: on.sometimes('the other replicas have promised their votes to a master for the longest possible time', (s) =>
+      renewed: on.sometimes('a master holds full-length promises from all replicas', (s) =>
         masters(s.server).some((i) =>
           s.server[i].promised.every((left, j) => left === (j === i ? c.lease : safeLeaseTicks(c.lease, c.boundEvery))),
         ),

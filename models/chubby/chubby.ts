@@ -49,33 +49,33 @@ type Message = SessionMessage | LockRequest | { kind: 'acquired'; generation: nu
 
 export const chubby: Model = defineModel({
   name: 'chubby',
-  about: 'Clients with leased sessions take turns to hold a lock and to use the resource that it protects, while masters fail over',
+  about: 'Clients with leased sessions take turns holding a lock and using the resource that it protects, while masters fail over',
   source: 'Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006',
   covers: [
-    'An advisory, exclusive lock with its generation; requests to a resource that carry it as a sequencer (section 2.4)',
-    'The lock-delay after a session that held the lock has ended, none after a release',
+    'An exclusive advisory lock with a generation number, which requests to the resource carry as a sequencer (section 2.4)',
+    "A lock-delay after the holder's session ends, but not after a normal release",
     ...about.covers,
-    'Clients that die, and the next one, which eventually gets the lock',
+    'Client failures, after which a waiting client eventually acquires the lock',
   ],
   omits: {
     ...about.omits,
-    'shared locks, several locks, files and handles':
-      'The lock of each node is independent; readers would share it, and a writer would exclude them as it excludes other writers',
-    'a resource that asks Chubby whether a sequencer is valid':
-      'The other way of section 2.4, by the most recent sequencer that it has seen, needs no session and is the weaker one',
-    TryAcquire: 'A client that finds the lock held asks again later, which is equivalent to waiting',
+    'shared locks, multiple locks, files and handles':
+      "Each node's lock is independent; readers would share it, and a writer would exclude them just as it excludes other writers",
+    'a resource that validates sequencers with Chubby':
+      'The resource compares against the latest sequencer that it has seen. This is the weaker of the two methods in section 2.4, and needs no session',
+    TryAcquire: 'A client that finds the lock held retries later, which is equivalent to waiting',
   },
   constants: {
-    clients: { default: 2, min: 1, max: 3, about: 'clients, each of which acquires the lock once' },
+    clients: { default: 2, min: 1, max: 3, about: 'number of clients; each acquires the lock once' },
     ...about.sessionConstants,
-    lockDelay: { default: 0, min: 0, max: 12, about: 'ticks for which a lock that was lost with its session stays free' },
+    lockDelay: { default: 0, min: 0, max: 12, about: "ticks for which the lock cannot be acquired after its holder's session ends" },
     resource: { default: 'checks', oneOf: ['checks', 'trusts'], about: 'whether the resource checks sequencers' },
-    latency: { default: 0, min: 0, max: 12, about: 'ticks within which a request gets to the resource; 0 for any number' },
-    failovers: { default: 0, min: 0, max: 3, about: 'how often a master fails' },
-    outage: { default: 0, min: 0, max: 24, about: 'maximum number of ticks until the next one is elected; 0 for any number' },
-    prompt: { default: false, about: 'whether messages between clients and master take no time' },
-    deaths: { default: 0, min: 0, max: 2, about: 'how many clients die' },
-    isHeld: { default: false, about: 'whether client 0 holds the lock from the start, which it has just acquired' },
+    latency: { default: 0, min: 0, max: 12, about: 'maximum ticks for a request to reach the resource; 0 for unbounded' },
+    failovers: { default: 0, min: 0, max: 3, about: 'maximum number of master failures' },
+    outage: { default: 0, min: 0, max: 24, about: 'maximum ticks until a new master is elected; 0 for unbounded' },
+    prompt: { default: false, about: 'whether messages between the clients and the master are delivered without delay' },
+    deaths: { default: 0, min: 0, max: 2, about: 'maximum number of clients that die' },
+    isHeld: { default: false, about: 'whether client 0 has just acquired the lock in the initial state' },
   },
   bugs,
   tables,
@@ -262,13 +262,13 @@ export const chubby: Model = defineModel({
   },
   properties: (on, c) => ({
     ordered: on.step(
-      'the resource never serves a holder of the lock after it has served a later one',
+      'the resource never serves an earlier lock holder after a later one',
       'resource',
-      (before, after) => before <= after || `it has served holder ${before} of the lock, and now serves holder ${after}`,
+      (before, after) => before <= after || `the resource served lock generation ${after} after generation ${before}`,
     ),
     exclusive: on.always('at most one client holds the lock with an unexpired lease', (s) => {
       const both = pairs(c.clients).find((two) => two.every((i) => holdsLock(s.client[i]) && isSafe(s.client[i], c)))
-      return both === undefined || `clients ${both.join(' and ')} both do`
+      return both === undefined || `clients ${both.join(' and ')} both hold the lock with an unexpired lease`
     }),
     // With several clients, `exclusive` covers the purpose of this property.
     ...(c.clients === 1 && {
@@ -278,30 +278,30 @@ export const chubby: Model = defineModel({
       ),
     }),
     ...(c.clients > 1 && {
-      handedOver: on.sometimes('the resource has served two holders of the lock', (s) => s.resource > 1),
+      handedOver: on.sometimes('the resource has served a second lock holder', (s) => s.resource > 1),
     }),
     ...(c.prompt &&
       c.outage > 0 &&
       c.deaths === 0 && {
-        survival: on.always('no session ends, though masters fail over', (s) =>
-          everyOf(ids(c.clients), (i) => (!isOver(s.client[i]) && s.session[i] !== null) || `that of client ${i} has ended`),
+        survival: on.always('all sessions survive master fail-overs', (s) =>
+          everyOf(ids(c.clients), (i) => (!isOver(s.client[i]) && s.session[i] !== null) || `the session of client ${i} has ended`),
         ),
       }),
     ...(c.failovers > 0 &&
       c.grace > 0 && {
         ...((c.outage !== 1 || !c.prompt) && {
-          jeopardy: on.sometimes('the lease of a client that holds the lock has expired while there is no master', (s) =>
+          jeopardy: on.sometimes("a lock holder's lease has expired while there is no master", (s) =>
             s.client.some((client) => holdsLock(client) && isInJeopardy(client, c) && !s.master.isUp),
           ),
         }),
-        heldUnderNext: on.sometimes('a client holds the lock with a lease from the master after the first', (s) =>
+        heldUnderNext: on.sometimes('a client holds the lock with a lease from a new master', (s) =>
           s.client.some((client) => holdsLock(client) && isSafe(client, c) && client.epoch > 1 && client.seen > 0),
         ),
       }),
     ...(c.prompt &&
       c.deaths > 0 && {
         handOver: on.leadsTo(
-          'a client that waits for the lock eventually gets it after the holder has died',
+          'if the lock holder dies, a waiting client eventually acquires the lock',
           (s) => isHeldByDeadClient(s.lock, s.client) && s.client.some((client) => client.place === 'asking' && !isOver(client)),
           (s) => s.client.some((client) => holdsLock(client) && !isOver(client)),
         ),

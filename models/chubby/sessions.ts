@@ -109,7 +109,7 @@ export function isOver(client: ClientView): boolean {
 /** Throws if the lease is too short to be renewed in time under the drift bound. */
 export function validateSessionConstants(terms: SessionConstants): void {
   if (keepAliveReplyDelay(terms) < 1)
-    throw new UserError('bad-constant', 'a lease must be at least two ticks longer than the drift that clients allow for')
+    throw new UserError('bad-constant', 'the lease must be at least two ticks longer than the drift that clients allow for; increase lease')
 }
 
 /**

@@ -28,14 +28,14 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
   },
   'clock-truncated': {
     about:
-      'To keep vector clocks short, a coordinator drops the entries of other nodes: a version no longer covers theirs, though its writer had seen them',
+      "A coordinator truncates vector clocks by dropping other nodes' entries, so a version no longer supersedes versions that its writer had seen",
     source: 'the paper, section 4.4, clock truncation: the descendant relationships cannot be derived accurately',
     violates: 'noResurrection',
     constants: { ...oneOfTwo, versions: 'vector', writes: 2, context: true, readers: 0, judge: 'durability' },
   },
   'name-kept-without-data': {
     about:
-      'A node that has lost its disk restarts its counter under its old name: a client that has seen the first new version appears to have seen the lost ones',
+      'A node that has lost its disk restarts its counter under its old name, so a client that has seen its first new version appears to have seen the lost ones',
     source: 'riak_kv issue 679 (possible data loss on corruption of coordinating node replica), pull request 1094',
     violates: 'durability',
     constants: { ...oneOfTwo, W: 2, versions: 'vector', writes: 3, context: true, readers: 0, losses: 1, judge: 'durability' },
@@ -53,13 +53,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { ...oneOfTwo, skew: 1, writers: 2, readers: 0, judge: 'convergence' },
   },
   'last-message-wins': {
-    about: 'A node stores what it receives without comparing it with what it has',
+    about: 'A node overwrites its version with any version that it receives, without comparing them',
     source: 'the paper, section 4.4: of versions that are ordered, the older one can be forgotten',
     violates: 'convergence',
     constants: { ...oneOfTwo, writes: 2, readers: 0, judge: 'convergence' },
   },
   'no-tombstones': {
-    about: 'A deletion leaves no tombstone: a node that missed it sends the deleted value back to the others',
+    about: 'A deletion leaves no tombstone, so a node that missed it sends the deleted value back to the others',
     source: 'Cassandra, documentation, About deletes and tombstones; Lakshman & Malik, Cassandra, LADIS 2009',
     violates: 'noResurrection',
     constants: { ...oneOfTwo, W: 2, writes: 2, deletes: true, readers: 0, antiEntropy: true, judge: 'durability' },
@@ -71,13 +71,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { ...oneOfTwo, writes: 2, deletes: true, collection: true, readers: 0, antiEntropy: true, judge: 'durability' },
   },
   'hint-deleted-when-sent': {
-    about: 'A stand-in deletes a hinted write when it has sent it, not when the intended node has received it',
+    about: 'A fallback node deletes a hinted write after sending it, before the intended node has received it',
     source: 'the paper, section 4.6: once the transfer succeeds, it may delete the object',
     violates: 'durability',
     constants: { nodes: 2, N: 1, R: 1, W: 1, quorum: 'sloppy', readers: 0, crashes: 1, drops: 1, judge: 'durability' },
   },
   'buffered-writes': {
-    about: 'Nodes acknowledge writes that are in their memory only, and write them to disk later',
+    about: 'Nodes acknowledge writes that are only in memory, and flush them to disk later',
     source: 'the paper, section 6.2: a server crash can result in missing writes that were queued up in the buffer',
     violates: 'durability',
     constants: { nodes: 1, N: 1, R: 1, W: 1, readers: 0, crashes: 1, judge: 'durability' },

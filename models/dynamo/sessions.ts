@@ -102,10 +102,10 @@ function findViolations({ writes }: SiblingsValue, { own, seen }: Session, now: 
     ...(ownMissed !== undefined && { readYourWrites: `a read misses write ${ownMissed} of its own session` }),
     ...(seenMissed !== undefined && { monotonicReads: `a read misses write ${seenMissed}, which its session had read before` }),
     ...(reordered && {
-      monotonicWrites: `a read includes write ${reordered.write} and misses ${misses(reordered.own)}, which the same session had written before`,
+      monotonicWrites: `a read includes write ${reordered.write} but misses ${misses(reordered.own)}, an earlier write of the same session`,
     }),
     ...(missingDependency && {
-      writesFollowReads: `a read includes write ${missingDependency.write} and misses ${misses(missingDependency.seen)}, which the session that wrote it had read before`,
+      writesFollowReads: `a read includes write ${missingDependency.write} but misses ${misses(missingDependency.seen)}, which its writer had previously read`,
     }),
   }
 }

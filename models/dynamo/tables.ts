@@ -18,15 +18,17 @@ const quorums: Readonly<Record<string, Variant>> = {
   'R = 1, W = N': { constants: { R: 1, W: 3 } },
   'R = N, W = 1': { constants: { R: 3, W: 1 } },
   'R + W > N, repair, and a lost disk': { constants: { R: 2, W: 2, readRepair: 'sync', losses: 1 } },
-  'R + W > N of a sloppy quorum': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1 } },
-  'the same, repair before reads return': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1, readRepair: 'sync' } },
+  'R + W > N, sloppy quorum': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1 } },
+  'R + W > N, sloppy, repair before reads return': {
+    constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1, readRepair: 'sync' },
+  },
 }
 
 const noStaleRead: Column = { property: 'freshReads', variants: [{ constants: { judge: 'freshness' } }], words: guaranteeWords }
 
 const readGuarantees: Readonly<Record<string, Column>> = {
   'no stale read': noStaleRead,
-  'reads own writes': {
+  'read your writes': {
     property: 'readYourWrites',
     variants: [{ constants: { judge: 'sessions', writers: 1, writes: 3, context: true, readers: 0 } }],
     words: guaranteeWords,
@@ -37,7 +39,7 @@ const readGuarantees: Readonly<Record<string, Column>> = {
 
 const oneWriter: Table = {
   isSlow: true,
-  about: 'One client writes, and others read: which guarantees hold, by the number of replicas that must answer (N = 3)',
+  about: 'Which guarantees hold with a single writer, by quorum size (N = 3)',
   source: 'the paper, sections 4.5 and 4.6; Attiya, Bar-Noy & Dolev 1995',
   rows: quorums,
   columns: readGuarantees,
@@ -50,8 +52,8 @@ const oneWriter: Table = {
     'R = 1, W = N': ['kept', 'kept', 'broken', 'broken'],
     'R = N, W = 1': ['kept', 'kept', 'kept', 'kept'],
     'R + W > N, repair, and a lost disk': ['broken', 'broken', 'broken', 'broken'],
-    'R + W > N of a sloppy quorum': ['broken', 'broken', 'broken', 'broken'],
-    'the same, repair before reads return': ['broken', 'broken', 'broken', 'broken'],
+    'R + W > N, sloppy quorum': ['broken', 'broken', 'broken', 'broken'],
+    'R + W > N, sloppy, repair before reads return': ['broken', 'broken', 'broken', 'broken'],
   },
 }
 
@@ -59,15 +61,15 @@ const two = { nodes: 2, N: 2, R: 1, W: 2, readRepair: 'sync', writers: 2 }
 
 const twoWriters: Table = {
   isSlow: true,
-  about: 'Two clients write with R + W > N, and reads repair before they return unless noted: the result depends on the timestamps (N = 2)',
+  about: 'Which guarantees hold with two writers, by source of timestamps (N = 2, R + W > N, read repair before returning unless noted)',
   source: 'Lynch & Shvartsman, Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts, FTCS 1997',
   rows: {
-    'clocks that agree': { constants: two },
-    'clocks that are apart': { constants: { ...two, skew: 2 } },
-    'timestamps after the newest of R nodes': { constants: { ...two, stamps: 'query' } },
-    'timestamps after the newest, no repair': { constants: { ...two, stamps: 'query', readRepair: 'none' } },
-    'clocks that agree, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none' } },
-    'clocks that are apart, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none', skew: 2 } },
+    'synchronized clocks': { constants: two },
+    'skewed clocks': { constants: { ...two, skew: 2 } },
+    'timestamps queried from R nodes': { constants: { ...two, stamps: 'query' } },
+    'queried timestamps, no repair': { constants: { ...two, stamps: 'query', readRepair: 'none' } },
+    'synchronized clocks, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none' } },
+    'skewed clocks, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none', skew: 2 } },
   },
   columns: {
     ...readGuarantees,
@@ -75,12 +77,12 @@ const twoWriters: Table = {
     'no stale read': { ...noStaleRead, scope: 'with writers that do not read first' },
   },
   expect: {
-    'clocks that agree': ['kept', 'kept', 'kept', 'kept'],
-    'clocks that are apart': ['broken', 'broken', 'kept', 'broken'],
-    'timestamps after the newest of R nodes': ['kept', 'kept', 'kept', 'kept'],
-    'timestamps after the newest, no repair': ['kept', 'kept', 'broken', 'broken'],
-    'clocks that agree, R = N, no repair': ['kept', 'kept', 'kept', 'kept'],
-    'clocks that are apart, R = N, no repair': ['broken', 'broken', 'kept', 'broken'],
+    'synchronized clocks': ['kept', 'kept', 'kept', 'kept'],
+    'skewed clocks': ['broken', 'broken', 'kept', 'broken'],
+    'timestamps queried from R nodes': ['kept', 'kept', 'kept', 'kept'],
+    'queried timestamps, no repair': ['kept', 'kept', 'broken', 'broken'],
+    'synchronized clocks, R = N, no repair': ['kept', 'kept', 'kept', 'kept'],
+    'skewed clocks, R = N, no repair': ['broken', 'broken', 'kept', 'broken'],
   },
 }
 
@@ -92,34 +94,34 @@ const versions: Table = {
   about: 'Whether acknowledged writes survive, by how versions are compared (N = 2)',
   source: 'the paper, section 4.4; Preguiça, Baquero, Almeida, Fonte & Gonçalves, arXiv 1011.5808, 2010',
   rows: {
-    'last writer wins, clocks that agree': { constants: pair },
-    'last writer wins, clocks that are apart': { constants: { ...pair, skew: 2 } },
-    'last writer wins, timestamps after the newest': { constants: { ...pair, stamps: 'query' } },
+    'last writer wins, synchronized clocks': { constants: pair },
+    'last writer wins, skewed clocks': { constants: { ...pair, skew: 2 } },
+    'last writer wins, queried timestamps': { constants: { ...pair, stamps: 'query' } },
     'vector clocks with dots': { constants: { ...pair, versions: 'vector' } },
-    'vector clocks without': { constants: { ...pair, versions: 'vector' }, bugs: ['clock-without-dot'] },
+    'vector clocks without dots': { constants: { ...pair, versions: 'vector' }, bugs: ['clock-without-dot'] },
     'vector clocks, no tombstones': { constants: { ...pair, versions: 'vector' }, bugs: ['no-tombstones'] },
     'last writer wins, no tombstones': { constants: pair, bugs: ['no-tombstones'] },
   },
   columns: {
-    'writes one after the other are kept': {
+    'sequential writes survive': {
       property: 'durability',
       scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, context: true } }],
       words: guaranteeWords,
     },
-    'concurrent writes are kept': {
+    'concurrent writes survive': {
       property: 'durability',
       scope: 'without deletions',
       variants: [{ constants: { writers: 2 } }],
       words: guaranteeWords,
     },
-    'what is read, changed and written back is kept': {
+    'read-modify-writes survive': {
       property: 'durability',
       scope: 'without deletions',
       variants: [{ constants: { writers: 2, context: true } }],
       words: guaranteeWords,
     },
-    'what is deleted stays so': {
+    'deleted values stay deleted': {
       property: 'noResurrection',
       scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, deletes: true, context: true, antiEntropy: true } }],
@@ -127,11 +129,11 @@ const versions: Table = {
     },
   },
   expect: {
-    'last writer wins, clocks that agree': ['kept', 'broken', 'broken', 'kept'],
-    'last writer wins, clocks that are apart': ['broken', 'broken', 'broken', 'broken'],
-    'last writer wins, timestamps after the newest': ['kept', 'broken', 'broken', 'kept'],
+    'last writer wins, synchronized clocks': ['kept', 'broken', 'broken', 'kept'],
+    'last writer wins, skewed clocks': ['broken', 'broken', 'broken', 'broken'],
+    'last writer wins, queried timestamps': ['kept', 'broken', 'broken', 'kept'],
     'vector clocks with dots': ['kept', 'kept', 'kept', 'kept'],
-    'vector clocks without': ['kept', 'broken', 'broken', 'kept'],
+    'vector clocks without dots': ['kept', 'broken', 'broken', 'kept'],
     'vector clocks, no tombstones': ['kept', 'kept', 'kept', 'broken'],
     'last writer wins, no tombstones': ['kept', 'broken', 'broken', 'broken'],
   },
@@ -197,32 +199,32 @@ const loss = { readers: 0, losses: 1, drops: 2, judge: 'durability' }
 const availabilityBase = { readers: 1, judge: 'availability' }
 
 const faults: Table = {
-  about: 'Whether clients get answers during a fault, and whether their writes survive the loss of a disk (N = 3, R = 1)',
+  about: 'Whether requests complete during a fault, and whether writes survive the loss of a disk (N = 3, R = 1)',
   source: 'the paper, sections 4.6 and 6.3: N, R and W balance performance, availability, consistency and durability',
   rows: {
     'W = 1': { constants: { R: 1, W: 1 } },
     'W = 2': { constants: { R: 1, W: 2 } },
     'W = 3': { constants: { R: 1, W: 3 } },
-    'W = 2 of a sloppy quorum': { constants: { nodes: 4, R: 1, W: 2, quorum: 'sloppy' } },
-    'W = 3 of a sloppy quorum': { constants: { nodes: 4, R: 1, W: 3, quorum: 'sloppy' } },
+    'W = 2, sloppy quorum': { constants: { nodes: 4, R: 1, W: 2, quorum: 'sloppy' } },
+    'W = 3, sloppy quorum': { constants: { nodes: 4, R: 1, W: 3, quorum: 'sloppy' } },
   },
   columns: {
-    'answers during a crash': {
+    'available, 1 crash': {
       property: 'availability',
       variants: [{ constants: { ...availabilityBase, crashes: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'answers during two': {
+    'available, 2 crashes': {
       property: 'availability',
       variants: [{ constants: { ...availabilityBase, crashes: 2 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'answers during a partition': {
+    'available, partition': {
       property: 'availability',
       variants: [{ constants: { ...availabilityBase, partitions: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'writes outlive a disk': {
+    'writes survive disk loss': {
       property: 'durability',
       scope: 'with one writer; last writer wins loses concurrent writes even without a fault',
       variants: [{ constants: loss }],
@@ -233,8 +235,8 @@ const faults: Table = {
     'W = 1': ['yes', 'yes', 'yes', 'no'],
     'W = 2': ['yes', 'no', 'no', 'yes'],
     'W = 3': ['no', 'no', 'no', 'yes'],
-    'W = 2 of a sloppy quorum': ['yes', 'yes', 'no', 'yes'],
-    'W = 3 of a sloppy quorum': ['yes', 'no', 'no', 'yes'],
+    'W = 2, sloppy quorum': ['yes', 'yes', 'no', 'yes'],
+    'W = 3, sloppy quorum': ['yes', 'no', 'no', 'yes'],
   },
 }
 
@@ -243,14 +245,14 @@ const sessionBase = { nodes: 2, N: 2, R: 1, W: 2, versions: 'vector', judge: 'se
 
 const siblingSessions: Table = {
   isSlow: true,
-  about: 'Session guarantees of reads that return siblings: whether the siblings include the required writes or successors of them (N = 2)',
+  about: 'Session guarantees for reads that return siblings: whether the siblings include the required writes or their successors (N = 2)',
   source: 'Terry et al., Session guarantees for weakly consistent replicated data, PDIS 1994; the paper, section 4.4',
   rows: {
     'R + W <= N': { constants: { ...sessionBase, W: 1 } },
     'R = 1, W = N': { constants: sessionBase },
     'R = N, W = 1': { constants: { ...sessionBase, R: 2, W: 1 } },
     'R = 1, W = N, repair before reads return': { constants: { ...sessionBase, readRepair: 'sync' } },
-    'R = 1, W = N of a sloppy quorum': { constants: { ...sessionBase, nodes: 3, quorum: 'sloppy', crashes: 1 } },
+    'R = 1, W = N, sloppy quorum': { constants: { ...sessionBase, nodes: 3, quorum: 'sloppy', crashes: 1 } },
   },
   columns: {
     'read your writes': { property: 'readYourWrites', words: guaranteeWords },
@@ -273,7 +275,7 @@ const siblingSessions: Table = {
     'R = 1, W = N': ['kept', 'broken', 'kept', 'kept', 'kept'],
     'R = N, W = 1': ['kept', 'kept', 'broken', 'kept', null],
     'R = 1, W = N, repair before reads return': ['kept', 'kept', 'kept', 'kept', null],
-    'R = 1, W = N of a sloppy quorum': ['broken', 'broken', 'broken', 'broken', null],
+    'R = 1, W = N, sloppy quorum': ['broken', 'broken', 'broken', 'broken', null],
   },
 }
 

@@ -22,13 +22,13 @@ export type RaftBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {
   'vote-not-persisted': {
-    about: 'A restarted server has forgotten its vote, and votes again in the same term',
+    about: 'A server loses its vote on restart, and votes again in the same term',
     source: "the paper, Figure 2 (persistent state); Ongaro's dissertation, section 3.8; PySyncObj pull request 202",
     violates: 'electionSafety',
     constants: { servers: 3, maxTerm: 1, maxLog: 0, inFlight: 3, crashes: 1 },
   },
   'term-not-persisted': {
-    about: 'A restarted server has forgotten the current term, and votes again in a term in which it has voted',
+    about: 'A server loses its current term on restart, and votes again in a term in which it has already voted',
     source: 'the paper, Figure 2 (persistent state); raft-java issue 57',
     violates: 'electionSafety',
     constants: { servers: 3, maxTerm: 1, maxLog: 0, inFlight: 3, crashes: 1 },
@@ -52,7 +52,7 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { servers: 5, maxTerm: 1, maxLog: 0, inFlight: 6, crashes: 0, duplicates: 1 },
   },
   'vote-decided-in-two-steps': {
-    about: 'A server checks that it has not voted yet, but records its vote only later, after a request of another candidate has arrived',
+    about: "A server checks that it has not voted yet, but records its vote only later, after another candidate's request has arrived",
     source: 'the paper, section 5.2 (at most one vote per term); @markwylde/liferaft 1.4.0, which awaits its log between the two',
     violates: 'electionSafety',
     constants: { servers: 3, maxTerm: 1, maxLog: 0, inFlight: 3, crashes: 0 },

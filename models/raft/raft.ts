@@ -31,20 +31,20 @@ export const raft: Model = defineModel({
   ],
   omits: {
     time: 'An election timeout may occur at any moment, so every timing is covered. Heartbeats are omitted: they only prevent timeouts and, after a restart, send the commitIndex, which the next entry also contains.',
-    'the time for which a server is down':
+    'server downtime':
       'A server that is down is equivalent to one with slow messages; a crash and the restart are one step, as in the TLA+ specification by the first author (github.com/ongardie/raft.tla).',
-    partitions: 'They delay messages, and any message may be delayed here.',
-    'requests that overlap':
+    partitions: 'A partition delays messages, and any message may be delayed here.',
+    'pipelined requests':
       'A leader waits for the result of an AppendEntries before it sends the next one to the same follower; a repeated request is equivalent to a duplicated message.',
-    'a state machine that is rebuilt':
-      'Figure 2 has lastApplied volatile, and a server that restarts applies its log again. Here it is persistent, like a persistent state machine: a client may have seen whatever a server has applied, so the properties must keep it.',
+    'rebuilding the state machine after a restart':
+      'In Figure 2, lastApplied is volatile and a restarted server reapplies its log. Here it is persistent, as with a persistent state machine: a client may have observed any applied entry, so the properties must still cover it after a restart.',
     'membership changes, log compaction and clients':
-      'They build on this: the models raft-membership, raft-snapshots, raft-clients and raft-leadership share these rules.',
+      'These are covered by raft-membership, raft-snapshots, raft-clients and raft-leadership, which share the rules of this model.',
   },
   constants: {
-    servers: { default: 3, min: 1, max: 9, about: 'how many servers there are' },
+    servers: { default: 3, min: 1, max: 9, about: 'number of servers' },
     maxTerm: { default: 2, min: 1, about: 'no server starts an election beyond this term' },
-    maxLog: { default: 1, min: 0, about: 'no leader takes a request when its log is this long' },
+    maxLog: { default: 1, min: 0, about: 'maximum log length; a leader with a full log accepts no requests' },
     inFlight: { default: 4, min: 1, about: 'how many messages may be in flight at once; an election sends one to each other server' },
     crashes: { default: 1, min: 0, about: 'how many times servers may crash' },
     drops: { default: 0, min: 0, about: 'how many messages may be lost' },
@@ -53,7 +53,7 @@ export const raft: Model = defineModel({
       default: 0,
       min: 0,
       max: 1,
-      about: 'with 1, leaders and candidates may become followers by themselves, as implementations do',
+      about: 'if 1, leaders and candidates may step down spontaneously, as they do in real implementations',
     },
   },
   bugs,
@@ -120,14 +120,14 @@ export const raft: Model = defineModel({
   },
   properties: (on, c) => ({
     ...figure3(on, c.servers),
-    leaderElected: on.sometimes('a server leads', (s) => s.server.some(({ role }) => role.is === 'leader')),
+    leaderElected: on.sometimes('a leader is elected', (s) => s.server.some(({ role }) => role.is === 'leader')),
     ...(c.maxLog > 0 && {
       entryCommitted: on.sometimes('every server has applied an entry', (s) => s.server.every(({ lastApplied }) => lastApplied > 0)),
     }),
     ...(c.maxLog > 0 &&
       c.maxTerm > 1 &&
       c.servers > 1 && {
-        committedInLaterTerm: on.sometimes('a server leads a later term than that of an entry that has been applied', (s) =>
+        committedInLaterTerm: on.sometimes("a leader's term is later than the term of an applied entry", (s) =>
           s.server.some(
             (leader) =>
               leader.role.is === 'leader' &&

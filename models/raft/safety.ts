@@ -98,5 +98,5 @@ function stateMachineSafety(servers: Servers, i: Id, j: Id): Judgement {
 }
 
 function describeDifference(index: number, verb: string, i: Id, first: RaftLog, j: Id, other: RaftLog): string {
-  return `at index ${index} server ${i} ${verb} ${entryName(first, index)} and server ${j} ${entryName(other, index)}`
+  return `at index ${index} server ${i} ${verb} ${entryName(first, index)} and server ${j} ${verb} ${entryName(other, index)}`
 }

@@ -140,6 +140,6 @@ export function afterFirstElection(id: number, servers: number, log: readonly Ra
 }
 
 export function asLeader({ role }: Server): Leader {
-  if (role.is !== 'leader') throw new Error('only a leader does this')
+  if (role.is !== 'leader') throw new Error('the server is not a leader')
   return role
 }

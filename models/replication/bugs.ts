@@ -19,13 +19,13 @@ export type ReplicationBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {
   'acknowledged-before-replicated': {
-    about: 'A synchronous primary acknowledges a write when only it has the write: a failover loses writes that no replica has received',
+    about: 'A synchronous primary acknowledges a write before any replica has received it, so a failover can lose the write',
     source: 'PostgreSQL 17 documentation, Write Ahead Log settings: synchronous_commit = local, though there are synchronous standbys',
     violates: 'durable',
     constants: { servers: 2, hears: 1, mode: 'sync', reads: 'primary', failover: 'fenced', clients: 'w', promise: 'durable' },
   },
   'semi-sync-timeout': {
-    about: 'A primary that gets no acknowledgement in time silently continues without it',
+    about: 'A primary that times out waiting for an acknowledgement silently continues without it',
     source:
       'MySQL 8.0 manual, 19.4.10, Semisynchronous Replication: rpl_semi_sync_source_timeout, called rpl_semi_sync_master_timeout before',
     violates: 'durable',
@@ -39,13 +39,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { servers: 3, mode: 'semi-sync', reads: 'primary', failover: 'fenced', clients: 'w', promise: 'durable' },
   },
   'fencing-assumed': {
-    about: 'The monitor considers the primary dead because it does not answer, but the command to stop it has not arrived',
+    about: 'The monitor assumes that an unresponsive primary is dead, although the command to stop it has not arrived',
     source: 'Kleppmann, Designing Data-Intensive Applications, 2017, chapter 5, Handling Node Outages: split brain',
     violates: 'onePrimary',
     constants: { servers: 2, hears: 1, mode: 'async', reads: 'primary', failover: 'fenced', clients: 'ww', promise: 'onePrimary' },
   },
   'rejoin-without-truncating': {
-    about: 'The old primary returns as a replica with the writes that the failover lost; the next failover restores them',
+    about: 'The old primary rejoins as a replica but keeps the writes that were lost in the failover; the next failover restores them',
     source: 'MySQL: errant transactions, which GTID_SUBTRACT shows; PostgreSQL 17 documentation, pg_rewind, which undoes them',
     violates: 'noResurrection',
     constants: {
@@ -60,14 +60,14 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     },
   },
   'positions-are-counts': {
-    about: 'A returning server requests transactions by count, though its last transactions differ from those of the new primary',
+    about: 'A rejoining server requests transactions by count, although its last transactions differ from those of the new primary',
     source:
       'MySQL 8.0 manual, GTID Auto-Positioning (what replaces positions in files); Redis documentation, Replication: an offset means something only together with a replication ID',
     violates: 'convergence',
     constants: { servers: 2, hears: 1, mode: 'async', reads: 'primary', failover: 'unfenced', clients: 'w', promise: 'convergence' },
   },
   'token-without-epoch': {
-    about: 'A session stores its position as a number, which other transactions can reach after a failover',
+    about: 'A session stores its position as a plain number, which can refer to a different transaction after a failover',
     source:
       'Terry et al. 1994 (the sets of a session name its writes); MySQL 8.0 manual: WAIT_FOR_EXECUTED_GTID_SET, and MASTER_POS_WAIT before',
     violates: 'monotonicReads',
@@ -82,7 +82,7 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     },
   },
   'token-dropped-on-failover': {
-    about: 'A session discards its token when there is a new primary with different positions',
+    about: 'A session discards its token after a failover, because the new primary has different positions',
     source: 'Terry et al. 1994: where a guarantee cannot be provided, the session manager says so to the application',
     violates: 'readYourWrites',
     constants: {

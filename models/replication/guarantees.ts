@@ -22,7 +22,7 @@ export function guaranteeChecks(
     linearizable: ['the client history is linearizable', (s) => s.history.linearizable],
     readYourWrites: ['a client never reads a value older than its own last write', (s) => s.sessions.readYourWrites],
     monotonicReads: ['a client never reads an older value than before', (s) => s.sessions.monotonicReads],
-    monotonicWrites: ['all clients see the writes of one client in the order in which it made them', (s) => s.sessions.monotonicWrites],
+    monotonicWrites: ["all clients see each client's writes in the order in which it issued them", (s) => s.sessions.monotonicWrites],
     writesFollowReads: ['a client that sees a write sees nothing older than what the writer had read', (s) => s.sessions.writesFollowReads],
     durable: [
       'the primary has every write that was acknowledged',
@@ -33,14 +33,15 @@ export function guaranteeChecks(
     ],
     onePrimary: [
       'no two servers acknowledge writes as primaries at the same time',
-      ({ sides: [one, other] }) => other === undefined || `servers ${one} and ${other} have both acknowledged writes while both led`,
+      ({ sides: [one, other] }) =>
+        other === undefined || `servers ${one} and ${other} have both acknowledged writes while both were primaries`,
     ],
     available: [
       'no client waits for a server that is down, or for a write that is lost',
       (s) => available(unserved(s, c), (client) => canBeServed(s, client, c)),
     ],
     convergence: [
-      'after all transactions are replicated and executed, all servers show the same value',
+      'after all transactions are replicated and executed, all servers return the same value',
       (s) => !isQuiet(s.server, bug) || converged(s.server.map(visibleValue)),
     ],
     noDivergence: ['a replica has no transaction that its primary lacks', (s) => agreesWithPrimary(s.server)],
@@ -49,7 +50,9 @@ export function guaranteeChecks(
       (s) => {
         const primary = currentPrimary(s.server)
         const resurrected = s.lost.find((id) => hasEntry(storedEntries(primary), id))
-        return resurrected === undefined || `the primary of epoch ${primary.epoch} has ${resurrected}, which a failover had lost`
+        return (
+          resurrected === undefined || `the primary of epoch ${primary.epoch} has transaction ${resurrected}, which was lost in a failover`
+        )
       },
     ],
   }

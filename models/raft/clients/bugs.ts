@@ -8,13 +8,13 @@ export type ClientsBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {
   'duplicated-command-on-retry': {
-    about: 'Servers do not recognize a command that a client repeats, and apply it twice',
+    about: 'Servers do not deduplicate a command that a client retries, and apply it twice',
     source: "the paper, section 8; Ongaro's dissertation, section 6.3",
     violates: 'linearizable',
     constants: { servers: 2, maxTerm: 1, reads: 'log', clients: 1, writers: 1, writes: 2, readsEach: 1, retries: 1, isElected: true },
   },
   'stale-read-from-deposed-leader': {
-    about: 'A leader answers a read at once, without confirming with a majority that it still leads',
+    about: 'A leader serves a read immediately, without confirming with a majority that it is still the leader',
     source: "the paper, section 8; Ongaro's dissertation, section 6.4; etcd issue 741; Consul's default consistency mode",
     violates: 'linearizable',
     constants: { servers: 3, maxTerm: 2, reads: 'read-index', clients: 1, writers: 1, writes: 1, readsEach: 1, isElected: true },
@@ -36,7 +36,7 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     },
   },
   'lease-read-under-drift': {
-    about: 'A leader uses its lease for a full election timeout of its own clock, though other clocks may be faster',
+    about: 'A leader uses its lease for a full election timeout on its own clock, although other clocks may run faster',
     source: "Ongaro's dissertation, section 6.4.1",
     violates: 'linearizable',
     constants: {

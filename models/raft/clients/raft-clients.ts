@@ -31,23 +31,24 @@ import { tables } from './tables.ts'
 
 export const raftClients: Model = defineModel({
   name: 'raft-clients',
-  about: 'Clients write and read a register that Raft replicates, and repeat requests without an answer',
+  about: 'Clients write and read a register replicated by Raft, and retry unanswered requests',
   source: 'Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 6; Ongaro & Ousterhout, USENIX ATC 2014, section 8',
   covers: [
-    'elections and replication by the rules of the model raft, with crashes',
+    'elections and replication as in the raft model, with crashes',
     'reads through the log, by ReadIndex, under a lease, and from any server',
-    'clocks that run at different rates within a bound, and election timeouts that followers measure with them',
-    'repeated commands that arrive late, and sessions that recognize them',
+    'bounded clock drift, with election timeouts measured on the local clock of each follower',
+    'retried commands that arrive late, and client sessions that deduplicate them',
   ],
   omits: {
-    'Requests and answers as messages':
-      'a command is invoked when a leader first takes it, and answered when that leader applies it. With messages it would take longer, which would only allow more histories. Copies are messages.',
-    'Answers that are lost':
-      'if a leader crashes before it commits an entry, the next one commits it without answering: the client has to repeat it.',
-    'Reads that a follower answers after asking the leader for the index (section 6.4)':
-      'the follower answers from its own applied state, later than the leader would.',
-    'Expiry of sessions': 'it needs a command that all servers apply at the same place in the log, like any other.',
-    'The read index in the state': 'a server applies committed entries at once, so at the end of the round it has applied them.',
+    'Client requests and replies as messages':
+      'a command is invoked when a leader first accepts it, and completes when that leader applies it. Messages would lengthen it, which would only make more histories valid. Retries are messages.',
+    'Lost replies':
+      'if a leader crashes before it commits an entry, the next leader commits it without replying, so the client has to retry.',
+    'Follower reads with a read index from the leader (section 6.4)':
+      'the follower would serve the read from its own applied state, later than the leader would.',
+    'Session expiry': 'it would be an ordinary command, which all servers apply at the same log index.',
+    'The read index as a state variable':
+      'a server applies committed entries immediately, so it has reached the read index by the end of the heartbeat round.',
   },
   constants: {
     servers: { default: 3, min: 1, max: 5 },
@@ -55,21 +56,21 @@ export const raftClients: Model = defineModel({
     reads: { default: 'log', oneOf: ['log', 'read-index', 'lease', 'local'], about: 'how reads are served' },
     clients: { default: 1, min: 1, max: 3 },
     writers: { default: 1, min: 0, max: 3, about: 'the number of clients that write before they read' },
-    writes: { default: 1, min: 0, max: 3, about: 'how often each of them does' },
-    readsEach: { default: 1, min: 0, max: 3, about: 'how often each client reads' },
-    retries: { default: 0, min: 0, about: 'how many copies of commands clients send' },
+    writes: { default: 1, min: 0, max: 3, about: 'writes per writer' },
+    readsEach: { default: 1, min: 0, max: 3, about: 'reads per client' },
+    retries: { default: 0, min: 0, about: 'maximum number of times that clients resend commands' },
     inFlight: { default: 2, min: 1, about: 'how many messages between servers may be in flight at once' },
     crashes: { default: 0, min: 0, about: 'how many times servers may crash' },
-    isElected: { default: false, about: 'whether server 0 leads term 1 from the start, and its no-op, if any, is committed' },
-    electionTimeout: { default: 3, min: 1, about: 'for leases: ticks without a leader before a server elects another' },
-    rounds: { default: 1, min: 0, about: 'for leases: how often leaders may send heartbeats' },
+    isElected: { default: false, about: 'whether server 0 starts as the leader of term 1, with its no-op, if any, committed' },
+    electionTimeout: { default: 3, min: 1, about: 'for leases: ticks without hearing from a leader before a server may vote or campaign' },
+    rounds: { default: 1, min: 0, about: 'for leases: maximum number of heartbeat rounds' },
     driftEvery: {
       default: 0,
       min: 0,
       max: 12,
-      about: 'for leases: clock drift: the number of ticks in which one clock may gain a tick on another; 0 for no drift',
+      about: 'for leases: a clock may gain one tick on another in this many ticks; 0 for no drift',
     },
-    boundEvery: { default: 0, min: 0, max: 12, about: 'for leases: the drift that leaders allow for, in the same unit' },
+    boundEvery: { default: 0, min: 0, max: 12, about: 'for leases: drift bound that leaders assume, in the same unit as driftEvery' },
     judged: { default: 'linearizability', oneOf: ['linearizability', 'sessions'], about: 'the consistency level that is checked' },
   },
   bugs,
@@ -167,10 +168,10 @@ export const raftClients: Model = defineModel({
     }),
     ...(c.judged === 'sessions' && {
       readYourWrites: on.always('a client reads its own last write, or a newer one', (s) => s.sessions.readYourWrites),
-      monotonicReads: on.always('a client reads nothing older than it has read', (s) => s.sessions.monotonicReads),
+      monotonicReads: on.always('a client never reads an older value than before', (s) => s.sessions.monotonicReads),
     }),
     ...figure3(on, c.servers),
-    allAnswered: on.sometimes('every client has all its answers', (s) =>
+    allAnswered: on.sometimes('every client has completed all its operations', (s) =>
       s.client.every(({ answers }, i) => answers === program(i, c).length),
     ),
     ...(c.servers > 2 &&

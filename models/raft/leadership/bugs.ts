@@ -11,13 +11,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { servers: 2, maxTerm: 2, maxLog: 0, cuts: 1, inFlight: 1, isElected: true },
   },
   'transfer-through-pre-vote': {
-    about: 'The target of a transfer asks for pre-votes, which are denied by all servers that still hear the old leader',
+    about: 'The target of a transfer requests pre-votes, which are denied by every server that still hears from the old leader',
     source: "Ongaro's dissertation, sections 3.10 and 4.2.3: TimeoutNow lets the target disregard the leader; canonical/raft issue 203",
     violates: 'transferCompletes',
     constants: { servers: 2, maxTerm: 2, maxLog: 0, transfers: 1, isElected: true },
   },
   'transfer-without-catch-up': {
-    about: 'A leader hands over to a server that lacks entries of its log and therefore cannot win',
+    about: 'A leader transfers leadership to a server that lacks some of its log entries and therefore cannot win',
     source: "Ongaro's dissertation, section 3.10, step 2; redpanda issue 2606",
     violates: 'transferCompletes',
     constants: { servers: 2, maxTerm: 2, maxLog: 1, transfers: 1, inFlight: 1, isElected: true },

@@ -34,30 +34,30 @@ interface View {
 
 export const raftLeadership: Model = defineModel({
   name: 'raft-leadership',
-  about: 'A leader of Raft is elected, keeps leading while it reaches a majority, and hands over to another server',
+  about: 'A Raft leader is elected, stays leader while it can reach a majority, and transfers leadership to another server',
   source: 'Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, sections 3.10 and 9.6',
   covers: [
-    'elections and replication by the rules of the model raft, with crashes',
-    'PreVote, and a server that is isolated and returns',
-    'leadership transfer by TimeoutNow, and transfers that are abandoned',
-    'liveness if messages are faster than timeouts: elections, commitment and transfers',
+    'elections and replication as in the raft model, with crashes',
+    'PreVote, and an isolated server that rejoins',
+    'leadership transfer with TimeoutNow, including aborted transfers',
+    'liveness of elections, commitment and transfers, if messages arrive before timeouts expire',
   ],
   omits: {
-    Heartbeats: 'with isTimely, every server that can reach a leader hears it.',
+    Heartbeats: 'with isTimely, every server that can reach a leader is assumed to receive its heartbeats.',
     'Which server is isolated': 'always the last one; if a majority were partitioned from the leader, a new leader would be correct.',
-    'Lost messages': 'a leader repeats lost messages, so they are only late, and messages may be late here.',
+    'Lost messages': 'a leader retransmits lost messages, so loss is equivalent to delay, which is modelled.',
   },
   constants: {
     servers: { default: 3, min: 1, max: 5 },
     maxTerm: { default: 2, min: 1, about: 'no server starts an election beyond this term' },
-    maxLog: { default: 1, min: 0, about: 'no leader takes a request when its log is this long' },
-    preVote: { default: true, about: 'whether servers ask for pre-votes first' },
+    maxLog: { default: 1, min: 0, about: 'maximum log length; a leader with a full log accepts no requests' },
+    preVote: { default: true, about: 'whether servers request pre-votes before an election' },
     isTimely: { default: true, about: 'whether timeouts are long enough for messages to arrive' },
-    cuts: { default: 0, min: 0, about: 'how often the last server is isolated' },
-    transfers: { default: 0, min: 0, about: 'how often leaders hand over' },
+    cuts: { default: 0, min: 0, about: 'how many times the last server may be isolated' },
+    transfers: { default: 0, min: 0, about: 'maximum number of leadership transfers' },
     crashes: { default: 0, min: 0, about: 'how many times servers may crash' },
     inFlight: { default: 4, min: 1, about: 'how many messages may be in flight at once' },
-    isElected: { default: false, about: 'whether server 0 leads term 1 from the start' },
+    isElected: { default: false, about: 'whether server 0 starts as the leader of term 1' },
   },
   bugs,
   instances,
@@ -244,7 +244,7 @@ export const raftLeadership: Model = defineModel({
           undisturbed: on.always('server 0, which always reaches a majority, stays leader', (s) => s.server[0].role.is === 'leader'),
         }),
       ...(c.isTimely && {
-        leads: on.stabilizes('eventually a server leads, unless the terms are exhausted', (s) =>
+        leads: on.stabilizes('eventually there is always a leader, unless a server has reached maxTerm', (s) =>
           s.server.some(({ role, currentTerm }) => role.is === 'leader' || currentTerm === c.maxTerm),
         ),
       }),
@@ -267,7 +267,7 @@ export const raftLeadership: Model = defineModel({
         c.transfers > 0 &&
         c.servers > 1 && {
           transferCompletes: on.leadsTo(
-            'server 1 eventually leads after server 0 hands over to it, if none crashes or is isolated',
+            'server 1 eventually becomes leader after server 0 starts a transfer to it, if no server crashes or is isolated',
             (s) => s.handover[0]?.to === 1,
             (s) => s.server[1].role.is === 'leader',
           ),
@@ -277,5 +277,5 @@ export const raftLeadership: Model = defineModel({
   /** Terminal states have no messages or terms left, or an idle leader that every server hears. */
   done: (s) => s.server.every(isSettled),
   boundary: (s, c) => s.net.size <= c.inFlight,
-  ignoreOutside: 'more messages in flight are late or repeated ones, which delay an election but do not prevent it',
+  ignoreOutside: 'additional messages in flight are late or repeated, which delays an election but does not prevent it',
 })

@@ -5,7 +5,7 @@ const cutOff = { servers: 3, maxTerm: 2, maxLog: 0, cuts: 1, inFlight: 2, isElec
 
 export const tables: Readonly<Record<string, Table>> = {
   disturbance: {
-    about: 'Whether a returning isolated server deposes a leader that reaches a majority',
+    about: 'Whether an isolated server that rejoins deposes a leader that can reach a majority',
     source: "Ongaro's dissertation, section 9.6",
     rows: {
       'without PreVote': { constants: { ...cutOff, preVote: false } },

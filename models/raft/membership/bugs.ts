@@ -17,13 +17,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { servers: 3, members: 3, changes: 1, elections: 1, inFlight: 2, method: 'single' },
   },
   'second-change-before-first': {
-    about: 'A leader begins a change before the one before it is committed',
+    about: 'A leader begins a configuration change before the previous one is committed',
     source: "Ongaro's dissertation, section 4.1: no change until the latest configuration is committed",
     violates: 'leaderCompleteness',
     constants: { servers: 3, members: 3, changes: 2, elections: 1, inFlight: 2, method: 'single' },
   },
   'joint-majority-of-all': {
-    about: 'During joint consensus, a majority of the servers of both configurations together decides',
+    about: 'Joint consensus uses one majority of the union of both configurations, instead of a majority of each',
     source: 'the paper, section 6: separate majorities of the old and new configurations',
     violates: 'leaderCompleteness',
     constants: { servers: 3, members: 3, changes: 1, elections: 1, inFlight: 2, method: 'joint' },

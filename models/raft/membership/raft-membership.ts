@@ -28,32 +28,33 @@ export const raftMembership: Model = defineModel({
   about: 'Servers join and leave a Raft cluster, one at a time or by joint consensus',
   source: 'Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 4; Ongaro, raft-dev, 10 July 2015',
   covers: [
-    'elections and replication by the rules of the model raft, with the majorities of the configuration that each server has',
-    'changes by one server, and by joint consensus to any set of servers',
-    'new servers that start with an empty log, and removed ones that continue to ask for votes',
+    "elections and replication as in the raft model, with quorums taken from each server's latest configuration",
+    'single-server changes, and arbitrary changes by joint consensus',
+    'new servers that start with an empty log, and removed servers that continue to request votes',
     'leaders that are not part of their configuration, and step down once it is committed',
   ],
   omits: {
-    'Catching up of new servers before they count (section 4.2.1)':
-      'this concerns availability; a server that lags is one whose messages are slow.',
-    "Clients' requests": 'a no-op at the beginning of a term and the configurations themselves are the entries.',
-    'Servers that a configuration does not name and that ignore candidates (section 4.2.3)':
+    'Catching up new servers before they can vote (section 4.2.1)':
+      'this affects only availability; a lagging server is equivalent to one with slow messages.',
+    'Client requests': 'the only log entries are configurations and the no-op at the start of each term.',
+    'Protection against disruptive servers outside the configuration (section 4.2.3)':
       'a removed server that disrupts the others reduces availability, not safety; raft-leadership models an isolated server.',
-    'AppendEntries that only send the commitIndex':
-      'a follower learns it with the next entries. The leader has applied all committed entries, and no decision of a follower depends on the commitIndex.',
+    'AppendEntries that carry only the commitIndex':
+      'a follower receives it with the next entries. The leader has applied all committed entries, and no follower decision depends on the commitIndex.',
     'The first election':
-      'server 0 leads term 1 from the start, and all members have applied its no-op. A cluster must exist before it can change.',
+      'server 0 starts as the leader of term 1, and all members have applied its no-op. A cluster must exist before it can change.',
   },
   constants: {
-    servers: { default: 4, min: 1, max: 5, about: 'total number of servers, of which members belong to the cluster at first' },
+    servers: { default: 4, min: 1, max: 5, about: 'total number of servers, including those that are not initially members' },
     members: { default: 3, min: 1, max: 5 },
     method: { default: 'single', oneOf: ['single', 'joint'] },
-    changes: { default: 1, min: 0, about: 'how many changes leaders begin' },
-    elections: { default: 1, min: 0, about: 'how many elections servers start' },
+    changes: { default: 1, min: 0, about: 'maximum number of configuration changes' },
+    elections: { default: 1, min: 0, about: 'maximum number of elections' },
     calls: {
       default: 'messages',
       oneOf: ['messages', 'atomic'],
-      about: 'whether requests and results are separate messages, or a call is one step: fewer interleavings, for larger clusters',
+      about:
+        'whether an RPC is a request and a reply message, or one atomic step, which has fewer interleavings and allows larger clusters',
     },
     inFlight: { default: 2, min: 1, about: 'how many messages may be in flight at once' },
     crashes: { default: 0, min: 0, about: 'how many times servers may crash' },
@@ -62,7 +63,10 @@ export const raftMembership: Model = defineModel({
   instances,
   state: (c) => {
     if (c.members > c.servers)
-      throw new UserError('bad-constant', `raft-membership has members=${c.members} and servers=${c.servers}; members are servers`)
+      throw new UserError(
+        'bad-constant',
+        `raft-membership has members=${c.members} and servers=${c.servers}; members must not exceed servers`,
+      )
     return {
       server: cells<Server>(c.servers, (i) =>
         i < c.members ? afterFirstElection(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer,

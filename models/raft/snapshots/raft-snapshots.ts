@@ -33,26 +33,25 @@ export const raftSnapshots: Model = defineModel({
   about: 'Raft servers discard applied entries, and send snapshots to servers that lag behind',
   source: 'Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, USENIX ATC 2014, section 7',
   covers: [
-    'elections and replication by the rules of the model raft, with crashes and duplicated messages',
+    'elections and replication as in the raft model, with crashes and duplicated messages',
     'snapshots of all applied entries, which each server may take at any moment',
-    'InstallSnapshot, possibly late, to followers that need entries which their leader has discarded',
-    'the consistency check and the comparison of logs where the last entry is known from a snapshot only',
+    'InstallSnapshot, possibly delayed, for followers that need entries that the leader has discarded',
+    'the consistency check and the up-to-date check when the last entry is in a snapshot',
   ],
   omits: {
-    'Snapshots in pieces (offset and done of Figure 13)':
-      'the receiver acts when it has the last piece; until then, the message is in flight.',
+    'Chunked snapshots (offset and done in Figure 13)': 'the receiver acts only on the last chunk; until then, the snapshot is in flight.',
     'When to take a snapshot': 'a server may take one at any moment.',
     'Configurations and sessions in snapshots':
-      'they are part of the state in a snapshot, which is modelled as a whole here; the models raft-membership and raft-clients do not truncate their logs.',
+      'they are part of the snapshot state, which is modelled as a whole here; raft-membership and raft-clients do not compact their logs.',
   },
   constants: {
     servers: { default: 3, min: 1, max: 5 },
     maxTerm: { default: 2, min: 1, about: 'no server starts an election beyond this term' },
-    maxLog: { default: 1, min: 0, about: 'no leader takes a request when its log is this long, discarded entries counted' },
+    maxLog: { default: 1, min: 0, about: 'maximum log length, including discarded entries; a leader with a full log accepts no requests' },
     inFlight: { default: 2, min: 1, about: 'how many messages may be in flight at once' },
     crashes: { default: 0, min: 0, about: 'how many times servers may crash' },
     duplicates: { default: 0, min: 0, about: 'how many messages may arrive twice' },
-    isElected: { default: false, about: 'whether server 0 leads term 1 from the start' },
+    isElected: { default: false, about: 'whether server 0 starts as the leader of term 1' },
   },
   bugs,
   instances,
