@@ -19,16 +19,16 @@ const installed = join(project, 'node_modules/counterpoint')
 cpSync(join(root, '.ci/consumer'), project, { recursive: true })
 writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n')
 
-step('a clone in which npm ci has not run says so', () => {
+step('npm pack reports a missing npm ci in a fresh clone', () => {
   const clone = join(work, 'clone')
   mkdirSync(clone)
   cpSync(join(root, 'package.json'), join(clone, 'package.json'))
-  expectEqual('what to do first', /run npm ci first/.exec(run('sh', ['-c', 'npm pack 2>&1'], 1, clone))?.[0], 'run npm ci first')
+  expectEqual('remedy', /run npm ci first/.exec(run('sh', ['-c', 'npm pack 2>&1'], 1, clone))?.[0], 'run npm ci first')
 })
 
 const tarball = process.argv[2] === undefined ? pack() : resolve(process.argv[2])
 
-step('the package installs from its tarball, without a warning about itself', () => {
+step('the package installs from its tarball without warnings about it', () => {
   const printed = run('sh', ['-c', `npm install --no-audit --no-fund '${tarball}' 2>&1`])
   expectNone(
     'warnings',
@@ -37,7 +37,7 @@ step('the package installs from its tarball, without a warning about itself', ()
   cpSync(join(installed, 'examples'), join(project, 'examples'), { recursive: true })
 })
 
-step('it holds the build, its sources, the manual, the examples and the licence, and nothing else', () => {
+step('the package contains only the build, sources, manual, examples and licence', () => {
   const files = listFiles(installed)
   const unexpected = files.filter(
     (file) =>
@@ -45,7 +45,7 @@ step('it holds the build, its sources, the manual, the examples and the licence,
         file,
       ),
   )
-  expectNone('files that no user needs', [
+  expectNone('unexpected files', [
     ...unexpected,
     ...files.filter((file) => /\.test\.|\/testing\/|\/fixtures\//.test(file) && !file.startsWith('examples/')),
   ])
@@ -69,38 +69,38 @@ step('it holds the build, its sources, the manual, the examples and the licence,
     sources.filter((file) => !built.includes(`dist/${file.replace(/\.ts$/, '.js')}`)),
   )
   expectNone(
-    'remains of sources that are gone',
+    'build outputs without a source',
     built.filter((file) => !sources.includes(file.replace(/^dist\/(.*)\.js$/, '$1.ts'))),
   )
   expectNone(
-    'maps to sources that are not there',
+    'source maps with missing sources',
     files.filter((file) => file.endsWith('.map')).filter((file) => !hasAllSources(join(installed, file))),
   )
   expectNone(
-    'programs that cannot be run',
+    'binaries without execute permission',
     process.platform !== 'win32' && !(statSync(join(installed, 'dist/cli/main.js')).mode & 0o100) ? ['dist/cli/main.js'] : [],
   )
 })
 
-step('the binary says its version', () => {
+step('the binary prints its version', () => {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
   expectEqual('version', counterpoint(['--version']).trim(), version)
 })
 
-step('the binary checks a model of the package', () => {
+step('the binary checks a bundled model', () => {
   const result = checkJson(['two-phase-commit', '--set', 'resourceManagers=3'])
   expectEqual('verdict', result.verdict, 'holds')
-  expectEqual('distinct states, as published', result.distinct, 288)
+  expectEqual('distinct states (published count)', result.distinct, 288)
 })
 
-step('the binary checks a model of the user, and shows and replays what is wrong with it', () => {
+step('the binary checks a user model, then displays and replays its counterexample', () => {
   expectEqual('verdict', checkJson(['my-model.ts']).verdict, 'holds')
   expectEqual('verdict', checkJson(['my-model.ts', '--bug', 'no-test', '--out', 'trace.json'], 1).verdict, 'violated')
   counterpoint(['show', 'trace.json'])
   counterpoint(['replay', 'trace.json'], 1)
 })
 
-step('the binary checks a model of the user in a project that is not of ES modules', () => {
+step('the binary checks a user model in a CommonJS project', () => {
   const folder = join(project, 'commonjs')
   mkdirSync(folder)
   writeFileSync(join(folder, 'package.json'), '{}\n')
@@ -109,9 +109,9 @@ step('the binary checks a model of the user in a project that is not of ES modul
   expectEqual('verdict', checkJson(['commonjs/main.ts']).verdict, 'holds')
 })
 
-step('the binary judges a recorded history', () => counterpoint(['verify', 'examples/stale-read.edn'], 1))
+step('the binary verifies a recorded history', () => counterpoint(['verify', 'examples/stale-read.edn'], 1))
 
-step('it does all of this when it is installed for all projects, too', () => {
+step('the binary works when installed globally', () => {
   const [prefix, elsewhere] = [join(work, 'global'), join(work, 'elsewhere')]
   run('npm', ['install', '--global', '--prefix', prefix, '--no-audit', '--no-fund', '--prefer-offline', tarball])
   mkdirSync(elsewhere)
@@ -127,8 +127,8 @@ step('the library works in plain JavaScript', () => run(process.execPath, ['use.
 for (const unchecked of ['true', 'false']) {
   const compile = ['--project', '.', '--noUncheckedIndexedAccess', unchecked]
   const nodeTypes = ['--lib', 'ES2022', '--types', 'node', '--typeRoots', join(root, 'node_modules/@types')]
-  step(`the types work in a strict project, noUncheckedIndexedAccess ${unchecked}`, () => tsc(compile))
-  step(`they work with the types of Node instead of the browser's, noUncheckedIndexedAccess ${unchecked}`, () =>
+  step(`the types compile in a strict project, noUncheckedIndexedAccess ${unchecked}`, () => tsc(compile))
+  step(`the types compile with Node types instead of DOM types, noUncheckedIndexedAccess ${unchecked}`, () =>
     tsc([...compile, ...nodeTypes]),
   )
 }
@@ -138,7 +138,7 @@ const examples = readdirSync(join(project, 'examples'), { withFileTypes: true })
   (entry) => entry.isDirectory() && existsSync(join(project, 'examples', entry.name, 'package.json')),
 )
 
-step('the binary runs the example nodes of Maelstrom, and finds the one that is wrong', () => {
+step('the binary runs the example Maelstrom nodes and detects the faulty one', () => {
   const node = (name: string): string[] => [
     'maelstrom',
     '--bin',
@@ -153,7 +153,7 @@ step('the binary runs the example nodes of Maelstrom, and finds the one that is 
 })
 
 // Install the optional peers last, so that the steps above prove that the package works without them.
-step('the examples install beside it', () => {
+step('the dependencies of the examples install', () => {
   const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
   const exampleDependencies = examples.flatMap(({ name }) => readDevDependencies(join(project, 'examples', name)))
   const names = [...new Set([...peers, ...exampleDependencies])].filter((name) => name !== 'counterpoint')
@@ -162,8 +162,8 @@ step('the examples install beside it', () => {
 
 for (const { name } of examples) {
   const cwd = join(project, 'examples', name)
-  step(`the example ${name} has the types of what it uses`, () => run('npx', ['--no-install', 'tsc', '--project', '.'], 0, cwd))
-  step(`the example ${name} finds what it is there to find`, () => run('npm', ['test', '--', '--testTimeout=60000'], 0, cwd))
+  step(`the example ${name} type-checks`, () => run('npx', ['--no-install', 'tsc', '--project', '.'], 0, cwd))
+  step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=60000'], 0, cwd))
 }
 
 function step(claim: string, check: () => unknown): void {
@@ -198,7 +198,7 @@ function tsc(args: readonly string[]): void {
 function run(command: string, args: readonly string[], status = 0, cwd = project): string {
   const ended = spawnSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   if (ended.status === status) return ended.stdout
-  const reason = ended.error?.message ?? `exit status ${ended.status ?? ended.signal}, not ${status}`
+  const reason = ended.error?.message ?? `expected exit status ${status}, got ${ended.status ?? ended.signal}`
   throw new Error(`${[command, ...args].join(' ')}: ${reason}\n${ended.stdout}${ended.stderr}`)
 }
 
@@ -207,7 +207,7 @@ function expectNone(what: string, found: readonly string[]): void {
 }
 
 function expectEqual(what: string, actual: unknown, expected: unknown): void {
-  if (actual !== expected) throw new Error(`${what}: ${String(expected)} is expected, and is ${String(actual)}`)
+  if (actual !== expected) throw new Error(`${what}: expected ${String(expected)}, got ${String(actual)}`)
 }
 
 /** Returns the names of the `devDependencies` of the project in `folder`. */

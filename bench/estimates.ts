@@ -33,6 +33,6 @@ for (const model of models)
     }
   }
 printTable(
-  ['states found', 'searches', 'with a range', 'with the final number in it'],
+  ['states found', 'searches', 'with a range', 'range contains the total'],
   tallies.map(({ percent, searches, ranges, right }) => [`${percent} %`, `${searches}`, `${ranges}`, `${right}`]),
 )

@@ -10,12 +10,12 @@ export const fairRaft: Model = {
   ...raft,
   spec: {
     ...raft.spec,
-    ignoreOutside: 'what deciding the others costs is measured',
+    ignoreOutside: 'the benchmark measures the cost of checking the other executions',
     actions: (on, c, bug) =>
       Object.fromEntries(Object.entries(actions(on, c, bug)).map(([name, action]) => [name, { ...action, fair: 'weak' } satisfies Action])),
     properties: (on, c, bug) => ({
       ...properties(on, c, bug),
-      comesToRest: propertyBuilder.stabilizes('no message is on its way any more', (s) => (s as { net: { size: number } }).net.size === 0),
+      comesToRest: propertyBuilder.stabilizes('eventually no message is in flight', (s) => (s as { net: { size: number } }).net.size === 0),
     }),
   },
 }

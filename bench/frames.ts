@@ -36,7 +36,7 @@ export async function measureFrames(page: Page, what: string, drive: () => Promi
   await drive()
   const frames = await page.evaluate<number[]>('globalThis.frameTimes')
   await page.evaluate('globalThis.frameTimes = undefined')
-  if (frames.length < 2) throw new Error(`${what}: the page has drawn ${frames.length} frames`)
+  if (frames.length < 2) throw new Error(`${what}: expected at least 2 frames, but the page drew ${frames.length}`)
   const sorted = [...frames].sort((a, b) => a - b)
   return {
     what,

@@ -33,7 +33,7 @@ function measureFile(entry: PublishedHistory): FileFigures {
   const { history, reading: defaultReading } = readHistoryFile(join(publishedFolder, file))
   const read = performance.now()
   const spec = specs.get(modelOf(entry))
-  if (spec === undefined) throw new Error(`there is no model ${model}`)
+  if (spec === undefined) throw new Error(`unknown model ${model}`)
   const reading = { ...defaultReading, ...readingOf(entry) }
   const { verdict } = judge(operationsOf(history, spec, reading), spec, {
     limits: { seconds: 10 },

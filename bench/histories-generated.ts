@@ -17,7 +17,7 @@ export interface GeneratedFigures {
 const limits = { seconds: 10 }
 const [name = '', operations = '1000', processes = '5', mode = 'auto'] = process.argv.slice(2)
 const workload = historyWorkloads[name]
-if (workload === undefined) throw new Error(`no workload ${name}`)
+if (workload === undefined) throw new Error(`unknown workload ${name}`)
 const size = { operations: Number(operations), processes: Number(processes), seed: 1 }
 const decided =
   mode === 'streamed' ? measureStreamed(workload, size) : measureInMemory(workload, size, mode === 'general' ? 'general' : 'auto')

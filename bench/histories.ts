@@ -44,7 +44,7 @@ export function benchHistories(smoke: boolean): HistoriesFigures {
   const rows = published.length > 0 ? families.map((family) => publishedRow(family, smoke)) : null
   const generated = generatedRows(smoke)
   const growth = fitGrowthExponents(generated)
-  if (rows === null) console.log('\nThe published histories were not found in ../shared/data: no figures of them.')
+  if (rows === null) console.log('\nSkipped the published histories: not found in ../shared/data.')
   else printPublished(rows)
   printGenerated(generated, growth)
   return { published: rows, generated, growth }
@@ -102,7 +102,7 @@ function generatedRows(smoke: boolean): GeneratedRow[] {
         const wrong = measured.find(([, { verdict }]) => verdict === 'violated')
         if (wrong)
           throw new Error(
-            `${workload}, ${operations} operations of ${processes} processes, ${wrong[0]}: holds by construction, and is violated`,
+            `${workload}, ${operations} operations, ${processes} processes, ${wrong[0]}: a history that is valid by construction was reported as violated`,
           )
         rows.push({ workload, processes, operations, modes: Object.fromEntries(measured) })
         modes = measured.flatMap(([mode, { verdict }]) => (verdict === 'unknown' ? [] : [mode]))
@@ -133,7 +133,7 @@ function growthName(workload: string, processes: number, mode: string): string {
 
 function printPublished(rows: readonly FamilyRow[]): void {
   console.log('\nPublished histories, milliseconds for all files of a family; cold: the first pass of a fresh process.')
-  console.log('Reading; the verdict alone; the verdict and the smallest evidence.')
+  console.log('read: parsing; verdict: checking only; evidence: checking and minimizing the evidence.')
   printTable(
     [
       'family',
@@ -168,7 +168,7 @@ function printPublished(rows: readonly FamilyRow[]): void {
       `Target, etcd: a tenth of Porcupine's 400-600 ms for all 102 logs, which is ${(0.04 * scaled).toFixed(1)}-${(0.06 * scaled).toFixed(1)} ms for the ${etcd.files} here.`,
     )
     console.log(
-      `Porcupine's time over ours, verdict alone: ${formatSpeedupRange(scaled, etcd.verdictColdMs)} cold, ${formatSpeedupRange(scaled, etcd.verdictWarmMs)} warm.`,
+      `Speedup over Porcupine, verdict only: ${formatSpeedupRange(scaled, etcd.verdictColdMs)} cold, ${formatSpeedupRange(scaled, etcd.verdictWarmMs)} warm.`,
     )
   }
   console.log(
@@ -181,8 +181,10 @@ function formatSpeedupRange(scaled: number, ms: number): string {
 }
 
 function printGenerated(rows: readonly GeneratedRow[], growth: HistoriesFigures['growth']): void {
-  console.log('\nGenerated histories that hold, operations per second and peak MB; -: not decided in 10 s.')
-  console.log('Monitor: where the type has one; general: the search; both hold the history. Growth: the power of the number of operations.')
+  console.log('\nGenerated valid histories, operations per second and peak MB; -: timed out after 10 s.')
+  console.log(
+    'monitor: specialized checker, if any; general: the search; both keep the history in memory. growth: exponent in the number of operations.',
+  )
   const modes: HistoryMode[] = ['auto', 'general', 'streamed']
   printTable(
     ['workload', 'processes', 'operations', ...modes.flatMap((mode) => [mode === 'auto' ? 'monitor' : mode, 'MB', 'growth']), 'x general'],

@@ -3,7 +3,7 @@ import { cells, defineModel, ids, type Model } from 'counterpoint'
 
 export const readsEverything: Model = defineModel({
   name: 'reads-everything',
-  about: 'Cells of which each step of one depends on all',
+  about: 'Each step updates one cell and reads all cells',
   constants: { cells: { default: 6, min: 1, max: 9 }, values: { default: 6, min: 2, max: 9 } },
   state: (c) => ({ cell: cells(c.cells, 0) }),
   actions: (on, c) => ({

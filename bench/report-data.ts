@@ -50,7 +50,7 @@ function walkReport(length: number, views: ReportDocument['views']): ReportDocum
 
 function historyReport(folder: string, operations: number): ReportDocument {
   const workload = historyWorkloads['register, unique values']
-  if (workload === undefined) throw new Error('there is no such workload')
+  if (workload === undefined) throw new Error('unknown workload')
   const file = join(folder, 'history.edn')
   writeFileSync(file, writeHistory([...historyEvents(workload, { operations, processes: 10, seed: 1 })], 'jepsen-edn'))
   return verdictReport(verifyFile(file), 'counterpoint verify history.edn')

@@ -30,7 +30,7 @@ if (browserProgram === null) console.log(`Skipped: ${browserRemedy}`)
 else await measure()
 
 async function measure(): Promise<void> {
-  process.stderr.write('making the report ...\n')
+  process.stderr.write('building the report ...\n')
   const html = reportHtml(largeReport(size))
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-bench-'))
   const browser = await startBrowser()
@@ -54,19 +54,19 @@ async function measure(): Promise<void> {
 function report(bytes: number, openedMs: number, rows: readonly FrameTimes[]): void {
   const load = loadavg()[0] ?? 0
   printTable(
-    ['milliseconds a frame', 'frames', 'median', 'p95', 'worst'],
+    ['milliseconds per frame', 'frames', 'median', 'p95', 'worst'],
     rows.map(({ what, frames, medianMs, p95Ms, worstMs }) => [
       what,
       String(frames),
       ...[medianMs, p95Ms, worstMs].map((ms) => ms.toFixed(1)),
     ]),
   )
-  console.log(`${(bytes / 1e6).toFixed(1)} MB, opened in ${(openedMs / 1000).toFixed(1)} s; load of the machine: ${load.toFixed(1)}.`)
+  console.log(`${(bytes / 1e6).toFixed(1)} MB, opened in ${(openedMs / 1000).toFixed(1)} s; load average: ${load.toFixed(1)}.`)
   const file = resolve(import.meta.dirname, '..', out)
   mkdirSync(resolve(file, '..'), { recursive: true })
   const machine = { cpu: cpus()[0]?.model, cores: cpus().length, load }
   writeFileAtomically(file, `${JSON.stringify({ ...machine, smoke, ...size, bytes, openedMs, rows }, null, 2)}\n`)
-  console.log(`Figures: ${out}`)
+  console.log(`Results: ${out}`)
 }
 
 async function traceFrames(page: Page): Promise<FrameTimes[]> {
@@ -89,7 +89,7 @@ async function historyFrames(page: Page): Promise<FrameTimes[]> {
     await measureFrames(page, 'history, scrolling', () => scroll(page, bars, 400, 0)),
   ]
   await page.keyboard.press('0')
-  return [...near, await measureFrames(page, 'history, all in sight, arrow keys', () => press(page, 'ArrowRight'))]
+  return [...near, await measureFrames(page, 'history, zoomed out, arrow keys', () => press(page, 'ArrowRight'))]
 }
 
 async function transactionsFrames(page: Page): Promise<FrameTimes[]> {
@@ -123,7 +123,7 @@ async function press(page: Page, key: string): Promise<void> {
 
 async function drag(page: Page, slider: Locator): Promise<void> {
   const box = await slider.boundingBox()
-  if (box === null) throw new Error('there is no slider')
+  if (box === null) throw new Error('the slider is not visible')
   const y = box.y + box.height / 2
   await page.mouse.move(box.x + 4, y)
   await page.mouse.down()

@@ -39,7 +39,7 @@ const all = Array.from({ length: Number(passes) }, () => {
   }
 })
 const [first] = all
-if (first === undefined) throw new Error('there is to be at least one pass')
+if (first === undefined) throw new Error('at least one pass is required')
 const figures: TransactionsFileFigures = {
   transactions: first.transactions,
   operations: first.operations,

@@ -38,7 +38,7 @@ const tablePeakBytes = peakBytes()
 const judging = new Stopwatch()
 const { levels, operations } = judging.time(() => judgeIsolation(table, { levels: [level as IsolationLevel], limits }))
 const [judged] = levels
-if (judged === undefined) throw new Error(`${level} was not judged`)
+if (judged === undefined) throw new Error(`${level} was not checked`)
 const figures: GeneratedTransactionsFigures = {
   verdict: judged.verdict,
   algorithm: judged.algorithm,

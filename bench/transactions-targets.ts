@@ -32,7 +32,7 @@ function listAppendTarget(transactions: number): TransactionTarget {
     passes: 5,
     readTargetMs: 2100,
     judgeTargetMs: 2750,
-    about: 'a quarter of Elle, of 100,000: 8-9 s and 11-18 s, 3,500 MB',
+    about: 'a quarter of Elle (100,000 transactions: 8-9 s and 11-18 s, 3,500 MB)',
   }
 }
 
@@ -49,7 +49,7 @@ const snapshotIsolationTargets: readonly TransactionTarget[] = [
   passes: 5,
   readTargetMs: null,
   judgeTargetMs: 1000,
-  about: 'PolySI on one of this shape: 3,400 ms',
+  about: 'PolySI on a similar history: 3,400 ms',
 }))
 
 /** AWDIT's "read committed" corresponds to our monotonic atomic view. */

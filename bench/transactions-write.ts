@@ -19,7 +19,8 @@ for (const { process: client, began, ended, steps } of generateTransactions({
   count: Number(count),
   isolation: isolation as Exclude<StoreIsolation, 'snapshot'>,
 })) {
-  if (client === null || began === null || ended === null) throw new Error('generated transactions say who and when')
+  if (client === null || began === null || ended === null)
+    throw new Error('a generated transaction must have a process, a start and an end')
   const value = (hasResults: boolean): Value =>
     steps.map((step) => [shortName(step), step.key, (hasResults || step.f !== 'read' ? step.value : null) ?? null])
   events[began] = { index: began, process: client, type: 'invoke', f: 'txn', value: value(false) }

@@ -87,7 +87,7 @@ function generatedRows(workload: Workload, sizes: readonly number[]): GeneratedR
 
 /** Throws if the verdict is wrong. `unknown` is acceptable, because it only means that the search reached its limit. */
 function checkVerdict(verdict: string, expected: string, what: string): void {
-  if (verdict !== expected && verdict !== 'unknown') throw new Error(`${what}: expected ${expected}, and is ${verdict}`)
+  if (verdict !== expected && verdict !== 'unknown') throw new Error(`${what}: expected ${expected}, got ${verdict}`)
 }
 
 function nameOf({ kind, isolation, level }: Workload): string {
@@ -128,17 +128,15 @@ function targetRows(smoke: boolean): TargetRow[] {
 }
 
 function printGenerated(rows: readonly GeneratedRow[], growth: TransactionsFigures['growth']): void {
-  console.log(
-    '\nGenerated transactions of 20 clients, each size in a fresh process: seconds for the table of a history and for its judgement;',
-  )
-  console.log('of both together per processor second. Growth: the power of the number of transactions, since the size before and overall.')
+  console.log('\nGenerated transactions of 20 clients, each size in a fresh process: seconds to build the table and to check it;')
+  console.log('rates are for both, per CPU second. Growth: exponent in the number of transactions, from the previous size and overall.')
   printTable(
     [
       'workload',
       'transactions',
       'verdict',
       'table s',
-      'judge s',
+      'check s',
       'cpu s',
       'transactions/s',
       'operations/s',
@@ -169,8 +167,10 @@ function printGenerated(rows: readonly GeneratedRow[], growth: TransactionsFigur
 }
 
 function printTargets(rows: readonly TargetRow[], smoke: boolean): void {
-  console.log('\nTransactions beside what others need, milliseconds; cold: the first pass of a fresh process; warm: the others; medians.')
-  console.log('Cpu: processor time of the cold pass, all threads. Times: how many times the cold pass fits into its target.')
+  console.log(
+    '\nTransactions compared with other checkers, median milliseconds; cold: the first pass of a fresh process; warm: later passes.',
+  )
+  console.log('cpu: CPU time of the cold pass, all threads. times: the target divided by the cold time.')
   const columns = ['cold', 'cpu', 'warm', 'target', 'times']
   printTable(
     [
@@ -178,9 +178,9 @@ function printTargets(rows: readonly TargetRow[], smoke: boolean): void {
       'level',
       'verdict',
       ...columns.map((name) => `read ${name}`),
-      ...columns.map((name) => `judge ${name}`),
+      ...columns.map((name) => `check ${name}`),
       'peak MB',
-      'target is',
+      'basis of target',
     ],
     rows.map(({ title, level, readTargetMs, judgeTargetMs, about, runs }) => [
       title,
@@ -198,7 +198,7 @@ function printTargets(rows: readonly TargetRow[], smoke: boolean): void {
       about,
     ]),
   )
-  if (rows.length < targets(smoke).length) console.log('Published histories were not found in ../shared/data: no figures of them.')
+  if (rows.length < targets(smoke).length) console.log('Skipped the published histories: not found in ../shared/data.')
 }
 
 function formatTimingCells(runs: readonly (readonly Times[])[], target: number | null): string[] {

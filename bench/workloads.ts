@@ -23,7 +23,7 @@ export function workloads(smoke: boolean): Record<string, Workload> {
       options: { constants: { servers: smoke ? 2 : 3, maxTerm: 2, maxLog: 1, crashes: 1 } },
     },
     'raft, liveness': {
-      title: 'the same, and what happens in the end',
+      title: 'the same, with a liveness property',
       model: fairRaft,
       options: { constants: { servers: smoke ? 2 : 3, maxTerm: 2, maxLog: 1, crashes: 1 } },
     },
@@ -84,7 +84,7 @@ export function workloads(smoke: boolean): Record<string, Workload> {
       options: { constants: { cells: smoke ? 4 : 6, values: smoke ? 4 : 6 } },
     },
     'reads-everything, never memoizing': {
-      title: 'the same, never memoizing',
+      title: 'the same, without memoization',
       model: readsEverything,
       options: { constants: { cells: smoke ? 4 : 6, values: smoke ? 4 : 6 }, memoize: false },
     },

@@ -4,8 +4,8 @@ import { cell, cells, defineModel, ids } from 'counterpoint'
 export default defineModel({
   name: 'lock',
   about: 'Clients take turns with a lock',
-  constants: { clients: { default: 2, min: 1, max: 5, about: 'who wants the lock' } },
-  bugs: { 'no-test': { about: 'A client takes the lock without looking', violates: 'exclusive' } },
+  constants: { clients: { default: 2, min: 1, max: 5, about: 'number of clients' } },
+  bugs: { 'no-test': { about: 'A client takes the lock without checking that it is free', violates: 'exclusive' } },
   state: (c) => ({
     holder: cell<number | null>(null),
     inside: cells(c.clients, false as boolean),

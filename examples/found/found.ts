@@ -27,7 +27,7 @@ export function withVersion(name: string): string {
  */
 export async function faultOf(property: fc.IAsyncPropertyWithHooks<[Program]>, { annotate }: TestContext, seed = 10): Promise<string> {
   const { failed, counterexample, errorInstance } = await fc.check(property, { seed })
-  if (!failed) throw new Error('The fault was not found: the package may have been repaired.')
+  if (!failed) throw new Error('The fault was not found: the package may have been fixed.')
   const text = `${String(counterexample)}\n\n${(errorInstance as Error).message}`
   await annotate(text)
   return text

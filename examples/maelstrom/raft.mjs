@@ -59,7 +59,7 @@ export function runRaft(take) {
   function apply({ type, key, value, from, to }) {
     if (type !== 'write' && !map.has(key)) return { type: 'error', code: 20, text: 'no such key' }
     if (type === 'read') return { type: 'read_ok', value: map.get(key) }
-    if (type === 'cas' && map.get(key) !== from) return { type: 'error', code: 22, text: 'another value' }
+    if (type === 'cas' && map.get(key) !== from) return { type: 'error', code: 22, text: 'value does not match' }
     map.set(key, type === 'cas' ? to : value)
     return { type: `${type}_ok` }
   }

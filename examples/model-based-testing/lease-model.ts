@@ -8,7 +8,7 @@ export interface LeaseState {
 /** A lock with a lease, which expires unless its holder renews it. */
 const leaseModel: Model = defineModel({
   name: 'lease',
-  about: 'Clients take a lock for some time, make that longer, and give it back',
+  about: 'Clients acquire, renew and release a lock with a lease',
   constants: { clients: { default: 3, min: 1, max: 9 }, term: { default: 3, min: 1 } },
   state: (c) => ({
     /** The holder and the ticks remaining, or null if the lock is free. */
@@ -47,7 +47,7 @@ const leaseModel: Model = defineModel({
     }),
   }),
   properties: (on) => ({
-    everybodyServed: on.sometimes('every client has held it', (s) => s.served.every((one) => one)),
+    everybodyServed: on.sometimes('every client has held the lock', (s) => s.served.every((one) => one)),
   }),
 })
 

@@ -47,7 +47,10 @@ export function* minimizing(model: Model, trace: TraceDocument): Generator<numbe
   // A lasso's stem is already shortest and its loop is short.
   if (trace.loop !== undefined && original.finding !== null) return trace
   if (original.finding === null)
-    throw new UserError('bad-trace', `the trace does not show its property, ${trace.property}; there is nothing to minimize`)
+    throw new UserError(
+      'bad-trace',
+      `the trace neither violates nor witnesses its property, ${trace.property}; there is nothing to minimize`,
+    )
   const search = new Minimizer(original.simulation, { property: trace.property, part: original.finding.part })
   let path = search.truncate(original.states, trace.steps)
   const runs = removalCandidates(path.steps.length)
@@ -170,6 +173,6 @@ class Minimizer {
 function documentOf(model: Model, trace: TraceDocument, path: Path): TraceDocument {
   const shorter = { ...trace, steps: path.steps.map(({ action, args, process }) => ({ action, args, process })) }
   const { finding } = replay(model, shorter)
-  invariant(finding !== null, 'each candidate was accepted only where it ended in what the trace claims')
+  invariant(finding !== null, 'a candidate is accepted only if its last state establishes the claim')
   return { ...shorter, message: findingText(finding), part: finding.part }
 }

@@ -110,19 +110,20 @@ export function stepText({ action, args }: Pick<TraceStep, 'action' | 'args'>, m
 }
 
 function programOf(model: Model, trace: TraceDocument): Program {
-  if (trace.model !== model.name) throw new UserError('bad-trace', `the trace is of model ${trace.model}, not of model ${model.name}`)
+  if (trace.model !== model.name) throw new UserError('bad-trace', `the trace belongs to model ${trace.model}, not ${model.name}`)
   const { constants, bugs, property, kind, fairness = true, loop, steps } = trace
   const instance = withMismatchError(trace, () => program(model, { constants, bugs, properties: propertiesOf(trace), fairness }))
   const currentKind = instance.properties.get(property)?.kind ?? (property === deadlockProperty ? 'deadlock' : kind)
   if (currentKind !== kind) throw mismatchError(trace, `property ${property} is now of kind ${currentKind}, but ${kind} in the trace`)
   const isLiveness = (livenessKinds as readonly string[]).includes(kind)
-  if (isLiveness && loop === undefined) throw new UserError('bad-trace', `the trace has no loop, which a property of kind ${kind} needs`)
+  if (isLiveness && loop === undefined)
+    throw new UserError('bad-trace', `the trace has no loop, but a property of kind ${kind} requires one`)
   if (!isLiveness && kind !== 'path' && loop !== undefined)
     throw new UserError('bad-trace', `the trace has a loop, but its property is of kind ${kind}`)
   if (loop !== undefined && loop > steps.length)
     throw new UserError(
       'bad-trace',
-      `loop: ${loop} is greater than the ${steps.length} steps of the trace; write the trace again with counterpoint check --out`,
+      `loop: ${loop} exceeds the number of steps, ${steps.length}; write the trace again with counterpoint check --out`,
     )
   return instance
 }

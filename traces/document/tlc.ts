@@ -17,7 +17,7 @@ export function traceTlc(replayed: Replay | Drawable): string {
   if (!('simulation' in replayed) || encoding === null)
     throw new UserError(
       'bad-option',
-      `a trace for TLC needs the TLA+ specification that it is of, as it was; write this one of ${trace.model} with --itf`,
+      `exporting to TLC requires the trace's original TLA+ specification; export this trace of ${trace.model} with --itf instead`,
     )
   const { variables, action } = encoding
   const { steps, loop } = trace

@@ -34,6 +34,6 @@ export function buildHeadline(
 }
 
 function loopText(loop: number, steps: number): string {
-  if (loop === steps) return 'nothing happens any more'
+  if (loop === steps) return 'no further progress'
   return loop + 1 === steps ? `step ${steps} repeats forever` : `steps ${loop + 1} to ${steps} repeat forever`
 }

@@ -109,7 +109,7 @@ const symbolsOfLanes: Readonly<Record<string, string>> = {
   '↻': 'restart',
   '╌': 'sends',
   '─': 'receives',
-  '╳': 'crash, or lost',
+  '╳': 'crash or loss',
   '║': 'partitioned',
 }
 
@@ -120,14 +120,10 @@ function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[]
   const walk = trace.seed === null ? '' : `, seed ${trace.seed}`
   const steps = `${lengthText(trace)} by ${strategyNames[trace.strategy]}${walk}`
   const fairness = trace.fairness === false ? ['fairness ignored'] : []
-  const about = [
-    '',
-    ...(trace.kind === 'path' ? ['a path that it allows'] : []),
-    ...trace.bugs.map((bug) => `bug ${bug}`),
-    ...fairness,
-    steps,
-  ].join(' · ')
-  const source = outdated === undefined ? '' : `drawn from the trace itself, because ${outdated}`
+  const about = ['', ...(trace.kind === 'path' ? ['valid path'] : []), ...trace.bugs.map((bug) => `bug ${bug}`), ...fairness, steps].join(
+    ' · ',
+  )
+  const source = outdated === undefined ? '' : `drawn from the stored trace, because ${outdated}`
   const subtitles = [constants, source].filter((text) => text !== '').map((text) => [span('  '), span(visible(text), 'dim')])
   return [[span(visible(trace.model), 'bold'), span(visible(about))], ...subtitles].flatMap((line) => wrap(line, { width, indent: 2 }))
 }
@@ -144,7 +140,7 @@ function formatStepCount(steps: number): string {
 }
 
 function endLabel({ trace: { loop, steps } }: Drawable): string {
-  return loop === undefined ? 'finally' : loop === steps.length ? 'for ever' : 'loops from'
+  return loop === undefined ? 'finally' : loop === steps.length ? 'forever' : 'loops from'
 }
 
 /** Wraps `texts` and puts `label` in the left margin of the first line. */
@@ -259,12 +255,12 @@ function renderVerdict({ trace, finding, execution: { steps }, refused, sentence
         : [span('≠ diverged: ', ['bold', 'yellow']), span(visible(trace.message), 'bold')],
     ]
   if (finding === null) {
-    const gone = trace.kind === 'sometimes' ? 'is not witnessed' : 'is not violated'
+    const gone = trace.kind === 'sometimes' ? 'is no longer witnessed' : 'is no longer violated'
     return [
       [
         span(`? ${trace.property}`, ['bold', 'yellow']),
         span(
-          ` ${gone} ${when} any more${refused === undefined ? '' : `, because ${visible(refused)}`}; the trace claimed: ${visible(trace.message)}`,
+          ` ${gone} ${when}${refused === undefined ? '' : `, because ${visible(refused)}`}; the trace reported: ${visible(trace.message)}`,
         ),
       ],
     ]

@@ -33,7 +33,8 @@ export class CallAdapter implements Adapter {
   }
 
   async step(step: RealStep): Promise<StepResult> {
-    if (step.kind !== 'operation' || this.#running === null) throw new Error(`${this.name} takes operations, once it is set up`)
+    if (step.kind !== 'operation' || this.#running === null)
+      throw new Error(`${this.name} supports only operation steps, and only after setup`)
     return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[]), completed: [] }
   }
 
@@ -65,8 +66,8 @@ export class CallAdapter implements Adapter {
     return {
       kind: 'ok',
       value: {
-        ...(call.isCompared && { returned: toPlainJson(returned, `${this.name}: what ${operation} returned`) }),
-        ...(see !== undefined && { seen: toPlainJson(await see(system), `${this.name}: what see.real returned`) }),
+        ...(call.isCompared && { returned: toPlainJson(returned, `${this.name}: the result of ${operation}`) }),
+        ...(see !== undefined && { seen: toPlainJson(await see(system), `${this.name}: the result of see.real`) }),
       },
     }
   }

@@ -132,14 +132,14 @@ function resolveAction({ name, actions }: UntypedSpec, action: string, entry: un
   requireFunctions(where, functions)
   if (of === undefined) {
     if (perform !== undefined) return { call: action, do: perform, returns, with: args }
-    throw new UserError('bad-option', `${name}: action ${action} has neither do nor of; add one of them`)
+    throw new UserError('bad-option', `${name}: action ${action} has neither "do" nor "of"; add one of them`)
   }
   const called = actions[of]
   if (called === undefined || called === null || (typeof called === 'object' && !('do' in called)))
-    throw new UserError('bad-option', `${name}: of ${action}: action ${of} has no function; name an action that has one`)
+    throw new UserError('bad-option', `${name}: action ${action}: "of" refers to ${of}, which has no function; name an action that has one`)
   const isCompared = typeof called === 'object' && called.returns !== undefined
   if (isCompared !== (returns !== null))
-    throw new UserError('bad-option', `${name}: only one of the actions ${of} and ${action} has returns; add it to both, or to neither`)
+    throw new UserError('bad-option', `${name}: only one of the actions ${of} and ${action} has "returns"; add it to both or neither`)
   return { call: of, do: null, returns, with: args }
 }
 
@@ -148,7 +148,7 @@ function requireFunctions(where: string, values: Readonly<Record<string, unknown
   const wrong = Object.entries(values).find(
     ([name, value]) => typeof value !== 'function' && !(optional.includes(name) && value === undefined),
   )
-  if (wrong !== undefined) throw new UserError('bad-option', `${where}: ${wrong[0]} is no function`)
+  if (wrong !== undefined) throw new UserError('bad-option', `${where}: ${wrong[0]} must be a function`)
 }
 
 const optional = ['isRefusal', 'stop']
@@ -169,7 +169,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
       if (resolvedAction === undefined)
         throw new UserError(
           'bad-option',
-          `${spec.name}: action ${action} of ${trace.model} is missing; add it to actions, as null if it does nothing`,
+          `${spec.name}: action ${action} of ${trace.model} is missing; add it to "actions", as null if it needs no call`,
         )
       const step = { before: viewAt(sim, states[i]), after: viewAt(sim, states[i + 1]), args }
       const value = expectedValue(spec, resolvedAction, step)
@@ -181,7 +181,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         ...(fromHere === undefined ? [] : [{ ...step, after: viewAt(sim, fromHere) }]),
       ].flatMap((other) => tryExpectedValue(spec, resolvedAction, other))
       differs ||= refusals.some((other) => !sameJson(other, value))
-      const argumentList = toPlainJson(resolvedAction.with?.(...(args as readonly never[])) ?? args, `${spec.name}: with of ${action}`)
+      const argumentList = toPlainJson(resolvedAction.with?.(...(args as readonly never[])) ?? args, `${spec.name}: "with" of ${action}`)
       return {
         step: {
           kind: 'operation',
@@ -209,8 +209,8 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
  */
 function assessMatchingRun({ loop, bugs, property, message }: TraceDocument, differs: boolean): HistoryFinding {
   const open = (text: string): HistoryFinding => ({ violated: false, isOpen: true, text: `every step matched the model, but ${text}` })
-  if (loop !== undefined) return open('nobody can see whether it goes on so for ever')
-  if (!differs) return open(`what can be seen is the same without ${bugs.join(' and ')}; add more to see`)
+  if (loop !== undefined) return open('a finite run cannot confirm that the loop repeats forever')
+  if (!differs) return open(`the observations would be the same without ${bugs.join(' and ')}; expose more state in "see"`)
   return { violated: true, text: `${property}: ${message}` }
 }
 
@@ -233,7 +233,7 @@ function viewAt(sim: Simulation, state: State | undefined): unknown {
 /** Computes the expected result of a step from the user's `returns` and `see.model` functions. */
 function expectedValue({ name, see }: UntypedSpec, { call, returns }: ResolvedAction, step: StepSeen<unknown>): Json {
   return {
-    ...(returns !== null && { returned: callUserFunction(`${name}: returns of ${call}`, () => returns(step)) }),
+    ...(returns !== null && { returned: callUserFunction(`${name}: "returns" of ${call}`, () => returns(step)) }),
     ...(see !== undefined && { seen: callUserFunction(`${name}: see.model`, () => see.model(step.after)) }),
   }
 }
@@ -253,6 +253,6 @@ function callUserFunction(where: string, callback: () => unknown): Json {
 
 function formatObservation(value: unknown): string {
   const { returned, seen } = value as { readonly returned?: Json; readonly seen?: Json }
-  const parts = [...(returned === undefined ? [] : [literal(returned)]), ...(seen === undefined ? [] : [`shows ${literal(seen)}`])]
+  const parts = [...(returned === undefined ? [] : [literal(returned)]), ...(seen === undefined ? [] : [`state ${literal(seen)}`])]
   return parts.join(', ') || 'ok'
 }

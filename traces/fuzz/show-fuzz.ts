@@ -56,7 +56,7 @@ function summaryLines({
 
 function runsText({ taken, conforming, prevented, notComparable, diverged }: FuzzResult['runs']): string {
   const parts: readonly (readonly [number, string])[] = [
-    [conforming, 'as in the model'],
+    [conforming, 'conforming'],
     [prevented, 'prevented'],
     [notComparable, 'not fully compared'],
     [diverged, 'diverged'],
@@ -65,7 +65,7 @@ function runsText({ taken, conforming, prevented, notComparable, diverged }: Fuz
 }
 
 function sizeText({ trace, stepsBefore, shrinks, isRepeatable }: NonNullable<FuzzResult['divergence']>): string {
-  const times = shrinks === 0 ? [] : [`made smaller ${shrinks === 1 ? 'once' : `${shrinks} times`}`]
+  const times = shrinks === 0 ? [] : [`shrunk ${shrinks === 1 ? 'once' : `${shrinks} times`}`]
   const once = isRepeatable ? 'reproduced: it diverged again' : 'not reproducible: it did not diverge when run again'
   return [`${trace.steps.length} of ${stepsBefore} steps`, ...times, ...(isRepeatable === null ? [] : [once])].join('; ')
 }

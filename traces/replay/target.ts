@@ -52,8 +52,7 @@ export interface Target {
 }
 
 /** The reason for the inconclusive verdict on a silent target. */
-export const silentTargetReason =
-  'no step has failed, but nothing else was compared; add see to the implementation, or returns to an action'
+export const silentTargetReason = 'no step failed, but no values were compared; add "see" to the implementation, or "returns" to an action'
 
 /** Plans a trace on a target. A `path` trace has no violation, so only conformance is checked. A silent target is always inconclusive. */
 export function scenarioOf(target: Target, replayed: Replay): Scenario {
@@ -141,7 +140,7 @@ export async function openInSandbox(
 export function levelFor<Level extends string>(model: string, levels: readonly [Level, ...Level[]], { level }: TargetOptions): Level {
   const found = level === undefined ? levels[0] : levels.find((one) => one === level)
   if (found === undefined)
-    throw new UserError('bad-option', `--level ${level}: not for traces of ${model}; expected one of ${levels.join(', ')}`)
+    throw new UserError('bad-option', `--level ${level} does not apply to traces of ${model}; expected one of ${levels.join(', ')}`)
   return found
 }
 

@@ -110,7 +110,7 @@ function isHeader(data: object): boolean {
 
 function parseLine(content: string, location: string): object {
   if (/^\s*\[\s*(?:\{|$)/.test(content))
-    throw badLogError(location, 'found the beginning of a list; write one event a line, without brackets and commas around them')
+    throw badLogError(location, 'found a JSON array; write one event per line, without enclosing brackets or separating commas')
   let data: unknown
   try {
     data = JSON.parse(content)
@@ -144,7 +144,7 @@ function parseWithSchema<T>(schema: z.ZodType<T>, data: object, location: string
   const at = issue?.path.map(String).join('.') ?? ''
   throw badLogError(
     location,
-    `${at === '' ? '' : `${at}: `}${issue?.message.replace(/^Invalid input: /, '').replace(/\s+/g, ' ') ?? 'is not as expected'}`,
+    `${at === '' ? '' : `${at}: `}${issue?.message.replace(/^Invalid input: /, '').replace(/\s+/g, ' ') ?? 'invalid value'}`,
   )
 }
 

@@ -55,11 +55,11 @@ function summaryLines(validation: Validation, where: string): StyledText[] {
 }
 
 function formatEffort({ pairs, seconds }: Validation): string {
-  return `${plural(pairs, 'pair')} of event and state in ${seconds.toFixed(2)} s`
+  return `${plural(pairs, 'event-state pair')} in ${seconds.toFixed(2)} s`
 }
 
 function describeExplanation({ trace, stepEvents, explained }: Validation, events: string): string {
-  if (explained === 0) return 'it is the first event'
+  if (explained === 0) return 'this is the first event'
   const hidden = trace.steps.filter((_, i) => stepEvents[i] === null)
   const kinds = Object.entries(countBy(hidden, ({ action }) => action)).map(([action, count]) =>
     count === 1 ? action : `${action} ×${count}`,
@@ -72,15 +72,24 @@ function failureLines(validation: Validation, failure: Failure): StyledText[] {
   const { verdict, limit, trace } = validation
   const lines: StyledText[] = []
   if (verdict === 'inconclusive') {
-    const remedy = limit === 'hidden' ? 'allow more hidden steps in a row (maxHidden)' : 'raise it, or log more'
+    const remedy = limit === 'hidden' ? 'allow more consecutive hidden steps (maxHidden)' : 'raise the limit, or log more'
     const what = limit === 'interrupted' ? 'the search was interrupted' : `the search reached its limit on ${limitNames[limit ?? 'states']}`
     lines.push([span(`${what}${limit === 'interrupted' ? '' : `; ${remedy}`}`, 'bold')])
-    lines.push([span('the first event not explained so far:')])
+    lines.push([span('the first unexplained event:')])
   } else lines.push([span('the model does not allow this event here', 'bold')])
-  const inSome = failure.states === 1 ? '' : ` in some of the ${plural(failure.states, 'state')} that explain what is before it`
+  const inSome = failure.states === 1 ? '' : ` in some of the ${plural(failure.states, 'state')} that explain the preceding events`
   lines.push(...failure.differences.slice(0, shownMax).map(differenceText))
-  if (failure.isNeverEnabled) lines.push([span(visible(`  ${actionText(failure.event)} is not enabled there`))])
-  lines.push([], [span(failure.allowed.length === 0 ? 'the model allows nothing there' : `the model allows there${inSome}`)])
+  if (failure.isNeverEnabled) lines.push([span(visible(`  ${actionText(failure.event)} is not enabled`))])
+  lines.push(
+    [],
+    [
+      span(
+        failure.allowed.length === 0
+          ? 'the model allows no step at this point'
+          : `steps that the model allows${inSome === '' ? ' at this point' : inSome}`,
+      ),
+    ],
+  )
   lines.push(...failure.allowed.slice(0, shownMax).map((step): StyledText => [span(`  ${visible(allowedText(step))}`)]))
   const more = failure.more + Math.max(0, failure.allowed.length - shownMax)
   if (more > 0) lines.push([span(`  and ${more} more`)])
@@ -96,13 +105,13 @@ const limitNames: Readonly<Record<NonNullable<Validation['limit']>, string>> = {
   memory: 'memory',
   walks: 'walks',
   interrupted: 'patience',
-  hidden: 'hidden steps in a row',
+  hidden: 'consecutive hidden steps',
 }
 
 function differenceText({ step, of, path, logged, model }: Difference): StyledText {
-  const what = model === undefined ? 'the model has no such value' : `it is ${valueText(model)} in the model`
-  const where = step === null ? '' : of === 'state' ? `after ${allowedText(step)}, ` : `of ${allowedText(step)}, `
-  return [span(visible(`  ${where}${path}: the log says ${valueText(logged)}, and ${what}`))]
+  const what = model === undefined ? 'the model has no such value' : `the model has ${valueText(model)}`
+  const where = step === null ? '' : of === 'state' ? `after ${allowedText(step)}, ` : `in ${allowedText(step)}, `
+  return [span(visible(`  ${where}${path}: the log has ${valueText(logged)}, but ${what}`))]
 }
 
 function valueText(value: Json): string {

@@ -102,7 +102,7 @@ export function* validating(
   requireOptions('validate', options, validateOptionNames)
   const { maxHidden = Number.POSITIVE_INFINITY, constants = {}, bugs = [] } = options
   if (maxHidden !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(maxHidden) && maxHidden >= 0))
-    throw new UserError('bad-option', `maxHidden must be a whole number of at least 0, not ${maxHidden}`)
+    throw new UserError('bad-option', `maxHidden must be a non-negative integer, not ${maxHidden}`)
   const bounds = limits(options)
   const instance = program(model, { constants, bugs })
   const where = options.where ?? 'log'

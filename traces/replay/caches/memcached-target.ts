@@ -8,7 +8,7 @@ const [asInTheTrace, leases] = ['as in the trace', 'leases'] as const
 
 export const memcachedTarget: Target = {
   name: 'memcached',
-  about: 'a cache that readers fill, with leases or without (a private server)',
+  about: 'a cache-aside cache, with or without leases (a private server)',
   models: ['cache-aside'],
   levels: [asInTheTrace, leases],
   missing: () => (memcachedProgram() === null ? memcachedRemedy : null),

@@ -45,7 +45,7 @@ export class MemcachedConnection {
     socket.setEncoding('latin1')
     socket.on('data', (text: string) => this.#receive(text))
     socket.on('error', () => {})
-    socket.on('close', () => this.#waiting?.reject(new Error('memcached: the connection is lost')))
+    socket.on('close', () => this.#waiting?.reject(new Error('memcached: connection lost')))
   }
 
   /** @throws Error if the connection fails */

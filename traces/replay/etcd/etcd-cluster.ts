@@ -96,7 +96,7 @@ export class EtcdCluster {
    */
   async elect(server: number): Promise<void> {
     const connected = [...this.clients.keys()].filter((i) => !this.mesh.isCut(server, i))
-    await waitForCluster(`server ${server} leads`, async () => {
+    await waitForCluster(`server ${server} to become the leader`, async () => {
       const statuses = await Promise.all(connected.map((i) => this.#client(i).status()))
       const leaders = new Set(statuses.map(({ leader }) => leader))
       const [leader] = leaders
@@ -113,7 +113,7 @@ export class EtcdCluster {
   /** Waits until a server has caught up and can serve a linearizable read through its leader. */
   async rejoin(server: number): Promise<void> {
     await this.catchUp(server)
-    await waitForCluster(`the leader answers server ${server}`, async () => {
+    await waitForCluster(`the leader to respond to server ${server}`, async () => {
       await this.#client(server).get(markerKey, { signal: AbortSignal.timeout(1000) })
       return true
     })
@@ -124,7 +124,7 @@ export class EtcdCluster {
     const connected = [...this.clients.keys()].filter((i) => !this.mesh.isCut(server, i))
     const revisions = await Promise.all(connected.map((i) => this.#client(i).revision()))
     const newest = Math.max(...revisions)
-    await waitForCluster(`server ${server} has applied what the others have`, async () => (await this.#client(server).revision()) >= newest)
+    await waitForCluster(`server ${server} to catch up`, async () => (await this.#client(server).revision()) >= newest)
   }
 
   async close(): Promise<void> {
@@ -137,13 +137,13 @@ export class EtcdCluster {
    */
   async #awaitReplication(leader: number, connected: readonly number[]): Promise<void> {
     const applied = async (i: number): Promise<number> => (await this.#client(i).status()).applied
-    await waitForCluster(`server ${leader} can write`, async () => {
+    await waitForCluster(`server ${leader} to accept writes`, async () => {
       await this.#client(leader).put(markerKey, 'leads', AbortSignal.timeout(1000))
       return true
     })
     for (const value of ['is followed', 'is acknowledged']) {
       const before = await applied(leader)
-      await waitForCluster(`those that are connected follow server ${leader}`, async () =>
+      await waitForCluster(`the connected servers to catch up with server ${leader}`, async () =>
         (await Promise.all(connected.map(applied))).every((index) => index >= before),
       )
       await this.#client(leader).put(markerKey, value)

@@ -76,7 +76,7 @@ export class EtcdLock implements LockService {
     const done = await this.#clientFor(client).putIf({ key: this.#config.lock, createRevision: token }, act)
     if (done !== null) return null
     const held = await this.#read(client, this.#config.lock)
-    return `the lock was created at revision ${held?.createRevision ?? 'none'}, and not at ${token}`
+    return `the lock's create revision is ${held?.createRevision ?? 'none'}, not ${token}`
   }
 
   async observe(): Promise<StoredLock> {

@@ -16,7 +16,7 @@ const lockLevels = ['unfenced', 'fenced'] as const
 /** The `etcd` target, which replays register traces (`raft-clients`) and lock traces (`chubby`). */
 export const etcdTarget: Target = {
   name: 'etcd',
-  about: 'etcd: a private cluster, or for locks your own server',
+  about: 'etcd: a private cluster, or your own server for lock traces',
   models: ['raft-clients', 'chubby'],
   levels: [...readLevels, ...lockLevels],
   acceptsUrl: true,
@@ -42,7 +42,7 @@ async function connect(text: string): Promise<{ readonly clients: readonly EtcdC
   const url = parseTargetUrl(text, { schemes: /^https?$/, defaultScheme: 'http', example: 'http://USER:PASSWORD@HOST:2379' })
   const { scheme, user, password, host, port, path } = url
   if (user === '' && password !== '') throw urlError(text, 'a password requires a user, as in http://USER:PASSWORD@HOST:2379')
-  const warnings = [...checkParameters(url, [], scheme === 'https' ? null : 'write https://')]
+  const warnings = [...checkParameters(url, [], scheme === 'https' ? null : 'use https://')]
   const base = `${scheme}://${host.includes(':') ? `[${host}]` : host}${port === '' ? '' : `:${port}`}${encodeURI(path)}`
   const client = new EtcdClient(base, user === '' ? null : { name: user, password })
   try {
@@ -51,7 +51,8 @@ async function connect(text: string): Promise<{ readonly clients: readonly EtcdC
     await client.status()
   } catch (error) {
     const { cause = error } = error as { readonly cause?: unknown }
-    const problem = error instanceof EtcdError ? `the server at ${client.url} refuses the connection` : `no etcd answers at ${client.url}`
+    const problem =
+      error instanceof EtcdError ? `the server at ${client.url} rejected the connection` : `cannot reach etcd at ${client.url}`
     throw new Error(`${problem}: ${thrownText(cause)}`)
   }
   return { clients: [client], warnings }
@@ -59,7 +60,7 @@ async function connect(text: string): Promise<{ readonly clients: readonly EtcdC
 
 async function openRegister(options: TargetOptions, nodes: number): Promise<OpenTarget> {
   const reads = levelFor('raft-clients', readLevels, options)
-  requirePrivate(options, 'etcd: this trace controls the messages between servers, which needs private ones')
+  requirePrivate(options, 'etcd: this trace controls the messages between servers, which requires private servers')
   return openInSandbox('etcd', options, async ({ sandbox, name, closeLater }) => {
     const cluster = closeLater(await EtcdCluster.start(sandbox(), requireInstalled(etcdProgram(), etcdRemedy), nodes))
     return { adapter: new RegisterAdapter(new EtcdRegister(cluster, name, reads), nodes), where: `key ${name}` }

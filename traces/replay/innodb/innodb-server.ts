@@ -33,7 +33,7 @@ export function mysqlAt(server: string): InnodbPrograms {
 }
 
 export const mariadbRemedy = "install Debian's package mariadb-server"
-export const mysqlRemedy = "put MySQL's server, mysqld, into the PATH, such as that of conda-forge's package mysql-server"
+export const mysqlRemedy = "add mysqld to the PATH, for example from conda-forge's package mysql-server"
 
 /**
  * Initializes a data directory and starts a server on a free port.

@@ -58,7 +58,7 @@ function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, progr
   return openInSandbox(target, options, async ({ sandbox, name }) => {
     const startupOptions = startOptions(level)
     if (url !== undefined && startupOptions.length > 0)
-      throw new UserError('bad-option', `${level} is a start option of the server (${startupOptions.join(' ')}); remove --target`)
+      throw new UserError('bad-option', `${level} requires a server startup option (${startupOptions.join(' ')}); remove --target`)
     const external = url === undefined ? null : parseInnodbUrl(url)
     const port = external === null ? (await startInnodb(sandbox(), programs(), startupOptions)).port : 0
     const openSessions = (): Promise<SqlSessions> =>

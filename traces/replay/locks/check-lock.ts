@@ -32,6 +32,6 @@ export function checkFencedLock(history: readonly HistoryEvent<Value>[]): Histor
   const uses = history.filter(({ f }) => f === 'use')
   const { verdict } = verify(uses, fencedLock)
   const done = uses.filter(({ type }) => type === 'ok')
-  const order = done.map(({ process, value }) => `${process} as holder ${value}`).join(', then for ')
-  return { violated: verdict === 'violated', text: `fenced-lock ${verdict}: the resource has acted for ${order || 'nobody'}` }
+  const order = done.map(({ process, value }) => `${process} as holder ${value}`).join(', then by ')
+  return { violated: verdict === 'violated', text: `fenced-lock ${verdict}: the resource was used by ${order || 'no client'}` }
 }

@@ -48,11 +48,11 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
     const [actor, node] = [clientName(client), serverName(server)]
     return {
       step: { kind: 'operation', actor, node, operation: 'ask', argument: null },
-      text: `${actor}: asks ${node}`,
+      text: `${actor}: lock at ${node}`,
       of: i + 1,
       allowed: [{ kind: 'ok', value: true }],
       refusals: [{ kind: 'ok', value: false }],
-      show: (value) => (value === true ? 'granted' : 'refused'),
+      show: (value) => (value === true ? 'granted' : 'denied'),
     }
   }
   /** Returns the steps for the leases and grants that expire in model step `i`. */
@@ -76,10 +76,13 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
         return envelope === undefined ? [] : [replyStep(id, envelope.from, i)]
       case 'crash':
         if (id < candidates)
-          throw new UserError('bad-option', `in this trace replica ${id} crashes, which is a candidate, too; here they are apart`)
+          throw new UserError(
+            'bad-option',
+            `this trace crashes replica ${id}, which is also a candidate; the target separates candidates from servers and cannot replay that`,
+          )
         return [simpleStep({ kind: 'crash', node: serverName(id) }, `${serverName(id)} crashes`, i + 1)]
       case 'restart':
-        return [simpleStep({ kind: 'restart', node: serverName(id) }, `${serverName(id)} starts again`, i + 1)]
+        return [simpleStep({ kind: 'restart', node: serverName(id) }, `${serverName(id)} restarts`, i + 1)]
       default:
         return expirySteps(i)
     }
@@ -94,16 +97,16 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
 }
 
 function leaseExpiryStep(server: number, of: number): PlannedStep {
-  return simpleStep({ kind: 'expire', what: serverName(server) }, `the lease ends at ${serverName(server)}`, of)
+  return simpleStep({ kind: 'expire', what: serverName(server) }, `lease expires at ${serverName(server)}`, of)
 }
 
 function grantExpiryStep(client: number, server: number, of: number, left: number): PlannedStep {
   const step: RealStep = { kind: 'timer', node: clientName(client), timer: serverName(server) }
-  return grantCountStep(step, `${clientName(client)} forgets ${serverName(server)}`, of, left)
+  return grantCountStep(step, `${clientName(client)}: grant ${server} expires`, of, left)
 }
 
 function grantCountStep(step: RealStep, text: string, of: number, grants: number): PlannedStep {
-  return { step, text, of, allowed: [{ kind: 'ok', value: grants }], show: (value) => `counts ${value}` }
+  return { step, text, of, allowed: [{ kind: 'ok', value: grants }], show: (value) => `${value} ${value === 1 ? 'grant' : 'grants'}` }
 }
 
 function simpleStep(step: RealStep, text: string, of: number): PlannedStep {

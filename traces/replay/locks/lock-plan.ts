@@ -66,15 +66,15 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
         const isRefused = generation < (slot(before, 'resource') as number) && slot(after, 'resource') !== generation
         const use = operationStep(first, 'use', of, [isRefused ? { kind: 'error', codes: ['FENCED'] } : { kind: 'ok' }])
         if (!paused.delete(first)) return [use]
-        return [controlStep({ kind: 'resume', node: clientName(first) }, `${clientName(first)}: goes on`, of), use]
+        return [controlStep({ kind: 'resume', node: clientName(first) }, `${clientName(first)}: resumes`, of), use]
       }
       case 'endSession':
         return lockIn(before).holder === first
-          ? [controlStep({ kind: 'expire', what: 'lock' }, `the lease of ${clientName(first)} ends`, of)]
+          ? [controlStep({ kind: 'expire', what: 'lock' }, `lease of ${clientName(first)} expires`, of)]
           : []
       case 'fail':
       case 'elect':
-        throw new UserError('bad-option', 'this trace contains failures of the master; replay one with failovers=0')
+        throw new UserError('bad-option', 'this trace contains a master failover; replay a trace with failovers=0')
       default:
         return []
     }
@@ -107,7 +107,7 @@ function operationStep(
   refusals: readonly OutcomePattern[] = [],
 ): PlannedStep {
   const actor = clientName(client)
-  const words = { acquire: 'acquire the lock', release: 'release the lock', use: 'act' }[name]
+  const words = { acquire: 'acquire the lock', release: 'release the lock', use: 'use the resource' }[name]
   return {
     step: { kind: 'operation', actor, operation: name, argument: null },
     text: `${actor}: ${words}`,
@@ -122,4 +122,4 @@ function controlStep(real: PlannedStep['step'], text: string, of: number): Plann
   return { step: real, text, of, allowed: [{ kind: 'ok' }] }
 }
 
-const formatHolder = (value: unknown): string => (value === null ? 'another client holds it' : `holder ${value}`)
+const formatHolder = (value: unknown): string => (value === null ? 'already locked' : `holder ${value}`)

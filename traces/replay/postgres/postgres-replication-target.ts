@@ -31,7 +31,7 @@ export const postgresReplicationTarget: Target = {
       if (trace.constants['mode'] === 'wait' && !('acks' in (postgresReplicationLevels[level] ?? {})))
         throw new UserError(
           'bad-option',
-          'PostgreSQL has no mode wait, because it shows no write before it is acknowledged; replay a trace of async, semi-sync or sync, or add --level',
+          'PostgreSQL does not support mode wait, because a write is not visible until it is acknowledged; replay a trace with mode async, semi-sync or sync, or add --level',
         )
       const settings = settingsOf(trace, postgresReplicationLevels[level] ?? {})
       const programs = requireInstalled(postgresPrograms(), postgresRemedy)

@@ -159,7 +159,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     if (!this.#settings.isRelayed) return
     const target = await this.receivedPosition()
     await this.#monitor.query('select pg_wal_replay_resume()')
-    await waitOrThrow(`${this.name} has replayed what it has received`, async () => (await this.#position(replayLsn)) >= target)
+    await waitOrThrow(`${this.name} to replay the WAL that it received`, async () => (await this.#position(replayLsn)) >= target)
     await this.#pause()
   }
 
@@ -172,7 +172,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     const primaryClient = await connectTo(primary)
     try {
       const { rows } = await primaryClient.query<{ at: string }>("select pg_current_wal_flush_lsn() - '0/0'::pg_lsn as at")
-      await waitOrThrow(`${this.name} has what its primary has`, async () => (await this.#position(replayLsn)) >= Number(rows[0]?.at))
+      await waitOrThrow(`${this.name} to catch up with its primary`, async () => (await this.#position(replayLsn)) >= Number(rows[0]?.at))
     } finally {
       await primaryClient.end()
     }
@@ -180,7 +180,7 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 
   async follow(): Promise<readonly CompletedOperation[]> {
-    throw new Error('a standby that has another history cannot follow')
+    throw new Error('a standby with a divergent history cannot follow the new primary')
   }
 
   async crash(): Promise<readonly CompletedOperation[]> {
@@ -211,7 +211,7 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 
   async #run(actor: string, statement: string): Promise<OperationResult> {
-    if (!this.#isUp) return { kind: 'error', code: 'not connected', message: 'nobody listens there', definite: true }
+    if (!this.#isUp) return { kind: 'error', code: 'not connected', message: 'the server is down', definite: true }
     return (await (await this.#open()).run(actor, statement)).outcome
   }
 
@@ -232,7 +232,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     const { rows: versions } = await this.#monitor.query<{ number: number }>("select current_setting('server_version_num')::int as number")
     // Before version 14, servers report only that a pause was requested. That suffices, because they check the request before each record.
     const isPaused = (versions[0]?.number ?? 0) < 14_00_00 ? 'pg_is_wal_replay_paused()' : "pg_get_wal_replay_pause_state() = 'paused'"
-    await waitOrThrow(`the replay of ${this.name} is paused`, async () => {
+    await waitOrThrow(`${this.name} to pause WAL replay`, async () => {
       const { rows } = await this.#monitor.query<{ paused: boolean }>(`select ${isPaused} as paused`)
       return rows[0]?.paused === true
     })

@@ -26,7 +26,7 @@ export function consumerPlan({ trace, states, simulation: sim }: Replay): Scenar
   const isNumbered = constants['producer'] === 'idempotent' && !bugs.includes('sequence-forgotten')
   const isTogether = constants['commits'] === 'together'
   if (bugs.includes('zombie-not-fenced') && !isTogether)
-    throw new UserError('bad-option', 'traces of zombie-not-fenced can be replayed with commits=together only')
+    throw new UserError('bad-option', 'traces of zombie-not-fenced can be replayed only with commits=together')
   const stateAt = (at: number): ModelState => sim.record(states[at] ?? []) as unknown as ModelState
   const old = 'consumer 0'
   let consumer = old
@@ -46,7 +46,7 @@ export function consumerPlan({ trace, states, simulation: sim }: Replay): Scenar
         return [...received, consumerStep(consumer, 'acknowledge', record)]
       case 'replace':
         consumer = 'consumer 1'
-        return [...received, { step: { kind: 'expire', what: old }, text: `${old}: is taken for dead`, allowed: [{ kind: 'ok' }] }]
+        return [...received, { step: { kind: 'expire', what: old }, text: `${old}: presumed dead`, allowed: [{ kind: 'ok' }] }]
       case 'finishLate':
         return [consumerStep(old, 'finish', zombie)]
       default:

@@ -21,7 +21,7 @@ const guarantees: Readonly<Record<string, QueueGuarantee>> = { once: 'once', ord
 export function sqsPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const { constants, bugs, property, model } = trace
   if (constants['maxReceives'] !== 0)
-    throw new UserError('bad-option', 'traces with a dead-letter queue cannot be replayed; use one of maxReceives=0')
+    throw new UserError('bad-option', 'traces with a dead-letter queue cannot be replayed; use a trace with maxReceives=0')
   const isNumbered = constants['kind'] === 'fifo' && constants['isLate'] !== true
   const isEarly = bugs.includes('deleted-before-done')
   const stateAt = (at: number): ModelState => sim.record(states[at] ?? []) as unknown as ModelState
@@ -42,7 +42,7 @@ export function sqsPlan({ trace, states, simulation: sim }: Replay): Scenario {
         return [consumerStep(worker, isEarly ? 'work' : 'finish', before[`worker[${first as number}]`] ?? null)]
       case 'timeout': {
         const late = `worker ${before.queue[first as number]?.hiddenFor}`
-        return [{ step: { kind: 'expire', what: late }, text: `${late}: takes too long`, allowed: [{ kind: 'ok' }] }]
+        return [{ step: { kind: 'expire', what: late }, text: `${late}: times out`, allowed: [{ kind: 'ok' }] }]
       }
       default:
         return [{ step: { kind: 'crash', node: worker }, text: `${worker}: crashes`, allowed: [{ kind: 'ok' }] }]

@@ -76,26 +76,26 @@ class QuorumStepPlanner {
         return [this.#storeStep(args as unknown as readonly [number, Deliverable])]
       case 'handoff': {
         const [from, hint] = args as unknown as readonly [number, { readonly for: number }]
-        const text = `${serverName(from)} hands over what is for ${hint.for}`
+        const text = `${serverName(from)}: hand off to ${hint.for}`
         return [this.#simpleStep(delivery(serverName(from), serverName(hint.for), { hint: true }), text)]
       }
       case 'crash':
       case 'restart': {
         const node = serverName(args[0] as number)
-        return [this.#simpleStep({ kind: action, node }, `${node} ${action === 'crash' ? 'crashes' : 'starts again'}`)]
+        return [this.#simpleStep({ kind: action, node }, `${node} ${action === 'crash' ? 'crashes' : 'restarts'}`)]
       }
       case 'suspect':
       case 'trust': {
         const [by, whom] = args[0] as readonly [number, number]
         const [from, to] = [coordinatorName(by), serverName(whom)]
         const [mode, words] = action === 'suspect' ? (['cut', 'failed'] as const) : (['pass', 'healthy'] as const)
-        return [this.#simpleStep({ kind: 'link', from, to, mode }, `${from} takes ${to} for ${words}`)]
+        return [this.#simpleStep({ kind: 'link', from, to, mode }, `${from} marks ${to} ${words}`)]
       }
       case 'sendLater': {
         const [id, { node }] = args as unknown as readonly [number, { readonly node: number }]
         const coordinator = coordinatorName(this.#client(id).request?.coordinator ?? 0)
         const step = delivery(coordinator, coordinator, { sendLater: clientName(id), server: node })
-        return [this.#simpleStep(step, `${coordinator} sends it to ${serverName(node)}, too`)]
+        return [this.#simpleStep(step, `${coordinator} also sends to ${serverName(node)}`)]
       }
       case 'drop':
         // A dropped message needs no step: it is never delivered.

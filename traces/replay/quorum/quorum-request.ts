@@ -200,7 +200,7 @@ export class QuorumRequest {
 
   #updateWaiting(): void {
     const { R, W } = this.#options
-    const what = this.#version === null ? `${R - this.#answered.size} more to answer` : `${W - this.#stored.size} more to store it`
+    const what = this.#version === null ? `${R - this.#answered.size} more to respond` : `${W - this.#stored.size} more to acknowledge`
     this.#answer = { is: 'waiting', for: what }
   }
 }

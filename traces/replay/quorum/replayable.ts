@@ -9,7 +9,7 @@ export function requireReplayable({ property, kind, constants, bugs }: TraceDocu
     throw unsupportedError(`only traces that violate ${checkableProperties.join(', ')} can be replayed; this one violates ${property}`)
   if (bugs.length > 0)
     throw unsupportedError(
-      `only traces without bugs can be replayed; ${bugs.join(', ')} is a bug of the nodes, which are Redis servers here`,
+      `only traces without bugs can be replayed; ${bugs.join(', ')} changes the nodes, but this target uses Redis servers as nodes`,
     )
   const supported = { versions: 'lww', keys: 1, tokens: 1, deletes: false } as const
   for (const [name, value] of Object.entries(supported))
@@ -18,7 +18,7 @@ export function requireReplayable({ property, kind, constants, bugs }: TraceDocu
 }
 
 export function unsupportedStepError(action: string): UserError {
-  return unsupportedError(`a step cannot be taken on these servers: ${action}`)
+  return unsupportedError(`action ${action} cannot be replayed on these servers`)
 }
 
 function unsupportedError(why: string): UserError {

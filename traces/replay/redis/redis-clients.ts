@@ -20,7 +20,7 @@ export class RedisClients {
     const existing = this.#connections.get(key)
     if (existing !== undefined) return existing
     const address = this.#addresses[server]
-    if (address === undefined) throw new Error(`there is no server ${server}`)
+    if (address === undefined) throw new Error(`unknown server ${server}`)
     const opened = await RedisConnection.open(address)
     this.#connections.set(key, opened)
     return opened

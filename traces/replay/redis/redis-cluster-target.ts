@@ -6,7 +6,7 @@ import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 export const redisClusterTarget: Target = {
   name: 'redis-cluster',
-  about: 'a slot that moves between two nodes of a Redis Cluster (private servers)',
+  about: 'slot migration between two nodes of a Redis Cluster (private servers)',
   models: ['redis-cluster'],
   levels: [],
   missing: () => (redisProgram() === null ? redisRemedy : null),

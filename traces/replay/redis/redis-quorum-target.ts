@@ -31,7 +31,7 @@ export const redisQuorumTarget: Target = {
     openInSandbox('redis-quorum', options, async ({ sandbox, name }) => {
       rejectKeepOption('redis-quorum', options)
       const { level = defaultLevel } = options
-      requirePrivate(options, 'redis-quorum crashes servers, which needs private ones')
+      requirePrivate(options, 'redis-quorum crashes servers, which needs private servers')
       const program = requireInstalled(redisProgram(), redisRemedy)
       const servers: RedisServer[] = []
       while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, durableSettings))

@@ -44,7 +44,7 @@ export class RedisReplica implements QuorumReplica {
   /** Performs a hinted handoff: stores the hint for `owner` on `to`, then deletes it here. */
   async handOver(owner: number, to: QuorumReplica): Promise<void> {
     const hint = await this.#get(this.#keyFor(owner))
-    if (hint === null) throw new Error(`there is nothing here for server ${owner}`)
+    if (hint === null) throw new Error(`no hint is stored for server ${owner}`)
     await to.keep(hint, null)
     await (await this.#open()).commandOrThrow('DEL', this.#keyFor(owner))
     this.#owners.delete(owner)

@@ -34,7 +34,7 @@ export const redisReplicationTarget: Target = {
       if (mode !== 'async' && mode !== 'wait' && !('acks' in (levels[level] ?? {})))
         throw new UserError(
           'bad-option',
-          `Redis has no mode ${mode}, because it shows a write at once; replay a trace of async or wait, or add --level`,
+          `Redis does not support mode ${mode}, because writes are visible immediately; replay a trace with mode async or wait, or add --level`,
         )
       const settings = settingsOf(trace, levels[level] ?? {})
       const system = new RedisReplication(sandbox(), requireInstalled(redisProgram(), redisRemedy), settings)

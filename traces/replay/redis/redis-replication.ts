@@ -108,13 +108,13 @@ class ReplicatedRedis implements ReplicatedServer {
 
   async answer(actor: string): Promise<OperationResult> {
     const session = this.#sessions.get(actor)
-    if (session === undefined) throw new Error(`${actor} waits for nothing at ${this.name}`)
+    if (session === undefined) throw new Error(`${actor} has no pending operation at ${this.name}`)
     return this.#settle(session)
   }
 
   async giveUp(actor: string): Promise<OperationResult> {
     const session = this.#sessions.get(actor)
-    if (session?.waiting == null) throw new Error(`${actor} waits for nothing at ${this.name}`)
+    if (session?.waiting == null) throw new Error(`${actor} has no pending operation at ${this.name}`)
     await this.#monitor.commandOrThrow('CLIENT', 'UNBLOCK', session.id, 'TIMEOUT')
     const outcome = await session.waiting.ended
     session.waiting = null
@@ -149,12 +149,12 @@ class ReplicatedRedis implements ReplicatedServer {
     await this.#monitor.commandOrThrow('REPLICAOF', '127.0.0.1', port)
     const primary = await RedisConnection.open({ host: '127.0.0.1', port })
     try {
-      await waitOrThrow(`${this.name} follows`, async () => (await this.#info('master_link_status')) === 'up')
+      await waitOrThrow(`${this.name} to connect to its primary`, async () => (await this.#info('master_link_status')) === 'up')
       // After the initial sync, the primary streams nothing until the replica has acknowledged it. Write a marker and wait for that to
       // arrive.
       await primary.commandOrThrow('SET', 'followed by', this.name)
       const end = Number((await infoOf(primary))('master_repl_offset'))
-      await waitOrThrow(`${this.name} has what its primary has`, async () => {
+      await waitOrThrow(`${this.name} to catch up with its primary`, async () => {
         // WAIT makes replicas acknowledge immediately instead of once a second. 9 is more than the number of replicas.
         await primary.commandOrThrow('WAIT', 9, 1)
         return (await this.receivedPosition()) >= end && (await acknowledgedBy(primary, this.port)) >= end
@@ -218,7 +218,7 @@ class ReplicatedRedis implements ReplicatedServer {
   /** Polls until WAIT returns or the server reports the client as blocked. */
   async #settle(session: Session): Promise<OperationResult> {
     const { waiting } = session
-    if (waiting === null) throw new Error(`nothing waits at ${this.name}`)
+    if (waiting === null) throw new Error(`no WAIT is pending at ${this.name}`)
     for (;;) {
       const client = String(await this.#monitor.commandOrThrow('CLIENT', 'LIST', 'ID', session.id))
       if (waiting.outcome !== null) {
@@ -270,4 +270,4 @@ async function acknowledgedBy(primary: RedisConnection, port: number): Promise<n
   return Number(replica.exec(String(await primary.commandOrThrow('INFO', 'replication')))?.[1] ?? 0)
 }
 
-const notConnected: OperationResult = { kind: 'error', code: 'not connected', message: 'nobody listens there', definite: true }
+const notConnected: OperationResult = { kind: 'error', code: 'not connected', message: 'the server is down', definite: true }

@@ -130,7 +130,7 @@ export class RedisConnection {
       redis.disconnect()
       const where = isExternal ? redactUrl(address.url) : `${address.host}:${address.port}`
       const cause = first ?? error
-      const problem = isReplyError(cause) ? `the Redis server at ${where} refuses the connection` : `no Redis server answers at ${where}`
+      const problem = isReplyError(cause) ? `the Redis server at ${where} rejected the connection` : `cannot reach Redis at ${where}`
       throw new Error(`${problem}: ${thrownText(cause)}`)
     }
     return new RedisConnection(redis, isExternal)
@@ -144,7 +144,7 @@ export class RedisConnection {
 
   async #send(name: string, args: readonly (string | number)[]): Promise<OperationResult> {
     if (this.#redis.status !== 'ready')
-      return { kind: 'error', code: 'not connected', message: `${name} was not sent: the connection is lost`, definite: true }
+      return { kind: 'error', code: 'not connected', message: `${name} was not sent: connection lost`, definite: true }
     try {
       const reply = this.#redis.call(name, ...args)
       return { kind: 'ok', value: ((await (this.#isExternal ? withTimeout(reply, targetTimeoutMs) : reply)) ?? null) as Json }
@@ -235,7 +235,7 @@ async function loadClient(): Promise<typeof Redis> {
   try {
     return (await import('ioredis')).Redis
   } catch {
-    throw new UserError('bad-option', 'the client of Redis is not installed; run: npm install ioredis')
+    throw new UserError('bad-option', 'the Redis client is not installed; run: npm install ioredis')
   }
 }
 

@@ -42,10 +42,6 @@ export function parseRedisUrl(text: string): RedisEndpoint {
       ...(connectionName !== undefined && { connectionName }),
     },
     database: Number(database),
-    warnings: checkParameters(
-      url,
-      ['db', 'tls', 'ssl', 'path', 'family', 'keyPrefix', 'connectionName'],
-      usesTls ? null : 'write rediss://',
-    ),
+    warnings: checkParameters(url, ['db', 'tls', 'ssl', 'path', 'family', 'keyPrefix', 'connectionName'], usesTls ? null : 'use rediss://'),
   }
 }

@@ -22,7 +22,7 @@ export const redlockTarget: Target = {
   open: (options, { nodes = 5 }) =>
     openInSandbox('redlock', options, async ({ sandbox, name }) => {
       const { level = defaultLevel } = options
-      requirePrivate(options, 'redlock crashes servers, which needs private ones')
+      requirePrivate(options, 'redlock crashes servers, which needs private servers')
       const program = requireInstalled(redisProgram(), redisRemedy)
       const servers: RedisServer[] = []
       while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, settingsByLevel[level]))

@@ -103,7 +103,7 @@ export class Redlock implements Adapter {
         return done
       }
       default:
-        throw new Error(`Redlock cannot ${step.kind}`)
+        throw new Error(`Redlock does not support steps of kind ${step.kind}`)
     }
   }
 
@@ -124,7 +124,7 @@ export class Redlock implements Adapter {
 
   #numberOf(name: string): number {
     const number = this.#servers.findIndex((_, i) => serverName(i) === name)
-    if (number < 0) throw new Error(`there is no ${name}`)
+    if (number < 0) throw new Error(`unknown server "${name}"`)
     return number
   }
 }

@@ -81,7 +81,7 @@ export function registerPlan(replayed: Replay): Scenario {
     for (let i = 0; i < servers && servers > 1; i++) {
       if (cut.has(i) || communicatesLater(of, i)) continue
       cut.add(i)
-      plan(of, { kind: 'link', from: String(i), to: allOtherServers, mode: 'cut' }, `${i}: is cut off`)
+      plan(of, { kind: 'link', from: String(i), to: allOtherServers, mode: 'cut' }, `${i}: is partitioned`)
     }
   }
   const readsAnsweredBy = (at: number): readonly (readonly [reader: number, server: number])[] =>
@@ -132,7 +132,7 @@ export function registerPlan(replayed: Replay): Scenario {
       case 'readIndex':
         break
       default:
-        throw new UserError('bad-option', `a step of ${model} that cannot be taken on real servers: ${action}`)
+        throw new UserError('bad-option', `action ${action} of ${model} cannot be replayed on real servers`)
     }
     for (const [reader, node] of readsAnsweredBy(at)) {
       const { log, lastApplied } = server(of, node)

@@ -35,7 +35,7 @@ export function checkReplicas(history: readonly HistoryEvent<Value>[], kind: Rep
   }
   const values = [...last.values()]
   const violated = (why: string): HistoryFinding => ({ violated: true, text: why })
-  if (property === 'convergence' && converged(values) !== true) return violated(`at the end, the replicas show ${values.join(' and ')}`)
+  if (property === 'convergence' && converged(values) !== true) return violated(`at the end, the replicas return ${values.join(' and ')}`)
   if (property === 'noInventedCount' && maxCount > increments) return violated(`a replica counted ${maxCount} of ${increments} increments`)
   if (property === 'durability' && kind === 'counter') {
     const all = Array.from({ length: increments }, (_, i) => ({ increment: i + 1 }))
@@ -44,7 +44,8 @@ export function checkReplicas(history: readonly HistoryEvent<Value>[], kind: Rep
   }
   if (property === 'durability' && kind === 'register') {
     const resurrected = values.find((value) => replaced.has(value))
-    if (resurrected !== undefined) return violated(`at the end, the replicas show ${resurrected} again, which a later write had replaced`)
+    if (resurrected !== undefined)
+      return violated(`at the end, the replicas return ${resurrected} again, although a later write had overwritten it`)
   }
-  return { violated: false, text: `${property} holds: at the end, the replicas show ${values.join(' and ')}` }
+  return { violated: false, text: `${property} holds: at the end, the replicas return ${values.join(' and ')}` }
 }

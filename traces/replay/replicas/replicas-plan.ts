@@ -85,7 +85,7 @@ function stepOf(
       return { replica, step: { kind: 'operation', actor: node, node, operation: 'increment', argument: null }, text: `${node}: increment` }
     case 'gossip': {
       const other = (args[0] as readonly number[])[1] as number
-      return { replica, step: { kind: 'timer', node, timer: replicaName(other) }, text: `${node}: tell ${other}` }
+      return { replica, step: { kind: 'timer', node, timer: replicaName(other) }, text: `${node}: send to ${other}` }
     }
     case 'receive':
     case 'duplicate': {
@@ -104,4 +104,4 @@ function visibleValue(content: Version | Counts): number | null {
   return 'value' in content ? content.value : content.reduce((sum, count) => sum + count, 0)
 }
 
-const formatValue = (value: unknown): string => `shows ${value}`
+const formatValue = (value: unknown): string => `value ${value}`

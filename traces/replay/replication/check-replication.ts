@@ -62,7 +62,7 @@ export function checkReplication(history: readonly HistoryEvent<Value>[], proper
       const waits = history.find(
         ({ type, process }, i) => type === 'invoke' && !history.slice(i + 1).some((end) => end.process === process),
       )
-      return found(waits && `${waits.process} waits for an answer to its ${waits.f} of ${waits.value}`)
+      return found(waits && `${waits.process} is still waiting for a response to its ${waits.f} of ${waits.value}`)
     }
     default: {
       const operations = history.filter(({ f }) => f === 'read' || f === 'write')
@@ -83,7 +83,7 @@ function findSplitBrain(
     for (const other of logs.slice(0, i)) {
       const [mine, its] = [only(one.log, other.log), only(other.log, one.log)]
       if (mine !== undefined && its !== undefined)
-        return `${other.server} has acknowledged ${its} and ${one.server} ${mine}, and neither has the other's`
+        return `split brain: ${other.server} acknowledged write ${its} and ${one.server} write ${mine}, but neither has the other's write`
     }
   }
   return undefined

@@ -38,7 +38,7 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
   if (trace.constants['failover'] === 'elected')
     throw new UserError(
       'bad-option',
-      'traces with failover=elected cannot be replayed: no target has such elections; use unfenced or fenced',
+      'traces with failover=elected cannot be replayed: no target supports these elections; use unfenced or fenced',
     )
   const clients = programs(constants.clients)
   const modelState = (state: State | undefined): ModelState => {
@@ -140,7 +140,7 @@ function stepOf(
     case 'answer': {
       const id = clients[client]?.[before.clients[client]?.answers ?? 0]?.id ?? 0
       const isDue = isReplicated(serverBefore, id, before.servers as unknown as Parameters<typeof isReplicated>[2], constants)
-      const text = `${actor}: ${isDue ? 'is answered' : 'waits no longer'}`
+      const text = `${actor}: ${isDue ? 'gets a response' : 'stops waiting'}`
       return { step: operation(isDue ? 'answer' : 'giveUp'), text, allowed: [{ kind: 'ok', value: null }], acknowledges: id }
     }
     case 'read':
@@ -160,13 +160,13 @@ function stepOf(
     case 'execute':
       return { step: { kind: 'settle', node }, text: `${node}: execute`, allowed: holds(serverAfter.log) }
     case 'fence':
-      return { step: { kind: 'crash', node }, text: `${node}: stop it`, allowed: [{ kind: 'ok', value: null }] }
+      return { step: { kind: 'crash', node }, text: `${node}: stop`, allowed: [{ kind: 'ok', value: null }] }
     case 'promote':
       return { step: { kind: 'promote', node }, text: `${node}: promote`, allowed: holds(serverAfter.log) }
     case 'follow':
       return { step: { kind: 'demote', node }, text: `${node}: follow`, allowed: [{ kind: 'ok', value: null }] }
     default:
-      throw new UserError('bad-option', `a step of replication that cannot be taken on real servers: ${action}`)
+      throw new UserError('bad-option', `action ${action} of replication cannot be replayed on real servers`)
   }
 }
 
@@ -195,7 +195,7 @@ function finalLogReads(property: string, { servers }: ModelState, of: number, ac
     const complete = [...log, ...acknowledged.filter((id) => !log.includes(id))]
     return {
       step: { kind: 'operation', actor: 'observer', node, operation: 'log', argument: null },
-      text: `${node}: what it has`,
+      text: `${node}: read log`,
       of,
       allowed: [{ kind: 'ok', value: log }],
       ...(property === 'durable' && { refusals: [{ kind: 'ok', value: complete }] }),
@@ -206,5 +206,5 @@ function finalLogReads(property: string, { servers }: ModelState, of: number, ac
 
 function formatValue(value: unknown): string {
   if (!Array.isArray(value)) return String(value)
-  return value.length === 0 ? 'has nothing' : `has ${value.join(', ')}`
+  return value.length === 0 ? 'empty log' : `log ${value.join(', ')}`
 }

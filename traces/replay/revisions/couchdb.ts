@@ -6,7 +6,7 @@ import type { Json } from '../../../checker/index.ts'
 import { findProgram } from '../../../io/programs.ts'
 import type { ServerSandbox } from '../servers/server-sandbox.ts'
 
-export const couchdbRemedy = "put CouchDB's program, couchdb, into the PATH, such as that of conda-forge's package couchdb"
+export const couchdbRemedy = "add couchdb to the PATH, for example from conda-forge's package couchdb"
 
 export function couchdbProgram(): string | null {
   return findProgram('couchdb')

@@ -17,11 +17,11 @@ export async function pollUntil(isTrue: () => boolean | Promise<boolean>): Promi
 /**
  * Like `pollUntil`, but throws on timeout.
  *
- * @param what The awaited condition, for the error message.
+ * @param what The awaited condition, phrased to follow "waiting for" in the error message.
  * @throws ServerError on timeout
  */
 export async function waitOrThrow(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  if (!(await pollUntil(isTrue))) throw new ServerError(`timeout: after ${privateTimeoutMs / 1000} s it is still false that ${what}`)
+  if (!(await pollUntil(isTrue))) throw new ServerError(`timed out after ${privateTimeoutMs / 1000} s waiting for ${what}`)
 }
 
 /** Like `waitOrThrow`, but treats errors as false, because some cluster members may not be responding yet. */

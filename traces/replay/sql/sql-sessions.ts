@@ -79,7 +79,7 @@ export class SqlSessions {
   /** Runs a statement until it ends or is blocked. Also reports the statements of other actors that it unblocked. */
   async run(actor: string, statement: string): Promise<StepResult> {
     const session = await this.#session(actor)
-    if (session.open !== null) throw new Error(`${actor} still waits for its last statement`)
+    if (session.open !== null) throw new Error(`${actor} is still waiting for its previous statement`)
     const ended = session.connection.run(statement)
     const open: Statement = { outcome: null, ended }
     session.open = open
@@ -136,7 +136,7 @@ export class SqlSessions {
   /** Returns the server connection ID of an actor's running statement. Throws if it has none. */
   protected runningConnectionId(actor: string): number {
     const session = this.#sessions.get(actor)
-    if (session?.open == null || session.id === null) throw new Error(`${actor} waits for nothing`)
+    if (session?.open == null || session.id === null) throw new Error(`${actor} has no running statement`)
     return session.id
   }
 

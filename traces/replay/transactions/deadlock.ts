@@ -62,7 +62,7 @@ function checkDeadlock(history: readonly HistoryEvent<Value>[], actors: readonly
   const ended = (type: HistoryEvent['type']): readonly string[] =>
     actors.filter((actor) => history.some((event) => event.process === actor && event.type === type))
   const [aborted, committed] = [ended('fail'), ended('ok')]
-  const names = (of: readonly string[]): string => of.join(' and ') || 'nobody'
+  const names = (of: readonly string[]): string => of.join(' and ') || 'none'
   return {
     violated: aborted.length === 1 && committed.length === actors.length - 1,
     text: `deadlock: ${names(aborted)} aborted, ${names(committed)} committed`,

@@ -29,7 +29,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
     steps: trace.steps.flatMap(({ action, args }, i): readonly PlannedStep[] => {
       // In a walk, the model can break a deadlock among requests that have not been sent to the database.
       if (trace.kind === 'path' && action === 'breakDeadlock')
-        throw new UserError('bad-option', `a step of transactions that is not a statement of any of them: ${action}`)
+        throw new UserError('bad-option', `action ${action} of transactions cannot be replayed: it corresponds to no client statement`)
       // Moving a cursor off a row needs no statement.
       if (action === 'move') return []
       const t = args[0] as number
@@ -54,7 +54,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
 const begin: SqlRequest = { is: 'begin', key: null }
 
 function limitWaitsStep(t: number, of: number): PlannedStep {
-  return { ...requestStep({ is: 'limitWaits', key: null }, t, of), text: `${actorOf(t)}: limits its waits` }
+  return { ...requestStep({ is: 'limitWaits', key: null }, t, of), text: `${actorOf(t)}: set lock timeout` }
 }
 
 /** The lock timeout error codes of MariaDB and PostgreSQL. */
@@ -67,7 +67,7 @@ function lockTimeoutSteps(request: SqlRequest, t: number, of: number): readonly 
     { ...requestStep(request, t, of), allowed: [{ kind: 'blocked' }] },
     {
       step: { kind: 'expire', what: actor },
-      text: `${actor}: has waited too long`,
+      text: `${actor}: lock wait times out`,
       of,
       allowed: [{ kind: 'error', codes: timeoutCodes }],
     },

@@ -25,7 +25,7 @@ export class ZookeeperError extends Error {
   readonly code: string
 
   constructor(code: string) {
-    super(errorMessages[code] ?? `the server has answered ${code}`)
+    super(errorMessages[code] ?? `the server returned ${code}`)
     this.code = code
   }
 }
@@ -71,7 +71,7 @@ export class ZookeeperConnection {
   }
 
   get session(): ZookeeperSession {
-    if (this.#session === null) throw new Error('because a connection is only returned with its session')
+    if (this.#session === null) throw new Error('the connection has no session')
     return this.#session
   }
 
@@ -184,12 +184,12 @@ const codes: Readonly<Record<number, string>> = {
 }
 
 const errorMessages: Readonly<Record<string, string>> = {
-  [connectionLoss]: 'the server has closed the connection',
-  NONODE: 'there is no such node',
-  BADVERSION: 'the node has another version',
-  NODEEXISTS: 'there is such a node already',
-  SESSIONEXPIRED: 'the session has ended',
-  SESSIONMOVED: 'another connection has taken the session over',
+  [connectionLoss]: 'the server closed the connection',
+  NONODE: 'the node does not exist',
+  BADVERSION: 'the node version does not match',
+  NODEEXISTS: 'the node already exists',
+  SESSIONEXPIRED: 'the session has expired',
+  SESSIONMOVED: 'the session has moved to another connection',
 }
 
 /** Writes an ACL that grants all permissions to everyone. */

@@ -17,8 +17,7 @@ export interface ZookeeperPrograms {
   readonly classPath: string
 }
 
-export const zookeeperRemedy =
-  "install Java and Debian's package zookeeper, or set ZOOKEEPER_HOME to the folder in which another ZooKeeper was unpacked"
+export const zookeeperRemedy = "install Java and Debian's package zookeeper, or set ZOOKEEPER_HOME to an unpacked ZooKeeper distribution"
 
 /**
  * Locates Java and ZooKeeper. Returns null if either is missing.
@@ -88,14 +87,14 @@ export class ZookeeperEnsemble {
    */
   async ready(): Promise<void> {
     this.mesh.heal()
-    await waitForCluster('all servers serve clients', async () => {
+    await waitForCluster('all servers to accept clients', async () => {
       const isServing = (await this.#servers()).every(({ mode }) => mode !== null)
       // A server that has just rejoined may still drop connections, so test a complete session.
       for (const port of isServing ? this.ports : []) await probeSession(port)
       return isServing
     })
     const [first] = await this.#servers()
-    if (this.ports.length > 1 && first?.mode !== 'leader') throw new ServerError('another server than the first one leads by now')
+    if (this.ports.length > 1 && first?.mode !== 'leader') throw new ServerError('the first server is no longer the leader')
     for (const i of this.ports.keys()) await this.catchUp(i)
   }
 
@@ -104,10 +103,7 @@ export class ZookeeperEnsemble {
     const serverPort = this.ports[server] ?? 0
     const connected = this.ports.filter((_, i) => !this.mesh.isCut(server, i))
     const newest = Math.max(...(await Promise.all(connected.map(async (port) => (await queryServerState(port)).applied))))
-    await waitForCluster(
-      `server ${server} has applied what the others have`,
-      async () => (await queryServerState(serverPort)).applied >= newest,
-    )
+    await waitForCluster(`server ${server} to catch up`, async () => (await queryServerState(serverPort)).applied >= newest)
   }
 
   async close(): Promise<void> {

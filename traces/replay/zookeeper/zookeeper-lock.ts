@@ -68,7 +68,8 @@ export class ZookeeperLock implements LockService {
     const resource = await this.#connectionOf('resource')
     const { data, stat } = await resource.get(this.#config.resource)
     const seen = Number(data)
-    if (this.#config.isFenced && token < seen) return `the lock was created at zxid ${token}, and one at ${seen} has acted since`
+    if (this.#config.isFenced && token < seen)
+      return `the lock was created at zxid ${token}, but a holder with zxid ${seen} has since used the resource`
     await resource.set(this.#config.resource, String(token), stat.version)
     return null
   }

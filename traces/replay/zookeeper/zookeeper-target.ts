@@ -41,7 +41,7 @@ async function openEnsemble(options: TargetOptions, scenario: Scenario, { model,
   const isLock = model === 'chubby'
   const level = isLock ? levelFor(model, lockLevels, options) : lockLevels[0]
   const reads = isLock ? readLevels[0] : levelFor(model, readLevels, options)
-  requirePrivate(options, 'zookeeper: this trace controls servers or sessions, which needs private ones')
+  requirePrivate(options, 'zookeeper: this trace controls servers or sessions, which requires private servers')
   const actors = Array.from({ length: constants['clients'] as number }, (_, i) => clientName(i))
   return openInSandbox('zookeeper', options, async ({ sandbox, name, closeLater }) => {
     const servers = requireInstalled(zookeeperPrograms(), zookeeperRemedy)
