@@ -1,3 +1,4 @@
+import { concatTyped } from './hidden-writes.ts'
 import { readStep, type TransactionTable } from './transaction-table.ts'
 
 /**
@@ -27,20 +28,13 @@ export function withReadsBeforeWrites(table: TransactionTable): TransactionTable
     version,
     versions: {
       count: versions.count + written.length,
-      key: concat(
+      key: concatTyped(
         versions.key,
         written.map((one) => versions.key[one] as number),
       ),
-      writer: concat(versions.writer, none),
-      transaction: concat(versions.transaction, none),
+      writer: concatTyped(versions.writer, none),
+      transaction: concatTyped(versions.transaction, none),
       value: (one) => versions.value(written[one - versions.count] ?? one),
     },
   }
-}
-
-function concat(first: Int32Array, second: Int32Array): Int32Array {
-  const all = new Int32Array(first.length + second.length)
-  all.set(first)
-  all.set(second, first.length)
-  return all
 }
