@@ -196,7 +196,7 @@ export function consistent<S extends Value, C extends Commands>(
     if (failure === null && runs < interleavings && !isBudgetSpent()) tried.whole++
     if (failure !== null) throw failure
     if (!hasAnswered && tried.programs >= maxProgramsWithoutResult)
-      throw new Error(`nothing was checked: in ${tried.programs} programs, no operation has ended; does the system ever answer?`)
+      throw new Error(`nothing was checked: no operation completed in ${tried.programs} programs; check that the system responds`)
     for (const { failure: reason, hasSucceeded } of [tally.reads, tally.updates])
       if (reason !== null && !hasSucceeded && tried.programs >= maxProgramsWithoutResult)
         throw new Error(`nothing was checked: in ${tried.programs} programs, ${reason}`)
@@ -221,12 +221,12 @@ function describeFailure<S extends Value>(
   passed: Set<string>,
   tally: CallTally,
 ): string | null {
-  if (failures.length > 0) return `✗ an operation throws: ${String(failures[0])}\n`
+  if (failures.length > 0) return `✗ an operation threw: ${String(failures[0])}\n`
   const stuck = options.mayBlock ? undefined : operations(history).find(({ completion }) => completion === null)?.invocation
   if (stuck !== undefined)
     return (
-      `✗ ${stuck.f} by process ${stuck.process} never ends: it waits for another operation that never comes, or for something not wrapped by schedule, ` +
-      'such as a timer\n  if operations may wait forever, set mayBlock: true\n'
+      `✗ ${stuck.f} by process ${stuck.process} did not finish: it is blocked on another operation, or on something that the scheduler does not control, ` +
+      'such as a timer or real I/O\n  if operations may block forever, set mayBlock: true\n'
     )
   // Most interleavings of a program produce equivalent histories, so each is checked only once.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceKey(history)
@@ -264,7 +264,7 @@ function precedenceKey(history: History): string {
 
 function describeInterleaving({ steps }: ProgramRun, { clients }: ConcurrentProgram, isDeterministic: boolean): string {
   const warning =
-    'Not reproducible: the same interleaving ran differently the second time, so the scheduler does not control everything that the system does.\n'
+    'Not reproducible: the same interleaving behaved differently when replayed, so the system has nondeterminism that the scheduler does not control.\n'
   return `${isDeterministic ? '' : `${warning}\n`}the interleaving, ${steps.length} step${steps.length === 1 ? '' : 's'}:\n\n${stepsText(steps, clients.length)}`
 }
 
@@ -313,7 +313,7 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
     super()
     this.#commands = Object.entries(commands)
     this.#shape = shape
-    if (this.#commands.length === 0) throw new RangeError('clients need commands')
+    if (this.#commands.length === 0) throw new RangeError('commands is empty; define at least one command')
   }
 
   override generate(random: fc.Random, bias: number | undefined): fc.Value<ConcurrentProgram> {

@@ -261,7 +261,7 @@ function matchPredicate(
 
 function requireModel(model: unknown): Model {
   if (isModel(model)) return model
-  throw new TypeError('expected a model, made by defineModel')
+  throw new TypeError('expected a model created by defineModel')
 }
 
 function describeCheck(model: Model, result: CheckResult): string {
@@ -270,7 +270,7 @@ function describeCheck(model: Model, result: CheckResult): string {
   )
   const [violation] = result.violations
   const why =
-    result.reason !== null ? `; ${result.reason}` : result.limit === null ? '' : `; the search ended at its limit on ${result.limit}`
+    result.reason !== null ? `; ${result.reason}` : result.limit === null ? '' : `; the search stopped at the ${result.limit} limit`
   return [
     `${model.name}: ${result.verdict}, ${result.distinct} states${why}`,
     ...verdicts,

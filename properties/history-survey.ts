@@ -102,7 +102,7 @@ export class HistorySurvey {
     const { failedReads } = this
     const echoes = this.#echoing.size > 0 && !this.#hasRealResults
     return [
-      ...(failedReads === null ? [] : [`The verdict says little, because ${failedReads}.`]),
+      ...(failedReads === null ? [] : [`The verdict is weak evidence, because ${failedReads}.`]),
       ...(echoes ? [describeEchoes([...this.#echoing])] : []),
     ]
   }
@@ -110,7 +110,7 @@ export class HistorySurvey {
 
 function describeEchoes(names: readonly string[]): string {
   return (
-    `Every result of ${names.join(' and ')} equals its argument, so the results were read as echoes (Jepsen's convention) and not ` +
+    `Every result of ${names.join(' and ')} equals its argument, so the results were treated as echoes (Jepsen's convention) and not ` +
     'checked. If they are real results, add the field "observed": true to the completions.'
   )
 }

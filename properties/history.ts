@@ -50,13 +50,14 @@ export function operations<V>(history: History<V>): HistoryOperation<V>[] {
   const open = new Map<number | string, { invocation: HistoryEvent<V>; completion: HistoryEvent<V> | null }>()
   let last = -1
   for (const event of history) {
-    if (!(event.index > last)) throw eventError(event, `its index does not increase; number the events of a history from 0`)
+    if (!(event.index > last))
+      throw eventError(event, 'its index is not greater than the previous one; number the events in increasing order from 0')
     last = event.index
     validateEvent(event)
     const pending = open.get(event.process)
     if (event.type === 'invoke') {
       if (pending !== undefined)
-        throw eventError(event, `process ${event.process} invokes ${event.f} while its ${pending.invocation.f} is open`)
+        throw eventError(event, `process ${event.process} invokes ${event.f} while its ${pending.invocation.f} is still pending`)
       const operation = { invocation: event, completion: null }
       open.set(event.process, operation)
       pairs.push(operation)
@@ -81,7 +82,7 @@ export function validateEvent(event: HistoryEvent): void {
   if (!eventTypes.includes(type))
     throw eventError(event, `its type is ${JSON.stringify(type)}; expected ${eventTypes.slice(0, -1).join(', ')} or info`)
   const other = value === undefined ? Object.keys(event).find((name) => resultFieldPattern.test(name)) : undefined
-  if (other !== undefined) throw eventError(event, `it has no value, but ${JSON.stringify(other)}; rename that to value`)
+  if (other !== undefined) throw eventError(event, `it has the field ${JSON.stringify(other)} but no value; rename the field to value`)
   if (type !== 'ok') return
   for (const name in event) {
     if (isEventField(name)) continue

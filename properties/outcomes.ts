@@ -16,7 +16,7 @@ export function validateOutcomes(result: unknown, f: string, spec: Spec): readon
   const outcomes: readonly unknown[] = Array.isArray(result) ? result : [result]
   for (const outcome of outcomes) {
     const fault = describeDefect(outcome)
-    if (fault !== null) throw new HistoryError('specification', `${spec.name}: ${f} gives ${fault}`)
+    if (fault !== null) throw new HistoryError('specification', `${spec.name}: ${f} returned ${fault}`)
   }
   return outcomes as readonly Outcome[]
 }
@@ -25,15 +25,15 @@ function describeDefect(outcome: unknown): string | null {
   const kind = Object.prototype.toString.call(outcome).slice('[object '.length, -1)
   if (kind !== 'Object') {
     const isPlain = outcome === undefined || outcome === null || typeof outcome === 'string'
-    return `${isPlain ? JSON.stringify(outcome) : `a ${kind}`} as its outcome; expected { state, returns }, several of them, or a string`
+    return `${isPlain ? JSON.stringify(outcome) : `a ${kind}`} as its outcome; expected { state, returns }, a list of those, or a string`
   }
   const { state, returns, completes } = outcome as Outcome
   for (const field in outcome as Outcome)
     if (!Object.hasOwn(fields, field)) return `an outcome with the unknown field "${field}"${suggest(field, Object.keys(fields))}`
   if (state === undefined && 'state' in (outcome as Outcome))
-    return 'an outcome whose state is undefined; give the state after it, or leave state out if it stays as it was'
+    return 'an outcome whose state is undefined; set state to the next state, or omit it if the state is unchanged'
   if (returns === undefined && 'returns' in (outcome as Outcome))
-    return 'an outcome whose returns is undefined; give the result, null if there is none, or leave returns out if any result is right'
+    return 'an outcome whose returns is undefined; set returns to the result (null if there is none), or omit it to allow any result'
   if (completes !== undefined && completes !== 'ok' && completes !== 'fail')
     return `an outcome that completes with "${String(completes)}"${suggest(String(completes), ['ok', 'fail'])}`
   return null
@@ -47,17 +47,17 @@ export function allowsOutput({ returns }: Outcome, output: Value, f: string, spe
   if (returns === undefined) return true
   if (typeof returns !== 'function') return equal(returns, output)
   const refuse = (why: string): HistoryError =>
-    new HistoryError('specification', `${spec.name}: the function returns of ${f} ${why} for ${showValue(output)}; expected true or false`)
+    new HistoryError('specification', `${spec.name}: the returns predicate of ${f} ${why} for ${showValue(output)}; expected true or false`)
   let answer: unknown
   try {
     answer = returns(output)
   } catch (error) {
     throw refuse(`threw "${thrownText(error)}"`)
   }
-  if (answer === undefined) throw refuse('gives nothing')
-  if (typeof (answer as Partial<PromiseLike<unknown>> | null)?.then === 'function') throw refuse('gives a promise')
+  if (answer === undefined) throw refuse('returned undefined')
+  if (typeof (answer as Partial<PromiseLike<unknown>> | null)?.then === 'function') throw refuse('returned a promise')
   // These values are always truthy, even if they describe a mismatch.
   if (typeof answer === 'function' || (Boolean(answer) && ['object', 'string'].includes(typeof answer)))
-    throw refuse(`gives ${typeof answer === 'string' ? 'a sentence' : 'no truth value'}`)
+    throw refuse(`returned ${typeof answer === 'string' ? 'a string' : 'an object or function'}`)
   return Boolean(answer)
 }

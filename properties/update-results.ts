@@ -101,7 +101,7 @@ export class UpdateResults {
         `${problem}; if they should be the previous values, the history is not linearizable; ${remedy}`,
       )
     }
-    const reason = `it holds if ${subject} are ignored, but they may be wrong previous values; ${remedy}`
+    const reason = `the level holds if ${subject} are ignored, but they may be incorrect previous values; ${remedy}`
     return { judgement: withAmbiguity(judgement, reason), warnings }
   }
 

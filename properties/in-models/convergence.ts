@@ -37,8 +37,7 @@ export function durable<W>(acknowledged: Iterable<W>, isKept: (write: W) => bool
  * @param canBeHelped whether a step that may lead to the response is possible while the fault lasts
  */
 export function available<C>(waiting: Iterable<C>, canBeHelped: (client: C) => boolean): Answer {
-  for (const client of waiting)
-    if (!canBeHelped(client)) return `${show(client)} waits for an answer that is impossible until the fault ends`
+  for (const client of waiting) if (!canBeHelped(client)) return `${show(client)} cannot get a response until the fault ends`
   return true
 }
 

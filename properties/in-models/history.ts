@@ -59,13 +59,13 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
   requireOptions('history', options, { fail: true, initial: true })
   const { fail = 'did-not-happen', initial } = options
   const untypedSpec = spec as unknown as Spec
-  if (spec.timed) throw new HistoryError('specification', `${spec.name} looks at the times of operations, and models have none`)
+  if (spec.timed) throw new HistoryError('specification', `${spec.name} uses the timestamps of operations, which models do not have`)
   const space = new ConfigurationSpace(new EffectEvaluator(untypedSpec, fail === 'observed'))
 
   const end = (value: HistoryValue, process: Process, ending: CallOutcome, eventType: string): HistoryValue => {
     if ('violated' in value) return value
     const call =
-      findByProcess(value.open, process) ?? throwMalformed(process, `ends an operation (${eventType}) without having invoked one`)
+      findByProcess(value.open, process) ?? throwMalformed(process, `completes an operation (${eventType}) that it did not invoke`)
     const before = value.possible
     const open = withoutProcess(value.open, process)
     if (ending === 'fail' && fail === 'did-not-happen') {
@@ -94,14 +94,14 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
         requireOperation(f, untypedSpec)
         if ('violated' in value) return value
         const pending = findByProcess(value.open, process)
-        if (pending) throwMalformed(process, `invokes ${f} while its ${pending.f} is open`)
+        if (pending) throwMalformed(process, `invokes ${f} while its ${pending.f} is still pending`)
         return { ...value, open: withEntry(value.open, { process, f, input }) }
       },
       ok: (value, process, output = null) => end(value, process, { ok: output }, 'ok'),
       fail: (value, process) => end(value, process, 'fail', 'fail'),
       info: (value, process) => {
         if ('violated' in value) return value
-        const call = findByProcess(value.open, process) ?? throwMalformed(process, 'ends an operation (info) without having invoked one')
+        const call = findByProcess(value.open, process) ?? throwMalformed(process, 'completes an operation (info) that it did not invoke')
         const open = withoutProcess(value.open, process)
         const waiting = spec.observers.has(call.f) ? null : spec.perProcess ? call : { ...call, process: 'crashed' }
         const possible = space.afterCrash(value.possible, call, waiting)

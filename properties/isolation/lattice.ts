@@ -192,7 +192,7 @@ const descriptions: Readonly<Record<LevelBase, { readonly promise: string; reado
     promise: 'serializable, except that phantoms (predicate anti-dependencies) are allowed',
     source: 'Adya 1999, PL-2.99',
   },
-  serializable: { promise: 'the result is that of some serial order of the transactions', source: 'Adya 1999, PL-3' },
+  serializable: { promise: 'the result is equivalent to some serial order of the transactions', source: 'Adya 1999, PL-3' },
 }
 
 /** Variant prefixes. A prefix must be listed before any shorter one that it starts with. */

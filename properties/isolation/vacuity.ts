@@ -13,7 +13,7 @@ export function vacuityReason(table: TransactionTable, { neverWritten }: InferOp
       why = 'no committed transaction reads or writes'
       continue
     }
-    why = 'no operation of a committed transaction is known, or all are ignored'
+    why = 'every operation of a committed transaction is ignored or has an unknown result'
     for (let step = from; step < end; step++) {
       const read = version[step] as number
       const isIgnored = neverWritten === 'ignored' && read >= 0 && versions.writer[read] === -1

@@ -36,7 +36,7 @@ const list: readonly Level[] = [
   },
   {
     name: 'pram',
-    about: 'each process sees the writes of every other in the order in which they were issued',
+    about: 'each process sees the writes of every other process in the order in which they were issued',
     source: 'Lipton & Sandberg 1988',
     decide: checkPram,
   },
@@ -91,7 +91,7 @@ const list: readonly Level[] = [
   },
   {
     name: 'eventual',
-    about: 'after the last write has completed and a quiet time has passed, all reads agree',
+    about: 'after the last write has completed and a quiet period has passed, all reads agree',
     source: 'Terry et al. 1995; Vogels 2009',
     decide: checkEventual,
   },

@@ -170,7 +170,7 @@ export class JustInTimeLinearizer {
 
   resume(limit: number): StreamStatus {
     const slot = this.#returning
-    invariant(slot >= 0, 'only a return that paused is resumed')
+    invariant(slot >= 0, 'resume is called only after a paused return')
     const until = this.steps + limit
     const word = maskColumn + (slot >> 5)
     const bit = 1 << (slot & 31)

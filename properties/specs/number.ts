@@ -8,7 +8,7 @@ import { defineSpec, type Spec } from '../spec.ts'
 /** `generate` returns an ID that it has never returned before. */
 export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
   name: 'unique-ids',
-  about: 'Ids: generate (returns one that nobody has got before)',
+  about: 'Unique IDs: generate (returns an ID that was never returned before)',
   initial: [],
   operations: {
     generate: (ids, _, { output }) => {
@@ -17,7 +17,7 @@ export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
       return ids.some((id) => equal(id, output)) ? 'it was returned before' : { state: [...ids, output] }
     },
   },
-  signatures: { generate: { returns: { expected: 'an id', fits: (output) => output !== null && typeof output !== 'boolean' } } },
+  signatures: { generate: { returns: { expected: 'an ID', fits: (output) => output !== null && typeof output !== 'boolean' } } },
   states: list,
   results: ['generate'],
   monitors: [uniqueMonitor],
@@ -26,7 +26,7 @@ export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
 /** `next` returns a number greater than all earlier results, and `read` one that is at least as great. */
 export const growing: Spec<number | null> = defineSpec<number | null>({
   name: 'growing',
-  about: 'A timestamp or counter that only grows: next (greater than all before), read (not smaller)',
+  about: 'A monotonic timestamp or counter: next (greater than all earlier results), read (at least as great)',
   initial: null,
   operations: {
     next: (last, _, { output }) => checkGrowth(last, output, false),

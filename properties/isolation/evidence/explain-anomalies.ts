@@ -31,7 +31,7 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
       return {
         because: [
           phrases.isList(first)
-            ? `${phrases.read(first)}, which ends with ${phrases.write(second)} and not with its last, of ${phrases.value(third)}.`
+            ? `${phrases.read(first)}, which ends with ${phrases.write(second)} instead of that transaction's final append of ${phrases.value(third)}.`
             : `${phrases.read(first)}, which ${phrases.label(second)} wrote and then overwrote with ${phrases.value(third)}.`,
         ],
         conclusion: 'No other transaction may see a value that its writer overwrote.',
@@ -40,32 +40,34 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
       return {
         because: [
           phrases.isRead(second)
-            ? `${phrases.read(second)}, and then ${phrases.as(first)}, with nothing but its own writes between.`
+            ? `${phrases.read(second)}, and then ${phrases.as(first)}, with only its own writes in between.`
             : phrases.ownWrite(first, second),
         ],
         conclusion: 'A transaction must see its own last write, or else the value that it read before.',
       }
     case 'future-read':
       return {
-        because: [`${phrases.read(first)}${phrases.listed(first, second)}, which it ${phrases.verb(second)} only after that.`],
+        because: [`${phrases.read(first)}${phrases.listed(first, second)}, which it ${phrases.verb(second)} only later.`],
         conclusion: 'A value cannot be read before it is written.',
       }
     case 'thin-air-read':
       return {
-        because: [`${phrases.read(first)}, and nothing ${phrases.isList(first) ? 'appended' : 'wrote'} ${phrases.unwritten(first)}.`],
+        because: [
+          `${phrases.read(first)}, but no transaction ${phrases.isList(first) ? 'appended' : 'wrote'} ${phrases.unwritten(first)}.`,
+        ],
         conclusion: 'A value that was never written cannot be read.',
       }
     case 'dirty-update':
       return {
         because: [
-          `${phrases.read(third)}, where ${phrases.write(second)} comes after ${phrases.label(first)}'s of ${phrases.value(first)}, and ${phrases.label(first)} aborted.`,
+          `${phrases.read(third)}, in which ${phrases.write(second)} follows ${phrases.write(first)}, but ${phrases.label(first)} aborted.`,
         ],
         conclusion: 'A committed transaction must not build on an aborted write.',
       }
     case 'duplicate-elements':
       return {
         because: [
-          `${phrases.read(first)}: ${phrases.repeated(first, second)}, and ${second === -1 ? 'nothing appended it' : `${phrases.label(second)} appended it once`}.`,
+          `${phrases.read(first)}: ${phrases.repeated(first, second)}, but ${second === -1 ? 'no transaction appended it' : `${phrases.label(second)} appended it once`}.`,
         ],
         conclusion: 'An element appended once cannot occur twice.',
       }
@@ -75,7 +77,10 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
         conclusion: 'Neither list is a prefix of the other, so no order of appends explains both.',
       }
     case 'cyclic-versions':
-      return { because: describeVersionCycle(context, anomaly, phrases), conclusion: 'No version order satisfies all of this.' }
+      return {
+        because: describeVersionCycle(context, anomaly, phrases),
+        conclusion: 'No version order satisfies all of these constraints.',
+      }
     case 'lost-update':
       return {
         because: [
@@ -95,7 +100,7 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
         conclusion: 'A transaction must see a single version of a key.',
       }
     default:
-      return { because: steps.map((step) => `${phrases.step(step)}.`), conclusion: `That is ${name}.` }
+      return { because: steps.map((step) => `${phrases.step(step)}.`), conclusion: `This is a ${name} anomaly.` }
   }
 }
 
@@ -108,12 +113,15 @@ function describeVersionCycle(context: ExplanationContext, { steps = [], key }: 
     return [`${phrases.label(first)} ${phrases.wrote(first)}, and after that ${phrases.value(second)}.`, `${phrases.read(third)}.`]
   if (phrases.isRead(second)) {
     const how = assumedOrder(context, key, table.version[first] as number, initialVersion)
-    return [`${phrases.label(first)} ${phrases.wrote(first)}.`, `${phrases.read(second)}${how === null ? '' : `, too late (${how})`}.`]
+    return [
+      `${phrases.label(first)} ${phrases.wrote(first)}.`,
+      `${phrases.read(second)}${how === null ? '' : `, but the read must follow that write (${how})`}.`,
+    ]
   }
   return steps.map((step, i) => {
     const next = steps[(i + 1) % steps.length] as number
     const how = assumedOrder(context, key, table.version[step] as number, table.version[next] as number)
-    return `${phrases.write(step)} to ${keyText(table, key)} comes before ${phrases.label(next)}'s of ${phrases.value(next)}${how === null ? '' : ` (${how})`}.`
+    return `${phrases.write(step)} to ${keyText(table, key)} comes before ${phrases.write(next)}${how === null ? '' : ` (${how})`}.`
   })
 }
 

@@ -50,7 +50,7 @@ function justifyWw(context: ExplanationContext, from: number, to: number, key: n
   const { before, after, justification: how } = orderOfWrites(context, from, to, key)
   const { table } = context.facts
   if (before === -1 || after === -1) return { ...noSteps, text: `${context.labels.name(to)} wrote ${keyText(table, key)} later` }
-  const latter = `${context.labels.name(to)}'s of ${versionText(table, table.version[after] as number)}`
+  const latter = writeText(context, after)
   const text = `${writeText(context, before)} to ${keyText(table, key)} comes before ${latter}${how === null ? '' : ` (${how})`}`
   return { text, fromStep: before, toStep: after }
 }
@@ -60,7 +60,7 @@ function justifyWr(context: ExplanationContext, from: number, to: number, key: n
   const { table } = facts
   const x = keyText(table, key)
   const read = readsOf(table, to, key).find((step) => observedWriter(facts, step) === from)
-  if (read === undefined) return { ...noSteps, text: `${cast.name(to)} read ${x} as ${cast.name(from)} wrote it` }
+  if (read === undefined) return { ...noSteps, text: `${cast.name(to)} read ${cast.name(from)}'s write to ${x}` }
   const version = observedVersion(facts, read)
   const write = table.versions.writer[version] as number
   cast.show(read, write)
@@ -75,7 +75,8 @@ function justifyRw(context: ExplanationContext, from: number, to: number, key: n
   const { labels: cast, facts } = context
   const { table } = facts
   const read = findStaleRead(context, from, to, key)
-  if (read === undefined) return { ...noSteps, text: `${cast.name(to)} overwrote what ${cast.name(from)} read of ${keyText(table, key)}` }
+  if (read === undefined)
+    return { ...noSteps, text: `${cast.name(to)} overwrote the version of ${keyText(table, key)} that ${cast.name(from)} read` }
   const write = missedWrite(context, read, to, key)
   cast.show(read, write)
   return { text: missText(context, from, to, key, read, write), fromStep: read, toStep: write }
@@ -150,7 +151,7 @@ function missText(context: ExplanationContext, from: number, to: number, key: nu
 
 function sessionOrderText({ labels: cast, facts: { table } }: ExplanationContext, from: number): string {
   const session = table.sessions[table.session[from] as number]
-  const whose = session === undefined ? 'one process' : processName(session)
+  const whose = session === undefined ? 'the same process' : processName(session)
   return `${whose} ran ${cast.name(from)} first`
 }
 

@@ -102,7 +102,7 @@ function justifyByOverwrite({ labels: cast, facts }: ExplanationContext, before:
   const read = readsOf(table, after, key).find((step) => observedWriter(facts, step) === before)
   if (read === undefined) return null
   cast.show(read)
-  return `${cast.name(after)} had read ${cast.name(before)}'s value before it wrote its own`
+  return `${cast.name(after)} read ${cast.name(before)}'s value before writing its own`
 }
 
 /**
@@ -113,7 +113,7 @@ function justifyByAssumption(context: ExplanationContext, before: number, after:
   const { table, extra } = context.facts
   if (!extra.some((edge) => edge.from === before && edge.to === after && edge.key === key)) return null
   const versions = [lastVersion(table, before, key), lastVersion(table, after, key)] as const
-  return assumedOrder(context, key, ...versions) ?? 'by the assumed order of versions'
+  return assumedOrder(context, key, ...versions) ?? 'by the assumed version order'
 }
 
 /**
@@ -130,8 +130,8 @@ export function assumedOrder({ labels: cast, facts }: ExplanationContext, key: n
       const verb = (transaction: number, version: number): string => (writes(facts, transaction, version) ? 'wrote' : 'read')
       const touched = `${cast.name(a)} ${verb(a, former)} the first version and ${cast.name(b)} ${verb(b, latter)} the second`
       return isInTime
-        ? `${touched}, and ${cast.name(a)} ended before ${cast.name(b)} began, and ${x} alone is assumed to be linearizable`
-        : `${touched}, one process ran ${cast.name(a)} first, and ${x} alone is assumed to be sequential`
+        ? `${touched}, ${cast.name(a)} ended before ${cast.name(b)} began, and key ${x} is assumed to be linearizable`
+        : `${touched}, the same process ran ${cast.name(a)} first, and key ${x} is assumed to be sequentially consistent`
     }
   }
   return null

@@ -9,7 +9,7 @@ import { cycleSentences, type ExplainedEdge, explainCycleEdges } from './explain
 import { type ExplanationContext, writeText } from './explain-orders.ts'
 import { observedWriter, readsOf, writesOf } from './explain-steps.ts'
 import { titleOf } from './explain-titles.ts'
-import { keyText, versionText } from './explain-words.ts'
+import { keyText } from './explain-words.ts'
 import { TransactionLabels } from './transaction-labels.ts'
 
 /** Explains the violation of a level that the order search refuted. `facts` must be those that the proof was built from. */
@@ -24,12 +24,12 @@ export function storyOfProof(level: IsolationLevel, proof: OrderProof, facts: Fa
   return storyFrom({ name, title: titleOf(name), scene, edges: explainer.edges, sentences })
 }
 
-/** A write order that the proof has derived (`as shown`) or assumed in a case split (`as supposed`). */
+/** A write order that the proof has derived (`as shown`) or assumed in a case split (`as assumed`). */
 interface ProofWriteOrder {
   readonly key: number
   readonly before: number
   readonly after: number
-  readonly why: 'as shown' | 'as supposed'
+  readonly why: 'as shown' | 'as assumed'
 }
 
 /** Puts into sentences a proof that every order of the writes leads to a forbidden cycle, and collects the edges to draw. */
@@ -55,7 +55,7 @@ class ProofExplainer {
         return this.#either(proof, orders)
       case 'searched':
         return [
-          `All orders of the writes were searched: each of ${proof.conflicts.toLocaleString('en-US')} combinations leads to a forbidden cycle.`,
+          `An exhaustive search of write orders found a forbidden cycle in each of ${proof.conflicts.toLocaleString('en-US')} combinations.`,
         ]
     }
   }
@@ -71,7 +71,7 @@ class ProofExplainer {
     for (const { key, first, second, otherwise } of forced) {
       if (isOverwritten(this.#facts, { key, first, second })) continue
       const claim = this.#claim(first, second, key)
-      const reversed: ProofWriteOrder = { key, before: second, after: first, why: 'as supposed' }
+      const reversed: ProofWriteOrder = { key, before: second, after: first, why: 'as assumed' }
       sentences.push(`${claim}; otherwise:`, ...indent(this.#contradiction(otherwise, [...known, reversed])))
       known.push({ key, before: first, after: second, why: 'as shown' })
     }
@@ -79,7 +79,7 @@ class ProofExplainer {
   }
 
   #either({ key, first, second, ifBefore, ifAfter }: EitherProof, orders: readonly ProofWriteOrder[]): string[] {
-    const supposed = (before: number, after: number): ProofWriteOrder => ({ key, before, after, why: 'as supposed' })
+    const supposed = (before: number, after: number): ProofWriteOrder => ({ key, before, after, why: 'as assumed' })
     return [
       `Suppose that ${this.#claim(first, second, key)}.`,
       ...indent(this.explain(ifBefore, [...orders, supposed(first, second)])),
@@ -95,13 +95,13 @@ class ProofExplainer {
     return cycleSentences(this.cast, edges)
   }
 
-  /** Returns a clause such as `T1's write of 3 to x comes before T2's of 4`. */
+  /** Returns a clause such as `T1's write of 3 to x comes before T2's write of 4`. */
   #claim(first: number, second: number, key: number): string {
     const { table } = this.#facts
     const [before = -1, after = -1] = [first, second].map((transaction) => writesOf(table, transaction, key).at(-1) ?? -1)
     this.cast.show(before, after)
     const former = writeText(this.scene([]), before)
-    return `${former} to ${keyText(table, key)} comes before ${this.cast.name(second)}'s of ${versionText(table, table.version[after] as number)}`
+    return `${former} to ${keyText(table, key)} comes before ${writeText(this.scene([]), after)}`
   }
 }
 
@@ -117,7 +117,7 @@ function justifyFromOrders(orders: readonly ProofWriteOrder[], before: number, a
   const later = new Set([before])
   // Set iteration also visits elements added during the loop.
   for (const writer of later) for (const order of orders) if (order.key === key && order.before === writer) later.add(order.after)
-  return later.has(after) ? 'as follows from the orders of writes above' : null
+  return later.has(after) ? 'by transitivity of the write orders above' : null
 }
 
 function indent(lines: readonly string[]): string[] {

@@ -17,22 +17,22 @@ export function anomalySummary(name: string): string | null {
   return pattern?.(order === '' ? 'transaction' : 'session') ?? null
 }
 
-/** Summaries that apply to every variant: "must come before" covers dependencies, session order and real time. */
+/** Summaries that apply to every variant: "must precede" covers dependencies, session order and real time. */
 const sentences: Readonly<Record<string, string>> = {
   G0: 'dirty writes: transactions overwrote each other in a cycle',
   G1c: "circular information flow: transactions saw or overwrote each other's writes in a cycle",
-  'G-single': 'read skew: a transaction missed a write of one that must come before it',
-  'G-nonadjacent': 'transactions missed writes of others that must come before them',
-  'G2-item': 'transactions missed writes of one another, in a cycle',
-  G1a: 'aborted read: a transaction saw a write of one that aborted',
+  'G-single': 'read skew: a transaction missed a write by a transaction that must precede it',
+  'G-nonadjacent': 'nonadjacent anti-dependencies: transactions missed writes by transactions that must precede them',
+  'G2-item': "anti-dependency cycle: transactions missed each other's writes",
+  G1a: 'aborted read: a transaction saw a write by an aborted transaction',
   G1b: 'intermediate read: a transaction saw a value that its writer then overwrote',
-  internal: 'a transaction did not see what it had read or written before',
-  'future-read': 'a transaction read a value that it wrote only later',
-  'thin-air-read': 'a transaction read a value that was never written',
-  'dirty-update': 'a committed write builds on an aborted one',
-  'duplicate-elements': 'a list has an element more often than it was appended',
-  'incompatible-order': 'two reads of a list contradict each other: neither is a prefix of the other',
-  'cyclic-versions': 'the versions of a key precede each other in a cycle',
+  internal: 'internal inconsistency: a transaction did not see its own earlier read or write',
+  'future-read': 'future read: a transaction read a value that it wrote only later',
+  'thin-air-read': 'thin-air read: a transaction read a value that was never written',
+  'dirty-update': 'dirty update: a committed write builds on an aborted one',
+  'duplicate-elements': 'duplicate elements: a list contains an element more often than it was appended',
+  'incompatible-order': 'incompatible order: neither of two reads of a list is a prefix of the other',
+  'cyclic-versions': 'cyclic versions: the version order of a key has a cycle',
   'lost-update': 'lost update: two transactions read the same version, and both overwrote it',
   'non-repeatable-read': 'non-repeatable read: a transaction saw two versions of a key',
 }

@@ -34,5 +34,5 @@ function forcedText(context: ExplanationContext, { before, after, key, reader, b
   const value = (transaction: number): string => versionText(table, lastVersion(table, transaction, key))
   const visible = `${cast.name(before)}'s ${value(before)}`
   const saw = `${cast.name(after)}'s ${value(after)}`
-  return `${path.join('; ')}; so of ${keyText(table, key)}, ${cast.name(reader)} had to see ${visible} or what comes after it, and it saw ${saw}`
+  return `${path.join('; ')}; so ${cast.name(reader)} had to see ${visible} or a later version of ${keyText(table, key)}, and it saw ${saw}`
 }

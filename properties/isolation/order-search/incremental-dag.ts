@@ -167,7 +167,7 @@ export class IncrementalDag {
       }
       near = far
     }
-    throw new Error('internal error: labelsOfWalk is asked only where there is a walk')
+    throw new Error('internal error: labelsOfWalk requires a path between the nodes')
   }
 
   /** Relaxes the arcs of a node, and queues each improved target in `near` or `far` according to the arc's cost. */

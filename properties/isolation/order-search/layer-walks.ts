@@ -40,7 +40,7 @@ export function findCrossLayerWalk(graph: KnownGraph, budget: Budget): number {
 
 function firstBetween(graph: KnownGraph, rows: BareCsr, isSource: Uint8Array, successor: Int32Array, budget: Budget): number {
   const order = topologicalOrder(rows)
-  if (order === null) throw new Error('internal error: a graph with cycles has been refused before')
+  if (order === null) throw new Error('internal error: the graph must be acyclic')
   const { shape, facts } = graph
   const chains: Chains = chainsOf(rows, order, isSource, successor)
   const predecessors = latestFirst(rows, order)

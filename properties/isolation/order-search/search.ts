@@ -65,9 +65,9 @@ export interface SearchUnknown {
 }
 
 const knownGraphStage = 'dependency cycles'
-const heuristicStage = 'likely order of writes'
-const inferenceStage = 'inference of write orders'
-const solverStage = 'search of write orders'
+const heuristicStage = 'heuristic write order'
+const inferenceStage = 'write order inference'
+const solverStage = 'write order search'
 
 /** The work limit of the first solver run: a constant plus an amount per arc. */
 const earlyWork = 1 << 22
@@ -91,7 +91,7 @@ export function searchOrders(
 ): OrderSearchResult {
   const reached: OrderSearchProgress = {
     algorithm: knownGraphStage,
-    text: `nothing: the dependencies of ${facts.table.count} transactions were being collected`,
+    text: `still collecting the dependencies of ${facts.table.count} transactions`,
   }
   const end = withinLimits(() => search(facts, base, order, budget, options, reached))
   if ('value' in end) return end.value
@@ -132,13 +132,13 @@ function search(
       const lemmas = solver.lemmas()
       return violated(solverStage, lemmas && { kind: 'lemmas', lemmas, pairs: theory.pairs }, solver.conflicts)
     }
-    const text = `${theory.pairs.count} pairs of writes with an open order, ${solver.conflicts} conflicts`
+    const text = `${theory.pairs.count} unordered pairs of writes, ${solver.conflicts} conflicts`
     return { verdict: 'unknown', algorithm: solverStage, limit: end, reached: text }
   }
 
   const first = topologicalOrder(graph.arcs.toCsr(graph.nodes))
   if (first === null) return violated(knownGraphStage, { kind: 'cycle' })
-  reached.text = 'dependencies without cycles'
+  reached.text = 'the known dependencies are acyclic'
   const early = betweenLayers()
   if (early !== -1) return violated(knownGraphStage, { kind: 'layers', transaction: early })
   if (graph.isOrdered()) return { verdict: 'holds', algorithm: knownGraphStage, ranks: graph.ranksBy(first) }
@@ -164,7 +164,7 @@ function search(
   if (options.infers !== false) {
     reached.algorithm = inferenceStage
     const isPossible = withinLimits(() => inference.run())
-    reached.text = `${inference.found.run.length} orders of writes found in ${inference.rounds} rounds of inference`
+    reached.text = `${inference.found.run.length} write orders inferred in ${inference.rounds} rounds`
     if ('limit' in isPossible) throw new LimitReached(isPossible.limit)
     if (!isPossible.value) return violated(inferenceStage, { kind: 'cycle' })
     const late = betweenLayers()

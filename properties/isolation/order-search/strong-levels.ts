@@ -78,7 +78,7 @@ export function decideStrong(
   switch (end.verdict) {
     case 'holds': {
       const checked = withinLimits(() => satisfiesLevel(facts, base, order, end.ranks, budget))
-      invariant('limit' in checked || checked.value, 'the search ends with orders that close no forbidden walk')
+      invariant('limit' in checked || checked.value, 'the version order found by the search satisfies the level')
       return { verdict: 'holds', algorithm: end.algorithm, orders: end.ranks }
     }
     case 'violated': {

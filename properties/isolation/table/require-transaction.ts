@@ -22,10 +22,10 @@ export function requireTransaction({ status, steps, began, ended }: Transaction,
       throwInvalid(
         'history-events',
         where,
-        `${position} is not a position in a history; number the beginnings and ends from 0, ordered by time`,
+        `${position} is not a valid position in a history; number the starts and ends from 0, in time order`,
       )
   if (began !== null && ended !== null && ended <= began)
-    throwInvalid('history-events', where, `it ended at ${ended}; the end comes after the beginning`)
+    throwInvalid('history-events', where, `it ended at ${ended}; a transaction must end after it begins`)
 }
 
 function throwInvalid(code: 'history-events' | 'history-operation', where: string, what: string): never {

@@ -341,7 +341,7 @@ export class TableBuilder {
     const [now, before] = f === 'write' ? ['writes', 'appended'] : ['appends', 'written']
     return new HistoryError(
       'history-events',
-      `${this.#describeTransaction(transaction)} ${now} to key ${showValue(this.#keyValue(key), 40)}, which others have ${before} to; a key is either a register or a list: use two keys`,
+      `${this.#describeTransaction(transaction)} ${now} to key ${showValue(this.#keyValue(key), 40)}, which was already ${before} to; use separate keys for registers and lists`,
     )
   }
 
@@ -353,7 +353,7 @@ export class TableBuilder {
     const code = read === initialValue ? (this.#initialCode as number) : (this.#versions.right.array[read] as number)
     return new HistoryError(
       'history-events',
-      `${this.#describeTransaction(transaction)} reads ${showValue(this.#codes.value(code), 40)} of key ${showValue(this.#keyValue(key), 40)}, expected a list, because the key is appended to`,
+      `${this.#describeTransaction(transaction)} reads ${showValue(this.#codes.value(code), 40)} from key ${showValue(this.#keyValue(key), 40)}, expected a list, because the key is appended to`,
     )
   }
 

@@ -34,10 +34,10 @@ export function* transactionsOf(events: Iterable<HistoryEvent<Value>>): Generato
       if (call !== undefined)
         throw invalidEventError(
           event,
-          `process ${process} begins a transaction while that of event ${call.index} is open; give it another process`,
+          `process ${process} begins a transaction while its transaction from event ${call.index} is still pending; use a different process`,
         )
       if (crashed.has(process))
-        throw invalidEventError(event, `process ${process} begins a transaction after one that ended in info; give it a new process`)
+        throw invalidEventError(event, `process ${process} begins a transaction after one that ended in info; use a new process`)
       open.set(process, event)
       continue
     }

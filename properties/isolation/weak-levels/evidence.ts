@@ -68,7 +68,7 @@ function visibility(
 ): readonly CycleStep[] {
   if (base === 'monotonic-atomic-view') return [{ transaction, kind: wr, key: keyReadFrom(facts, transaction, reader, read) }]
   const path = causes.shortest(transaction, reader)
-  invariant(path !== null, 'an order is forced, and a write missed, only where the writer is visible to the reader')
+  invariant(path !== null, 'the writer of a forced order or a missed write is visible to the reader')
   return path.map(plainStep)
 }
 
