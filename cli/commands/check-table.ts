@@ -1,6 +1,6 @@
 /** `counterpoint check --table`: checks a model's tables and prints them. */
 import { join } from 'node:path'
-import { type CellCheck, type Model, requireTables, type TableResult, type Verdict } from '../../checker/index.ts'
+import { type CellCheck, type Model, requireTables, type Table, type TableResult, type Verdict } from '../../checker/index.ts'
 import { countBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -9,6 +9,7 @@ import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { requireWritableFolder } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand, shellQuote } from '../output/reproduce.ts'
+import { applyDisplayLabels } from '../output/table-labels.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
 import { warningsText } from '../output/warnings.ts'
 import { type ParallelRunOptions, runTables } from './run-tables.ts'
@@ -30,17 +31,20 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
   const progress = createCommandProgress(json, io)
   const results = await runTables(model, names, request, progress, io, await spreadingFor(loaded))
   const { written, failure } = out === undefined ? { written: [] } : saveTraces(results, out, io, loaded)
+  const definitionOf = ({ table }: TableResult): Table => model.tables[table] as Table
   if (json) io.stdout.write(`${JSON.stringify(toJsonDocument(model, results), null, 2)}\n`)
   else if (markdown) {
-    io.stdout.write(results.map(tableMarkdown).join('\n'))
+    io.stdout.write(results.map((result) => tableMarkdown(applyDisplayLabels(result, definitionOf(result)))).join('\n'))
     // Warnings go to stderr, because users paste stdout into documents.
     io.stderr.write(warningsText(collectWarnings(results), { ...textOptionsFor(io), colour: false }))
   } else {
     const printing = textOptionsFor(io)
-    const texts = results.map((result) => `${tableText(result, request.model, printing)}${warningsText(result.warnings, printing)}`)
+    const texts = results.map(
+      (result) => `${tableText(result, definitionOf(result), request.model, printing)}${warningsText(result.warnings, printing)}`,
+    )
     if (out !== undefined)
       texts.push(
-        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to draw one: counterpoint show ${shellQuote(written[0])}`}\n`,
+        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to view one: counterpoint show ${shellQuote(written[0])}`}\n`,
       )
     io.stdout.write(`${texts.join('\n')}\nreproduce: ${reproduceCommand(request)}\n`)
   }

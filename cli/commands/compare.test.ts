@@ -21,7 +21,7 @@ it('labels every cell, shows the scope of each column, and fits the table in 80 
   expect(grid).not.toMatch(/\b(kept|last|fresh|whole|halves|grouped|yes)\b| [CA-]( |$)/m)
   for (const line of stdout.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80)
   const text = stdout.replace(/\s+/g, ' ')
-  expect(text.match(/, no faults: [^:]+ \(while nothing fails\)/g)).toHaveLength(3)
+  expect(text.match(/, no faults: [^:]+ \(without faults\)/g)).toHaveLength(3)
   expect(text).toContain(`is partitioned (${stores.tables['systems']?.columns['A']?.scope})`)
 })
 
@@ -56,7 +56,7 @@ it('writes an HTML page that links each cell to its trace, if it has one', async
   expect(stderr).toMatch(/^ +Memcached\nnode crash +may lose any write\n/)
   const [, data = '{}'] = /<script type="application\/json"[^>]*>(.*?)<\/script>/s.exec(stdout) ?? []
   const { about, cells, reports } = JSON.parse(data) as TableDocument
-  expect(about).toBe('What clients get from Memcached')
+  expect(about).toBe('Guarantees of Memcached')
   const shown = cells.map(({ column, word, report }) => [column, word, reports[report ?? -1]?.header.opening?.headline])
   expect(shown.slice(0, 3)).toEqual([
     ['node crash', 'may lose any write', 'acknowledged write 1 is lost'],

@@ -9,10 +9,10 @@ import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
+import { applyDisplayLabels, findCellDefinitions } from '../output/table-labels.ts'
 import { formatGrid } from '../output/table-text.ts'
 import { warningsText } from '../output/warnings.ts'
 import type { Command } from './command.ts'
-import { applyDisplayLabels, findCellDefinitions } from './compare-labels.ts'
 import { runTables } from './run-tables.ts'
 
 const tableName = 'comparison'
@@ -46,7 +46,7 @@ async function compare(names: readonly string[], { json = false, html }: Flags, 
   if (html !== undefined) {
     const { tableHtml } = await import('../../reports/html/table-page.ts')
     const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
-    const next = [{ what: 'Make this page', command }]
+    const next = [{ what: 'Regenerate this page', command }]
     saveText(tableHtml(result, model, { commandOf: commandFor, words: legendEntries(result), next }), html, io, '--html')
     if (!json && html !== '-') io.stdout.write(`\nopen ${shellQuote(html)} in a browser\n`)
   }
@@ -70,7 +70,7 @@ function buildComparisonTable(names: readonly string[]): Table {
   const found = selectRows((table) => table.rows)
   const named = rows.length > maxNamedSystems ? `${rows.length} data stores` : new Intl.ListFormat('en').format(rows.map(systemOf))
   return {
-    about: `What clients get from ${named}`,
+    about: `Guarantees of ${named}`,
     columns: first?.columns ?? {},
     rows: Object.fromEntries(rows.map((row) => [row, found[row] ?? {}])),
     expect: selectRows((table) => table.expect),
@@ -100,7 +100,7 @@ function systemOf(row: string): string {
 function legendEntries(result: TableResult): readonly { readonly name: string; readonly value: string }[] {
   const hasCapClass = result.rows.some(({ name }) => systemOf(name) !== name)
   const capClasses = { name: 'CP, AP, CA', value: 'the CAP class commonly attributed to a system; not a result of these checks' }
-  return [...findCellDefinitions(result), ...(hasCapClass ? [capClasses] : [])]
+  return [...findCellDefinitions(result.cells.map(({ word }) => word)), ...(hasCapClass ? [capClasses] : [])]
 }
 
 function comparisonText(result: TableResult, { width, colour }: TextOutputOptions): string {

@@ -1,5 +1,5 @@
 /** Formats the result of a model's table as text that fits the terminal, or as Markdown. */
-import type { TableCell, TableResult } from '../../checker/index.ts'
+import type { Table, TableCell, TableResult } from '../../checker/index.ts'
 import { groupBy } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, type Style, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
@@ -7,9 +7,14 @@ import type { TextOutputOptions } from '../io.ts'
 import { formatSeconds } from '../quantities.ts'
 import { reproduceCommand } from './reproduce.ts'
 import { verdictMarks } from './summary.ts'
+import { applyDisplayLabels, findCellDefinitions, hasDisplayLabels } from './table-labels.ts'
+
+/** Display labels are phrases, which are hard to read when wrapped. This fits the longest common one, "may lose recent writes". */
+const labelWidth = 22
 
 /** Formats the table, a legend of its columns, and the verdict with any unexpected cells. */
-export function tableText(result: TableResult, modelName: string, { width, colour }: TextOutputOptions): string {
+export function tableText(checked: TableResult, definition: Table, modelName: string, { width, colour }: TextOutputOptions): string {
+  const result = applyDisplayLabels(checked, definition)
   const { model, table, about, source, columns, cells, searches, distinct, seconds } = result
   const title = wrap([span(`${model}, ${table}`, 'bold'), span(`: ${visible(about)}`)], { width, indent: 2 })
   const from = source === '' ? [] : wrap([span('  source  ', 'dim'), span(visible(source))], { width, indent: 10 })
@@ -20,15 +25,19 @@ export function tableText(result: TableResult, modelName: string, { width, colou
       indent: margin,
     }),
   )
-  const searched = `${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')}`
-  const cost = wrap([span(`${plural(cells.length, 'cell')} by ${searched}, ${formatSeconds(seconds)}`)], { width, indent: 2 })
+  const definitions = findCellDefinitions(cells.map(({ word }) => word)).flatMap(({ name, value }) =>
+    wrap([span(`${name}: `, 'dim'), span(value)], { width, indent: 2 }),
+  )
+  const searched = `${plural(searches, 'search', 'searches')} (${plural(distinct, 'state')})`
+  const cost = wrap([span(`${plural(cells.length, 'cell')} from ${searched}, ${formatSeconds(seconds)}`)], { width, indent: 2 })
   const lines = [
     ...title,
     ...from,
     [],
-    ...formatGrid(result, width),
+    ...formatGrid(result, width, hasDisplayLabels(definition) ? labelWidth : 0),
     [],
     ...legend,
+    ...definitions,
     [],
     ...cost,
     [],
@@ -128,8 +137,8 @@ function verdictLines({ verdict: found, cells }: TableResult, modelName: string,
   const of = plural(cells.length, 'cell')
   const sum = [
     ...(wrong.length > 0 ? [`${wrong.length} of ${of} not as expected`] : []),
-    ...(open.length > 0 ? [`${open.length} of ${of} uncertain`] : []),
-    ...(free.length > 0 ? [`${free.length} of ${of} compared with nothing: add their rows to \`expect\``] : []),
+    ...(open.length > 0 ? [`${open.length} of ${of} inconclusive`] : []),
+    ...(free.length > 0 ? [`${free.length} of ${of} without an expected value: add their rows to \`expect\``] : []),
   ]
   const why = sum.length > 0 ? sum.join(', ') : `${of} as expected`
   const line = wrap([span(`${mark} ${found}`, ['bold', style]), span(`: ${why}`)], { width, indent: 2 })

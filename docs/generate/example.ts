@@ -9,6 +9,6 @@ export function exampleOf(model: Model): Example | null {
   const bug = exampleBug(model)
   if (bug === null) return null
   const [found] = check(model, { bugs: [bug] }).violations
-  if (found === undefined) throw new Error(`${model.name}: the bug ${bug} violates nothing`)
+  if (found === undefined) throw new Error(`${model.name}: the bug ${bug} violates no property`)
   return { bug, diagram: showTrace(model, { ...found.trace, part: found.part }, { width: diagramWidth, states: false }) }
 }

@@ -45,8 +45,8 @@ export const pictures: readonly Picture[] = [
     name: 'raft-figure-8',
     title: 'Figure 8 of Raft',
     about:
-      'In term 3, server 0 commits an entry of term 1 by counting its copies (step 21), which section 5.4.2 of the Raft paper warns against. Server 1 then wins the election of term 4 without that entry (step 24).',
-    alt: 'Three servers as lanes and 24 steps downwards, with the messages as arrows between them. The last step, in which server 1 becomes the leader of term 4, is highlighted and has a cross; beside it stands why: an entry that server 0 has committed is not in the log of server 1; below that, what the step changed and the state.',
+      'In term 3, server 0 commits an entry from term 1 by counting replicas (step 21), which section 5.4.2 of the Raft paper warns against. Server 1 then wins the election for term 4 without that entry (step 24).',
+    alt: "A sequence diagram of three servers and 24 steps, with messages as arrows. The last step, in which server 1 becomes the leader of term 4, is highlighted and marked with a cross. A side panel explains that an entry committed by server 0 is missing from the log of server 1, and lists the step's changes and the state.",
     commands: [['check', 'raft', '--bug', 'commit-earlier-term', '--html', 'raft-figure-8.html']],
     report: 'raft-figure-8.html',
     hash: '#view=0&step=24',
@@ -56,10 +56,10 @@ export const pictures: readonly Picture[] = [
   },
   {
     name: 'write-skew',
-    title: 'A write skew on PostgreSQL',
+    title: 'Write skew on PostgreSQL',
     about:
       'Each of two transactions reads what the other writes. Under repeatable read, PostgreSQL commits both, as the model does, although no serial order explains what the clients saw.',
-    alt: 'A table of eight steps: beside each what the model allows and what PostgreSQL answered, the same in every row. The heading says: reproduced, serializable violated, write skew.',
+    alt: "A table of eight steps that compares the model's prediction with PostgreSQL's response; they match in every row. The heading reads: reproduced, serializable violated, write skew.",
     commands: [skewTrace, ['replay', 'write-skew.json', '--on', 'postgres', '--level', 'repeatable read', '--html', 'write-skew.html']],
     report: 'write-skew.html',
     hash: '#view=0',
@@ -70,8 +70,8 @@ export const pictures: readonly Picture[] = [
   {
     name: 'write-skew-prevented',
     title: 'The same trace at level serializable',
-    about: 'PostgreSQL refuses a step of the second transaction. The report marks this first difference, and the replay ends there.',
-    alt: "The same table. In the row of the second transaction's first step that PostgreSQL refuses, highlighted, it says: first difference, error 40001, could not serialize access.",
+    about: 'PostgreSQL rejects a step of the second transaction. The report marks this first difference, and the replay stops there.',
+    alt: 'The same table. The first step of the second transaction that PostgreSQL rejects is highlighted and labelled: first difference, error 40001, could not serialize access.',
     commands: [skewTrace, ['replay', 'write-skew.json', '--on', 'postgres', '--level', 'serializable', '--html', 'prevented.html']],
     report: 'prevented.html',
     hash: '#view=0',
@@ -83,8 +83,8 @@ export const pictures: readonly Picture[] = [
     name: 'etcd-stale-read',
     title: 'A stale read on etcd',
     about:
-      'One of three etcd servers has not learned that a write is committed. A serializable read, which asks only that server, misses the acknowledged write.',
-    alt: 'A table of seven rows: server 2 is cut off, the write at server 0 waits for a majority and goes on once server 1 has acknowledged the entry, and then the read at server 1 returns nothing. The heading names the write that was overlooked.',
+      'One of three etcd servers has not yet learned that a write is committed. A serializable read, which that server answers locally, misses the acknowledged write.',
+    alt: 'A table of seven rows: server 2 is partitioned, the write at server 0 waits for a majority and completes once server 1 has acknowledged the entry, and then the read at server 1 returns nothing. The heading names the write that the read missed.',
     commands: [staleTrace, [...staleReplay, '--html', 'etcd-stale-read.html']],
     report: 'etcd-stale-read.html',
     hash: '#view=0',
@@ -96,8 +96,8 @@ export const pictures: readonly Picture[] = [
     name: 'etcd-history',
     title: 'The history of the stale read',
     about:
-      "The same run as the two clients saw it, in Jepsen's format. The report shows the order that explains most of it, and the operation that cannot be placed.",
-    alt: 'Two bars on a time axis: the write of 1 by client 0, with a point of the order in it, and after it the read of null by client 1, outlined and with a cross: it cannot be placed. Beside it stand when it was called and when it returned.',
+      "The same run as the two clients observed it, in Jepsen's format. The report shows the longest partial linearization, and the operation that cannot be linearized.",
+    alt: 'Two bars on a time axis: the write of 1 by client 0, with its linearization point, followed by the read of null by client 1, which is outlined and marked with a cross because it cannot be linearized. A side panel gives its invocation and completion times.',
     commands: [
       staleTrace,
       [...staleReplay, '--out', 'history.edn'],
@@ -111,10 +111,10 @@ export const pictures: readonly Picture[] = [
   },
   {
     name: 'dynamo-read',
-    title: 'A lost read in Dynamo',
+    title: 'A non-monotonic read in Dynamo',
     about:
       'With N = 3 and R = W = 2, quorums overlap, but client 1 reads a value and then no longer finds it: the write by client 0 has reached only one node. Its other two messages are still in flight (dotted).',
-    alt: 'Lanes of three nodes and two clients, and seven steps: a write of client 0 leaves node 0 in two dotted lines that reach nobody; client 1 asks for the key twice, and step 7, highlighted and with a cross, answers null, though the first answer was 1.',
+    alt: 'A sequence diagram of three nodes, two clients and seven steps. Two undelivered messages of the write by client 0 leave node 0 as dotted lines. Client 1 reads the key twice: the first read returns 1, but step 7, highlighted and marked with a cross, returns null.',
     commands: [['check', 'dynamo', '--set', 'reads=2', '--html', 'dynamo-read.html']],
     report: 'dynamo-read.html',
     hash: '#view=0&step=7',
@@ -124,22 +124,22 @@ export const pictures: readonly Picture[] = [
   },
   {
     name: 'late-fill-beside-a-database',
-    title: 'One race in three caches: beside a database',
+    title: 'One race in three caches: cache-aside',
     about:
-      'A reader misses, and reads the old value from the database. A writer changes the database and deletes what is cached. Then the reader fills the cache with the old value, and it stays there. Leases, as in memcached at Facebook, prevent it.',
-    alt: 'Lanes of two readers and a writer, and five steps. In the last one, highlighted and with a cross, a reader puts into the cache what the writer has replaced in the database.',
+      'A reader misses the cache and reads the old value from the database. A writer updates the database and invalidates the cache. The reader then fills the cache with the stale value, which stays there. Leases, as in memcached at Facebook, prevent this.',
+    alt: 'A sequence diagram of two readers, a writer and five steps. In the last step, highlighted and marked with a cross, a reader caches the value that the writer has overwritten in the database.',
     commands: [['check', 'cache-aside', ...settings('leases=false'), '--property', 'fresh', '--html', 'late-fill-beside-a-database.html']],
     report: 'late-fill-beside-a-database.html',
     hash: '#view=0&step=5',
-    sentence: 'fresh is violated: once nobody writes or fills, nothing old is cached',
+    sentence: 'fresh is violated: when no write or fill is in progress, the cache is not stale',
     target: null,
     height: 700,
   },
   {
     name: 'late-fill-seen-by-clients',
     title: 'The same race, as clients see it',
-    about: 'With a history of its clients, the same cache is no longer linearizable: client 1 has written 2, and then reads 1.',
-    alt: 'Lanes of two clients and eleven steps. In step 9, client 0 fills the cache with 1; in the last one, highlighted and with a cross, client 1 reads 1 from it, though it has written 2.',
+    about: 'The client history of the same cache is not linearizable: client 1 writes 2, and then reads 1.',
+    alt: 'A sequence diagram of two clients and eleven steps. In step 9, client 0 fills the cache with 1. In the last step, highlighted and marked with a cross, client 1 reads 1 from the cache, although it has written 2.',
     commands: [['check', 'cached-register', '--bug', 'fill-without-lease', '--html', 'late-fill-seen-by-clients.html']],
     report: 'late-fill-seen-by-clients.html',
     hash: '#view=0&step=11',
@@ -151,8 +151,8 @@ export const pictures: readonly Picture[] = [
     name: 'late-fill-in-chubby',
     title: 'The same race in the cache of a Chubby client',
     about:
-      'The master invalidates what client 0 has cached, and its answer to an earlier read arrives after that. A client that keeps it reads the old content from then on. Without the bug, it does not keep what was invalidated while it waited.',
-    alt: 'Lanes of a client, the master and a writer, and ten steps with messages between them. In the last one, highlighted and with a cross, the client reads the content from before the write.',
+      'The master invalidates the cache of client 0, and its response to an earlier read arrives afterwards. The client caches that response and serves stale content from then on. Without the bug, a client does not cache a response if an invalidation arrived while it was waiting.',
+    alt: 'A sequence diagram of a client, the master and a writer, with ten steps and their messages. In the last step, highlighted and marked with a cross, the client reads the content from before the write.',
     commands: [['check', 'chubby-cache', '--bug', 'late-fill', '--html', 'late-fill-in-chubby.html']],
     report: 'late-fill-in-chubby.html',
     hash: '#view=0&step=10',
@@ -165,7 +165,7 @@ export const pictures: readonly Picture[] = [
     title: 'A paused lock holder',
     about:
       'Client 1 sends a request (step 8) and pauses until its session ends (step 12); client 0 takes the lock and acts. The delayed request then reaches a resource that does not check sequencers (step 17). `replay --on redis-lock` runs the same trace, saved with `--out`, on Redis.',
-    alt: 'Lanes of clients 0 and 1, of the master, of the resource and of the environment, whose ticks are diamonds, with 17 steps. A long arrow leads from client 1 in step 8 to the resource in the last one, highlighted and with a cross, in which it goes from generation 2 back to 1.',
+    alt: 'A sequence diagram of 17 steps with lanes for clients 0 and 1, the master, the resource and the environment, whose ticks are diamonds. A long arrow leads from client 1 in step 8 to the resource in the last step, highlighted and marked with a cross, in which the resource goes from generation 2 back to 1.',
     commands: [[...paused, '--html', 'paused-lock-holder.html']],
     report: 'paused-lock-holder.html',
     hash: '#view=0&step=17',
@@ -175,14 +175,14 @@ export const pictures: readonly Picture[] = [
   },
   {
     name: 'stores',
-    title: 'What 23 data stores promise',
+    title: 'The guarantees of 23 data stores',
     about:
-      'Each word is found by exhaustive search of a model with the settings of that store. An underlined word opens the steps that show it, such as the write that Redis loses with a server.',
-    alt: 'A table of 23 data stores, from Redis to NimbusDB, and nine promises: whether writes survive the failure of a node and of power, whether reads are linearizable, updates are preserved and writes to two records are atomic, whether a partitioned server serves requests, and C and A of the CAP theorem. No store has both.',
+      'Each cell comes from an exhaustive search of a model with the settings of that store. An underlined cell links to a trace, such as the one in which Redis loses a write when a server crashes.',
+    alt: 'A table of 23 data stores, from Redis to NimbusDB, and nine guarantees: whether writes survive a node crash and a power failure, whether reads are linearizable, updates are preserved and writes to two records are atomic, whether a partitioned server serves requests, and C and A of the CAP theorem. No store has both.',
     commands: [['compare', '--html', 'stores.html']],
     report: 'stores.html',
     hash: '',
-    sentence: 'What clients get from 23 data stores',
+    sentence: 'Guarantees of 23 data stores',
     target: null,
     height: 910,
   },
@@ -191,7 +191,7 @@ export const pictures: readonly Picture[] = [
     title: 'A liveness violation',
     about:
       'After step 4, both processes wait; process 0 then withdraws its flag and raises it again, forever. The arrow leads back to the start of the loop.',
-    alt: 'Two lanes and six steps; an arrow at the left leads from step 6 back to the state after step 4. Below, process0GetsIn has a cross: triggered after step 1, never satisfied afterwards.',
+    alt: 'A sequence diagram of two processes and six steps; an arrow on the left leads from step 6 back to the state after step 4. Below it, process0GetsIn is marked with a cross: triggered after step 1, never satisfied afterwards.',
     commands: [['check', 'peterson', '--bug', 'after-you', '--html', 'lasso.html']],
     report: 'lasso.html',
     hash: '#view=0&step=6',
@@ -204,7 +204,7 @@ export const pictures: readonly Picture[] = [
     title: 'The state space',
     about:
       'The second tab of the same report shows all states and the counterexample. For larger state spaces, it shows the states around the trace.',
-    alt: 'A graph of 46 states in rows by depth. A thick line leads from the initial state at the top to a small loop between two states; beside it, the chosen state and the steps from it.',
+    alt: 'A graph of 46 states, arranged in rows by depth. A thick line leads from the initial state at the top to a small loop between two states. A side panel shows the selected state and its outgoing steps.',
     commands: [['check', 'peterson', '--bug', 'after-you', '--html', 'lasso.html']],
     report: 'lasso.html',
     hash: '#view=1',
@@ -221,7 +221,7 @@ function settings(...given: readonly string[]): string[] {
 export function galleryPage(): string {
   return `# Gallery
 
-[Reports](reference/reports.md) of real runs, each with the commands that write it and the position that is shown. \`npm run docs:gallery\` writes this page.
+[Reports](reference/reports.md) of real runs, each with the commands that produce it and the URL to open. Generated by \`npm run docs:gallery\`.
 
 ${pictures.map(section).join('\n')}`
 }

@@ -17,7 +17,7 @@ const docs = resolve(import.meta.dirname, '..')
 const named = process.argv.slice(2)
 const unknown = named.filter((name) => !pictures.some((picture) => picture.name === name))
 if (unknown.length > 0)
-  throw new Error(`there is no picture ${unknown.join(', ')}; there are ${pictures.map(({ name }) => name).join(', ')}`)
+  throw new Error(`unknown picture ${unknown.join(', ')}; the pictures are ${pictures.map(({ name }) => name).join(', ')}`)
 
 const work = mkdtempSync(join(tmpdir(), 'counterpoint-gallery-'))
 const browser = await startBrowser()
@@ -27,7 +27,7 @@ try {
     if (named.length > 0 && !named.includes(picture.name)) continue
     const missing = picture.target === null ? null : targetNamed(picture.target).missing()
     if (missing !== null) {
-      process.stderr.write(`${picture.name} stays as it is; ${missing}\n`)
+      process.stderr.write(`skipped ${picture.name}: ${missing}\n`)
       continue
     }
     await write(picture, browser)

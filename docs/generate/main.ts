@@ -8,7 +8,7 @@ import { indexPage, modelPage, pageName, pagesFolder } from './page.ts'
 
 const names = process.argv.slice(2)
 const unknown = names.filter((name) => !models.some((model) => model.name === name))
-if (unknown.length > 0) throw new Error(`there is no model ${unknown.join(', ')}`)
+if (unknown.length > 0) throw new Error(`unknown model ${unknown.join(', ')}`)
 const folder = resolve(import.meta.dirname, '../..', pagesFolder)
 mkdirSync(folder, { recursive: true })
 for (const model of models)

@@ -13,24 +13,27 @@ interface Reader {
 
 export const cacheAside: Model = defineModel({
   name: 'cache-aside',
-  about: 'Readers fill a cache from the database; writers change the database, and then delete what is cached',
+  about: 'Readers fill a cache from the database; writers update the database and then invalidate the cache',
   source: 'Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1',
-  covers: ['Stale sets and thundering herds, with leases and without', 'Writers that delete, and writers that set'],
+  covers: [
+    'Stale sets and thundering herds, with and without leases',
+    'Writers that delete the cached value, and writers that overwrite it',
+  ],
   omits: {
-    Expiry: 'it ends what is stale some time later, and prevents nothing.',
-    'Caches that are left out while they do not answer':
-      'it takes a second cache, and only shows that one that has missed deletions is stale.',
-    'A replica of the database that lags': 'a reader that is slow between reading and filling does the same.',
+    Expiry: 'it limits how long a stale value is served, but does not prevent it.',
+    'Caches that are bypassed while unresponsive':
+      'this needs a second cache, and only shows that a cache that missed invalidations is stale.',
+    'A lagging database replica': 'a reader that is delayed between its read and its fill has the same effect.',
   },
   constants: {
     readers: { default: 2, min: 1, max: 3 },
     writes: { default: 1, min: 1, max: 2 },
     leases: { default: true, about: 'whether only the first reader that misses may fill the cache' },
-    onWrite: { default: 'delete', oneOf: ['delete', 'set'], about: 'what writers do with what is cached' },
+    onWrite: { default: 'delete', oneOf: ['delete', 'set'], about: 'whether writers delete or overwrite the cached value' },
   },
   bugs: {
     'deleted-first': {
-      about: 'A writer deletes what is cached before it changes the database',
+      about: 'A writer invalidates the cache before it updates the database',
       violates: 'fresh',
       constants: { readers: 1, writes: 1 },
     },
@@ -109,15 +112,15 @@ export const cacheAside: Model = defineModel({
   symmetry: (c) => ({ ids: ids(c.readers), in: { reader: perId(), lease: 'id' } }),
   roles: (c) => ({ reader: c.readers, writer: c.writes }),
   properties: (on) => ({
-    fresh: on.always('once nobody writes or fills, nothing old is cached', (s) => {
+    fresh: on.always('when no write or fill is in progress, the cache is not stale', (s) => {
       const isQuiet = s.writer.every((at) => at === 'done') && s.reader.every(({ at }) => at === 'idle')
-      return !isQuiet || s.cached === null || s.cached === s.stored || `${s.cached} is cached, and ${s.stored} is stored`
+      return !isQuiet || s.cached === null || s.cached === s.stored || `the cache holds ${s.cached}, but the database holds ${s.stored}`
     }),
-    oneAsks: on.always('of all readers that miss, one asks the database', (s) => s.missed <= 1),
+    oneAsks: on.always('only one of the readers that miss queries the database', (s) => s.missed <= 1),
   }),
   tables: {
     races: {
-      about: 'What readers and writers that overtake each other leave in the cache',
+      about: 'Which races between readers and writers each configuration allows',
       source: 'Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1',
       columns: {
         'stale set': { property: 'fresh', words: { holds: 'no', violated: 'yes' } },

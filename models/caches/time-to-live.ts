@@ -13,29 +13,29 @@ interface TtlEntry {
 
 export const timeToLive: Model = defineModel({
   name: 'time-to-live',
-  about: 'Caches ask each other, and the last one the origin, and keep what they hear for a time',
+  about: 'Tiered caches query the next tier or the origin, and cache each response for its TTL',
   source: 'RFC 9111, HTTP Caching, sections 4.2.3 and 5.1; RFC 2308, Negative Caching of DNS Queries, section 5',
   covers: [
-    'Tiers of caches that pass the age of an answer on',
-    'Names that do not exist yet',
-    'Purges, from the outside in or from the inside out',
+    'Cache tiers that forward the age of a response',
+    'Negative caching of names that do not exist yet',
+    'Purges, from the client side to the origin or in the reverse order',
   ],
-  omits: { 'Old answers while the origin is down': 'RFC 8767 allows them for days: nothing is promised then.' },
+  omits: { 'Serving stale data while the origin is down': 'RFC 8767 allows it for days, so there is no guarantee to check.' },
   constants: {
-    tiers: { default: 2, min: 1, max: 3, about: 'caches on the way from the client to the origin' },
-    ttl: { default: 2, min: 1, max: 3, about: 'how long an answer may be kept' },
-    negative: { default: 1, min: 0, max: 3, about: 'how long it may be kept that there is none' },
-    purge: { default: 'none', oneOf: ['none', 'outside-in', 'inside-out'], about: 'in which order caches are purged after a change' },
+    tiers: { default: 2, min: 1, max: 3, about: 'caches between the client and the origin' },
+    ttl: { default: 2, min: 1, max: 3, about: 'TTL of a response, in ticks' },
+    negative: { default: 1, min: 0, max: 3, about: 'TTL of a negative response, in ticks' },
+    purge: { default: 'none', oneOf: ['none', 'outside-in', 'inside-out'], about: 'the order in which caches are purged after a change' },
   },
   bugs: {
     'full-time-at-each-tier': {
-      about: 'A cache keeps what it hears from another cache for the full time again',
+      about: 'A cache restarts the full TTL for a response from another cache',
       source: 'RFC 9111, section 5.1: the Age header prevents this',
       violates: 'bounded',
       constants: { negative: 0 },
     },
     'absence-kept-as-long': {
-      about: 'A cache keeps it as long as an answer that there is none',
+      about: 'A cache applies the normal TTL to a negative response',
       source: 'RFC 2308, section 5',
       violates: 'boundedAbsence',
       constants: { tiers: 1, negative: 0, ttl: 1 },
@@ -96,23 +96,23 @@ export const timeToLive: Model = defineModel({
   roles: (c) => ({ cache: c.tiers, origin: null }),
   properties: (on, c) => ({
     bounded: on.always(
-      'no old answer is kept for longer than its time to live',
+      'no stale response is cached for longer than the TTL',
       (s) => s.since < c.ttl || s.cache.every((cached) => cached === null || cached.value === s.origin),
     ),
     boundedAbsence: on.always(
-      'it is not kept for longer than the negative time that there is no answer',
+      'no stale negative response is cached for longer than the negative TTL',
       (s) => s.origin === null || s.since < c.negative || s.cache.every((cached) => cached === null || cached.value !== null),
     ),
     ...(c.purge !== 'none' && {
       purged: on.always(
-        'once all caches are purged, none has an old answer',
+        'after all caches are purged, none holds a stale response',
         (s) => s.isPurged.some((isPurged) => !isPurged) || s.cache.every((cached) => cached === null || cached.value === s.origin),
       ),
     }),
   }),
   tables: {
     purges: {
-      about: 'Whether old answers come back after a purge, by the order of the purge',
+      about: 'Whether a stale response can survive a purge, by purge order',
       source: 'Fastly, Purging best practices: race conditions with shielding',
       columns: { 'old answer after the purge': { property: 'purged', words: { holds: 'no', violated: 'yes' } } },
       ...rowsOf({

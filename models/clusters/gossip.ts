@@ -13,33 +13,33 @@ const rank = { alive: 0, suspect: 1, dead: 2 }
 
 export const gossip: Model = defineModel({
   name: 'gossip',
-  about: 'Members probe each other, and pass on what they think of the others',
+  about: 'Members probe each other to detect failures, and gossip membership updates',
   source: 'Das, Gupta & Motivala, SWIM: Scalable Weakly-consistent Infection-style Process Group Membership Protocol, DSN 2002',
-  covers: ['Probes that are not answered in time, though the member is up', 'Suspicions, and their refutation', 'A member that crashes'],
+  covers: ['Probes of a live member that time out', 'Suspicion and refutation', 'A member that crashes'],
   omits: {
-    'Probes through other members': 'they make a missed answer less likely, and do not prevent it.',
-    'Members that come back': 'they are new members, with a new name.',
+    'Indirect probes': 'they make false suspicions less likely, but do not prevent them.',
+    'Members that rejoin': 'they join as new members, under a new name.',
   },
   constants: {
     members: { default: 3, min: 2, max: 4 },
     crashes: { default: 1, min: 0, max: 1 },
-    misses: { default: 1, min: 0, max: 2, about: 'probes that a member which is up does not answer in time' },
+    misses: { default: 1, min: 0, max: 2, about: 'probes of a live member that time out' },
   },
   bugs: {
     'no-suspicion': {
-      about: 'Who misses one answer declares the member dead',
+      about: 'A member is declared dead after one missed probe',
       source: 'Das, Gupta & Motivala, SWIM, DSN 2002: members are suspected before they are declared dead',
       violates: 'accurate',
       constants: { members: 2, misses: 1, crashes: 0 },
     },
     'incarnation-not-raised': {
-      about: 'A member refutes a suspicion with the incarnation that is suspected, which does not win',
+      about: 'A member refutes a suspicion without incrementing its incarnation number, so the refutation is ignored',
       source: 'unsourced: no report of it was found',
       violates: 'comeToAgree',
       constants: { members: 2, misses: 1, crashes: 0 },
     },
     'last-word-wins': {
-      about: 'Members believe what they hear last, so that old news go round for ever',
+      about: 'Members accept the last update that they receive, so stale updates circulate forever',
       violates: 'comeToAgree',
       constants: { members: 3, misses: 1, crashes: 0 },
     },
@@ -100,10 +100,10 @@ export const gossip: Model = defineModel({
   roles: (c) => ({ member: c.members }),
   calls: alongLink('tell', 'member'),
   properties: (on) => ({
-    accurate: on.always('no member that is up is taken for dead', (s) =>
+    accurate: on.always('no live member is declared dead', (s) =>
       s.view.every((opinions) => opinions.every(({ state }, j) => state !== 'dead' || !s.isUp[j as Id])),
     ),
-    comeToAgree: on.stabilizes('in the end, all members that are up know who is', (s) =>
+    comeToAgree: on.stabilizes('eventually, all live members have a correct view of which members are alive', (s) =>
       s.view.every((opinions, i) => !s.isUp[i as Id] || opinions.every(({ state }, j) => (state === 'alive') === s.isUp[j as Id])),
     ),
   }),

@@ -17,19 +17,19 @@ const sizes = [{ constants: { nodes: 4 } }, { constants: { nodes: 8 } }]
 
 export const partitioning: Model = defineModel({
   name: 'partitioning',
-  about: 'Keys are spread over nodes, which come and go',
+  about: 'Keys are partitioned across nodes that join and leave',
   source: 'Karger et al., Consistent Hashing and Random Trees, STOC 1997',
   covers: [
-    'Hash modulo the number of nodes, a ring with one or many points for each node, rendezvous hashing, ranges',
-    'Keys that rise with time',
+    'Hash modulo the number of nodes, a ring with one or many points per node, rendezvous hashing, and range partitioning',
+    'Monotonically increasing keys',
   ],
   omits: {
-    'The move itself': 'the model redis-cluster has one.',
-    'Hash slots': 'whoever manages the cluster says which of them move, and where to.',
+    'Data migration': 'the redis-cluster model covers it.',
+    'Hash slots': 'the operator chooses which slots move, and to which node.',
   },
   constants: {
     scheme: { default: 'ring', oneOf: ['modulo', 'ring', 'rendezvous', 'range'] },
-    points: { default: 32, min: 1, max: 64, about: 'points of each node on the ring' },
+    points: { default: 32, min: 1, max: 64, about: 'ring points (virtual nodes) per node' },
     nodes: { default: 4, min: 2, max: 8 },
   },
   state: () => ({
@@ -62,15 +62,18 @@ export const partitioning: Model = defineModel({
   roles: (c) => ({ node: c.nodes }),
   properties: (on) => ({
     fewMove: on.always(
-      'a node that comes or goes moves at most twice its share',
+      'a join or leave moves at most twice the fair share of keys of one node',
       (s) => s.moved <= (2 * keys.length) / s.shares || `${s.moved} of ${keys.length} keys move, with ${s.shares} nodes`,
     ),
-    noHotSpot: on.always(`the latest ${burst} keys go to more than one of three nodes`, (s) => s.nodes.size < 3 || s.spread > 1),
+    noHotSpot: on.always(
+      `with three or more nodes, the latest ${burst} keys map to more than one node`,
+      (s) => s.nodes.size < 3 || s.spread > 1,
+    ),
   }),
   tables: {
     schemes: {
-      about: 'What a change of nodes moves, and where keys go that rise with time',
-      source: 'libmemcached and ketama; Dynamo (virtual nodes); the MongoDB manual on shard keys that rise',
+      about: 'How many keys move when a node joins or leaves, and whether increasing keys create a hot spot',
+      source: 'libmemcached and ketama; Dynamo (virtual nodes); the MongoDB manual on monotonically increasing shard keys',
       columns: {
         'keys that move': { property: 'fewMove', variants: sizes, words: { holds: 'few', violated: 'many', differs: 'many with 8 nodes' } },
         'rising keys': {

@@ -18,37 +18,37 @@ const redirectsMax = 4
 
 export const redisCluster: Model = defineModel({
   name: 'redis-cluster',
-  about: 'A hash slot moves from node 0 to node 1, key by key, while clients are redirected',
+  about: 'A hash slot migrates from node 0 to node 1, key by key, while clients are redirected',
   source: 'Redis Cluster specification, Live reconfiguration, ASK redirection; CLUSTER SETSLOT, live resharding',
   covers: [
-    'Clients that know the old map of slots, or the new one',
-    'Keys that are there, and keys that are not',
-    'The order in which both nodes are told of the move',
+    'Clients with the old or the new slot map',
+    'Existing and missing keys',
+    'The order in which the two nodes are set to importing and migrating',
   ],
   omits: {
-    'Commands with several keys': 'they are refused with TRYAGAIN while the keys are apart, and tried again.',
-    'Nodes that fail': 'each has replicas, as in the model replication.',
+    'Multi-key commands': 'they are rejected with TRYAGAIN while the keys are on different nodes, and retried.',
+    'Node failures': 'each node has replicas, as in the replication model.',
   },
-  constants: { clients: { default: 2, min: 1, max: 3 }, operations: { default: 2, min: 1, max: 2, about: 'operations of each client' } },
+  constants: { clients: { default: 2, min: 1, max: 3 }, operations: { default: 2, min: 1, max: 2, about: 'operations per client' } },
   bugs: {
     'asking-kept': {
-      about: 'A client that was sent on once goes on to send ASKING with each command',
-      source: 'Redis Cluster specification, ASK redirection: it is for the next command only',
+      about: 'After one ASK redirection, a client sends ASKING with every command',
+      source: 'Redis Cluster specification, ASK redirection: it applies only to the next command',
       violates: 'linearizable',
     },
     'asking-not-needed': {
-      about: 'A node serves a slot that it is importing to everybody',
+      about: 'A node serves a slot that it is importing to clients that have not sent ASKING',
       source: 'Redis Cluster specification, ASK redirection',
       violates: 'linearizable',
     },
     'importing-last': {
-      about: 'The source sends clients on before the target is ready to import',
-      source: 'CLUSTER SETSLOT, live resharding: the target is told first',
+      about: 'The source redirects clients before the target is ready to import',
+      source: 'CLUSTER SETSLOT, live resharding: the target is configured first',
       violates: 'served',
       constants: { clients: 1, operations: 1 },
     },
     'given-up-midway': {
-      about: 'A move is interrupted, and the slot set back to the source, though the target has taken writes',
+      about: 'A migration is aborted and the slot returns to the source, although the target has accepted writes',
       source: 'Redis issue 4937',
       violates: 'linearizable',
     },
@@ -133,10 +133,10 @@ export const redisCluster: Model = defineModel({
   }),
   roles: (c) => ({ node: 2, client: c.clients }),
   properties: (on, c) => ({
-    linearizable: on.always('clients see one register', (s) => s.ops.linearizable),
-    served: on.always('nobody is sent to and fro', (s) => s.redirects.every((redirects) => redirects < redirectsMax)),
+    linearizable: on.always('reads and writes of the key are linearizable', (s) => s.ops.linearizable),
+    served: on.always('no client is caught in a redirection loop', (s) => s.redirects.every((redirects) => redirects < redirectsMax)),
     moved: on.sometimes(
-      'the slot has moved, and all clients are done',
+      'the slot has migrated, and all clients have finished',
       (s) => s.owner === target && s.client.every(({ done }) => done === c.operations),
     ),
   }),

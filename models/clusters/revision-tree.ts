@@ -26,24 +26,24 @@ const rootRevision: Revision = { id: 1, parent: 0, depth: 1 }
 
 export const revisionTree: Model = defineModel({
   name: 'revision-tree',
-  about: 'Replicas take updates of the revision that a client has seen, and exchange their trees of revisions',
+  about: 'Replicas accept updates based on the revision that a client read, and exchange their revision trees',
   source: 'Apache CouchDB documentation, Replication and conflict model',
   covers: [
-    'Updates that are refused because their revision is not a leaf (409)',
-    'Conflicts, which stay in the tree as leaves',
+    'Updates that are rejected because their base revision is not a leaf (409)',
+    'Conflicts, which remain in the tree as leaves',
     'Compaction',
   ],
-  omits: { Deletions: 'a deletion is a revision like any other, which loses against those that are not.' },
+  omits: { Deletions: 'a deletion is an ordinary revision, except that it loses to revisions that are not deleted.' },
   constants: {
     replicas: { default: 2, min: 2, max: 3 },
     clients: { default: 2, min: 1, max: 3 },
-    purges: { default: 0, min: 0, max: 1, about: 'conflicts that somebody resolves' },
+    purges: { default: 0, min: 0, max: 1, about: 'conflicts that the application resolves' },
   },
   bugs: {
-    'newest-arrival-wins': { about: 'A replica shows the leaf that it has got last', violates: 'agree' },
-    'revision-not-checked': { about: 'A replica takes an update whatever revision it is based on', violates: 'noLostUpdate' },
+    'newest-arrival-wins': { about: 'A replica picks the leaf that it received last as the winner', violates: 'agree' },
+    'revision-not-checked': { about: 'A replica accepts an update without checking its base revision', violates: 'noLostUpdate' },
     'losers-dropped': {
-      about: 'Who resolves a conflict looks at the winner alone, and removes the other leaves',
+      about: 'Conflict resolution keeps the winner and discards the other leaves without merging them',
       violates: 'noLostUpdate',
       constants: { purges: 1 },
     },
@@ -106,14 +106,14 @@ export const revisionTree: Model = defineModel({
   roles: (c) => ({ replica: c.replicas, client: c.clients }),
   calls: alongLink('replicate', 'replica'),
   properties: (on, c, bug) => ({
-    agree: on.always('replicas with the same revisions show the same one', (s) =>
+    agree: on.always('replicas with the same revisions pick the same winner', (s) =>
       pairs(c.replicas).every(([i, j]) => {
         const [a, b] = [s.tree[i], s.tree[j]]
         const isSame = a.length === b.length && missingRevisions(a, b).length === 0
         return !isSame || winningRevision(a, bug('newest-arrival-wins')) === winningRevision(b, bug('newest-arrival-wins'))
       }),
     ),
-    noLostUpdate: on.always('an update that was taken is a leaf, or what a later one is based on', (s) => {
+    noLostUpdate: on.always('every accepted update is a leaf or the base of a later update', (s) => {
       const isPreserved = (id: number): boolean => s.client.some(({ seen }) => seen === id) || s.tree.some((tree) => isLeaf(tree, id))
       const lost = s.client.findIndex(({ isTaken }, i) => isTaken && !isPreserved(i + 2))
       return lost < 0 || `the update by client ${lost} is lost`

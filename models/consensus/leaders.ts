@@ -20,27 +20,27 @@ const follower = (term: number, log: ReplicaLog): Replica => ({ promised: term, 
 
 const bugs = violating('agreement', {
   'holes-as-own-values': {
-    about: 'A new leader fills an empty slot with its own value, though an acceptor has voted for another',
+    about: 'A new leader fills an empty slot with its own value, although an acceptor has voted for another',
     source: 'Lamport, Paxos Made Simple, 2001, section 3',
     constants: { protocol: 'multi-paxos', terms: 2, slots: 1 },
   },
   'longest-log': {
-    about: 'A new leader takes the longest log, not that of the latest term',
-    source: 'Liskov & Cowling 2012: the latest normal view counts before the length',
+    about: 'A new leader adopts the longest log instead of the log with the latest term',
+    source: 'Liskov & Cowling 2012: the latest normal view takes precedence over the length',
     constants: { protocol: 'viewstamped', slots: 1 },
   },
   'recovers-alone': {
-    about: 'A replica that has lost its memory takes part at once',
+    about: 'A replica that has lost its state rejoins without running recovery',
     constants: { protocol: 'viewstamped', terms: 2, slots: 1, losses: 1 },
   },
   'epoch-before-history': {
-    about: 'A follower stores the new epoch before it has the history of its leader',
+    about: "A follower persists the new epoch before it has received the leader's history",
     source: 'ZOOKEEPER-4643',
     constants: { protocol: 'zab', slots: 1 },
   },
   'elected-by-last-entry': {
-    about: 'The replica whose last entry is the latest leads, though another one has followed a later leader',
-    source: 'ZOOKEEPER-335 and ZOOKEEPER-1081: elections look at the current epoch since 2011',
+    about: 'The replica with the latest last entry is elected, although another replica has followed a later leader',
+    source: 'ZOOKEEPER-335 and ZOOKEEPER-1081: elections have compared the current epoch since 2011',
     constants: { protocol: 'zab', terms: 4, slots: 1 },
   },
 })
@@ -48,19 +48,19 @@ type Bugs = (name: keyof typeof bugs) => boolean
 
 export const leaders: Model = defineModel({
   name: 'leaders',
-  about: 'Leaders of numbered terms replicate a log; a new one starts from what a majority has',
+  about: 'Leaders of numbered terms replicate a log; each new leader recovers the log from a majority',
   source: 'Lamport, Paxos Made Simple, 2001, section 3; Liskov & Cowling, Viewstamped Replication Revisited, 2012; Apache ZooKeeper (ZAB)',
   covers: [
-    'What a new leader takes from a majority',
-    'Followers that are behind, or follow an old leader',
-    'Replicas that lose their memory',
+    'How a new leader recovers the log from a majority',
+    'Followers that lag or follow an old leader',
+    'Replicas that lose their state',
   ],
-  omits: { 'Old leaders that go on': 'two of three replicas have voted for another one, so that nobody is left to follow them.' },
+  omits: { 'Deposed leaders that keep running': 'two of the three replicas have voted for a new leader, so the old one has no followers.' },
   constants: {
     protocol: { default: 'zab', oneOf: ['multi-paxos', 'viewstamped', 'zab'] },
     terms: { default: 3, min: 1, max: 4 },
-    slots: { default: 2, min: 1, max: 2, about: 'entries of the log' },
-    losses: { default: 0, min: 0, max: 1, about: 'replicas without a disk that lose their memory' },
+    slots: { default: 2, min: 1, max: 2, about: 'log entries' },
+    losses: { default: 0, min: 0, max: 1, about: 'diskless replicas that lose their state' },
   },
   bugs,
   state: (c) => ({
@@ -124,10 +124,10 @@ export const leaders: Model = defineModel({
     return action === 'lead' || action === 'copy' ? [{ from: ['replica', sender], to: ['replica', receiver] }] : []
   },
   properties: (on) => ({
-    agreement: on.always('no slot gets two values', (s) =>
-      everyOf(s.chosen, (values) => values.length < 2 || `${values.join(' and ')} are chosen`),
+    agreement: on.always('at most one value is chosen for each slot', (s) =>
+      everyOf(s.chosen, (values) => values.length < 2 || `${values.join(' and ')} are both chosen`),
     ),
-    allChosen: on.sometimes('every slot gets a value', (s) => s.chosen.every((values) => values.length > 0)),
+    allChosen: on.sometimes('a value is chosen for every slot', (s) => s.chosen.every((values) => values.length > 0)),
   }),
   instances: instancesOf({ distinct: 4_498, generated: 13_885, depth: 12 }, bugs, {
     'holes-as-own-values': { found: 6, distinct: 418, generated: 1_147, depth: 6 },

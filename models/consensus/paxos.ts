@@ -23,25 +23,29 @@ interface Acceptor {
 
 export const paxos: Model = defineModel({
   name: 'paxos',
-  about: 'Acceptors choose one of the values that proposers bring, by numbered ballots',
+  about: 'Acceptors choose one of the proposed values, using numbered ballots',
   source: 'Lamport, The Part-Time Parliament, ACM TOCS 16(2), 1998',
   covers: [
-    'Proposers that compete, one for each ballot',
-    'Messages that are lost, late or repeated',
-    'Acceptors that restart with what they have on disk',
+    'Competing proposers, one per ballot',
+    'Lost, delayed and duplicated messages',
+    'Acceptors that restart from their persistent state',
   ],
-  omits: { Learners: 'what is chosen can be seen from the votes.' },
+  omits: { Learners: 'the votes determine the chosen value.' },
   constants: {
     acceptors: { default: 3, min: 3, max: 5 },
     ballots: { default: 2, min: 1, max: 3 },
     restarts: { default: 0, min: 0, max: 1 },
   },
   bugs: {
-    'own-value-first': { about: 'A proposer proposes its own value, whatever acceptors have voted for', violates: 'agreement' },
-    'oldest-vote': { about: 'Of several votes, a proposer follows the oldest', violates: 'agreement', constants: { ballots: 3 } },
+    'own-value-first': { about: "A proposer proposes its own value, ignoring the acceptors' earlier votes", violates: 'agreement' },
+    'oldest-vote': {
+      about: 'A proposer adopts the value of the oldest vote instead of the newest',
+      violates: 'agreement',
+      constants: { ballots: 3 },
+    },
     'promise-forgotten': {
-      about: 'An acceptor that restarts has forgotten its promise',
-      source: 'Chandra, Griesemer & Redstone, Paxos Made Live, PODC 2007: disks that lose what was written',
+      about: 'An acceptor loses its promise when it restarts',
+      source: 'Chandra, Griesemer & Redstone, Paxos Made Live, PODC 2007: disks that lose written data',
       violates: 'agreement',
       constants: { restarts: 1 },
     },
@@ -108,7 +112,7 @@ export const paxos: Model = defineModel({
     return action === 'promise' ? [{ from: acceptorParty, to: ['proposer', taken as number] }] : []
   },
   properties: (on, c, bug) => ({
-    agreement: on.always('no two values are chosen', (s) => {
+    agreement: on.always('at most one value is chosen', (s) => {
       const majority = majorityOf(c.acceptors, bug('half-is-enough'))
       const chosen = ids(c.ballots).flatMap((ballot) => {
         const votes = s.sent.where({ kind: 'accepted', ballot })

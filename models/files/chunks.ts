@@ -9,19 +9,19 @@ import { noneTwice } from '../parts/repeats.ts'
 
 const bugs = {
   'no-chunk-version': {
-    about: 'A server that was down when the lease was granted counts as up to date',
+    about: 'A server that was down when the lease was granted is treated as up to date',
     source: 'Ghemawat et al. 2003, section 4.5',
     violates: 'complete',
     constants: { replicas: 2, records: 1, failures: 0, crashes: 1 },
   },
   'two-leases': {
-    about: 'The master grants a lease while another server still has one',
+    about: 'The master grants a lease while another server still holds one',
     source: 'Ghemawat et al. 2003, section 3.1',
     violates: 'complete',
     constants: { replicas: 2, records: 2, failures: 0 },
   },
   'exactly-once-assumed': {
-    about: 'A reader takes each record for one append, though an append that failed was repeated',
+    about: 'A reader assumes that each record appears once, although failed appends are retried',
     source: 'Ghemawat et al. 2003, section 2.7',
     violates: 'once',
     constants: { replicas: 2, records: 1, failures: 1 },
@@ -30,18 +30,18 @@ const bugs = {
 
 export const chunks: Model = defineModel({
   name: 'chunks',
-  about: 'Clients append records to a chunk on several servers, in the order of the one with the lease',
+  about: 'Clients append records to a replicated chunk, in the order chosen by the lease holder',
   source: 'Ghemawat, Gobioff & Leung, The Google File System, SOSP 2003, sections 2.7, 3.1 and 4.5',
-  covers: ['Appends that fail at one replica and are repeated', 'Servers that were down when a new version began', 'Leases'],
+  covers: ['Appends that fail at one replica and are retried', 'Stale replicas, which were down when the chunk version changed', 'Leases'],
   omits: {
-    'Data that is sent apart from the order': 'a replica that has the order waits for the data.',
-    'HDFS: recoveries of a block that overlap, and writers that are replaced':
-      'the report HDFS-7065 does not say which recovery ends last; an old writer is kept out as in the model chubby.',
+    'Separate data and control flow': 'a replica that has received the write request waits for the data.',
+    'HDFS: overlapping block recoveries and replaced writers':
+      'HDFS-7065 does not state which recovery finishes last; an old writer is fenced as in the chubby model.',
   },
   constants: {
     replicas: { default: 3, min: 2, max: 3 },
     records: { default: 2, min: 1, max: 2 },
-    failures: { default: 1, min: 0, max: 1, about: 'appends that fail at a replica which is up' },
+    failures: { default: 1, min: 0, max: 1, about: 'appends that fail at a live replica' },
     crashes: { default: 0, min: 0, max: 1 },
   },
   bugs,
@@ -126,14 +126,14 @@ export const chunks: Model = defineModel({
   }),
   roles: (c) => ({ server: c.replicas, client: null, master: null }),
   properties: (on, c, bug) => ({
-    oneOrder: on.always('no two records are acknowledged at the same place', (s) => noneTwice(s.acknowledged.map(({ at }) => at))),
-    complete: on.always('a server with the latest version has every record that was acknowledged, at its place', (s) =>
+    oneOrder: on.always('no two records are acknowledged at the same offset', (s) => noneTwice(s.acknowledged.map(({ at }) => at))),
+    complete: on.always('a server with the latest version has every acknowledged record at its offset', (s) =>
       durable(s.acknowledged, ({ record, at }) =>
         s.replica.every(({ isUp, version, records }) => !isUp || version < s.version || records[at] === record),
       ),
     ),
     ...(bug('exactly-once-assumed') && {
-      once: on.always('each record is there once', (s) =>
+      once: on.always('no record appears twice', (s) =>
         everyOf(s.replica, ({ records }) => noneTwice(records.flatMap((record) => record ?? []))),
       ),
     }),

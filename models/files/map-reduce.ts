@@ -5,13 +5,9 @@ type AttemptPhase = 'idle' | 'written' | 'committing' | 'done' | 'gone'
 
 export const mapReduce: Model = defineModel({
   name: 'map-reduce',
-  about: 'Attempts of a task write files of their own, and rename them when the master lets them commit',
+  about: 'Task attempts write temporary files, and rename them when the master lets them commit',
   source: 'Dean & Ghemawat, MapReduce: Simplified Data Processing on Large Clusters, OSDI 2004, section 3.3',
-  covers: [
-    'Attempts that run side by side',
-    'Workers that fail before, during and after the commit',
-    'Functions that give another result each time',
-  ],
+  covers: ['Concurrent attempts', 'Workers that fail before, during and after the commit', 'Nondeterministic tasks'],
   omits: { 'Reduce tasks': 'they commit in the same way.' },
   constants: {
     attempts: { default: 2, min: 1, max: 3 },
@@ -20,18 +16,18 @@ export const mapReduce: Model = defineModel({
   },
   bugs: {
     'renamed-one-by-one': {
-      about: 'An attempt moves its files to where the job reads them one after the other, and crashes between',
+      about: 'An attempt renames its output files one at a time, and crashes partway through',
       source: 'MAPREDUCE-7282: version 2 of the file output committer',
       violates: 'whole',
     },
     'nobody-asked': {
-      about: 'A slow attempt commits after another one, without asking the master',
+      about: "A slow attempt commits after another one, without the master's permission",
       source: 'HIVE-27899',
       violates: 'whole',
       constants: { crashes: 0 },
     },
     'map-output-forgotten': {
-      about: 'A map task is not run again though the disk with its output is gone',
+      about: 'A map task is not rerun after the disk with its output is lost',
       source: 'Dean & Ghemawat, OSDI 2004, section 3.3',
       violates: 'ends',
       constants: { crashes: 0, attempts: 1 },
@@ -103,13 +99,15 @@ export const mapReduce: Model = defineModel({
   roles: (c) => ({ attempt: c.attempts }),
   properties: (on, c) => ({
     whole: on.always(
-      'all files that the job reads are from one attempt',
+      'all output files come from the same attempt',
       (s) =>
         !s.isOver ||
         s.output.every((from) => from === null || from === s.output[0]) ||
-        `they are from the attempts ${s.output.join(' and ')}`,
+        `the files come from attempts ${s.output.join(' and ')}`,
     ),
-    ...(c.attempts > c.crashes && { ends: on.stabilizes('in the end, the output is there', (s) => s.output[0] !== null) }),
+    ...(c.attempts > c.crashes && {
+      ends: on.stabilizes('eventually, the output exists and is not lost again', (s) => s.output[0] !== null),
+    }),
   }),
   instances: [
     { expect: 'holds', distinct: 19, generated: 28, depth: 6 },

@@ -8,31 +8,31 @@ import { rowsOf } from '../parts/tables.ts'
 
 export const consumerOffsets: Model = defineModel({
   name: 'consumer-offsets',
-  about: 'A consumer that may crash does the work of the records in a log, and commits its offset',
+  about: 'A consumer that may crash processes the records of a log and commits its offset',
   source: 'Apache Kafka, KIP-98, Exactly Once Delivery and Transactional Messaging',
   covers: [
-    'At-most-once, at-least-once and exactly-once processing, by when the offset is committed',
-    'Producers that send a record again because the answer was lost, with and without sequence numbers',
-    'An old consumer that was taken for dead and goes on',
+    'At-most-once, at-least-once and exactly-once processing, depending on when the offset is committed',
+    'Producers that resend a record after a lost acknowledgement, with and without sequence numbers',
+    'A zombie consumer, which keeps running after it is presumed dead',
   ],
   omits: { 'Several partitions and consumers': 'each partition has one consumer at a time, and its own offset.' },
   constants: {
-    commits: { default: 'together', oneOf: ['before', 'after', 'together'], about: 'when the offset is committed, seen from the work' },
-    producer: { default: 'idempotent', oneOf: ['plain', 'idempotent'], about: 'whether the log recognizes a record that is sent again' },
+    commits: { default: 'together', oneOf: ['before', 'after', 'together'], about: 'when the offset is committed, relative to processing' },
+    producer: { default: 'idempotent', oneOf: ['plain', 'idempotent'], about: 'whether the log deduplicates resent records' },
     records: { default: 2, min: 1, max: 3 },
-    resends: { default: 1, min: 0, max: 1, about: 'records that are sent again' },
-    crashes: { default: 1, min: 0, max: 2, about: 'crashes of the consumer' },
+    resends: { default: 1, min: 0, max: 1, about: 'records that are resent' },
+    crashes: { default: 1, min: 0, max: 2, about: 'consumer crashes' },
   },
   bugs: {
     'zombie-not-fenced': {
-      about: 'A consumer that was taken for dead finishes its work beside its successor',
+      about: 'A consumer that is presumed dead finishes processing a record after its successor has taken over',
       source: 'Apache Kafka, KIP-447: groups fence old members by their generation',
       violates: 'once',
       constants: { crashes: 0, resends: 0, records: 1 },
     },
     'sequence-forgotten': {
-      about: 'A producer restarts with new sequence numbers, and the log takes its record for another one',
-      source: 'Apache Kafka, KafkaProducer: without a transactional id, repeats are recognized within one session only',
+      about: 'A producer restarts with new sequence numbers, so the log treats a resent record as new',
+      source: 'Apache Kafka, KafkaProducer: without a transactional id, duplicates are detected only within one session',
       violates: 'once',
       constants: { crashes: 0, records: 1 },
     },
@@ -130,7 +130,7 @@ export const consumerOffsets: Model = defineModel({
   }),
   tables: {
     delivery: {
-      about: 'What a crash of the consumer, or a record that is sent again, comes to',
+      about: 'Whether a consumer crash or a resent record causes duplicate or missing effects',
       columns: {
         'effect twice': { property: 'once', words: { holds: 'no', violated: 'yes' } },
         'effect missing': { property: 'all', words: { holds: 'no', violated: 'yes' } },

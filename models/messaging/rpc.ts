@@ -15,13 +15,13 @@ const [client, server] = [0, 1]
 
 const bugs = {
   'answers-in-memory': {
-    about: 'A server that restarts has forgotten which calls it has executed',
+    about: 'A server loses its record of executed calls when it restarts',
     source: 'unsourced: no report of it was found',
     violates: 'atMostOnce',
     constants: { requests: 1, retries: 1, drops: 0, duplicates: 0, restarts: 1 },
   },
   'forgotten-too-early': {
-    about: 'A server forgets a call as soon as it has answered, while a copy is still on its way',
+    about: 'A server discards its record of a call as soon as it has replied, while a duplicate is still in flight',
     violates: 'atMostOnce',
     constants: { requests: 1, retries: 0, drops: 0, duplicates: 1 },
   },
@@ -29,17 +29,13 @@ const bugs = {
 
 export const rpc: Model = defineModel({
   name: 'rpc',
-  about: 'A client repeats calls until they are answered, and a server executes them',
+  about: 'A client retries calls until it gets a reply, and a server executes them',
   source: 'Juszczak, Improving the Performance and Correctness of an NFS Server, USENIX Winter 1989 (the duplicate request cache)',
-  covers: [
-    'Maybe, at-least-once and at-most-once semantics',
-    'Calls and answers that are lost, late or repeated',
-    'A server that restarts',
-  ],
+  covers: ['Maybe, at-least-once and at-most-once semantics', 'Lost, delayed and duplicated calls and replies', 'A server that restarts'],
   omits: {
-    'Several clients': 'a server remembers the calls of each client by themselves.',
-    'Windows of several calls, as in TCP': 'the client makes one call at a time, which needs no numbers that wrap round.',
-    'What a repeated compare-and-set answers': 'that follows from how often it is executed, which the model counts.',
+    'Several clients': "a server tracks each client's calls separately.",
+    'Windows of several calls, as in TCP': 'the client makes one call at a time, so sequence numbers need not wrap around.',
+    'The result of a retried compare-and-set': 'it follows from the number of executions, which the model counts.',
   },
   constants: {
     promise: { default: 'at-most-once', oneOf: ['maybe', 'at-least-once', 'at-most-once'] },
@@ -109,14 +105,14 @@ export const rpc: Model = defineModel({
       'no call is executed twice',
       (s) => s.runs.every((runs) => runs <= 1) || `call ${s.runs.findIndex((runs) => runs > 1)} was executed twice`,
     ),
-    executed: on.always('a call that was answered has been executed', (s) =>
+    executed: on.always('every answered call has been executed', (s) =>
       s.runs.every((runs, id) => id === 0 || id > s.answered || runs > 0),
     ),
     allAnswered: on.sometimes('all calls are answered', (s) => s.answered === s.runs.length - 1),
   }),
   tables: {
     semantics: {
-      about: 'How often a call is executed, by what the server and the client promise',
+      about: 'How often a call can be executed under each call semantics',
       columns: {
         'executed twice': { property: 'atMostOnce', words: { holds: 'never', violated: 'sometimes' } },
         'answered, not executed': { property: 'executed', words: { holds: 'never', violated: 'sometimes' } },

@@ -12,30 +12,30 @@ interface Message {
 
 export const sqs: Model = defineModel({
   name: 'sqs',
-  about: 'Workers receive messages, which are hidden from the others for a time, and delete them when the work is done',
+  about: 'Workers receive messages, which stay invisible to other workers until a timeout, and delete them after processing',
   source: 'Amazon SQS Developer Guide: FIFO key terms, Visibility timeout, Dead-letter queues',
   covers: [
     'Standard and FIFO queues with one message group, and dead-letter queues',
-    'Workers that take longer than a message is hidden',
-    'Producers that send again because the answer was lost, within the deduplication interval and after it',
+    'Workers that exceed the visibility timeout',
+    'Producers that resend after a lost response, within and after the deduplication interval',
   ],
   omits: {
-    'Several message groups, and topics that fill several queues': 'each group and each queue keeps its promises by itself.',
-    'Polls that find nothing though there is something': 'a worker that asks again gets it, and no message is lost by that.',
+    'Several message groups, and topics that fan out to several queues': 'the guarantees apply to each group and each queue separately.',
+    'Empty responses from a non-empty queue': 'the worker polls again, and no message is lost.',
   },
   constants: {
     kind: { default: 'fifo', oneOf: ['standard', 'fifo'] },
     messages: { default: 2, min: 1, max: 3 },
     workers: { default: 2, min: 1, max: 3 },
-    timeouts: { default: 0, min: 0, max: 2, about: 'messages that come back while somebody works on them' },
-    resends: { default: 1, min: 0, max: 1, about: 'messages that are sent again because the answer was lost' },
-    isLate: { default: false, about: 'whether they are sent again after the deduplication interval of 5 minutes' },
-    maxReceives: { default: 0, min: 0, max: 2, about: 'receives after which a message goes to the dead-letter queue; 0: never' },
+    timeouts: { default: 0, min: 0, max: 2, about: 'visibility timeouts that expire during processing' },
+    resends: { default: 1, min: 0, max: 1, about: 'messages that are resent after a lost response' },
+    isLate: { default: false, about: 'whether resends happen after the 5-minute deduplication interval' },
+    maxReceives: { default: 0, min: 0, max: 2, about: 'receives after which a message moves to the dead-letter queue; 0 disables it' },
   },
   bugs: {
     'deleted-before-done': {
-      about: 'A worker deletes a message before it has done the work, and crashes',
-      source: 'Amazon SQS Developer Guide: consumers must delete a message after the work',
+      about: 'A worker deletes a message before processing it, and crashes',
+      source: 'Amazon SQS Developer Guide: consumers must delete a message after processing it',
       violates: 'atLeastOnce',
       constants: { messages: 1, workers: 1, resends: 0 },
     },
@@ -116,18 +116,18 @@ export const sqs: Model = defineModel({
   symmetry: (c) => ({ ids: ids(c.workers), in: { worker: perId(), queue: { hiddenFor: 'id' } } }),
   roles: (c) => ({ worker: c.workers, producer: null }),
   properties: (on) => ({
-    once: on.always('no message is worked on to the end twice', (s) => noneTwice(s.done)),
-    ordered: on.always('the messages of a group are done in their order', (s) => {
+    once: on.always('no message is fully processed twice', (s) => noneTwice(s.done)),
+    ordered: on.always('the messages of a group are processed in order', (s) => {
       const late = [...s.done, ...s.dead].find((id, at) => s.done.slice(0, at).some((other) => other > id))
-      return late === undefined || `a later message than ${late} was done before it`
+      return late === undefined || `message ${late} was overtaken by a later message`
     }),
-    atLeastOnce: on.stabilizes('every message is done, or ends in the dead-letter queue', (s) =>
+    atLeastOnce: on.stabilizes('every message is eventually processed or moved to the dead-letter queue', (s) =>
       ids(s.sent, 1).every((id) => s.done.includes(id) || s.dead.includes(id)),
     ),
   }),
   tables: {
     promises: {
-      about: 'What a queue promises, by its kind and by what goes wrong',
+      about: 'The guarantees of a queue, by queue type and fault',
       columns: {
         'done once': { property: 'once', words: { holds: 'yes', violated: 'no' } },
         'in order': { property: 'ordered', words: { holds: 'yes', violated: 'no' } },

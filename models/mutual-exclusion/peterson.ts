@@ -14,7 +14,7 @@ type PetersonPhase = 'outside' | 'flagged' | 'waiting' | 'inside' | 'withdrawn'
 
 export const peterson: Model = defineModel({
   name: 'peterson',
-  about: 'Two processes share a critical section by reading and writing variables',
+  about: 'Two processes achieve mutual exclusion by reading and writing shared variables',
   source: 'Peterson, Myths about the mutual exclusion problem, IPL 12(3), 1981',
   covers: [
     'Two processes that each raise a flag, give the other one priority, and wait: one read or write of a shared variable per step',
@@ -41,7 +41,7 @@ export const peterson: Model = defineModel({
       violates: 'process0GetsIn',
     },
     'turn-only': {
-      about: 'A process waits until the other one has given it priority, though the other may never come',
+      about: 'A process waits until the other one gives it priority, although the other may never try to enter',
       source: 'EWD 123, the first attempt: strict alternation',
       violates: 'process0GetsIn',
     },
@@ -126,7 +126,7 @@ export const peterson: Model = defineModel({
     }),
   }),
   properties: (on) => ({
-    mutualExclusion: on.always('at most one process is inside', (s) => !s.at.every((phase) => phase === 'inside')),
+    mutualExclusion: on.always('at most one process is in the critical section', (s) => !s.at.every((phase) => phase === 'inside')),
     process0GetsIn: on.leadsTo(
       'process 0 eventually enters after it has raised its flag',
       (s) => s.at[0] !== 'outside',

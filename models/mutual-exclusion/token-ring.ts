@@ -18,8 +18,8 @@ export const tokenRing: Model = defineModel({
     'Nodes that pass the token on when they leave, or do not need it (weak fairness)',
   ],
   omits: {
-    'that the token is a message': 'on a ring without loss, the token behaves as if it were handed over at once',
-    'its loss': 'that needs an election (Le Lann, 1977), or a ring that stabilizes by itself (Dijkstra, 1974): other protocols',
+    'the token as a message': 'on a lossless ring, the token behaves as if it were handed over instantly',
+    'token loss': 'recovery needs another protocol: an election (Le Lann, 1977) or a self-stabilizing ring (Dijkstra, 1974)',
   },
   constants: { nodes: { default: 3, min: 2, max: 8, about: 'nodes on the ring' } },
   bugs: {
@@ -29,7 +29,7 @@ export const tokenRing: Model = defineModel({
       constants: { nodes: 2 },
     },
     'token-kept': {
-      about: 'A node that leaves keeps the token, and may be inside again before it passes the token on',
+      about: 'A node keeps the token when it leaves, and may re-enter before passing it on',
       violates: 'node0GetsIn',
       constants: { nodes: 2 },
     },
@@ -78,8 +78,8 @@ export const tokenRing: Model = defineModel({
     }),
   }),
   properties: (on, c) => ({
-    mutualExclusion: on.always('at most one node is inside', (s) => s.node.count((phase) => phase === 'inside') <= 1),
-    lastGetsIn: on.sometimes('the last node is inside', (s) => s.node[c.nodes - 1] === 'inside'),
+    mutualExclusion: on.always('at most one node is in the critical section', (s) => s.node.count((phase) => phase === 'inside') <= 1),
+    lastGetsIn: on.sometimes('the last node is in the critical section', (s) => s.node[c.nodes - 1] === 'inside'),
     ...Object.fromEntries(
       ids(c.nodes).map((i) => [
         `node${i}GetsIn`,

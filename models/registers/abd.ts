@@ -49,7 +49,7 @@ export const abdRegister: Model = defineModel({
   about: 'Clients write and read a register that is replicated to a majority',
   source: 'Attiya, Bar-Noy & Dolev, Sharing Memory Robustly in Message-Passing Systems, JACM 42(1), 1995',
   covers: [
-    'Reads and writes in two phases: ask a majority for its newest value, then store the returned or written value on a majority',
+    'Two-phase reads and writes: query a majority for the newest value, then store the returned or written value on a majority',
     'Several writers, with client numbers to break ties between timestamps (Lynch & Shvartsman, 1997)',
     'Messages in any order, and a partition that heals',
   ],
@@ -59,21 +59,21 @@ export const abdRegister: Model = defineModel({
   },
   constants: {
     replicas: { default: 3, min: 1, max: 5 },
-    writers: { default: 1, min: 1, max: 3, about: 'clients that write once; each client is on a replica of its own' },
+    writers: { default: 1, min: 1, max: 3, about: 'clients that write once; each client runs on its own replica' },
     readers: { default: 1, min: 0, max: 3, about: 'clients that read' },
-    reads: { default: 2, min: 1, max: 3, about: 'how often each of them does' },
+    reads: { default: 2, min: 1, max: 3, about: 'reads per reader' },
     partitions: { default: 0, min: 0, max: 1 },
     history: { default: 'monitor', oneOf: ['monitor', 'full'], about: 'which part of the client history is recorded' },
   },
   bugs: {
     'read-without-record': {
-      about: 'A read returns the newest value of a majority without storing it on a majority: a later read may miss it',
+      about: 'A read returns the newest value from a majority without writing it back, so a later read may miss it',
       source: 'the paper, section 3: the reader announces the value before it returns it',
       violates: 'linearizable',
       constants: { writers: 1, readers: 1, reads: 2 },
     },
     'write-without-query': {
-      about: 'A write takes the timestamp after that of its own replica, without asking a majority for the newest',
+      about: "A write increments its own replica's timestamp instead of querying a majority for the newest one",
       source: 'Lynch & Shvartsman, Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts, FTCS 1997',
       violates: 'linearizable',
       constants: { writers: 2, readers: 1, reads: 1 },
@@ -86,7 +86,8 @@ export const abdRegister: Model = defineModel({
     },
   },
   state: (c) => {
-    if (c.writers + c.readers > c.replicas) throw new Error('there are more clients than replicas')
+    if (c.writers + c.readers > c.replicas)
+      throw new Error('writers + readers must not exceed replicas, because each client runs on its own replica')
     return {
       replica: cells<Version>(c.replicas, { count: 0, writer: 0, value: null }),
       client: cells<Process>(c.writers + c.readers, { ...idle, phases: 0, phase: null }),
@@ -163,13 +164,13 @@ export const abdRegister: Model = defineModel({
   },
   properties: (on, c) => ({
     linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable),
-    allAnswered: on.sometimes('every client has all its answers', (s) =>
+    allAnswered: on.sometimes('every client has completed all its operations', (s) =>
       s.client.every((client, i) => client.answers === program(i, c).length),
     ),
     ...(c.partitions > 0 &&
       c.replicas > 1 && {
         unavailable: on.sometimes(
-          'a client on the side of a minority has to wait until the partition heals',
+          'a client on the minority side must wait until the partition heals',
           (s) => available(waitingClients(s), (i) => canMakeProgress(s.net, i, c.replicas)) !== true,
         ),
       }),

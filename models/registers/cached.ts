@@ -23,26 +23,26 @@ export const cachedRegister: Model = defineModel({
   about: 'Clients write and read a register in a database behind a cache',
   source: 'Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1',
   covers: [
-    'Reads that ask the cache first and fill it after a miss; writes that go to the database and then delete what is cached',
+    'Reads that try the cache first and fill it after a miss; writes that update the database and then invalidate the cache',
     'Leases: only the client that holds the lease of a miss may fill the cache, and a deletion revokes the lease (section 3.2.1)',
   ],
   omits: {
     'expiry and eviction': 'they only delete more cached values, which a write may also do at any time',
-    'leases that end by time': 'another client may then fill sooner, after a miss of its own, as after a deletion',
+    'lease expiry': 'it only lets another client fill sooner after its own miss, as a deletion does',
   },
   constants: {
     clients: { default: 2, min: 1, max: 4, about: 'clients, each of which writes once' },
-    reads: { default: 2, min: 0, max: 4, about: 'how often each client then reads' },
+    reads: { default: 2, min: 0, max: 4, about: 'reads per client, after its write' },
   },
   bugs: {
     'no-invalidation': {
-      about: 'A write leaves the old value in the cache, where reads find it forever',
+      about: 'A write does not invalidate the cache, so reads return the stale value forever',
       source: 'the paper, section 2: web servers issue deletes after writes',
       violates: 'linearizable',
       constants: { clients: 2, reads: 1 },
     },
     'fill-without-lease': {
-      about: 'A read that missed fills the cache with what it saw in the database, though a write has deleted it meanwhile',
+      about: 'A read that missed fills the cache with the value that it read, although a write has since invalidated it',
       source: 'the paper, section 3.2.1: a stale set',
       violates: 'linearizable',
       constants: { clients: 2, reads: 1 },
@@ -127,7 +127,7 @@ export const cachedRegister: Model = defineModel({
     linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable),
     ...(c.reads > 1 && {
       cached: on.sometimes(
-        'a read finds the last value cached',
+        'a read finds the latest value in the cache',
         (s) => s.cached?.value === s.database && s.client.some(({ at }) => at === 'reading'),
       ),
     }),

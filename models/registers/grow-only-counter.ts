@@ -27,14 +27,14 @@ export const growOnlyCounter: Model = defineModel({
   about: 'Replicas of a counter count independently, and merge in the background',
   source: 'Shapiro, Preguiça, Baquero & Zawirski, INRIA RR-7506, 2011, specification 6',
   covers: [
-    'Replicas with an entry per replica, which increment their own and merge what they receive by the maximum of each entry',
+    'Replicas that hold one entry per replica, increment their own, and merge by element-wise maximum',
     'Delayed, duplicated and reordered messages; partitions that heal',
     'Anti-entropy that eventually sends every change (weak fairness)',
   ],
-  omits: { 'lost messages': 'anti-entropy repeats its messages, so a lost message is only a late one' },
+  omits: { 'lost messages': 'anti-entropy resends its messages, so a lost message is equivalent to a delayed one' },
   constants: {
     replicas: { default: 3, min: 1, max: 4 },
-    increments: { default: 1, min: 1, max: 3, about: 'increments that each replica takes' },
+    increments: { default: 1, min: 1, max: 3, about: 'increments per replica' },
     partitions: { default: 1, min: 0, max: 2 },
     duplicates: { default: 0, min: 0, max: 2, about: 'duplicated messages' },
   },
@@ -90,14 +90,17 @@ export const growOnlyCounter: Model = defineModel({
   properties: (on, c) => ({
     noInventedCount: on.always('no replica counts more increments than were acknowledged', (s) => {
       const most = s.replica.reduce((sum, { acknowledged }) => sum + acknowledged, 0)
-      return everyOf(s.replica, ({ counts }, i) => total(counts) <= most || `replica ${i} counts ${total(counts)} of ${most} increments`)
+      return everyOf(
+        s.replica,
+        ({ counts }, i) => total(counts) <= most || `replica ${i} counts ${total(counts)} increments, more than the ${most} acknowledged`,
+      )
     }),
     convergence: on.always(
-      'after all messages are sent and delivered, all replicas show the same count',
+      'after all messages are sent and delivered, all replicas have the same count',
       (s) => !isQuiet(s) || converged(s.replica.map(({ counts }) => total(counts))),
     ),
     eventualConsistency: on.stabilizes(
-      'all replicas eventually show the same count forever',
+      'all replicas eventually have the same count forever',
       (s) => converged(s.replica.map(({ counts }) => total(counts))) === true,
     ),
     durability: on.always('after all messages are sent and delivered, every acknowledged increment is counted', (s) => {
@@ -110,7 +113,7 @@ export const growOnlyCounter: Model = defineModel({
     ...(c.partitions > 0 &&
       c.replicas > 1 && {
         availability: on.sometimes(
-          'all replicas have taken all their increments, and none has received a message',
+          'all replicas have accepted all their increments during a partition, without merging any others',
           (s) => s.replica.every(({ left, counts }) => left === 0 && total(counts) === c.increments) && !s.net.connected(0, c.replicas - 1),
         ),
       }),

@@ -33,17 +33,17 @@ export const lastWriterWinsRegister: Model = defineModel({
   about: 'Replicas accept writes independently, and agree on the newest one in the background',
   source: 'Shapiro, Preguiça, Baquero & Zawirski, INRIA RR-7506, 2011, specification 8; Lamport, CACM 21(7), 1978',
   covers: [
-    'Replicas that accept writes independently, with timestamps of logical clocks and ties broken by replica number',
+    'Replicas that accept writes independently, with logical timestamps and ties broken by replica number',
     'Delayed, duplicated and reordered messages; partitions that heal',
     'Anti-entropy that eventually sends every change (weak fairness)',
   ],
   omits: {
-    'lost messages': 'anti-entropy repeats its messages, so a lost message is only a late one',
-    reads: 'they change nothing: a replica answers with its current value, which the properties check directly',
+    'lost messages': 'anti-entropy resends its messages, so a lost message is equivalent to a delayed one',
+    reads: 'a read only returns the current value of a replica, which the properties check directly',
   },
   constants: {
     replicas: { default: 3, min: 1, max: 4 },
-    writes: { default: 1, min: 1, max: 3, about: 'writes that each replica takes' },
+    writes: { default: 1, min: 1, max: 3, about: 'writes per replica' },
     partitions: { default: 1, min: 0, max: 2 },
     duplicates: { default: 0, min: 0, max: 2, about: 'duplicated messages' },
   },
@@ -104,10 +104,10 @@ export const lastWriterWinsRegister: Model = defineModel({
     }
   },
   properties: (on, c) => ({
-    durability: on.always('after all messages are sent and delivered, no write has lost to one that it had replaced', (s) => {
+    durability: on.always('after all messages are sent and delivered, no replica holds an overwritten value', (s) => {
       if (!isQuiet(s)) return true
       const stale = s.replica.find(({ version }) => s.replaced.has(version.value))
-      return stale === undefined || `replicas hold ${stale.version.value} again, which a later write had replaced`
+      return stale === undefined || `replicas have reverted to ${stale.version.value}, which a later write had overwritten`
     }),
     convergence: on.always(
       'after all messages are sent and delivered, all replicas hold the same value',

@@ -24,18 +24,17 @@ export const primaryBackupRegister: Model = defineModel({
   about: 'Clients write a register through a primary, and read it at the nearest replica',
   source: 'Hunt, Konar, Junqueira & Reed, ZooKeeper, USENIX ATC 2010',
   covers: [
-    'Clients connected to one replica, which forwards writes to the primary and answers when it has received them in order',
-    'Reads that a replica answers at once from its own state, so they may be stale (section 4.4)',
-    'Channels that keep their order',
+    'Clients connected to one replica, which forwards writes to the primary and replies once it has applied them in order',
+    'Reads that a replica serves from its local state, so they may be stale (section 4.4)',
+    'FIFO channels',
   ],
   omits: {
-    'failures, and the election of another primary':
-      'the guarantees here are those of a system without failures; replication and raft model failover',
+    'failures and failover': 'these guarantees assume no failures; the replication and raft models cover failover',
   },
   constants: {
     replicas: { default: 2, min: 1, max: 4, about: 'the primary and its backups' },
     clients: { default: 2, min: 1, max: 3, about: 'clients, each of which writes once' },
-    reads: { default: 2, min: 0, max: 3, about: 'how often each client then reads' },
+    reads: { default: 2, min: 0, max: 3, about: 'reads per client, after its write' },
   },
   bugs: {
     'roaming-clients': {
@@ -45,7 +44,7 @@ export const primaryBackupRegister: Model = defineModel({
       constants: { clients: 1, reads: 1 },
     },
     'acknowledged-by-primary': {
-      about: 'A write returns when the primary has it, before it reaches the replica at which the client reads',
+      about: 'A write is acknowledged by the primary before it reaches the replica from which the client reads',
       source: 'Terry et al. 1994: read your writes; MySQL and Redis with asynchronous replication and reads from replicas',
       violates: 'readYourWrites',
       constants: { reads: 1 },

@@ -15,16 +15,16 @@ type Message = { kind: 'write'; value: Content } | { kind: 'read' } | { kind: 'a
 
 export const singleCopyRegister: Model = defineModel({
   name: 'single-copy-register',
-  about: 'Clients write and read a register that one server keeps',
+  about: 'Clients write and read a register on a single server',
   source: 'Herlihy & Wing, Linearizability, ACM TOPLAS 12(3), 1990',
   covers: [
-    'Clients that write once and then read, each waiting for its answer before the next request',
-    'Requests and answers as messages that may be reordered',
+    'Clients that write once and then read, with one outstanding request each',
+    'Requests and responses as messages that may be reordered',
   ],
   omits: { 'lost messages': 'a lost message is one that is never delivered, and every prefix of an execution is checked' },
   constants: {
     clients: { default: 2, min: 1, max: 4, about: 'clients, each of which writes once' },
-    reads: { default: 1, min: 0, max: 3, about: 'how often each client then reads' },
+    reads: { default: 1, min: 0, max: 3, about: 'reads per client, after its write' },
     history: { default: 'monitor', oneOf: ['monitor', 'full'], about: 'which part of the client history is recorded' },
   },
   bugs: {

@@ -10,18 +10,18 @@ import { rowsOf } from '../parts/tables.ts'
 const words = { holds: 'known', violated: 'lost' }
 const bugs = {
   'no-health-checks': {
-    about: 'Requests go on to a server that has failed',
+    about: 'Requests are still routed to a failed server',
     violates: 'served',
     constants: { policy: 'round-robin', clients: 1, requests: 1 },
   },
   'mapped-by-live-servers': {
-    about: 'An address is mapped to one of the servers that are up, so that one failure moves the sessions of others',
+    about: "Client addresses are hashed over the live servers only, so one failure also moves other servers' sessions",
     violates: 'sessionsKept',
     constants: { servers: 3, policy: 'source-address', sessions: 'one-server' },
   },
   'both-have-the-address': {
-    about: 'The active balancer keeps the address that the standby has taken over',
-    source: 'RFC 9568, Virtual Router Redundancy Protocol, section 6.4.2: a backup that hears nothing for long enough takes over',
+    about: 'The active balancer keeps the virtual address after the standby has taken it over',
+    source: 'RFC 9568, Virtual Router Redundancy Protocol, section 6.4.2: a backup takes over when advertisements time out',
     violates: 'oneAddress',
     constants: { standbys: 1, misses: 1, crashes: 0, clients: 1, requests: 1 },
   },
@@ -29,18 +29,22 @@ const bugs = {
 
 export const loadBalancer: Model = defineModel({
   name: 'load-balancer',
-  about: 'Balancers send the requests of sessions to servers that they take for healthy',
-  covers: ['Policies with and without session affinity', 'Sessions at one server, copied, or in a shared store', 'A standby balancer'],
-  omits: { 'Several active balancers': 'each has an address of its own.', 'How even the load is': 'no policy promises it.' },
+  about: 'Load balancers route the requests of sessions to servers that they consider healthy',
+  covers: [
+    'Policies with and without session affinity',
+    'Sessions stored on one server, replicated, or in a shared store',
+    'A standby balancer',
+  ],
+  omits: { 'Several active balancers': 'each has its own address.', 'Even load distribution': 'no policy guarantees it.' },
   constants: {
     servers: { default: 2, min: 1, max: 3 },
     clients: { default: 2, min: 1, max: 3 },
-    requests: { default: 2, min: 1, max: 3, about: 'requests of each client' },
+    requests: { default: 2, min: 1, max: 3, about: 'requests per client' },
     policy: { default: 'cookie', oneOf: ['round-robin', 'least-connections', 'source-address', 'cookie'] },
-    sessions: { default: 'shared-store', oneOf: ['one-server', 'copied', 'shared-store'], about: 'where the data of a session are' },
+    sessions: { default: 'shared-store', oneOf: ['one-server', 'copied', 'shared-store'], about: 'where session data is stored' },
     crashes: { default: 1, min: 0, max: 1 },
     standbys: { default: 0, min: 0, max: 1 },
-    misses: { default: 0, min: 0, max: 1, about: 'how often the standby does not hear the active balancer, which is up' },
+    misses: { default: 0, min: 0, max: 1, about: 'heartbeats from the live active balancer that the standby misses' },
   },
   bugs,
   state: (c) => ({
@@ -121,16 +125,16 @@ export const loadBalancer: Model = defineModel({
   }),
   roles: (c) => ({ server: c.servers, client: c.clients, balancer: null }),
   properties: (on, c) => ({
-    sessionsKept: on.always('a session is known as long as the server that has it is up', (s) => !s.wrong.isLost),
+    sessionsKept: on.always('a session is not lost while its server is up', (s) => !s.wrong.isLost),
     ...(c.sessions !== 'one-server' && {
-      sessionsSurvive: on.always('a session is known though the server that had it has failed', (s) => !s.wrong.isForgotten),
+      sessionsSurvive: on.always('a session survives the failure of its server', (s) => !s.wrong.isForgotten),
     }),
-    served: on.always('no request goes to a server that has failed before', (s) => !s.wrong.isUnanswered),
-    oneAddress: on.always('one balancer has the address', (s) => s.balancersWithAddress.length === 1),
+    served: on.always('no request is routed to a server that has already failed', (s) => !s.wrong.isUnanswered),
+    oneAddress: on.always('exactly one balancer holds the virtual address', (s) => s.balancersWithAddress.length === 1),
   }),
   tables: {
     sessions: {
-      about: 'Whether the server that answers a client knows its session, by where sessions are',
+      about: "Whether the server that handles a request has the client's session, by policy and session storage",
       columns: {
         'one server': { property: 'sessionsKept', variants: [{ constants: { sessions: 'one-server' } }], words },
         copied: { property: 'sessionsKept', variants: [{ constants: { sessions: 'copied' } }], words },

@@ -15,12 +15,12 @@ interface Request {
 
 export const pool: Model = defineModel({
   name: 'pool',
-  about: 'Requests borrow connections, ask on them, and give them back',
+  about: 'Requests borrow connections from a pool, send queries on them, and return them',
   source: 'redis-py, issues 2624 and 2665 (the cause of the ChatGPT outage of March 20, 2023)',
-  covers: ['Requests that are cancelled between question and answer', 'Requests that need more than one connection'],
+  covers: ['Requests that are cancelled between query and response', 'Requests that need more than one connection'],
   omits: {
-    'Connections that fail': 'they are replaced, as the connections of cancelled requests are.',
-    'Transactions that are left open': 'the next request gets them with the connection, as it gets an answer that is pending.',
+    'Connection failures': 'a failed connection is replaced, like that of a cancelled request.',
+    'Transactions that are left open': 'the next request inherits them with the connection, just like a pending response.',
   },
   constants: {
     connections: { default: 1, min: 1, max: 3 },
@@ -29,18 +29,18 @@ export const pool: Model = defineModel({
   },
   bugs: {
     'returned-with-an-answer-pending': {
-      about: 'A request is cancelled after it has asked, and its connection goes back to the pool as it is',
+      about: 'A request is cancelled after sending its query, and its connection returns to the pool with the response pending',
       source: 'redis-py, issues 2624 and 2665',
       violates: 'ownAnswers',
       constants: { connections: 1, requests: 2 },
     },
     'leaked-on-error': {
-      about: 'A request that is cancelled does not give its connection back',
+      about: 'A cancelled request does not return its connection to the pool',
       violates: 'served',
       constants: { connections: 1, requests: 2 },
     },
     'borrowed-one-by-one': {
-      about: 'Requests that need two connections take one, and wait for the other',
+      about: 'Requests that need two connections hold one while they wait for the other',
       violates: 'served',
       constants: { connections: 2, requests: 2, needs: 2 },
     },
@@ -101,9 +101,9 @@ export const pool: Model = defineModel({
   symmetry: (c) => ({ ids: ids(c.requests - 1, 1), in: { request: perId({ got: 'id' }), connection: { user: 'id', answers: 'id' } } }),
   roles: (c) => ({ request: c.requests }),
   properties: (on) => ({
-    ownAnswers: on.always('nobody gets the answer to the question of somebody else', (s) => {
+    ownAnswers: on.always("no request receives another request's response", (s) => {
       const at = s.request.findIndex(({ got }, i) => got !== null && got !== i)
-      return at < 0 || `request ${at} got the answer for request ${s.request[at]?.got}`
+      return at < 0 || `request ${at} received the response for request ${s.request[at]?.got}`
     }),
     served: on.eventually('every request is answered or cancelled', (s) =>
       s.request.every(({ at }) => at === 'answered' || at === 'cancelled'),

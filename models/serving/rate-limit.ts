@@ -6,20 +6,20 @@ const window = 2
 
 export const rateLimit: Model = defineModel({
   name: 'rate-limit',
-  about: 'Nodes let a number of requests through per window of time',
+  about: 'Nodes admit a limited number of requests per time window',
   source: 'unsourced: the algorithms are common knowledge, and no report of an incident is cited',
-  covers: ['Fixed windows, a sliding log and a token bucket', 'A shared count, and counts of each node'],
-  omits: { 'What happens to requests that are refused': 'it is for their senders to try again.' },
+  covers: ['Fixed windows, a sliding log and a token bucket', 'A shared counter, and per-node counters'],
+  omits: { 'Rejected requests': 'retrying is up to the client.' },
   constants: {
     nodes: { default: 2, min: 1, max: 3 },
     limit: { default: 2, min: 1, max: 3 },
     ticks: { default: 4, min: 2, max: 6 },
     algorithm: { default: 'sliding-log', oneOf: ['fixed-window', 'sliding-log', 'token-bucket'] },
-    counts: { default: 'shared', oneOf: ['shared', 'own'], about: 'whether all nodes count together' },
+    counts: { default: 'shared', oneOf: ['shared', 'own'], about: 'whether the nodes share one counter' },
   },
   bugs: {
     'read-then-write': {
-      about: 'A node reads the shared count and writes it back some time later, one higher',
+      about: 'A node increments the shared counter with a non-atomic read and write',
       violates: 'limited',
       constants: { nodes: 2, limit: 1, ticks: 2 },
     },
@@ -87,13 +87,13 @@ export const rateLimit: Model = defineModel({
   roles: (c) => ({ node: c.nodes }),
   properties: (on, c) => ({
     limited: on.always(
-      'no more requests than the limit pass in any time as long as a window',
-      (s) => s.passed.length <= c.limit || `${s.passed.length} have passed`,
+      'the number of requests admitted in any window-length interval is within the limit',
+      (s) => s.passed.length <= c.limit || `${s.passed.length} requests were admitted`,
     ),
   }),
   tables: {
     algorithms: {
-      about: 'Whether more than the limit can pass in a time as long as a window',
+      about: 'Whether the limit can be exceeded in a window-length interval',
       columns: { 'more than the limit': { property: 'limited', words: { holds: 'never', violated: 'sometimes' } } },
       ...rowsOf({
         'sliding log': [{}, 'never'],

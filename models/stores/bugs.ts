@@ -6,19 +6,19 @@ type StoreBug = 'any-replica-elected' | 'answered-before-arbitration' | 'voters-
 
 export const bugs: Readonly<Record<StoreBug, Bug>> = {
   'any-replica-elected': {
-    about: 'A replica is promoted whatever it has',
+    about: 'A replica is promoted even if it is not up to date',
     source: 'Redis documentation, WAIT: Sentinel and Cluster try to promote the best replica, and promise no more',
     violates: 'durable',
     constants: { replication: 'both', clients: 'w', fault: 'crash' },
   },
   'answered-before-arbitration': {
-    about: 'A server that is cut off acknowledges a write before it notices that it has to stop',
+    about: 'A partitioned server acknowledges a write before it detects that it must stop',
     source: 'VoltDB, ENG-10453 (unsourced: the report itself was not found)',
     violates: 'linearizable',
     constants: { clients: 'w r', fault: 'cut' },
   },
   'voters-follow-both': {
-    about: 'A replica that has voted for a new leader still takes what the old one sends, and counts for its acknowledgements',
+    about: 'A replica that has voted for a new leader still accepts and acknowledges writes from the old one',
     source: 'MongoDB manual, replica set protocol versions: version 0 had no terms',
     violates: 'linearizable',
     constants: { replication: 'both', clients: 'w r', fault: 'cut' },

@@ -1,17 +1,34 @@
 /** The dimensions by which surveys classify data stores. */
 
 export const settings = {
-  control: { default: 'locks', oneOf: ['none', 'locks', 'mvcc', 'serial'], about: 'what keeps two updates of a record apart' },
-  storage: { default: 'synced', oneOf: ['memory', 'flushed', 'synced'], about: 'where changes are: in memory, soon on disk, on disk' },
-  replication: { default: 'sync', oneOf: ['async', 'both', 'sync'], about: 'who has what is acknowledged: one server, two, all reached' },
-  scope: { default: 'all', oneOf: ['record', 'group', 'all'], about: 'what one change can span: a record, records of one group, any' },
+  control: { default: 'locks', oneOf: ['none', 'locks', 'mvcc', 'serial'], about: 'concurrency control for updates of a record' },
+  storage: {
+    default: 'synced',
+    oneOf: ['memory', 'flushed', 'synced'],
+    about: 'when writes reach disk: never (memory), later (flushed), or at once (synced)',
+  },
+  replication: {
+    default: 'sync',
+    oneOf: ['async', 'both', 'sync'],
+    about: 'servers that have a write when it is acknowledged: one (async), two (both), or all reachable ones (sync)',
+  },
+  scope: {
+    default: 'all',
+    oneOf: ['record', 'group', 'all'],
+    about: 'scope of an atomic write: one record, the records of one group, or any records',
+  },
   failover: {
     default: 'fenced',
     oneOf: ['none', 'alone', 'elected', 'fenced', 'peers'],
-    about: 'who replaces a leader: nobody; who misses it; who is elected; the same, once the old one has stopped; there is no leader',
+    about:
+      'how a leader is replaced: never (none), by any server that loses contact (alone), by election (elected), by election after it has stopped (fenced); peers means leaderless',
   },
-  reads: { default: 'leader', oneOf: ['leader', 'any', 'quorum'], about: 'where clients read: where they write, at any server, at two' },
-  standIns: { default: false, about: 'whether others keep what is for servers that are not reached, and count for these' },
+  reads: {
+    default: 'leader',
+    oneOf: ['leader', 'any', 'quorum'],
+    about: 'where clients read: at a server that accepts writes (leader), at any server, or at two (quorum)',
+  },
+  standIns: { default: false, about: 'whether stand-ins accept writes for unreachable servers and count towards quorums (sloppy quorum)' },
 } as const
 
 export type Settings = {

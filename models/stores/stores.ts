@@ -42,13 +42,13 @@ const idle: Client = { isDone: false, at: null, read: null, parts: 0 }
 
 export const stores: Model = defineModel({
   name: 'stores',
-  about: 'Data stores as comparisons describe them, and what clients get from each',
+  about: 'Data stores as surveys classify them, and the guarantees that each gives its clients',
   source:
     'Cattell, Scalable SQL and NoSQL Data Stores, SIGMOD Record 39(4), 2010; Gilbert & Lynch, Perspectives on the CAP Theorem, IEEE Computer 45(2), 2012',
-  covers: ['Servers and power that fail', 'Stale reads, lost updates, and changes of which half is seen', 'The CAP theorem'],
+  covers: ['Server crashes and power failures', 'Stale reads, lost updates, and partially visible writes', 'The CAP theorem'],
   omits: {
-    'More than one fault': 'each promise that is broken is broken by one.',
-    'Details of one technique': 'the models replication, dynamo, transactions, chubby and raft have them.',
+    'More than one fault': 'one fault is enough to violate each guarantee that does not hold.',
+    'Details of individual techniques': 'the replication, dynamo, transactions, chubby and raft models cover them.',
   },
   constants: {
     ...settings,
@@ -58,8 +58,12 @@ export const stores: Model = defineModel({
       about: 'what each client does: w writes x, r reads it, u updates it, t changes x and y, s reads both',
     },
     isApart: { default: false, about: 'whether x and y are in different groups' },
-    fault: { default: 'none', oneOf: ['none', 'crash', 'outage', 'cut'], about: 'a server fails, power fails, or a server is cut off' },
-    isSettled: { default: false, about: 'whether a fault happens only when all is copied and on disk' },
+    fault: {
+      default: 'none',
+      oneOf: ['none', 'crash', 'outage', 'cut'],
+      about: 'the fault to inject: a server crash, a power failure (outage), or a partition of one server (cut)',
+    },
+    isSettled: { default: false, about: 'whether a fault happens only after all writes are replicated and on disk' },
   },
   bugs,
   instances,
@@ -267,26 +271,26 @@ export const stores: Model = defineModel({
         return !s.client[0].isDone || isPreserved || 'acknowledged write 1 is lost'
       }),
       ...(c.fault === 'cut' && {
-        available: on.always('every server takes writes and answers reads, even if it is cut off', (s) => {
+        available: on.always('every server accepts reads and writes, even while one is partitioned', (s) => {
           const silent = serverIds.find((i) => !canWrite(c, s, i) || !canRead(c, s, i))
-          return s.cut === null || silent === undefined || `server ${silent} cannot serve while ${s.cut} is cut off`
+          return s.cut === null || silent === undefined || `server ${silent} is unavailable while server ${s.cut} is partitioned`
         }),
-        minorityWrites: on.sometimes('a server that is cut off can acknowledge a write', (s) => canWrite(c, s, s.cut)),
-        minorityReads: on.sometimes('a server that is cut off can answer a read', (s) => canRead(c, s, s.cut)),
+        minorityWrites: on.sometimes('a partitioned server can acknowledge a write', (s) => canWrite(c, s, s.cut)),
+        minorityReads: on.sometimes('a partitioned server can answer a read', (s) => canRead(c, s, s.cut)),
       }),
     }),
-    ...(c.clients.includes('r') && { linearizable: on.always('what the clients see is linearizable', (s) => s.ops.linearizable) }),
+    ...(c.clients.includes('r') && { linearizable: on.always('the client history is linearizable', (s) => s.ops.linearizable) }),
     ...(c.clients === 'u u' && {
-      noLostUpdate: on.always('of two acknowledged updates, one has seen the other, or both are kept', (s) => {
+      noLostUpdate: on.always('of two acknowledged updates, one has read the other, or both survive as siblings', (s) => {
         const [one, other] = [s.client[0], s.client[1 as Id]]
         if (!one.isDone || !other.isDone || one.parts + other.parts < 2 || one.read === 2 || other.read === 1) return true
         // MVCC retains concurrent versions as siblings.
         const isPreserved = [1, 2].every((client) => s.server.some(({ held }) => held.some((change) => change.client === client)))
-        return (c.control === 'mvcc' && isPreserved) || `the updates of both clients have changed ${one.read}`
+        return (c.control === 'mvcc' && isPreserved) || `both clients based their update on the value ${one.read}`
       }),
     }),
     ...(c.clients === 't s' && {
-      atomic: on.always('a client that reads both records sees a change of both, or nothing of it', (s) => !s.isTorn),
+      atomic: on.always('a client that reads both records sees all or none of a write to both', (s) => !s.isTorn),
     }),
   }),
 })

@@ -12,11 +12,12 @@ function column(property: string, words: string, ...variants: NonNullable<Varian
   return { property, words: { holds, violated, differs }, variants: variants.map((constants) => ({ constants })) }
 }
 
-const scope = 'while nothing fails'
+const scope = 'without faults'
 /** In the model dynamo, a node that reaches no other node cannot fill a sloppy quorum. This model assumes that it reaches some. */
-const standInsReached = 'a store with stand-ins is assumed to reach some on both sides'
+const standInsReached = 'a store with sloppy quorums is assumed to reach stand-ins on both sides'
 
-const columns: Readonly<Record<string, Column>> = {
+/** The column names and cell values appear in JSON output. cli/output/table-labels.ts has their display labels. */
+export const columns: Readonly<Record<string, Column>> = {
   'node fails': column('durable', 'kept lost last', { clients: 'w', fault: 'crash' }, { clients: 'w', fault: 'crash', isSettled: true }),
   'power fails': column('durable', 'kept lost last', { clients: 'w', fault: 'outage' }, { clients: 'w', fault: 'outage', isSettled: true }),
   // With one read, linearizability is the same as regularity. It takes a second reader to see a new value and then an old one.
@@ -29,14 +30,6 @@ const columns: Readonly<Record<string, Column>> = {
   A: { ...column('available', 'A -', { clients: 'w', fault: 'cut' }), scope: standInsReached },
 }
 
-/** Explanations of the labels that are not self-explanatory. */
-const meanings: Readonly<Record<string, string>> = {
-  last: 'only what was acknowledged last is lost',
-  regular:
-    'not linearizable: a read sees every acknowledged write, but during a write, one reader can see the new value and a later one the old',
-  grouped: 'whole if both records are in one group',
-}
-
 /**
  * Creates a table of systems.
  * @param systems for each system, its space-separated settings in the order of `settings`, and the expected labels
@@ -47,14 +40,13 @@ function table(about: string, source: string, systems: Readonly<Record<string, r
     const constants = Object.fromEntries(Object.keys(settings).map((setting, at) => [setting, values[at] ?? false]))
     return [name, [constants, ...words.split(' ')]]
   })
-  const legend = `last: ${meanings['last']}; regular: ${meanings['regular']}; grouped: ${meanings['grouped']}; C and A: though a server is cut off`
-  return { about: `${about}; ${legend}`, source, columns, ...rowsOf(Object.fromEntries(rows)), isSlow: true }
+  return { about, source, columns, ...rowsOf(Object.fromEntries(rows)), isSlow: true }
 }
 
 export const tables: Readonly<Record<string, Table>> = {
   systems: table(
-    'What clients get from 23 stores, with CP, AP or CA where the usual lists have them',
-    "Cattell, Scalable SQL and NoSQL Data Stores, SIGMOD Record 39(4), 2010, and the systems' documentation; dba.stackexchange.com/questions/73044 for MySQL Cluster when cut off; unsourced: failover of PNUTS, ScaleDB when cut off, disks of Bigtable",
+    'The guarantees of 23 data stores, with the CAP class (CP, AP or CA) commonly attributed to each',
+    "Cattell, Scalable SQL and NoSQL Data Stores, SIGMOD Record 39(4), 2010, and the systems' documentation; dba.stackexchange.com/questions/73044 for MySQL Cluster under partition; unsourced: failover of PNUTS, ScaleDB under partition, disks of Bigtable",
     {
       'Redis (CP)': ['serial flushed async group none leader', 'last last fresh kept grouped yes yes C -'],
       'MongoDB (CP)': ['locks flushed async record elected leader', 'last last fresh kept halves yes yes - -'],

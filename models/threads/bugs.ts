@@ -5,7 +5,7 @@ import { violating } from '../parts/bugs.ts'
 export const bugs: Readonly<Record<string, Bug>> = {
   ...violating('noDeadlock', {
     'one-condition': {
-      about: 'Producers and consumers wait for the same condition, and a signal wakes one of them',
+      about: 'Producers and consumers wait on the same condition variable, and a signal wakes only one of them',
       source: 'the repository lemmy/BlockingQueue',
       constants: { program: 'bounded-buffer' },
     },
@@ -15,37 +15,40 @@ export const bugs: Readonly<Record<string, Bug>> = {
       constants: { program: 'philosophers', threads: 2 },
     },
     'count-for-round': {
-      about: 'Threads wait until the count is back at 0, which those of the next round may have changed already',
+      about: 'Threads wait for the count to return to 0, but threads in the next round may already have incremented it',
       constants: { program: 'barrier', threads: 2 },
     },
     'wake-up-lost': {
-      about: 'The signal comes after the look at the count, and before the thread sleeps',
+      about: 'The signal arrives after the thread checks the count, but before it sleeps',
       constants: { program: 'latch', threads: 2 },
     },
   }),
   ...violating('served', {
-    'readers-first': { about: 'Readers are let in while a writer waits', constants: { program: 'read-write-lock', threads: 2 } },
+    'readers-first': { about: 'Readers are admitted while a writer waits', constants: { program: 'read-write-lock', threads: 2 } },
   }),
   ...violating('safe', {
     'if-for-while': {
-      about: 'A thread that is woken does not look again whether it can go on',
+      about: 'A thread does not recheck its condition after it wakes up',
       constants: { program: 'bounded-buffer' },
     },
     'published-without-fence': {
-      about: 'Others may see the object before they see what is in it',
+      about: 'The object is published without a fence, so other threads may see it uninitialized',
       source: 'Bacon et al., The "Double-Checked Locking is Broken" Declaration',
       constants: { program: 'lazy-object', threads: 2, memory: 'pso' },
     },
-    'checked-outside': { about: 'The check is made before the lock is taken', constants: { program: 'check-then-act', threads: 2 } },
-    'test-and-decrement-apart': { about: 'A permit is looked for and taken in two steps', constants: { program: 'semaphore' } },
+    'checked-outside': {
+      about: 'The condition is checked before the lock is acquired',
+      constants: { program: 'check-then-act', threads: 2 },
+    },
+    'test-and-decrement-apart': { about: 'The permit count is tested and decremented in two steps', constants: { program: 'semaphore' } },
     'promoted-before-taken': {
-      about: 'The next leader is named before the event is taken',
+      about: 'The next leader is promoted before the event is dequeued',
       source: 'Schmidt et al., Leader/Followers, PLoP 2000',
       constants: { program: 'leader-followers' },
     },
     'test-then-set': { about: 'The lock is tested and set in two steps', constants: { program: 'spin-lock', threads: 2 } },
     'flags-without-fence': {
-      about: 'A thread looks at the flag of the other one while its own is still in its store buffer',
+      about: "A thread reads the other thread's flag while its own write is still in the store buffer",
       source: 'Intel 64 Architecture Memory Ordering White Paper, 2007: loads may be reordered with older stores',
       constants: { program: 'flags', threads: 2, memory: 'tso' },
     },

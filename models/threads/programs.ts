@@ -21,7 +21,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
         unlock('mutex', 0),
       ]
     },
-    safe: ['the buffer is never fuller than full, nor emptier than empty', ({ taken }) => taken === 0 || taken === 1],
+    safe: ['the buffer never overflows or underflows', ({ taken }) => taken === 0 || taken === 1],
   }),
 
   /** Thread 0 writes, the others read. */
@@ -38,8 +38,8 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
             ({ readers, writer, waiting }) => writer === 0 && (waiting === 0 || bug('readers-first')) && { set: { readers: readers + 1 } },
             ({ readers }) => ({ set: { readers: readers - 1 }, next: 0 }),
           ],
-    safe: ['nobody reads while somebody writes', ({ readers, writer }) => writer === 0 || readers === 0],
-    served: ['a writer that waits gets to write', 1, 2],
+    safe: ['no thread reads while another writes', ({ readers, writer }) => writer === 0 || readers === 0],
+    served: ['a waiting writer eventually writes', 1, 2],
   }),
 
   /** Lazy initialization with double-checked locking. */
@@ -55,7 +55,10 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
       unlock('mutex'),
       ({ value }) => ({ keep: { value } }),
     ],
-    safe: ['a thread that uses the object sees it whole', (_, threads) => threads.every(({ at, own }) => at < 7 || own.value === 7)],
+    safe: [
+      'a thread that uses the object sees it fully initialized',
+      (_, threads) => threads.every(({ at, own }) => at < 7 || own.value === 7),
+    ],
   }),
 
   philosophers: threadProgram({
@@ -80,7 +83,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
       ({ arrived, round }, own) => (bug('count-for-round') ? arrived === 0 : round !== own.round) && { next: 0 },
     ],
     safe: [
-      'nobody is two rounds ahead',
+      'no thread is two rounds ahead of another',
       (_, threads) => threads.every((a) => threads.every((b) => (a.own.rounds - b.own.rounds + rounds) % rounds !== 2)),
     ],
   }),
@@ -106,7 +109,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
       ({ permits }) => ({ set: { permits: permits - 1 } }),
       ({ permits }) => ({ set: { permits: permits + 1 }, next: 0 }),
     ],
-    safe: ['no more than two threads are inside', (_, threads) => threads.count(({ at }) => at === 2) <= 2],
+    safe: ['at most two threads hold a permit', (_, threads) => threads.count(({ at }) => at === 2) <= 2],
   }),
 
   /** Thread 0 waits until the others have counted down. */
@@ -135,7 +138,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
         ({ events, handled }) => ({ set: { events: events - late, handled: handled + 1 } }),
       ]
     },
-    safe: ['no event is handled twice', ({ handled }) => handled <= 2 || `${handled} events were handled, and there were 2`],
+    safe: ['no event is handled twice', ({ handled }) => handled <= 2 || `${handled} events were handled, but only 2 exist`],
     ending: 2,
   }),
 
@@ -164,6 +167,6 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
       },
       pass,
     ],
-    safe: ['at most one thread is inside', (_, threads) => threads.count(({ at }) => at === 2) <= 1],
+    safe: ['at most one thread is in the critical section', (_, threads) => threads.count(({ at }) => at === 2) <= 1],
   }),
 }

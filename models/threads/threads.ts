@@ -19,15 +19,15 @@ type Stores = readonly (readonly [name: string, value: number])[]
 
 export const threads: Model = defineModel({
   name: 'threads',
-  about: 'Threads synchronize by locks, semaphores, conditions and barriers, each in a program of a few steps',
+  about: 'Small programs whose threads synchronize with locks, semaphores, condition variables and barriers',
   source: 'Herlihy & Shavit, The Art of Multiprocessor Programming, 2008',
   covers: [
-    'A bounded buffer, a read-write lock, a barrier, a latch, a semaphore, a spin lock, philosophers, leader and followers, check-then-act, double-checked locking',
+    'A bounded buffer, a read-write lock, a barrier, a latch, a semaphore, a spin lock, dining philosophers, leader/followers, check-then-act, double-checked locking',
     'Sequentially consistent memory, and store buffers as in TSO and PSO',
   ],
   omits: {
-    'Wake-ups without a signal': 'a thread that looks again when it is woken does not mind them.',
-    'Queues from which others steal work': 'their race is that of the program flags: one looks while its own store is still in the buffer.',
+    'Spurious wake-ups': 'they are harmless if a thread rechecks its condition after it wakes up.',
+    'Work-stealing queues': 'they have the same race as the flags program: a thread reads while its own store is still buffered.',
   },
   constants: {
     program: { default: 'bounded-buffer', oneOf: Object.keys(programs) },
@@ -35,7 +35,7 @@ export const threads: Model = defineModel({
     memory: {
       default: 'sc',
       oneOf: ['sc', 'tso', 'pso'],
-      about: 'whether stores are seen at once, in the order of their thread, or in any order',
+      about: 'when stores become visible: at once (sc), later in program order (tso), or later in any order (pso)',
     },
   },
   bugs,

@@ -19,14 +19,14 @@ export type TransactionBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {
   'lock-released-before-commit': {
-    about: 'A transaction releases its locks when it has written, and takes others later: its locking is not two-phase',
+    about: 'A transaction releases its locks after a write and acquires others later, which violates two-phase locking',
     source: 'Eswaran, Gray, Lorie & Traiger, The notions of consistency and predicate locks, CACM 19(11), 1976',
     violates: 'isolated',
     constants: { control: 'two-phase-locking', workload: 'aborted-read' },
   },
   'upgrade-without-conflict-check': {
     about: 'A transaction upgrades its read lock on a key to a write lock, though other transactions also hold read locks on it',
-    source: 'Bernstein, Hadzilacos & Goodman 1987, chapter 3: a read lock that is converted conflicts like a new write lock',
+    source: 'Bernstein, Hadzilacos & Goodman 1987, chapter 3: an upgraded read lock conflicts like a new write lock',
     violates: 'isolated',
     constants: { control: 'two-phase-locking', workload: 'lost-update' },
   },
@@ -50,13 +50,13 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
   },
   'snapshot-at-first-read': {
     about: 'The snapshot of a key is taken when the transaction first reads that key, so it reads from several snapshots',
-    source: 'Berenson et al. 1995, section 4.2: all reads are from one snapshot, of the time when the transaction began',
+    source: 'Berenson et al. 1995, section 4.2: all reads use one snapshot, taken when the transaction began',
     violates: 'isolated',
     constants: { control: 'snapshot-first-committer-wins', workload: 'read-skew' },
   },
   'first-committer-checks-reads': {
-    about: 'The commit check looks for changes to the rows that the transaction read, not to those that it wrote',
-    source: 'Berenson et al. 1995, section 4.2: first committer wins is about what was written',
+    about: "The commit check looks for conflicts on the transaction's read set instead of its write set",
+    source: 'Berenson et al. 1995, section 4.2: first committer wins applies to the write set',
     violates: 'isolated',
     constants: { control: 'snapshot-first-committer-wins', workload: 'same-row' },
   },
@@ -68,8 +68,8 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
     constants: { control: 'snapshot-first-updater-wins', workload: 'counter' },
   },
   'ssi-forgets-committed-pivot': {
-    about: 'A pivot is detected only when it commits itself, not if it has already committed',
-    source: 'Cahill, Röhm & Fekete 2008, section 3: a read or a write aborts that would make a committed transaction unsafe',
+    about: 'A pivot is detected only at its own commit, not after it has committed',
+    source: 'Cahill, Röhm & Fekete 2008, section 3: a read or write that would make a committed transaction unsafe aborts',
     violates: 'isolated',
     constants: { control: 'serializable-snapshot', workload: 'read-only-anomaly' },
   },

@@ -20,14 +20,14 @@ type Phenomenon = (db: Database) => Judgement
 export const dirtyWrite: Phenomenon = (db) =>
   everyOf(['x', 'y', ...rows] as const, (key) => {
     const [first, second] = db.versions[key].filter((writer) => hasStatus(db, writer, 'running'))
-    return second === undefined || `${second} overwrites an uncommitted write of ${first} to ${key}`
+    return second === undefined || `transaction ${second} overwrites an uncommitted write to ${key} by transaction ${first}`
   })
 
 /** P1: w1[x] ... r2[x] ... (c1 or a1). */
 export const dirtyRead: Phenomenon = (db) =>
   checkEveryRead(db, (t, { key, version }) =>
     version !== null && version !== t && hasStatus(db, version, 'running')
-      ? `${t} reads an uncommitted write of ${version} to ${key}`
+      ? `transaction ${t} reads an uncommitted write to ${key} by transaction ${version}`
       : true,
   )
 
@@ -37,7 +37,10 @@ export const observedVanishes: Phenomenon = (db) =>
     if (version === null || version === t || !hasStatus(db, t, 'committed')) return true
     const newer = newerThan(db, key, version).filter((writer) => hasStatus(db, writer, 'committed'))
     const gone = before.find((read) => read.key !== key && read.version !== null && newer.includes(read.version))
-    return gone === undefined || `${t} sees ${gone.key} as ${gone.version} left it, and then ${key} as ${version} did before that`
+    return (
+      gone === undefined ||
+      `transaction ${t} reads ${gone.key} from transaction ${gone.version}, and then ${key} from the earlier transaction ${version}`
+    )
   })
 
 /** P2, as A2: r1[x] ... w2[x] ... r1[x]. */
@@ -45,7 +48,9 @@ export const fuzzyRead: Phenomenon = (db) =>
   checkEveryRead(db, (t, { key, version, way }, before) => {
     if (way === 'predicate') return true
     const first = before.find((read) => read.key === key && read.way !== 'predicate')
-    return first === undefined || first.version === version || version === t || `${t} reads ${key} again, and sees another version`
+    return (
+      first === undefined || first.version === version || version === t || `transaction ${t} rereads ${key} and sees a different version`
+    )
   })
 
 /** P3, as A3: r1[P] ... w2[y in P] ... r1[P]. */
@@ -53,7 +58,12 @@ export const phantomRead: Phenomenon = (db) =>
   checkEveryRead(db, (t, { key, version, way }, before) => {
     if (way !== 'predicate') return true
     const first = before.find((read) => read.way === 'predicate' && read.key === key)
-    return first === undefined || first.version === version || version === t || `${t} reads the rows again, and ${key} is new`
+    return (
+      first === undefined ||
+      first.version === version ||
+      version === t ||
+      `transaction ${t} repeats a predicate read and sees the new row ${key}`
+    )
   })
 
 /** P3, as in section 4.2: r1[P] ... r2[P] ... w1[y in P] ... w2[z in P] ... (c1 and c2 occur). */
@@ -70,7 +80,7 @@ export const readSkew: Phenomenon = (db) =>
   checkEveryRead(db, (t, { key, version }, before) => {
     if (version === null || version === t || !hasStatus(db, version, 'committed')) return true
     const old = before.find((read) => read.key !== key && newerThan(db, read.key, read.version).includes(version))
-    return old === undefined || `${t} sees ${key} as ${version} left it, and ${old.key} as it was before`
+    return old === undefined || `transaction ${t} sees the write to ${key} by transaction ${version}, but not its write to ${old.key}`
   })
 
 /** A5B: r1[x] ... r2[y] ... w1[y] ... w2[x] ... (c1 and c2 occur). */
@@ -89,7 +99,8 @@ export const longFork: Phenomenon = (db) => {
   }
   for (const [a, b] of distinctPairs(done)) {
     for (const [one, other] of distinctPairs(done.filter((t) => t !== a && t !== b))) {
-      if (order(one, a, b) && order(other, b, a)) return `to ${one}, ${a} was before ${b}, and to ${other} it was after it`
+      if (order(one, a, b) && order(other, b, a))
+        return `transaction ${one} sees ${a} before ${b}, but transaction ${other} sees ${b} before ${a}`
     }
   }
   return true
@@ -100,7 +111,9 @@ export const readOnlyAnomaly: Phenomenon = (db) => {
   const done = ids(db.transactions.length).filter((t) => hasStatus(db, t, 'committed'))
   const writers = done.filter((t) => transaction(db, t).writes.length > 0)
   return (
-    !areSerializable(db, writers) || areSerializable(db, done) || 'without the read-only transactions, the committed ones are serializable'
+    !areSerializable(db, writers) ||
+    areSerializable(db, done) ||
+    'the committed transactions are serializable only without the read-only ones'
   )
 }
 
@@ -109,7 +122,7 @@ function detectLostUpdate(db: Database, ways: readonly TransactionRead['way'][])
     if (!ways.includes(way) || !hasStatus(db, t, 'committed') || !transaction(db, t).writes.includes(key)) return true
     const newer = newerThan(db, key, version)
     const lost = newer.slice(0, Math.max(0, newer.indexOf(t))).find((writer) => hasStatus(db, writer, 'committed'))
-    return lost === undefined || `${t} overwrites the write of ${lost} to ${key} without having read it`
+    return lost === undefined || `transaction ${t} overwrites the write to ${key} by transaction ${lost} without having read it`
   })
 }
 
@@ -125,7 +138,8 @@ function detectSkew(db: Database, readKind: 'item' | 'predicate'): Judgement {
   for (const [one, other] of distinctPairs(done)) {
     for (const x of overtaken(one, other)) {
       const y = overtaken(other, one).find((key) => key !== x)
-      if (y !== undefined) return `${one} has read ${x}, which ${other} wrote, who has read ${y}, which ${one} wrote; neither saw it`
+      if (y !== undefined)
+        return `transaction ${one} misses the write to ${x} by transaction ${other}, which misses the write to ${y} by transaction ${one}`
     }
   }
   return true

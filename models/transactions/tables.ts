@@ -18,7 +18,7 @@ function control(name: string, deadlocks = 'detection'): Variant {
 }
 
 /** With a predicate read, a phantom can cause the same anomaly, also under repeatable read. */
-const itemReads = 'with reads of items only, not of predicates'
+const itemReads = 'item reads only, no predicate reads'
 
 /** The columns of Table 4. A column with two workloads tries both with and without a cursor, or both forms of phantom. */
 const phenomena: Readonly<Record<string, Column>> = {
@@ -59,7 +59,7 @@ const berenson: Table = {
 
 // biome-ignore format: one row a line
 const others: Table = {
-  about: 'The same for the controls that are not in Table 4, including transactions that are finally aborted',
+  about: 'Which phenomena are possible under the controls that are not in Table 4, including in transactions that later abort',
   source: 'Berenson et al. 1995, section 3, for the phenomena; the source of each control',
   isSlow: true,
   rows: {
@@ -111,7 +111,7 @@ const costs: Table = {
   },
   columns: {
     serializable: { property: 'isolated', variants: on({ judge: 'serializable' }, ['chain']), words: yesIfHolds },
-    'lost increments': { property: 'P4', scope: 'with increments that are one statement each', variants: on({ judge: 'phenomena' }, ['counter']), words: yesIfViolated },
+    'lost increments': { property: 'P4', scope: 'with single-statement increments', variants: on({ judge: 'phenomena' }, ['counter']), words: yesIfViolated },
     'read-only anomaly': { property: 'readOnlyAnomaly', scope: itemReads, variants: on({ judge: 'phenomena' }, ['read-only-anomaly']), words: yesIfViolated },
     'long fork': { property: 'longFork', variants: on({ judge: 'phenomena' }, ['long-fork']), words: yesIfViolated },
     deadlock: { property: 'noWaitCircle', variants: on({ judge: 'costs' }, ['crossing-updates']), words: yesIfViolated },
@@ -149,7 +149,7 @@ const [ends, starves] = [progress.holds, progress.violated]
 function starvation(workload: WorkloadTextName): Column {
   return {
     property: 'nobodyStarves',
-    scope: `in the workload ${workload} only`,
+    scope: `in the ${workload} workload only`,
     variants: on({ judge: 'progress' }, [workload]),
     words: progress,
   }

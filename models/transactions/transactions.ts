@@ -48,37 +48,36 @@ export const transactions: Model = defineModel({
   about: 'A few transactions run under a concurrency control, which determines what they read and which of them commit',
   source: "Berenson, Bernstein, Gray, Melton, O'Neil & O'Neil, A critique of ANSI SQL isolation levels, SIGMOD 1995",
   covers: [
-    'Thirteen concurrency controls behind one interface: no control, the degrees of locking of Table 2 of the paper, statement-level snapshots, snapshots with two rules for writers, serializable snapshots, timestamps, and validation.',
-    'Six ways to handle transactions that wait for each other: a detector, wait-die, wound-wait, no waiting, timeouts, and none.',
-    'Reads and writes of items, reads through a cursor, statements that read and write, reads of a predicate and rows that come to satisfy it.',
-    'Transactions that commit, roll back by themselves, or are aborted by the control.',
+    'Thirteen concurrency controls behind one interface: no control, the locking degrees in Table 2 of the paper, statement-level snapshots, snapshots with two write-conflict rules, serializable snapshots, timestamp ordering, and optimistic validation.',
+    'Six deadlock policies: detection, wait-die, wound-wait, no-wait, timeouts, and none.',
+    'Item reads and writes, cursor reads, read-modify-write statements, predicate reads, and inserts that match the predicate.',
+    'Transactions that commit, roll back voluntarily, or are aborted by the control.',
   ],
   omits: {
     'Fuzzy reads and phantoms that no transaction observes':
       'The paper defines P2 and P3 broadly: they occur as soon as another transaction overwrites what a running one has read, which every snapshot allows. This model uses A2 and A3: a transaction reads again and sees a different result. With this definition, snapshots match the cells of Table 4.',
     'Custom workloads':
       'Each phenomenon is checked in the smallest workloads that can show it; "not possible" covers every execution of these.',
-    Values:
-      'A version stands for a value that only its writer writes. No control depends on what a transaction computes, and different writes have different values.',
-    'Rows that are deleted or change':
+    Values: 'Each version stands for a value unique to its writer. No control depends on the values that a transaction computes.',
+    'Deleted or updated rows':
       'For readers, a row that stops matching the predicate is equivalent to one that starts to match; the paper counts both as phantoms.',
     'Reads of restarted transactions':
       'When starvation is checked (judge=progress), aborted transactions restart. Otherwise they do not: to the others, a restarted transaction is just another one.',
-    'A second predicate': 'Predicates that share rows conflict as one does with itself, and those that do not are apart, as items are.',
-    'Lock queues':
-      'Transactions may continue in any order when they no longer have to wait: a queue would only remove some of these orders.',
+    'A second predicate':
+      'Overlapping predicates conflict like a single predicate, and disjoint ones are independent, like distinct items.',
+    'Lock queues': 'Unblocked transactions may resume in any order; a queue would only remove some of these orders.',
     'Crashes and the log': 'Recovery rolls back uncommitted transactions, as an abort does.',
   },
   constants: {
     control: { default: 'two-phase-locking', oneOf: controlNames, about: 'the concurrency control' },
-    workload: { default: 'write-skew', oneOf: workloadNames, about: 'which transactions there are' },
+    workload: { default: 'write-skew', oneOf: workloadNames, about: 'the transactions to run' },
     deadlocks: { default: 'detection', oneOf: deadlockPolicies, about: 'how transactions that would have to wait are handled' },
     snapshot: { default: 'at-begin', oneOf: ['at-begin', 'at-first-step'], about: 'when a transaction takes its snapshot' },
     judge: {
       default: 'promise',
       oneOf: ['promise', 'phenomena', 'costs', 'progress', 'serializable', 'snapshot-isolation', 'read-committed'],
       about:
-        'what is checked: the level of the control, the possible phenomena, the costs, whether restarted transactions eventually commit, or a given level',
+        "what is checked: the control's isolation level (promise), phenomena, costs, whether restarted transactions eventually commit (progress), or a given level",
     },
   },
   bugs,
@@ -177,7 +176,7 @@ export const transactions: Model = defineModel({
     const mayAllCommit = system.programs.every((program) => program.at(-1)?.is === 'commit')
     return {
       ...(level !== null && {
-        isolated: on.always(`the committed transactions are ${level}`, (s) => s.seen.isolated),
+        isolated: on.always(`the committed transactions satisfy the isolation level ${level}`, (s) => s.seen.isolated),
       }),
       ...(c.judge === 'phenomena' && {
         P0: on.always('no transaction overwrites an uncommitted write of another (P0, dirty write)', (s) =>
@@ -198,13 +197,14 @@ export const transactions: Model = defineModel({
         P4: on.always('no transaction commits a write over a version newer than it has read (P4, lost update)', (s) =>
           phenomena.lostUpdate(database(s)),
         ),
-        P4C: on.always('no transaction does so with an item read through a cursor (P4C, cursor lost update)', (s) =>
-          phenomena.cursorLostUpdate(database(s)),
+        P4C: on.always(
+          'no transaction commits a write over a version newer than it has read through a cursor (P4C, cursor lost update)',
+          (s) => phenomena.cursorLostUpdate(database(s)),
         ),
-        A5A: on.always('no transaction sees one item after and another item before the same transaction (A5A, read skew)', (s) =>
+        A5A: on.always("no transaction sees only some of another transaction's writes (A5A, read skew)", (s) =>
           phenomena.readSkew(database(s)),
         ),
-        A5B: on.always('no two transactions commit, each of which overwrites what the other has read (A5B, write skew)', (s) =>
+        A5B: on.always('no two committed transactions each overwrite an item that the other has read (A5B, write skew)', (s) =>
           phenomena.writeSkew(database(s)),
         ),
         longFork: on.always('no two transactions see writes of others in opposite orders', (s) => phenomena.longFork(database(s))),
@@ -215,22 +215,25 @@ export const transactions: Model = defineModel({
       ...(c.judge === 'costs' && {
         noWaitCircle: on.always('the wait-for graph has no cycle (no deadlock)', (s) => {
           const stuck = findDeadlocked(blockedTransactions(system, database(s)))
-          return stuck.length === 0 || `${stuck.join(' and ')} wait for each other`
+          return stuck.length === 0 || `transactions ${stuck.join(' and ')} wait for each other`
         }),
         readersDoNotWait: on.always('no transaction waits to read', (s) => {
           const blocked = blockedTransactions(system, database(s)).find(
             ({ step }) => step.is === 'read' || step.is === 'fetch' || step.is === 'readRows',
           )
-          return blocked === undefined || `${blocked.t} waits for ${blocked.for.join(' and ')} to read`
+          return blocked === undefined || `a read by transaction ${blocked.t} is blocked by ${blocked.for.join(' and ')}`
         }),
-        writersDoNotWaitForReaders: on.always('no transaction waits to write what others have only read', (s) => {
+        writersDoNotWaitForReaders: on.always('no transaction waits to write an item that others have only read', (s) => {
           const blocked = blockedTransactions(system, database(s)).find((blocked) =>
             blocked.for.some((holder) => hasOnlyRead(database(s), holder, blocked.step)),
           )
-          return blocked === undefined || `${blocked.t} waits to write what ${blocked.for.join(' and ')} has read`
+          return blocked === undefined || `a write by transaction ${blocked.t} is blocked by a read of ${blocked.for.join(' and ')}`
         }),
         noWastedAborts: on.always('no transaction is aborted while all executed and requested operations are serializable', (s) =>
-          everyOf(ids(system.programs.length), (t) => !transaction(database(s), t).isWasted || `${t} was aborted unnecessarily`),
+          everyOf(
+            ids(system.programs.length),
+            (t) => !transaction(database(s), t).isWasted || `transaction ${t} was aborted unnecessarily`,
+          ),
         ),
       }),
       ...(mayAllCommit && {

@@ -20,7 +20,7 @@ export const twoPhaseCommit: Model = defineModel({
   ],
   omits: {
     crashes: 'a crashed manager is one that takes no more steps, and no step is required to happen',
-    'that a crashed transaction manager blocks the others': 'the protocol does not guarantee that they decide at all',
+    'blocking after a crash of the transaction manager': 'the protocol does not guarantee that the resource managers ever decide',
   },
   constants: { resourceManagers: { default: 5, min: 1, max: 12, about: 'participants of the transaction' } },
   state: (c) => ({
@@ -100,7 +100,7 @@ export const twoPhaseCommit: Model = defineModel({
   properties: (on) => ({
     consistent: on.always('no resource manager commits while another aborts', (s) => {
       const [committed, aborted] = [s.rm.indexOf('committed'), s.rm.indexOf('aborted')]
-      return committed < 0 || aborted < 0 || `resource manager ${committed} has committed and ${aborted} has aborted`
+      return committed < 0 || aborted < 0 || `resource manager ${committed} has committed, but ${aborted} has aborted`
     }),
     allCommit: on.sometimes('every resource manager commits', (s) => s.rm.every((state) => state === 'committed')),
     allAbort: on.sometimes('every resource manager aborts', (s) => s.rm.every((state) => state === 'aborted')),

@@ -7,24 +7,24 @@ export type KafkaBug = 'truncates-to-high-watermark' | 'joins-at-a-late-watermar
 export const bugs: Readonly<Record<KafkaBug, Bug>> = {
   ...violating('durable', {
     'truncates-to-high-watermark': {
-      about: 'A follower that starts throws away what it does not know to be committed',
+      about: 'A restarting follower truncates its log to its high watermark',
       source: 'KIP-101, scenario 1',
       constants: { brokers: 2, minIsr: 1 },
     },
     'joins-at-a-late-watermark': {
-      about: 'A replica counts as in sync once it has what a new leader knows to be committed, which is less than what is',
+      about: "A replica joins the in-sync set on reaching a new leader's high watermark, which lags behind the committed offset",
       source: 'KAFKA-7128',
       constants: { minIsr: 1 },
     },
     'last-replica-loses-its-cache': {
-      about: 'The last in-sync replica comes back without what was not on its disk, and leads again',
+      about: 'The last in-sync replica restarts without its unflushed records, and becomes the leader again',
       source: 'KIP-966, Eligible Leader Replicas',
       constants: { brokers: 2, minIsr: 1, crashes: 1 },
     },
   }),
   'unknown-epoch': {
-    about: 'Asked for the end of an epoch that it does not have, a leader gives the start of its next one, or nothing',
-    source: 'KIP-279: logs that differ after two quick failovers; the code of Kafka 1.1',
+    about: 'A leader that is queried for the end of an epoch that it lacks returns the start of its next epoch, or nothing',
+    source: 'KIP-279: logs that diverge after two quick failovers; the code of Kafka 1.1',
     violates: 'agreement',
     constants: { brokers: 2, minIsr: 1, records: 3, crashes: 2 },
   },

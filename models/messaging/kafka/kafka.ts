@@ -32,20 +32,25 @@ const hasLeader = ({ broker, leader, epoch }: StateView<Slots>): boolean => brok
 
 export const kafka: Model = defineModel({
   name: 'kafka',
-  about: 'A partition is written to its leader, and a record is committed once all in-sync replicas have it',
+  about: 'Records are written to the leader of a partition, and are committed once all in-sync replicas have them',
   source: 'Apache Kafka, KIP-101 and KIP-279 (leader epochs), KAFKA-7128, KIP-966',
-  covers: ['In-sync replicas that shrink and grow', 'High watermarks, learnt one fetch later', 'Epochs that show where logs differ'],
+  covers: [
+    'An in-sync replica set that shrinks and grows',
+    'High watermarks, which reach followers one fetch later',
+    'Leader epochs, which locate the point at which logs diverge',
+  ],
   omits: {
-    'The controller': 'it decides in one step.',
-    'Who can write while brokers are down': 'it takes no search: a leader, and for acks=all minIsr replicas in sync.',
+    'The controller': 'its decisions are single steps.',
+    'Write availability while brokers are down':
+      'no search is needed: a write requires a leader and, with acks=all, minIsr in-sync replicas.',
   },
   constants: {
     brokers: { default: 3, min: 2, max: 3 },
     minIsr: { default: 2, min: 1, max: 3, about: 'in-sync replicas that a write needs' },
     records: { default: 1, min: 1, max: 3 },
     crashes: { default: 2, min: 0, max: 3 },
-    acks: { default: 'all', oneOf: ['all', 'leader'], about: 'who must have a record before it is acknowledged' },
-    uncleanElection: { default: false, about: 'whether a replica that is not in sync may lead if there is no other' },
+    acks: { default: 'all', oneOf: ['all', 'leader'], about: 'which replicas must have a record before it is acknowledged' },
+    uncleanElection: { default: false, about: 'whether an out-of-sync replica may become the leader if no in-sync replica is available' },
   },
   bugs,
   instances,
@@ -126,10 +131,10 @@ export const kafka: Model = defineModel({
   calls: ({ leader }, _, { action, args: [to, arrives] }) =>
     action === 'follow' || (action === 'fetch' && arrives === true) ? [{ from: ['broker', leader], to: ['broker', to as number] }] : [],
   properties: (on) => ({
-    durable: on.always('the leader has every record that was acknowledged', (s) =>
+    durable: on.always('the leader has every acknowledged record', (s) =>
       durable(hasLeader(s) ? s.acknowledged : [], (id) => s.broker[s.leader].log.some(({ record }) => record === id)),
     ),
-    agreement: on.always('the log of a follower is a beginning of the log of its leader, or the other way round', (s) => {
+    agreement: on.always("a follower's log is a prefix of its leader's log, or vice versa", (s) => {
       const leading = s.broker[s.leader].log
       const matchesLeader = (log: Records): boolean => log.every(({ record }, at) => at >= leading.length || leading[at]?.record === record)
       return !hasLeader(s) || s.broker.every(({ log, epoch }) => epoch < s.epoch || matchesLeader(log))

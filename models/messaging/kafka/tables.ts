@@ -4,7 +4,7 @@ import { rowsOf } from '../../parts/tables.ts'
 
 export const tables: Readonly<Record<string, Table>> = {
   writes: {
-    about: 'Whether acknowledged records survive, by what a write waits for and who may lead; acks=1 waits for no replica',
+    about: 'Whether acknowledged records survive, by acks setting and election policy; acks=1 waits for no follower',
     columns: { 'acknowledged records': { property: 'durable', words: { holds: 'kept', violated: 'lost' } } },
     ...rowsOf({
       'acks=all, 2 in-sync replicas': [{}, 'kept'],

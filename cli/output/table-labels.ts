@@ -1,8 +1,9 @@
 /**
- * Display labels for `compare`. The column names and cell values of the `stores` tables are a stable interface (`--json`, `expect`), so
- * they are translated only for text and HTML output.
+ * Display labels for the `stores` tables, shared by `compare`, `check --table` and the generated model page. Column names and cell values
+ * are a stable interface (`--json`, `expect`, trace file names), so they are translated only for display.
  */
 import type { Table, TableResult } from '../../checker/index.ts'
+import { columns as storeColumns } from '../../models/stores/tables.ts'
 
 interface ColumnLabels {
   readonly heading: string
@@ -65,24 +66,47 @@ const cellDefinitions: readonly LegendEntry[] = [
   { name: atomicInGroup, value: 'atomic only if both records are in the same group' },
 ]
 
+/** Compares by identity, because other models may use the same column names. */
+export function hasDisplayLabels(table: Table): boolean {
+  return table.columns === storeColumns
+}
+
+function findLabels(table: Table, column: string): ColumnLabels | undefined {
+  return hasDisplayLabels(table) ? columnLabels[column] : undefined
+}
+
+export function columnHeading(table: Table, column: string): string {
+  return findLabels(table, column)?.heading ?? column
+}
+
+/** Returns the description of a labelled column, including its scope, or undefined if the column has no labels. */
+function columnDescription(table: Table, column: string): string | undefined {
+  const description = findLabels(table, column)?.description
+  const scope = table.columns[column]?.scope
+  return description === undefined || scope === undefined ? description : `${description} (${scope})`
+}
+
+export function cellLabel(table: Table, column: string, word: string | null): string | null {
+  return word === null ? null : (findLabels(table, column)?.cells[word] ?? word)
+}
+
 /** Returns the result of `table` with display labels in place of its column names, column descriptions and cell values. */
 export function applyDisplayLabels(result: TableResult, table: Table): TableResult {
-  const columns = result.columns.map((column) => {
-    const labels = columnLabels[column.name]
-    if (labels === undefined) return column
-    const scope = table.columns[column.name]?.scope
-    return { ...column, name: labels.heading, sentence: scope === undefined ? labels.description : `${labels.description} (${scope})` }
-  })
-  const cells = result.cells.map((cell) => {
-    const labels = columnLabels[cell.column]
-    if (labels === undefined) return cell
-    const translate = (value: string | null): string | null => (value === null ? null : (labels.cells[value] ?? value))
-    return { ...cell, column: labels.heading, word: translate(cell.word), expected: translate(cell.expected) }
-  })
+  const columns = result.columns.map((column) => ({
+    ...column,
+    name: columnHeading(table, column.name),
+    sentence: columnDescription(table, column.name) ?? column.sentence,
+  }))
+  const cells = result.cells.map((cell) => ({
+    ...cell,
+    column: columnHeading(table, cell.column),
+    word: cellLabel(table, cell.column, cell.word),
+    expected: cellLabel(table, cell.column, cell.expected),
+  }))
   return { ...result, columns, cells }
 }
 
-/** Returns the definitions of the cell labels that occur in a result of `applyDisplayLabels`. */
-export function findCellDefinitions({ cells }: TableResult): readonly LegendEntry[] {
-  return cellDefinitions.filter(({ name }) => cells.some(({ word }) => word === name))
+/** Returns the definitions of the display labels that occur in `labels`. */
+export function findCellDefinitions(labels: readonly (string | null)[]): readonly LegendEntry[] {
+  return cellDefinitions.filter(({ name }) => labels.includes(name))
 }
