@@ -32,7 +32,7 @@ it('is rejected at the commit event when the coordinator counts votes instead of
     event: { action: 'commit', state: { tm: 'committed' } },
   })
   expect(() => expect(log).toBeExplainedBy(twoPhaseCommit, options)).toThrow(
-    /impossible: log, event 7 commit[\s\S]*commit is not enabled there/,
+    /impossible: log, event 7 commit[\s\S]*commit is not enabled/,
   )
 })
 

@@ -64,8 +64,8 @@ describe('a lasso', () => {
 
   it('is rejected if its loop is missing, out of range or attached to a safety property', () => {
     const { loop: _, ...endless } = politeness
-    expect(replayError(endless)).toBe('the trace has no loop, which a property of kind leadsTo needs')
-    expect(replayError({ ...politeness, loop: 7 })).toContain('loop: 7 is greater than the 6 steps of the trace')
+    expect(replayError(endless)).toBe('the trace has no loop, but a property of kind leadsTo requires one')
+    expect(replayError({ ...politeness, loop: 7 })).toContain('loop: 7 exceeds the number of steps, 6')
     const { violations } = check(peterson, { bugs: ['turn-before-flag'], properties: ['mutualExclusion'] })
     expect(replayError({ ...(violations[0]?.trace as TraceDocument), loop: 0 })).toBe(
       'the trace has a loop, but its property is of kind always',
@@ -131,7 +131,7 @@ describe('showTrace on a lasso', () => {
   it('explains why a lasso is no longer a counterexample', () => {
     const text = showTrace(peterson, { ...politeness, bugs: [], steps: politeness.steps.slice(0, 4) })
     expect(text.replaceAll(/\s+/g, ' ')).toContain(
-      'is not violated forever any more, because it is unfair: enter(0) is weakly fair and enabled throughout the loop, but never taken',
+      'is no longer violated forever, because it is unfair: enter(0) is weakly fair and enabled throughout the loop, but never taken',
     )
   })
 })

@@ -127,7 +127,7 @@ describe('replay of a trace that no longer fits the model', () => {
   })
 
   it('rejects a trace of another model', () => {
-    expect(replayError(counters, trace)).toBe('the trace is of model election, not of model counters')
+    expect(replayError(counters, trace)).toBe('the trace belongs to model election, not counters')
   })
 
   it('propagates an exception thrown by the model', () => {

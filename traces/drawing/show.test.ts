@@ -303,7 +303,7 @@ describe('showTrace', () => {
   it('reports that the violation no longer occurs', () => {
     const fixed = pathOf(election, { ...options, bugs: [] }, [['timeout', 0]])
     const text = showTrace(election, { ...fixed, message: 'two lead' })
-    expect(text).toContain('\n? oneLeader is not violated after step 1 any more; the trace claimed: two lead\n')
+    expect(text).toContain('\n? oneLeader is no longer violated after step 1; the trace reported: two lead\n')
     expect(text).not.toContain('✗')
   })
 

@@ -123,7 +123,7 @@ function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[]
   const about = ['', ...(trace.kind === 'path' ? ['valid path'] : []), ...trace.bugs.map((bug) => `bug ${bug}`), ...fairness, steps].join(
     ' · ',
   )
-  const source = outdated === undefined ? '' : `drawn from the stored trace, because ${outdated}`
+  const source = outdated === undefined ? '' : `drawn from the saved trace, because ${outdated}`
   const subtitles = [constants, source].filter((text) => text !== '').map((text) => [span('  '), span(visible(text), 'dim')])
   return [[span(visible(trace.model), 'bold'), span(visible(about))], ...subtitles].flatMap((line) => wrap(line, { width, indent: 2 }))
 }

@@ -54,7 +54,7 @@ describe.skipIf(skipped('mariadb') !== '')(`walks of transactions on MariaDB${sk
   it('diverge from snapshot isolation without innodb_snapshot_isolation', { repeats }, async () => {
     const result = await snapshots('repeatable read without innodb_snapshot_isolation')
     expect(result).toMatchObject({ verdict: 'diverged', divergence: { isRepeatable: true } })
-    expect(result.divergence?.trace.message).toMatch(/T\d: write x := \d: ok; the model allows error$/)
+    expect(result.divergence?.trace.message).toMatch(/T\d: write x := \d: observed ok, but the model predicts error$/)
   })
 
   it('conform to snapshot isolation with innodb_snapshot_isolation', { repeats }, async () => {

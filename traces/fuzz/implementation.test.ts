@@ -166,13 +166,13 @@ describe('replay on an implementation', () => {
     const matched = 'every step matched the model, but'
     expect(await taken(true, ({ inside }) => inside[0])).toEqual([
       'inconclusive',
-      `${matched} what can be seen is the same without passes; add more to see`,
+      `${matched} the observations would be the same without passes; expose more state in "see"`,
     ])
-    expect(await taken(true, null)).toEqual(['inconclusive', expect.stringMatching(/^no step has failed, but nothing else was compared/)])
+    expect(await taken(true, null)).toEqual(['inconclusive', expect.stringMatching(/^no step failed, but no values were compared/)])
     const endless = replayed('enters')
     const round =
       endless.transitions.length > 0
-        ? `${matched} nobody can see whether it goes on so for ever`
+        ? `${matched} a finite run cannot confirm that the loop repeats forever`
         : 'the trace has no steps, so nothing was compared'
     expect(await taken(true, ({ inside }) => inside, endless)).toEqual(['inconclusive', round])
   })
@@ -225,7 +225,7 @@ describe('errors from an implementation', () => {
     // Without `see`, there is nothing to compare.
     expect(await fuzz(leases, leaseWith(refusing), { runs: 20 })).toMatchObject({
       verdict: 'inconclusive',
-      reason: expect.stringMatching(/^no step has failed, but nothing else was compared; add see/),
+      reason: expect.stringMatching(/^no step failed, but no values were compared; add "see"/),
     })
   })
 
@@ -236,7 +236,7 @@ describe('errors from an implementation', () => {
     const closed = leaseWith({ actions: { acquire: refuse, release: refuse, tick: refuse }, isRefusal: () => true })
     expect(await fuzz(leases, closed, { runs: 20 })).toMatchObject({
       verdict: 'inconclusive',
-      reason: 'nothing was compared: the system took no step of any walk',
+      reason: 'nothing was compared: the system executed no steps',
       runs: { taken: 20, prevented: 20 },
     })
   })
@@ -258,7 +258,7 @@ describe('errors from an implementation', () => {
     })
     expect(await fuzz(leases, broken)).toMatchObject({ verdict: 'inconclusive', reason: 'no room', runs: { taken: 0 } })
     const shows = leaseWith({ see: { real: () => new Map(), model: () => null } })
-    await expect(fuzz(leases, shows)).rejects.toThrow('a lease: what see.real returned is a Map')
+    await expect(fuzz(leases, shows)).rejects.toThrow('a lease: the result of see.real is a Map')
   })
 })
 
@@ -288,10 +288,10 @@ describe('walks', () => {
       tick: (one: Lease) => one.tick(),
     }
     const result = await fuzz(leases, leaseWith({ actions: some }), { runs: 10 })
-    const reason = 'a lease: action release of leases is missing; add it to actions, as null if it does nothing'
+    const reason = 'a lease: action release of leases is missing; add it to "actions", as null if it needs no call'
     expect(result).toMatchObject({
       verdict: 'inconclusive',
-      reason: 'no walk could be compared with the model to its end',
+      reason: 'no walk could be fully compared with the model',
       runs: { taken: 10, notComparable: 10 },
       notComparable: { [reason]: 10 },
     })
@@ -310,12 +310,12 @@ describe('an invalid implementation', () => {
       { acquire: { do: (one: Lease) => one.release(), retuns: () => 1 } as never },
       'a lease: action acquire: unknown option "retuns"; did you mean "returns"?',
     ],
-    ['an undefined function', { acquire: { do: undefined } as never }, 'a lease: action acquire: do is no function'],
+    ['an undefined function', { acquire: { do: undefined } as never }, 'a lease: action acquire: do must be a function'],
     ['an action with neither do nor of', { acquire: {} as never }, 'a lease: action acquire has neither do nor of; add one of them'],
     [
       'returns on only one outcome of a call',
       { acquire: (one) => one.release(), release: { of: 'acquire', returns: () => 1 } },
-      'a lease: only one of the actions acquire and release has returns; add it to both, or to neither',
+      'a lease: only one of the actions acquire and release has "returns"; add it to both or neither',
     ],
   ])('is rejected for %s', (_, actions, message) => {
     expect(() => leaseWith({ actions })).toThrow(message)

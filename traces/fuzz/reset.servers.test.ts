@@ -65,7 +65,7 @@ describe.concurrent('resetting a target', () => {
 /** Retries a walk up to five times if a request timed out, which can happen on a busy machine. */
 async function retryOnTimeout(take: () => Promise<WalkResult>): Promise<WalkResult> {
   let walk = await take()
-  for (let again = 0; again < 5 && walk.reason.endsWith('no answer'); again++) walk = await take()
+  for (let again = 0; again < 5 && walk.reason.endsWith('no response'); again++) walk = await take()
   return walk
 }
 
@@ -84,5 +84,5 @@ function normalizeWalk({ verdict, steps }: WalkResult): object {
 }
 
 function never(): never {
-  throw new Error('because there is one')
+  throw new Error('expected a value')
 }

@@ -24,7 +24,7 @@ const readError = (...lines: readonly string[]): string => errorOf(() => readLog
 describe('readLog', () => {
   it('rejects a JSON array of events', () => {
     for (const text of ['[\n  {"action":"timeout"}\n]', '[{"action":"timeout"},\n{"action":"timeout"}]'])
-      expect(readError(text)).toMatch(/^log\.jsonl:1: found the beginning of a list; write one event a line/)
+      expect(readError(text)).toMatch(/^log\.jsonl:1: found a JSON array; write one event per line/)
   })
 
   it('parses the header and one event per line, skipping comments and blank lines', () => {
@@ -94,7 +94,7 @@ describe('validate with invalid input', () => {
       '{"state":{"server[0]..term":1}}',
       'state: "server[0]..term" is not a path; write names after dots and numbers in brackets, such as server[0].log[1].term',
     ],
-    ['{"state":{"server":[{}]}}', 'state: server has 3 members; list the values of all, or some as {"0": ...}'],
+    ['{"state":{"server":[{}]}}', 'state: server has 3 members; list all values in an array, or select some with {"0": ...}'],
     ['{"state":{"server":{"3":{}}}}', 'state: unknown slot "server[3]"; expected server[0] to server[2]'],
   ])('reports the line of an event that does not fit the model: %s', (line, message) => {
     expect(against(line)).toBe(`log.jsonl:2: ${message}`)

@@ -30,7 +30,7 @@ describe('a log that the model explains', () => {
     expect(trace).toEqual(found.trace)
     expect(trace.steps.map(({ action, process }) => `${action} by ${process}`)).toEqual(['timeout by 0', 'receive by 1', 'receive by 0'])
     const picture = showTrace(election, trace)
-    expect(picture).toContain('election · a path that it allows')
+    expect(picture).toContain('election · valid path')
     expect(picture).toContain('after step 3: explains all 3 events of the log')
   })
 
@@ -308,7 +308,7 @@ describe('expect(log).toBeExplainedBy(model)', () => {
     const late = [...elected, { action: 'timeout', args: [1] }]
     expect(late).not.toBeExplainedBy(election)
     expect(() => expect(late).toBeExplainedBy(election, { where: 'run 7' })).toThrow(
-      /impossible: run 7, event 4 timeout\(1\)[\s\S]*is not enabled there/,
+      /impossible: run 7, event 4 timeout\(1\)[\s\S]*is not enabled/,
     )
     expect(() => expect(elected).not.toBeExplainedBy(election)).toThrow('explained: log')
   })

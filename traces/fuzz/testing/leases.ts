@@ -12,7 +12,7 @@ export interface LeaseState {
 /** By default there are two clients and a lease lasts two ticks. */
 export const leases: Model = defineModel({
   name: 'leases',
-  about: 'Clients take a lock for some time, and give it back',
+  about: 'Clients acquire and release a lock with a lease',
   constants: { clients: { default: 2, min: 1 }, term: { default: 2, min: 1 } },
   state: (c) => ({ holder: cell<number | null>(null), left: cell(0), served: cells(c.clients, 0) }),
   actions: (on, c) => ({

@@ -11,18 +11,18 @@ const noLeases = { constants: { leases: false } }
 
 describe.skipIf(missing !== null)(`memcached${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each([
-    ['a stale set', 'fresh', noLeases, 'as in the trace', 'reproduced', 'at the end, the cache has 0, and the database 1'],
-    ['a stale set', 'fresh', noLeases, 'leases', 'prevented', 'reader 0: cache 0: error NF: the lease is void'],
-    ['a herd', 'oneAsks', noLeases, 'as in the trace', 'reproduced', 'reader 0 and reader 1 missed, and ask the database'],
-    ['a herd', 'oneAsks', noLeases, 'leases', 'prevented', 'reader 1: get: error Z: another reader may fill it'],
-    ['deleted first', 'fresh', { bugs: ['deleted-first'] }, 'leases', 'reproduced', 'at the end, the cache has 0, and the database 1'],
+    ['a stale set', 'fresh', noLeases, 'as in the trace', 'reproduced', 'at the end, the cache holds 0 and the database holds 1'],
+    ['a stale set', 'fresh', noLeases, 'leases', 'prevented', 'reader 0: cache 0: error NF: the lease is no longer valid'],
+    ['a thundering herd', 'oneAsks', noLeases, 'as in the trace', 'reproduced', 'reader 0 and reader 1 missed the cache and will query the database'],
+    ['a thundering herd', 'oneAsks', noLeases, 'leases', 'prevented', 'reader 1: get: error Z: another reader holds the lease'],
+    ['deleted first', 'fresh', { bugs: ['deleted-first'] }, 'leases', 'reproduced', 'at the end, the cache holds 0 and the database holds 1'],
     [
       'two writers that set',
       'fresh',
       { constants: { writes: 2, onWrite: 'set' } },
       'leases',
       'reproduced',
-      'at the end, the cache has 1, and the database 2',
+      'at the end, the cache holds 1 and the database holds 2',
     ],
   ] as const)('%s, %s, %j, %s: %s', async (_, property, options, level, expected, why) => {
     const replayed = traceOf(cacheAside, property, options)

@@ -41,7 +41,7 @@ describe.skipIf(program === null)(`a user's etcd${program === null ? ` (skipped:
 
   it('reports a wrong login without revealing the password', async () => {
     await expect(replayOnUrl('etcd', locks, { url: urlFor('root:wrong@') })).rejects.toThrow(
-      `etcd: the server at ${root.url} refuses the connection: etcdserver: authentication failed`,
+      `etcd: the server at ${root.url} rejected the connection: etcdserver: authentication failed`,
     )
   })
 

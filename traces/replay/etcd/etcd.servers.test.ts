@@ -66,7 +66,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
         return [{ ...step, step: { kind: 'settle', node: '1' } as const, allowed: [{ kind: 'ok' } as const] }, step]
       return step.step.kind === 'operation' ? [{ ...step, allowed: [{ kind: 'ok' } as const] }] : []
     })
-    expect(await run({ ...plan, steps }, 'serializable')).toMatchObject({ verdict: 'diverged', reason: 'client 0: read at 1: 1' })
+    expect(await run({ ...plan, steps }, 'serializable')).toMatchObject({ verdict: 'diverged', reason: 'client 0: read at 1: observed 1, but the model predicts nothing' })
   })
 
   it('a deposed leader serves a stale serializable read and blocks a linearizable one', { repeats }, async () => {
@@ -129,14 +129,14 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
   it.each(lateHolders)('an unfenced former holder writes after its successor (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'unfenced')).toMatchObject({
       verdict: 'reproduced',
-      reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then for client \d as holder 1$/),
+      reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then by client \d as holder 1$/),
     })
   })
 
   it.each(lateHolders)('a transaction that compares the lock revision rejects the former holder (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'fenced')).toMatchObject({
       verdict: 'prevented',
-      reason: expect.stringMatching(/act: error FENCED: the lock was created at revision \d+, and not at \d+$/),
+      reason: expect.stringMatching(/use the resource: error FENCED: the lock's create revision is \d+, not \d+$/),
     })
   })
 
@@ -145,7 +145,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     const steps = plan.steps.filter(({ step }) => step.kind !== 'expire')
     expect(await hold({ ...plan, steps }, 'unfenced')).toMatchObject({
       verdict: 'prevented',
-      reason: 'client 1: acquire the lock: another client holds it',
+      reason: 'client 1: acquire the lock: observed already locked, but the model predicts holder 2',
     })
   })
 
@@ -158,13 +158,13 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     await open.close()
     const registers = traceOf(raftClients, 'linearizable', { constants: localReads })
     await expect(etcdTarget.open({ url }, etcdTarget.plan(registers), registers)).rejects.toThrow('remove --target')
-    await expect(etcdTarget.open({ url, level: 'serializable' }, etcdTarget.plan(locks), locks)).rejects.toThrow('not for traces of chubby')
+    await expect(etcdTarget.open({ url, level: 'serializable' }, etcdTarget.plan(locks), locks)).rejects.toThrow('does not apply to traces of chubby')
   })
 
   it('reports an unreachable server without revealing the password', async () => {
     const locks = traceOf(chubby, 'ordered', { bugs: ['no-sequencer-check'] })
     const open = etcdTarget.open({ url: 'http://me:secret@127.0.0.1:1' }, etcdTarget.plan(locks), locks)
-    await expect(open).rejects.toThrow(/^no etcd answers at http:\/\/127\.0\.0\.1:1: (?!.*secret)/)
+    await expect(open).rejects.toThrow(/^cannot reach etcd at http:\/\/127\.0\.0\.1:1: (?!.*secret)/)
   })
 
   it('leaves no locks or leases behind', async () => {

@@ -49,12 +49,12 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     ['a stale read', /the read by process client 1 returned null/],
     ['reads that go backwards over two replicas', /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', /^reproduced: acknowledged write 1 is lost$/],
-    ['two sides that accept writes', /server 0 has acknowledged 1 and server 1 2, and neither has the other's/],
+    ['two sides that accept writes', /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
     ['a write that is acknowledged by its primary alone', /^reproduced: acknowledged write 1 is lost$/],
     ['a wait for acknowledgements that is given up', /^reproduced: acknowledged write 1 is lost$/],
     ['a replica promoted that lags', /^reproduced: acknowledged write 1 is lost$/],
     ['a write seen at a replica first', /read null, the initial value, after it had read\s+1/],
-    ['a client that waits for a replica that is down', /client 0 waits for an answer to its write of 1/],
+    ['a client that waits for a replica that is down', /client 0 is still waiting for a response to its write of 1/],
   ])('reproduces %s', { repeats }, async (name, reason) => {
     const done = await run(name)
     expect(done).toMatch(/^reproduced/)
@@ -64,21 +64,21 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
   const waits = 'client 0: write 1 at 0: waits for a synchronous standby'
 
   it.each<[string, string, string]>([
-    ['a stale read', 'reads at the primary', 'client 1: read at 1: 1'],
+    ['a stale read', 'reads at the primary', 'client 1: read at 1: observed 1, but the model predicts nothing'],
     ['a stale read', 'remote apply', waits],
     ['reads that go backwards over two replicas', 'remote apply', waits],
     ['an acknowledged write that a failover loses', 'synchronous', waits],
-    ['two sides that accept writes', 'old primary stopped', 'client 0: write 1 at 0: error not connected: nobody listens there'],
+    ['two sides that accept writes', 'old primary stopped', 'client 0: write 1 at 0: error not connected: the server is down'],
     ['two sides that accept writes', 'synchronous, any 1', waits],
     ['a write that is acknowledged by its primary alone', 'remote apply', waits],
     [
       'a wait for acknowledgements that is given up',
       'synchronous',
-      'client 0: waits no longer: error too few replicas: canceling wait for synchronous replication due to user request',
+      'client 0: stop waiting: error too few replicas: canceling wait for synchronous replication due to user request',
     ],
-    ['a replica promoted that lags', 'synchronous', 'client 0: is answered: waits for a synchronous standby'],
-    ['a write seen at a replica first', 'reads at the primary', 'client 1: read at 1: nothing'],
-    ['a read of a write that has too few acknowledgements', 'synchronous, any 1', 'client 1: read at 0: nothing'],
+    ['a replica promoted that lags', 'synchronous', 'client 0: await response: waits for a synchronous standby'],
+    ['a write seen at a replica first', 'reads at the primary', 'client 1: read at 1: observed nothing, but the model predicts 1'],
+    ['a read of a write that has too few acknowledgements', 'synchronous, any 1', 'client 1: read at 0: observed nothing, but the model predicts 1'],
   ])('prevents %s with %s', { repeats }, async (name, level, reason) => {
     expect(await run(name, level)).toBe(`prevented: ${reason}`)
   })
@@ -128,7 +128,7 @@ describe('the postgres-replication target', () => {
   it('rejects mode=wait and --target before starting servers', async () => {
     const replayed = traceNamed('a read of a write that has too few acknowledgements')
     const scenario = target.plan(replayed)
-    await expect(target.open({}, scenario, replayed)).rejects.toThrow(/has no mode wait/)
+    await expect(target.open({}, scenario, replayed)).rejects.toThrow(/does not support mode wait/)
     await expect(target.open({ url: 'postgres://127.0.0.1' }, scenario, replayed)).rejects.toThrow(/needs private servers/)
   })
 })

@@ -11,7 +11,7 @@ describe.skipIf(missing !== null)(`a Redis Cluster${missing === null ? '' : ` (s
   it.each([
     ['asking-kept', 'linearizable', 'reproduced', /returned null, but the write 1 by process client 0 had completed/],
     ['asking-not-needed', 'linearizable', 'prevented', /error MOVED: node 0$/],
-    ['importing-last', 'served', 'reproduced', /^client 0: redirected again and again, and never served$/],
+    ['importing-last', 'served', 'reproduced', /^client 0: redirected repeatedly and never served$/],
     ['given-up-midway', 'linearizable', 'reproduced', /returned null, but the write 1 by process client 0 had completed/],
   ] as const)('%s: %s is %s', async (bug, property, expected, why) => {
     const replayed = traceOf(redisCluster, property, { bugs: [bug] })

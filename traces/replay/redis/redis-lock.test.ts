@@ -49,7 +49,7 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
   it.each(plans)('on one server, a former holder writes after its successor (%s)', { repeats }, async (_, scenario) => {
     expect(await run(scenario, 1)).toMatchObject({
       verdict: 'reproduced',
-      reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then for client \d as holder 1$/),
+      reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then by client \d as holder 1$/),
     })
   })
 
@@ -74,7 +74,7 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
       const steps = scenario.steps.filter(({ step }) => step.kind !== 'expire')
       expect(await run({ ...scenario, steps }, count)).toMatchObject({
         verdict: 'prevented',
-        reason: 'client 1: acquire the lock: another client holds it',
+        reason: 'client 1: acquire the lock: observed already locked, but the model predicts holder 2',
       })
     }
   })

@@ -28,7 +28,7 @@ const scenarios: Readonly<Record<string, readonly [property: string, constants: 
   'later write lost, clocks apart': ['durability', skewed],
   'own write not read, clocks apart': ['readYourWrites', { ...two, skew: 2, writes: 3, context: true, readers: 0, judge: 'sessions' }],
   'stale read, disjoint sloppy quorums': ['freshReads', { ...sloppy, judge: 'freshness' }],
-  'stale read, a node taken for failed': [
+  'stale read, a node suspected of failure': [
     'freshReads',
     { nodes: 2, N: 1, R: 1, W: 1, quorum: 'sloppy', suspicions: 1, judge: 'freshness' },
   ],
@@ -42,7 +42,7 @@ const measured: Readonly<Record<string, string>> = {
   'later write lost, clocks apart': '✗ | ✗ | ✗ | newer | ✗',
   'own write not read, clocks apart': '✗ | ✗ | ✗ | newer | ✗',
   'stale read, disjoint sloppy quorums': '✗ | ✗ | ✗ | ✗ | refused',
-  'stale read, a node taken for failed': '✗ | ✗ | ✗ | ✗ | refused',
+  'stale read, a node suspected of failure': '✗ | ✗ | ✗ | ✗ | refused',
 }
 
 describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgram() === null ? ` (${redisRemedy})` : ''}`, () => {
@@ -99,7 +99,7 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
   })
 
   it.each([
-    [{ bugs: ['last-message-wins'] }, 'last-message-wins is a bug of the nodes'],
+    [{ bugs: ['last-message-wins'] }, 'last-message-wins changes the nodes'],
     [{ property: 'convergence' }, 'this one violates convergence'],
     [{ constants: { versions: 'vector', keys: 1, tokens: 1, deletes: false } }, 'this one has versions=vector'],
   ])('reject a trace with %j', (changed, why) => {

@@ -43,7 +43,7 @@ describe.skipIf(program === null)(`a private Redis server${program === null ? ` 
   it('reports an unreachable server without revealing the password', async () => {
     const port = await sandbox.freePort()
     await expect(RedisConnection.open({ url: `redis://me:secret@127.0.0.1:${port}/0` })).rejects.toThrow(
-      `no Redis server answers at redis://me@127.0.0.1:${port}/0`,
+      `cannot reach Redis at redis://me@127.0.0.1:${port}/0`,
     )
   })
 })

@@ -12,7 +12,7 @@ import { redisStreamTarget } from './redis-stream-target.ts'
 const missing = redisStreamTarget.missing()
 const [plain, checked] = streamLevels
 const took = (order: string): string => `messages that took effect: ${order}`
-const refused = 'error XACK: another consumer has acknowledged it'
+const refused = 'error XACK: already acknowledged by another consumer'
 
 describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   let sandbox: ServerSandbox
@@ -27,14 +27,14 @@ describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` 
   it.each([
     ['work that takes too long', sqs, 'ordered', { constants: { timeouts: 1 } }, plain, 'reproduced', took('1, 2, 1')],
     ['work that takes too long', sqs, 'ordered', { constants: { timeouts: 1 } }, checked, 'prevented', `worker 0: finish: ${refused}`],
-    ['late, but nobody else has it', sqs, 'once', { constants: { timeouts: 1 } }, plain, 'prevented', 'worker 0: receive: nothing'],
+    ['late, but not redelivered', sqs, 'once', { constants: { timeouts: 1 } }, plain, 'prevented', 'worker 0: receive: observed nothing, but the model predicts message 1'],
     ['sent again with another number', sqs, 'once', { constants: { isLate: true } }, plain, 'reproduced', took('1, 1')],
     ['two workers at once', sqs, 'ordered', { constants: { kind: 'standard' } }, plain, 'reproduced', took('2, 1')],
     ['acknowledged too early', sqs, 'atLeastOnce', { bugs: ['deleted-before-done'] }, plain, 'reproduced', took('none; 1 is lost')],
     ['crash after the work', consumerOffsets, 'once', { constants: { commits: 'after' } }, plain, 'reproduced', took('1, 1')],
     ['crash before the work', consumerOffsets, 'all', { constants: { commits: 'before' } }, plain, 'reproduced', took('none; 1 is lost')],
-    ['taken for dead', consumerOffsets, 'once', { bugs: ['zombie-not-fenced'] }, plain, 'reproduced', took('1, 1')],
-    ['taken for dead', consumerOffsets, 'once', { bugs: ['zombie-not-fenced'] }, checked, 'prevented', `consumer 0: finish: ${refused}`],
+    ['presumed dead', consumerOffsets, 'once', { bugs: ['zombie-not-fenced'] }, plain, 'reproduced', took('1, 1')],
+    ['presumed dead', consumerOffsets, 'once', { bugs: ['zombie-not-fenced'] }, checked, 'prevented', `consumer 0: finish: ${refused}`],
   ] as const)('%s: %s, %s, %j, %s: %s', async (_, model, property, options, level, expected, why) => {
     const replayed = traceOf(model, property, options)
     const scenario = redisStreamTarget.plan(replayed)

@@ -34,7 +34,7 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
     expect(await replayOnUrl('redis-lock', locks, { url: `redis://${host}/3`, keep: true })).toMatch(/^reproduced: /)
     expect(await admin.info('keyspace')).toContain('db3:')
     await expect(replayOnUrl('redis-transactions', lostUpdate, { url: `redis://${host}/16`, keep: true })).rejects.toThrow(
-      /refuses the connection: ERR DB index is out of range/,
+      /rejected the connection: ERR DB index is out of range/,
     )
   })
 
@@ -65,7 +65,7 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
     await admin.commandOrThrow('ACL', 'SETUSER', 'ada', 'on', '>s3@cret', '~*', '+@all', '-@dangerous')
     expect(await replayOnUrl('redis-lock', locks, { url: `redis://ada@${host}?password=s3@cret` })).toMatch(/^reproduced: /)
     await expect(replayOnUrl('redis-lock', locks, { url: `redis://ada@${host}?password=wrong` })).rejects.toThrow(
-      `the Redis server at redis://ada@${host} refuses the connection: WRONGPASS`,
+      `the Redis server at redis://ada@${host} rejected the connection: WRONGPASS`,
     )
   })
 

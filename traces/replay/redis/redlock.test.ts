@@ -96,6 +96,6 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
     const crash = replayed.trace.steps.find(({ action }) => action === 'crash')
     const crashed = { ...replayed, trace: { ...replayed.trace, constants: { ...replayed.trace.constants, candidates: 3 } } }
     expect(crash).toBeDefined()
-    expect(refused(() => electionPlan(crashed))).toMatch('crashes, which is a candidate, too')
+    expect(refused(() => electionPlan(crashed))).toMatch('which is also a candidate')
   })
 })

@@ -43,9 +43,9 @@ describe.skipIf(!hasYjs())(`yjs (if it is missing, ${yjsRemedy})`, () => {
 
 describe('replicas with an injected bug', () => {
   it.each([
-    ['ties-unbroken', 'at the end, the replicas show 1 and 2'],
-    ['last-message-wins', 'at the end, the replicas show 2 and 1'],
-    ['clock-not-advanced', 'at the end, the replicas show 2 again, which a later write had replaced'],
+    ['ties-unbroken', 'at the end, the replicas return 1 and 2'],
+    ['last-message-wins', 'at the end, the replicas return 2 and 1'],
+    ['clock-not-advanced', 'at the end, the replicas return 2 again, although a later write had overwritten it'],
     ['merge-by-sum', 'a replica counted 3 of 2 increments'],
     ['one-entry', 'at the end, the replicas count 1 and 1 of 2 increments'],
   ])('reproduce the counterexample for %s', async (bug, seen) => {

@@ -140,7 +140,7 @@ function stepOf(
     case 'answer': {
       const id = clients[client]?.[before.clients[client]?.answers ?? 0]?.id ?? 0
       const isDue = isReplicated(serverBefore, id, before.servers as unknown as Parameters<typeof isReplicated>[2], constants)
-      const text = `${actor}: ${isDue ? 'gets a response' : 'stops waiting'}`
+      const text = `${actor}: ${isDue ? 'await response' : 'stop waiting'}`
       return { step: operation(isDue ? 'answer' : 'giveUp'), text, allowed: [{ kind: 'ok', value: null }], acknowledges: id }
     }
     case 'read':

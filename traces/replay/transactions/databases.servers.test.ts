@@ -57,7 +57,7 @@ async function outcomes(database: RunningDatabase, levels: readonly string[], sh
     const runs: RealRun[] = []
     for (const plan of shortest) runs.push(await runOf(database, level, plan))
     const refusal = runs.flatMap(({ verdict, at, steps }) => (verdict === 'prevented' && at !== null ? [steps[at]?.outcome] : [])).at(-1)
-    const prevention = refusal?.kind === 'error' ? refusal.code : (refusal?.kind ?? 'read otherwise')
+    const prevention = refusal?.kind === 'error' ? refusal.code : (refusal?.kind ?? 'different read')
     cells.push(runs.some(({ verdict }) => verdict === 'reproduced') ? 'reproduced' : prevention)
   }
   return cells
@@ -117,7 +117,7 @@ for (const database of postgresDatabases) {
     it('reproduce the read-only anomaly and the long fork only at weaker levels', { repeats }, async () => {
       const levels = ['read committed', 'repeatable read', 'serializable']
       expect(await outcomes(running(), levels, readOnlyAnomaly)).toEqual(['reproduced', 'reproduced', '40001'])
-      expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'read otherwise', 'read otherwise'])
+      expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'different read', 'different read'])
     })
   })
 }
@@ -131,7 +131,7 @@ for (const database of [mariadb, mysql]) {
     it('reproduce the read-only anomaly and the long fork only at weaker levels', { repeats }, async () => {
       const levels = ['read committed', 'repeatable read', 'serializable']
       expect(await outcomes(running(), levels, readOnlyAnomaly)).toEqual(['reproduced', 'reproduced', 'blocked'])
-      expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'read otherwise', 'blocked'])
+      expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'different read', 'blocked'])
     })
   })
 }

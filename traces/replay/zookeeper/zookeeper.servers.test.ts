@@ -105,14 +105,14 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
   it.each(lateHolders)('an unfenced former owner of an ephemeral node writes after its successor (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'unfenced')).toMatchObject({
       verdict: 'reproduced',
-      reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then for client \d as holder 1$/),
+      reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then by client \d as holder 1$/),
     })
   })
 
   it.each(lateHolders)('a resource that compares creation zxids rejects the former owner (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'fenced')).toMatchObject({
       verdict: 'prevented',
-      reason: expect.stringMatching(/act: error FENCED: the lock was created at zxid \d+, and one at \d+ has acted since$/),
+      reason: expect.stringMatching(/use the resource: error FENCED: the lock was created at zxid \d+, but a holder with zxid \d+ has since used the resource$/),
     })
   })
 
