@@ -103,7 +103,7 @@ describe('a read', () => {
 
   it('is stale if clock skew lets a superseded write win', () => {
     expect(describeStaleRead({ newest: [second], superseded: [2] }, [second])).toMatch(
-      'returned write 2, which an acknowledged one had replaced',
+      'returned write 2, which an acknowledged write had replaced',
     )
   })
 })
@@ -154,10 +154,10 @@ describe('Merkle trees', () => {
 
 describe('counterexamples', () => {
   it.each([
-    ['seen and then unseen', { reads: 2 }],
-    ['of a sloppy quorum', { nodes: 4, quorum: 'sloppy', crashes: 1 }],
-    ['of timestamps after the newest', { nodes: 2, N: 2, R: 1, W: 2, writers: 2, reads: 2, stamps: 'query' }],
-    ['after a coordinator has crashed', { R: 1, W: 1, crashes: 1 }],
+    ['a new-old inversion', { reads: 2 }],
+    ['a sloppy quorum', { nodes: 4, quorum: 'sloppy', crashes: 1 }],
+    ['queried timestamps', { nodes: 2, N: 2, R: 1, W: 2, writers: 2, reads: 2, stamps: 'query' }],
+    ['a coordinator crash', { R: 1, W: 1, crashes: 1 }],
   ])('%s: the oracle rejects the client history, but accepts it without its last event', (_, constants) => {
     const [violation] = check(dynamo, { constants }).violations
     expect(violation?.property).toBe('linearizable')
@@ -265,7 +265,7 @@ function replicaSlot(node: number, owner: number | null = null) {
 }
 
 describe('tombstones', () => {
-  it.each(['lww', 'vector'])('are dropped by all nodes that keep the key, one after the other (%s)', (versions) => {
+  it.each(['lww', 'vector'])('are dropped by every replica in turn (%s)', (versions) => {
     const dropping = { writes: 2, context: true, deletes: true, collection: true, readers: 0, judge: 'durability' }
     const explored = program(dynamo, { constants: { nodes: 2, N: 2, R: 1, W: 2, versions, ...dropping } })
     const { slots } = explored.shape

@@ -146,13 +146,13 @@ describe('the shortest counterexample', () => {
       ['write 0', 'read 1'],
     ],
     [
-      'reads that go backwards from the primary to a replica',
+      'non-monotonic reads across the primary and a replica',
       { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'w rr', promise: 'monotonicReads' },
       [],
       ['write 0', 'read 0', 'read 1'],
     ],
     [
-      'reads that go backwards from one replica to another, of which neither is the primary',
+      'non-monotonic reads across two replicas',
       { mode: 'async', reads: 'replica', failover: 'none', clients: 'w rr', promise: 'monotonicReads' },
       [],
       ['write 0', 'ship 1', 'execute 1', 'read 1', 'read 2'],
@@ -169,14 +169,9 @@ describe('the shortest counterexample', () => {
       [],
       ['promote 1', 'write 0', 'write 1'],
     ],
+    ['a resurrected write', {}, ['rejoin-without-truncating'], ['write 0', 'fence 0', 'promote 1', 'follow 0', 'fence 1', 'promote 0']],
     [
-      'a write that comes back to life',
-      {},
-      ['rejoin-without-truncating'],
-      ['write 0', 'fence 0', 'promote 1', 'follow 0', 'fence 1', 'promote 0'],
-    ],
-    [
-      'a read of a write for which WAIT still waits, and which the failover loses',
+      'a read of a write that is pending in WAIT and then lost in a failover',
       { mode: 'wait', promise: 'monotonicReads' },
       [],
       ['write 0', 'read 0', 'fence 0', 'promote 1', 'read 1'],
