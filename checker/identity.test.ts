@@ -248,7 +248,7 @@ describe('a comparison with an identity that the state does not store', () => {
       'stops the check at its line if an effect shares an object after the answer was cached: %s',
       (effect) => {
         const model = compileModel(state, `go: { then(s) { if (s.n < 3) s.n++; else { ${effect} } } }`, property)
-        expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: .*includes\(\) looks for an object/)
+        expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: .*includes\(\) compares by identity/)
       },
     )
   })
@@ -287,14 +287,14 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['then', 's.set.add(undefined)', /undefined \(use null/],
     ['then', 's.net.send(0, 5, 1)', /unknown node 5/],
     ['then', 's.bag.where(1)', /needs a record of fields/],
-    ['then', 'while (true) s.queue.shift()', /fifo that is empty; check its length/],
+    ['then', 'while (true) s.queue.shift()', /empty fifo; check its length/],
     ['then', 'for (const x of s.queue) s.queue.shift()', /shifts a fifo while iterating over it; use while/],
     ['then', 's.queue.shift().id++', /changes an argument or an element of a collection in place; change a copy/],
-    ['then', 's.list.includes(s.other.copy)', /equal to an element but not the same object; compare by value/],
-    ['then', 's.list.owner = 1', /keeps only its elements; use a record/],
+    ['then', 's.list.includes(s.other.copy)', /its argument is a copy of an element; compare by value/],
+    ['then', 's.list.owner = 1', /only its elements are stored; use a record/],
     ['then', 's.other.copy = s.set', /stores a set in a cell; store its elements/],
     ['then', 's.family = []', /change its members instead/],
-    ['then', 'id(-1)', /an id is a whole number/],
+    ['then', 'id(-1)', /an id must be a non-negative integer/],
     ['then', 'this.c.sise', /unknown constant "sise"/],
     ['then', "this.bug('none')", /unknown bug "none"/],
     ['when', 's.list.pop()', /only `then` may change the state/],

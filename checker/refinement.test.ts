@@ -67,7 +67,7 @@ describe('a refinement', () => {
   })
 
   it('is rejected when an initial state does not map to an abstract initial state', () => {
-    expect(() => check(queue([1]))).toThrow('property refines of model queue: lock does not start with holder null, waiting [1]')
+    expect(() => check(queue([1]))).toThrow('property refines of model queue: lock has no initial state with holder null, waiting [1]')
   })
 })
 
@@ -123,17 +123,17 @@ it('passes constants to the abstract model, and rejects a property named `refine
     })
   expect(check(refining([], () => ({ most: 3 }))).verdict).toBe('holds')
   expect(check(refining([])).properties['refines']?.message).toBe('no step of counter leads from count 1 to count 2')
-  expect(() => check(refining(['refines']))).toThrow('has the name of the property that `refines` adds; rename it')
+  expect(() => check(refining(['refines']))).toThrow('conflicts with the property that `refines` adds; rename it')
   const nothing = { ...refining([]).spec, properties: () => undefined as never, refines: { model: counter, view: () => ({ count: 0 }) } }
   expect(() => check(defineModel(nothing as never))).toThrow('properties of model tally: it returned undefined; return a record')
 })
 
 it.each([
-  [{ model: lock }, '`refines` of model mine is not a model and a view of it; give { model, view: (s) => ({ ... }) }'],
-  [lock, '`refines` of model mine is not a model and a view of it'],
+  [{ model: lock }, '`refines` of model mine needs a model and a view function; use { model, view: (s) => ({ ... }) }'],
+  [lock, '`refines` of model mine needs a model and a view function'],
   [{ model: lock, view: () => undefined }, 'the view of lock returned undefined; return its slots, as in (s) => ({ ... })'],
-  [{ model: lock, view: () => ({ holdr: null, waiting: [] }) }, 'the view of lock has no holder, but holdr; rename that to holder'],
-  [{ model: lock, view: () => ({ holder: null, waiting: 3 }) }, 'the view of lock has a number for waiting; give a list of its elements'],
+  [{ model: lock, view: () => ({ holdr: null, waiting: [] }) }, 'the view of lock has no holder, but has holdr; rename it to holder'],
+  [{ model: lock, view: () => ({ holder: null, waiting: 3 }) }, 'the view of lock has a number for waiting; return a list of its elements'],
 ])('explains an invalid `refines`: %j', (refines, message) => {
   const spec = { name: 'mine', about: '', state: () => ({}), actions: () => ({}), properties: () => ({}), refines }
   expect(() => check(defineModel(spec as never))).toThrow(message)
@@ -148,6 +148,6 @@ describe('slots that a view passes through unchanged', () => {
   })
 
   it('are rejected when a family is larger than in the abstract model', () => {
-    expect(() => check(worker(2, undefined, worker(1)))).toThrow('the view of work has more of jobs than the 1 that this model has')
+    expect(() => check(worker(2, undefined, worker(1)))).toThrow('the view of work has too many members in jobs; expected 1')
   })
 })

@@ -64,7 +64,7 @@ describe('the cells of a table', () => {
       verdict: 'inconclusive',
       cells: cells.map(({ word }) => ({ word, expected: null })),
     })
-    expect(() => judgeTable(counterModel({ t: { about: '' } }), 't')).toThrow('it has no rows, or no columns')
+    expect(() => judgeTable(counterModel({ t: { about: '' } }), 't')).toThrow('it needs at least one row and one column')
   })
 
   it('can check properties of every kind', () => {
@@ -189,7 +189,7 @@ describe('an invalid table is rejected', () => {
   const location = 'table t of model m, row "four", column "small"'
 
   it.each<readonly [string, Partial<Table>, string]>([
-    ['rows', { rows: {} }, 'bad-model: table t of model m: it has no rows, or no columns'],
+    ['rows', { rows: {} }, 'bad-model: table t of model m: it needs at least one row and one column'],
     [
       'a word',
       { expect: { ...table.expect, four: ['holds'] } },
@@ -198,7 +198,7 @@ describe('an invalid table is rejected', () => {
     [
       'words that a column has',
       { expect: { ...table.expect, four: ['hods', 'no'] } },
-      `bad-model: ${location}: expect: unknown word "hods"; expected one of holds, violated, differs`,
+      `bad-model: ${location}: expect: unknown label "hods"; expected one of holds, violated, differs`,
     ],
     [
       'a row that it names',
@@ -223,12 +223,12 @@ describe('an invalid table is rejected', () => {
     [
       'a variant',
       { columns: { ...table.columns, small: { property: 'small', variants: [] } } },
-      'bad-model: table t of model m: column "small" has no variants; leave them out to check the rows as they are',
+      'bad-model: table t of model m: column "small" has an empty list of variants; omit `variants` to check the rows unchanged',
     ],
     [
       'different words',
       { columns: { ...table.columns, small: { property: 'small', words: { holds: 'yes', violated: 'yes' } } } },
-      'bad-model: table t of model m: column "small" uses the same word for different verdicts',
+      'bad-model: table t of model m: column "small" uses the same label for different verdicts',
     ],
   ])('when it lacks %s', (_, broken, message) => {
     expect(errorOf(broken)).toBe(message)

@@ -99,7 +99,7 @@ describe('coverage', () => {
   })
 
   it('a vacuous property warns in a check and in a table', () => {
-    const warnings = ['Property vacuous says nothing: no state satisfies its first condition.']
+    const warnings = ['Property vacuous holds vacuously: no state satisfies its first condition.']
     expect(check(model)).toMatchObject({ unasked: ['vacuous'], warnings })
     expect(judgeTable(model, 'vacuity')).toMatchObject({ verdict: 'holds', warnings })
   })

@@ -38,10 +38,10 @@ it('a witness search explores the whole space when there is no witness', () => {
 
 it('a witness search is rejected unless it names exactly one `sometimes` property', () => {
   expect(() => checkCounter({ witness: 'small' })).toThrow(
-    'property small of model counting has no witness; only properties made with on.sometimes have',
+    'property small of model counting cannot have a witness; choose a property defined with on.sometimes',
   )
   expect(() => checkCounter({ witness: 'three', properties: ['small'] })).toThrow(
-    'a search for the witness of three checks no other property; leave out small',
+    'a witness search for three cannot check other properties; remove small',
   )
   expect(() => checkCounter({ witness: 'thre' })).toThrow('unknown property "thre"; did you mean "three"?')
 })

@@ -44,6 +44,6 @@ describe('a budget', () => {
         throw new TypeError('a defect')
       }),
     ).toThrow('a defect')
-    expect(new LimitReached('time').message).toBe('the time limit is reached')
+    expect(new LimitReached('time').message).toBe('the time limit was reached')
   })
 })

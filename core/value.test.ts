@@ -47,7 +47,7 @@ describe('the canonical key of a value', () => {
   })
 
   it.each<[unknown, string]>([
-    [undefined, 'value is undefined (use null, or leave the key out)'],
+    [undefined, 'value is undefined (use null, or omit the key)'],
     [{ a: [1, undefined] }, 'value.a[1] is undefined'],
     [Number.NaN, 'value is NaN'],
     [[Number.POSITIVE_INFINITY], 'value[0] is Infinity'],

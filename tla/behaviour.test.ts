@@ -254,7 +254,7 @@ Twin == /\ Len(log) < 2 /\ log' = Append(log, x)
 None == \A d \in {} : x' = d`
     for (const next of ['Next', 'Twin'])
       expect(await check(specification(body, `INIT Init NEXT ${next} CHECK_DEADLOCK FALSE`))).toMatchObject({ levels: [1, 4, 12] })
-    expect(() => check(specification(body, 'INIT Init NEXT None'))).toThrow("this action gives x' no value; add UNCHANGED x")
+    expect(() => check(specification(body, 'INIT Init NEXT None'))).toThrow("this action does not assign a value to x'; add UNCHANGED x")
   })
 
   it('supports action composition', async () => {
@@ -437,7 +437,7 @@ Moves == []<>(x # 1)`
       const { properties } = await check(specification(body, `SPECIFICATION ${name} CONSTRAINT Small PROPERTY Moves`))
       return properties['Moves']
     }
-    const message = 'executions that leave the boundary are ignored: Small says which ones count, as in TLC'
+    const message = 'executions that leave the boundary are ignored: the state space is constrained by Small, as in TLC'
     expect(await judged('Spec')).toMatchObject({ verdict: 'holds', message })
     expect(await judged('Grows')).toMatchObject({ verdict: 'inconclusive' })
   })
@@ -548,7 +548,7 @@ Mixed == [](P => M!Stays)`
   const of = (property: string): Model =>
     specification(body, `INIT Init NEXT Next PROPERTY ${property}`, { Other: 'VARIABLE x\nP == x = 1\nStays == []P' })
   expect(check(of('Same')).verdict).toBe('holds')
-  expect(() => check(of('Mixed'))).toThrow('Test.tla:9:13: this formula behind [] is not supported')
+  expect(() => check(of('Mixed'))).toThrow('Test.tla:9:13: this formula is not supported under []')
 })
 
 it('properties and fairness quantified over an empty set are true', async () => {
@@ -567,21 +567,21 @@ describe('an invalid configuration is rejected', () => {
   const body =
     "VARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == x' = 1 - x\nP == <>[]<>(x = 0)\nSpec == Init /\\ [][Next]_x\nQ == \\A n \\in 0..x : x = n ~> x = 0"
   it.each([
-    ['INIT Init NEXT Next', "Test.tla:5:9: this action gives y' no value; add UNCHANGED y"],
+    ['INIT Init NEXT Next', "Test.tla:5:9: this action does not assign a value to y'; add UNCHANGED y"],
     ['INIT Init NEXT Next POSTCONDITION x', 'Test.tla: POSTCONDITION x is not supported'],
-    ['INIT Init NEXT Next PROPERTY Q', 'Test.tla:8:22: ~> is temporal, and cannot be part of an expression; a quantifier'],
-    ['INIT Init NEXT Next PROPERTY P', 'Test.tla:6:10: temporal formulas inside one another are not supported here'],
-    ['INIT Init', 'the configuration names no behaviour; add SPECIFICATION Spec, or INIT and NEXT'],
-    ['INIT Init NEXT Next INVARIANTS', "Test.tla:5:9: this action gives y' no value"],
-    ['SPECIFICATION Spec', 'Test.tla:7:25: Spec allows any change of y here; the tuple behind [Next]_ must have all variables'],
+    ['INIT Init NEXT Next PROPERTY Q', 'Test.tla:8:22: ~> is a temporal operator and cannot be part of an expression; an enclosing quantifier'],
+    ['INIT Init NEXT Next PROPERTY P', 'Test.tla:6:10: nested temporal formulas are not supported here'],
+    ['INIT Init', 'the configuration specifies no behaviour; add SPECIFICATION Spec, or INIT and NEXT'],
+    ['INIT Init NEXT Next INVARIANTS', "Test.tla:5:9: this action does not assign a value to y'"],
+    ['SPECIFICATION Spec', 'Test.tla:7:25: Spec allows y to change arbitrarily; the subscript of [Next]_ must include all variables'],
     ['SPECIFICATON Spec', 'Test.cfg:1:1: unknown statement SPECIFICATON; did you mean "SPECIFICATION"?'],
-    ['INIT Init NEXT Next INIT P', 'Test.cfg:1:21: INIT is there twice; keep one'],
-    ['SPECIFICATION Spec INIT Init NEXT Next', 'the configuration names two behaviours; remove SPECIFICATION, or INIT and NEXT'],
+    ['INIT Init NEXT Next INIT P', 'Test.cfg:1:21: INIT appears twice; remove one'],
+    ['SPECIFICATION Spec INIT Init NEXT Next', 'the configuration specifies two behaviours; remove SPECIFICATION, or INIT and NEXT'],
     ['INIT Init NEXT Next CHECK_DEADLOCK no', 'Test.cfg:1:36: expected TRUE or FALSE, found no'],
     ['CONSTANT N = -{1}', 'Test.cfg:1:15: expected a number, found {'],
     ['INIT Init NEXT Next CONSTANT Nex <- P', 'the configuration replaces Nex, which is not defined; did you mean "Next"?'],
     ['INIT Init NEXT Next CONSTANT Nex = 1', 'the configuration replaces Nex, which is not defined; did you mean "Next"?'],
-    ['INIT Init NEXT Next CONSTANT P = [Oter]1', 'module Oter is not there; put Oter.tla beside the specification'],
+    ['INIT Init NEXT Next CONSTANT P = [Oter]1', 'module Oter not found; put Oter.tla in the same directory as the specification'],
   ])('%s: %s', async (configuration, message) => {
     await expect(async () => check(specification(body, configuration))).rejects.toThrow(message)
   })

@@ -49,7 +49,7 @@ it.each(['\\E', '\\A'])('an inner CASE ends at its OTHER in the body of %s', (qu
 
 it('an inner CASE without OTHER takes the following arms, whatever their indentation', () => {
   expectValues('CASE TRUE -> CASE q -> 1\n  [] r -> 3\n  [] OTHER -> 4', (_, q, r) => (q ? 1 : r ? 3 : 4))
-  expect(() => expectValues('CASE p -> CASE q -> 1\n  [] OTHER -> 4', () => 4)).toThrow('no case is true')
+  expect(() => expectValues('CASE p -> CASE q -> 1\n  [] OTHER -> 4', () => 4)).toThrow('no CASE arm is true')
 })
 
 it('parentheses end an inner CASE without OTHER', () => {

@@ -117,7 +117,7 @@ describe('liveness', () => {
 
   it('rejects a specification whose fairness depends on the initial state', () => {
     const model = specification(`${counter}S == Safe /\\ (x = 0 => WF_x(Next))`, 'SPECIFICATION S')
-    expect(() => check(model)).toThrow('Test.tla:9:15: S may promise fairness')
+    expect(() => check(model)).toThrow('Test.tla:9:15: S may contain only Init, [][Next]_vars and fairness conditions')
   })
 })
 
@@ -135,9 +135,9 @@ describe('invalid names are reported', () => {
 
   it.each([
     ['CONSTANT N', 'CONSTANT N <- Nope', 'the configuration names Nope, which is not defined'],
-    ['', 'CONSTANT x = 1', 'the configuration gives a value to x, which is a variable'],
-    ['CONSTANT N', 'CONSTANT N = 1 N = 5', 'Test.cfg:1:35: N is there twice'],
-    ['__proto__ == x < 2', 'INVARIANT __proto__', 'Test.tla: a property cannot be called __proto__'],
+    ['', 'CONSTANT x = 1', 'the configuration assigns a value to x, which is a variable'],
+    ['CONSTANT N', 'CONSTANT N = 1 N = 5', 'Test.cfg:1:35: N is assigned twice'],
+    ['__proto__ == x < 2', 'INVARIANT __proto__', 'Test.tla: a property cannot be named __proto__'],
     ['Size == 1\nINSTANCE Sized WITH Sise <- 2', '', 'Test.tla:10:1: module Sized has no constant or variable Sise; did you mean "Size"?'],
   ])('%s %s', (text, configuration, message) => {
     expect(() => check(specification(`${counter}${text}`, `SPECIFICATION Spec ${configuration}`, others))).toThrow(message)
@@ -145,8 +145,8 @@ describe('invalid names are reported', () => {
 
   it('when two extended modules define a name differently, or a module is missing', () => {
     const extending = (...names: string[]) => check(specification(counter, 'SPECIFICATION Spec INVARIANT Inv', others, { Test: names }))
-    expect(() => extending('One', 'Other')).toThrow('Other.tla:3:8: Inv is defined at One.tla:3:8 already')
+    expect(() => extending('One', 'Other')).toThrow('Other.tla:3:8: Inv is already defined at One.tla:3:8')
     expect(extending('One', 'Alike').verdict).toBe('violated')
-    expect(() => extending('Nope')).toThrow('Test.tla:2:53: module Nope is not there')
+    expect(() => extending('Nope')).toThrow('Test.tla:2:53: module Nope not found')
   })
 })

@@ -49,8 +49,8 @@ describe('an action has the same steps as an equivalent plain one', () => {
     ],
     ['with a primed ENABLED', tla`Inc /\ (ENABLED Inc)'`, tla`Inc /\ x = 0`],
     ['with UNCHANGED of an argument', tla`x < 2 /\ x' = x + 1 /\ Keep(<<y>>)`, 'Inc'],
-    ['with next values behind =>', tla`(x = 0 => x' = 1) /\ (x # 0 => x' = 2) /\ y' = y`, tla`Inc \/ (x = 2 /\ UNCHANGED <<x, y>>)`],
-    ['with a choice behind =>', tla`y' \in {y} /\ x = 0 /\ (y = 0 => x' \in {1, 2})`, tla`x = 0 /\ x' \in {1, 2} /\ y' = y`],
+    ['with next values on the right of =>', tla`(x = 0 => x' = 1) /\ (x # 0 => x' = 2) /\ y' = y`, tla`Inc \/ (x = 2 /\ UNCHANGED <<x, y>>)`],
+    ['with a choice on the right of =>', tla`y' \in {y} /\ x = 0 /\ (y = 0 => x' \in {1, 2})`, tla`x = 0 /\ x' \in {1, 2} /\ y' = y`],
     ['with @ in the path of EXCEPT', tla`x < 2 /\ y' = y /\ x' = [<<<<0, 0>>>> EXCEPT ![1] = [@ EXCEPT ![Len(@)] = x + 1]][1][2]`, 'Inc'],
   ])('%s', (_, action, twin) => {
     const body = tla`VARIABLES x, y
@@ -214,7 +214,7 @@ describe('a module-scoped override', () => {
     ['Limmit <- [Counter] Three', 'replaces Limmit in Counter, which has no such definition; did you mean "Limit"?'],
     ['Next <- [Shell] Three', 'replaces Next in Shell, which has no such definition; name the module that defines it'],
     ['Limit <- [Naturals] Three', 'replaces Limit in Naturals, which has no such definition'],
-    ['Limit <- [Counter] Three Limit = [Base] 2', 'replaces Limit in two ways'],
+    ['Limit <- [Counter] Three Limit = [Base] 2', 'has two conflicting replacements for Limit'],
   ])('is rejected if invalid: %s', (replaced, message) => {
     expect(() => run(replaced)).toThrow(message)
   })
@@ -279,15 +279,15 @@ it.each([
 })
 
 it.each([
-  [tla`Init == y = x /\ x = 0 Inv == TRUE`, 'x is read before it has a value; give it one further up'],
-  [tla`Init == x = 0 /\ y = 0 Inv == x' = 0`, "x' stands in a formula about one state"],
+  [tla`Init == y = x /\ x = 0 Inv == TRUE`, 'x is read before it has a value; assign it in an earlier conjunct'],
+  [tla`Init == x = 0 /\ y = 0 Inv == x' = 0`, "x' appears in a state predicate"],
 ])('rejects a read of an unassigned variable: %s', (definitions, message) => {
   expect(() => found(`VARIABLES x, y Next == FALSE ${definitions}`, 'INIT Init NEXT Next INVARIANT Inv')).toThrow(message)
 })
 
 it('rejects a nondeterministic choice to the right of =>', () => {
   const body = tla`VARIABLE x Init == x = 0 Next == x = 0 => x' \in {1, 2}`
-  expect(() => found(body, 'INIT Init NEXT Next')).toThrow('chooses among next states behind =>')
+  expect(() => found(body, 'INIT Init NEXT Next')).toThrow('choice of next state is not supported on the right of =>')
 })
 
 it('selecting a property by name checks all its conjuncts', () => {

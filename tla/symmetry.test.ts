@@ -100,18 +100,18 @@ describe('SYMMETRY', () => {
     expect(check(whole)).toMatchObject({
       verdict: 'violated',
       symmetry: null,
-      unreduced: expect.stringContaining('cannot decide Answered of model Test: it is about whole executions') as string,
+      unreduced: expect.stringContaining('cannot decide Answered of model Test: liveness depends on the identity of each process') as string,
     })
   })
 
   it.each([
     // No representative state violates this invariant.
-    ['an invariant names a model value', 'SYMMETRY All INVARIANT InTurn', 'property InTurn is not the same after p1 and p2'],
-    ['an invariant does so to tell what a set can have', 'SYMMETRY All INVARIANT FromFirst', 'sent is expected to have'],
+    ['an invariant names a model value', 'SYMMETRY All INVARIANT InTurn', 'property InTurn behaves differently when p1 and p2'],
+    ['an invariant names a model value in the range of a set', 'SYMMETRY All INVARIANT FromFirst', 'the declared elements of sent include'],
     ['a function begins with some of them', 'SYMMETRY All', 'last begins with a value at p2, but not at p3', 'Partly'],
     ['it has some permutations only', 'SYMMETRY Round', 'SYMMETRY Round is not supported'],
     ['it is not about model values', 'SYMMETRY Strings', 'SYMMETRY Strings is not supported'],
-    ['it is no set', 'SYMMETRY Seven', 'SYMMETRY Seven is not supported'],
+    ['it is not a set', 'SYMMETRY Seven', 'SYMMETRY Seven is not supported'],
     ['there is none', '', 'model Test declares no SYMMETRY'],
   ])('is rejected when %s', (_, configuration, message, init = 'Init') => {
     expect(refusal(asked(configuration, 'p1, p2, p3', init))).toContain(message)

@@ -127,7 +127,7 @@ Values == [f |-> f, s |-> s]`
     const model = specification(clock, `${given(12)} SPECIFICATION Spec PROPERTY Ends VIEW Hands`)
     expect(check(model)).toMatchObject({
       verdict: 'inconclusive',
-      properties: { Ends: { message: expect.stringContaining('VIEW Hands does not tell all states apart') as string } },
+      properties: { Ends: { message: expect.stringContaining('VIEW Hands merges distinct states') as string } },
     })
     expect(check(model, { strategy: 'dfs' })).toMatchObject({ verdict: 'holds', alikeBy: null })
   })

@@ -120,7 +120,7 @@ describe('choose', () => {
           () => {},
         ),
       ),
-    ).toThrow('when of action a of model m: choose(...) picks an outcome of a step, and works in `then` only')
+    ).toThrow('when of action a of model m: choose(...) selects the outcome of a step and can be called only in `then`')
     expect(() => choose([1])).toThrow('works in `then` only')
   })
 
@@ -132,7 +132,7 @@ describe('choose', () => {
       },
     )
     expect(() => check(forEver)).toThrow(
-      'action a of model m: one step chooses more than 100 times; end the loop, or make several steps of it',
+      'action a of model m: a step calls choose(...) more than 100 times; bound the loop, or split it into several steps',
     )
     const functions = choosing(
       () => true,

@@ -61,7 +61,7 @@ describe('constants', () => {
     ['a bigint', { nodes: 3n }, 'model m: nodes must be at least 0, got 3'],
     ['a number for a flag', { fast: 1 }, 'model m: fast must be true | false, got 1'],
     ['yes for a flag', { fast: 'yes' }, 'model m: fast must be true | false, got "yes"'],
-    ['no choice', { order: 'lifo' }, 'model m: order must be fifo | unordered, got "lifo"'],
+    ['not one of the choices', { order: 'lifo' }, 'model m: order must be fifo | unordered, got "lifo"'],
     ['a number for a choice', { order: 0 }, 'model m: order must be fifo | unordered, got 0'],
   ])('reject %s', (_, given, message) => {
     expect(refusal(() => resolve(given), 'bad-constant')).toContain(message)
@@ -80,7 +80,7 @@ describe('constants', () => {
   it.each<[string, ConstantDecls]>([
     ['below the minimum', { n: { default: 0, min: 1 } }],
     ['above the maximum', { n: { default: 9, max: 3 } }],
-    ['that is no choice', { n: { default: 'c', oneOf: ['a', 'b'] } }],
+    ['that is not one of the choices', { n: { default: 'c', oneOf: ['a', 'b'] } }],
   ])('reject a default %s', (_, wrong) => {
     expect(refusal(() => resolveConstants('m', wrong, {}))).toContain('n')
   })

@@ -58,7 +58,7 @@ describe('an effect is rejected if it returns', () => {
       /returned a new state/,
     ],
     ['a promise', async (s) => s.log.push(1), /returned a promise/],
-    ['a method that is not called', (s) => s.jobs.remove, /returned a function, which is not called/],
+    ['a method that is not called', (s) => s.jobs.remove, /returned a function, which is never called/],
     [
       'what a generator would do',
       function* (s) {

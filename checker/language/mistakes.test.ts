@@ -73,7 +73,7 @@ describe('an unknown name is rejected with a suggestion:', () => {
     ['a member of a family, of the family', property((s) => !(s.seen.size > 2)), 'did you mean seen[i].size?'],
     ['a member of a network', property((s) => !(s.net.sice > 2)), 'did you mean "size"?'],
     [
-      'a slot that is assigned, but is no cell',
+      'an assignment to a slot that is not a cell',
       action({
         then: (s: State) => {
           s.waiting = []
@@ -109,7 +109,7 @@ describe('an unknown name is rejected with a suggestion:', () => {
 
 describe('an error caused by undefined or NaN names the missing field and suggests another:', () => {
   it.each<[string, object, string]>([
-    ['a property', property((s) => s.worker[1].att), 'it returned undefined; return true, false or a sentence that says what is wrong'],
+    ['a property', property((s) => s.worker[1].att), 'it returned undefined; return true, false or a failure message'],
     ['a guard', action({ when: (s: State) => s.worker[1].att }), '`when` returned undefined'],
     ['a judgement of numbers', property((s) => s.worker[1].att - 1), 'it returned NaN'],
     ['a member of nothing', property((s) => s.worker[1].att.length < 5), "Cannot read properties of undefined (reading 'length')"],
@@ -199,7 +199,7 @@ describe('a return value of the wrong type is rejected:', () => {
     ['`done`: an async function', { done: async () => true }, '`done` returned a promise'],
     ['`boundary`: a list', { boundary: (s: State) => [s.served] }, '`boundary` returned an array'],
     ['`initially`: nothing', { initially: () => {} }, '`initially` returned undefined'],
-    ['a property: nothing', property(() => {}), 'returned undefined; return true, false or a sentence'],
+    ['a property: nothing', property(() => {}), 'returned undefined; return true, false or a failure message'],
     ['an async property', property(async () => Promise.reject(new Error('later'))), 'returned a promise'],
     [
       'an async property of executions',
@@ -217,7 +217,7 @@ describe('a part of a model with the wrong type is rejected:', () => {
     ['a list for `over`', action({ over: [1, 2] }), '`over` of an action is an array; it must be a function'],
     ['a number for `each`', action({ each: 2 }), '`each` of an action is a number; it must be a list, such as ids(3)'],
     ['a function that is not called for `each`', action({ each: ids }), '`each` of an action is a function'],
-    ['cells without a number', { state: () => ({ served: cells(undefined as never, 0) }) }, 'a number of slots or ids is undefined'],
+    ['cells without a number', { state: () => ({ served: cells(undefined as never, 0) }) }, 'expected a number of slots or ids, got undefined'],
     ['a value for the boundary', { boundary: 3 }, '`boundary` of model queue is a number'],
     [
       'properties in a function body instead of a record',
@@ -232,12 +232,12 @@ describe('a part of a model with the wrong type is rejected:', () => {
     [
       'a step property without a check',
       { properties: (on: On) => ({ p: on.step('never falls', 'served') }) },
-      'on.step needs a sentence, a slot if it is about one, and then a function',
+      'on.step needs a description, an optional slot name and a function',
     ],
     [
       'a part without a check',
       { properties: (on: On) => ({ p: on.always('both', { one: true }) }) },
-      'on.always needs a sentence and then a function',
+      'on.always needs a description followed by a function',
     ],
   ])('%s', (_, changes, expected) => {
     expect(message(changes)).toContain(expected)

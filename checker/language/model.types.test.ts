@@ -60,7 +60,7 @@ describe('the model language', () => {
       properties: () => ({}),
     })
     expect(model.name).toBe('kinds')
-    expect(() => id(-1)).toThrow('id(-1): an id is a whole number of at least 0')
+    expect(() => id(-1)).toThrow('id(-1): an id must be a non-negative integer')
   })
 
   it('infers the state type in the predicates of liveness properties', () => {

@@ -217,9 +217,9 @@ describe('an unknown or reserved name is rejected with a hint:', () => {
       () => defineModel({ ...base, state: () => ({ ops: monitor({ name: '', initial: 0, event: {}, questions: {} } as never) }) }),
       'did you mean "events"?',
     ],
-    ['what is no model', () => ({ ...base }), 'expected a model, made by defineModel'],
+    ['a value that is not a model', () => ({ ...base }), 'expected a model created by defineModel'],
     [
-      'a property with the name of the one that `done` brings',
+      'a property with the name of the one that `done` adds',
       () => defineModel({ ...base, properties: (on) => ({ noDeadlock: on.always((s) => s !== null) }) }),
       'rename it',
     ],
@@ -246,10 +246,10 @@ describe('a model that is not type-checked', () => {
   })
 
   it.each([
-    [{ ...whole, name: undefined }, "bad-model: a model has no name; give defineModel({ name: 'lock', ... })"],
+    [{ ...whole, name: undefined }, "bad-model: a model has no name; add one, as in defineModel({ name: 'lock', ... })"],
     [
       { ...whole, properties: undefined },
-      'bad-model: model m lacks `properties`, which is a function; see docs/reference/model-language.md',
+      'bad-model: model m needs a `properties` function; see docs/reference/model-language.md',
     ],
   ])('is rejected without a required field', (spec, reason) => {
     expect(refusal(() => defineModel(spec as never))).toBe(reason)
@@ -271,7 +271,7 @@ describe('a model that is not type-checked', () => {
       }),
     })
     expect(refusal(() => check(keeping))).toMatch(
-      /not extensible; what has been part of a state cannot be changed outside it; change a copy$/,
+      /not extensible; an object is frozen once it has been part of a state; change a copy$/,
     )
   })
 })

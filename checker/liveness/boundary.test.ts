@@ -120,14 +120,14 @@ describe('an execution that leaves the boundary', () => {
     expect(properties['beyond']).toMatchObject({
       verdict: 'inconclusive',
       message:
-        'undecided: no execution is fair in every way that the model asks for and stays within the boundary, so nothing is said of any',
+        'undecided: no execution within the boundary satisfies all fairness constraints, so the property would hold vacuously',
     })
   })
 
   it('cannot be ignored without a written reason', () => {
     for (const reason of ['', ' ', true]) {
       expect(() => check(counter({ ignoreOutside: reason as string }))).toThrow(
-        'ignoreOutside of model counter must explain in a sentence why executions outside the boundary do not matter',
+        'ignoreOutside of model counter must be a string that explains why executions outside the boundary can be ignored',
       )
     }
   })

@@ -403,7 +403,7 @@ describe('an invalid model', () => {
       "actions of model broken: fair must be 'weak', 'strong', 'each' or 'process', not \"wek\"",
     )
     expect(() => check(broken('weak', true))).toThrow(
-      'properties of model broken: on.eventually needs a sentence and then a function of the state',
+      'properties of model broken: on.eventually needs a description followed by a function of the state',
     )
     expect(() => check(broken('weak', () => 'yes'))).toThrow('property p of model broken: it returned a string; return true or false')
   })

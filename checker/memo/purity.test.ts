@@ -51,7 +51,7 @@ function failure(
 }
 
 describe('a part of the state that is retained from an earlier call', () => {
-  const outdated = 'uses a part of the state that an earlier call was given; keep what it needs in the state'
+  const outdated = 'uses a reference to the state that was saved from an earlier call; store the data in the state instead'
   it.each<[string, (s: Draft, kept: unknown) => void]>([
     ['is assigned', (s, kept) => (s.n = kept)],
     ['is assigned within something else', (s, kept) => (s.n = { kept })],
@@ -170,7 +170,7 @@ describe('an impure function is detected when', () => {
     expect(message).toMatch(/^(impure|model-threw): /)
     expect(message).toContain(where)
     expect(message).toContain('model m')
-    if (message.startsWith('impure')) expect(message).toMatch(/random numbers, the time, or variables outside/)
+    if (message.startsWith('impure')) expect(message).toMatch(/random numbers, the clock, or variables outside the state/)
   })
 
   it('a draft from an earlier call is written', () => {

@@ -143,7 +143,7 @@ it.each<[unknown, Names, string]>([
   [{ n0: 1 }, perId(), 'perId does not apply to x'],
   [{ leader: 'n0' }, { leader: 'id' }, `'id' does not apply to x.leader: it needs a number or a list of numbers, but found "n0".`],
   [7, { leader: 'id' }, 'a record of fields does not apply to x'],
-  [{ leader: null }, { laeder: 'id' }, 'x.laeder has no effect: no value has that field, but there is "leader".'],
+  [{ leader: null }, { laeder: 'id' }, 'x.laeder has no effect: no value has that field. Did you mean "leader"?'],
 ])('warns if an annotation does not fit %j', (value, names, warning) => {
   const model = oneSlot(cell(value), names, () => {})
   expect(check(model, { symmetry: true }).warnings).toEqual([expect.stringContaining(warning)])
@@ -151,5 +151,5 @@ it.each<[unknown, Names, string]>([
 
 it.each([cells(2, 0), cell([0, 0])])('warns if perId on a $kind covers none of the ids', (slot) => {
   const model = oneSlot(slot, perId({}, 5), () => {})
-  expect(check(model, { symmetry: true }).warnings).toEqual([expect.stringContaining('perId moves no member of x')])
+  expect(check(model, { symmetry: true }).warnings).toEqual([expect.stringContaining('perId permutes no member of x')])
 })

@@ -128,7 +128,7 @@ it.each(['action take', 'boundary'])('detects that %s is asymmetric when that sh
   })
   const checked = vi.spyOn(WasmExternalSet.prototype, 'checkSymmetry')
   expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(
-    `${what} is not the same after 0 and 1 have been exchanged`,
+    `${what} behaves differently when 0 and 1 are swapped`,
   )
   expect(checked.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -120,19 +120,19 @@ describe('symmetry', () => {
   })
 
   it.each<[string, string, Changes]>([
-    ['a property', 'property first is not the same after 0 and 1', { first: (holder) => holder !== 1 }],
-    ['a boundary', 'boundary is not the same after 1 and 2', { inside: ([, , third]) => third === 0 }],
-    ['`done`', 'done is not the same after 2 and 3', { done: (waits) => waits[3] === 0 }],
-    ['an action', 'action take is not the same after 0 and 1', { mayTake: (id) => id !== 0 }],
-    ['the start', 'it starts with other values of waits[0] after 0 and 1', { starts: (id) => (id === 0 ? 1 : 0) }],
-    ['a slot that holds numbers which are not declared', 'action take is not the same', { names: { holder: {} } }],
-    ['a list that is in another order than declared', 'action take is not the same', { names: { served: 'ids' } }],
-    ['a family that has no member for a process', 'waits has no member for each process', { names: { waits: perId({}, 1) } }],
-    ['a monitor', 'slot watch is a watch, in which processes cannot be exchanged', { names: { watch: 'id' } }],
-    ['a slot that is not there', 'unknown slot "hodler"; did you mean "holder"', { names: { hodler: 'id' } }],
-    ['what nobody can read', `holder is "idd"; say 'id', 'ids', perId(...) or { field: ... }`, { names: { holder: 'idd' as 'id' } }],
-    ['a process that is there twice', 'ids has 1; each process must be there once', { ids: [0, 1, 1] }],
-    ['ids that are no list', 'ids is a number; it must be a list', { ids: 4 }],
+    ['a property', 'property first behaves differently when 0 and 1', { first: (holder) => holder !== 1 }],
+    ['a boundary', 'boundary behaves differently when 1 and 2', { inside: ([, , third]) => third === 0 }],
+    ['`done`', 'done behaves differently when 2 and 3', { done: (waits) => waits[3] === 0 }],
+    ['an action', 'action take behaves differently when 0 and 1', { mayTake: (id) => id !== 0 }],
+    ['the start', 'the initial values of waits[0] change when 0 and 1', { starts: (id) => (id === 0 ? 1 : 0) }],
+    ['a slot that holds numbers which are not declared', 'action take behaves differently', { names: { holder: {} } }],
+    ['a list that is in another order than declared', 'action take behaves differently', { names: { served: 'ids' } }],
+    ['a family that has no member for a process', 'waits does not have a member for every process', { names: { waits: perId({}, 1) } }],
+    ['a monitor', 'slot watch is a watch, which does not support permuting process ids', { names: { watch: 'id' } }],
+    ['an unknown slot', 'unknown slot "hodler"; did you mean "holder"', { names: { hodler: 'id' } }],
+    ['an invalid annotation', `holder is "idd"; expected 'id', 'ids', perId(...) or { field: ... }`, { names: { holder: 'idd' as 'id' } }],
+    ['a duplicate process', 'ids contains 1; ids must be distinct', { ids: [0, 1, 1] }],
+    ['ids that are not a list', 'ids is a number; it must be a list', { ids: 4 }],
   ])('is rejected because of %s', (_, message, changes) => {
     const errorText = errorMessageOf(() => symmetric(lock(changes)))
     expect(errorText).toContain(message)
@@ -175,7 +175,7 @@ describe('symmetry', () => {
       properties: (on) => ({ good: on.always((s) => (going > 0 ? !s.at.includes(2) : s.at[0] !== 1 || !s.isLate)) }),
     })
     expect(check(model).verdict).toBe('violated')
-    expect(errorMessageOf(() => symmetric(model))).toContain(`${named} is not the same after`)
+    expect(errorMessageOf(() => symmetric(model))).toContain(`${named} behaves differently when`)
   })
 
   it('is rejected when applying a transposition twice changes a value', () => {
@@ -188,13 +188,13 @@ describe('symmetry', () => {
       properties: () => ({}),
     })
     expect(errorMessageOf(() => symmetric(model))).toContain(
-      'order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice',
+      'order can be [2,0,1], which is not restored by swapping 0 and 1 twice',
     )
   })
 
   it('is rejected when an orbit is too large to verify', () => {
     setForTest(tuning, { othersMax: 10 })
-    expect(errorMessageOf(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
+    expect(errorMessageOf(() => symmetric(lock()))).toMatch(/^symmetry: a state has more than 10 distinct permutations[^\n]*$/)
   })
 
   it('is rejected with liveness properties, with strategies other than bfs, and when undeclared', () => {
