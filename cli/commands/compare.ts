@@ -46,7 +46,7 @@ async function compare(names: readonly string[], { json = false, html }: Flags, 
   if (html !== undefined) {
     const { tableHtml } = await import('../../reports/html/table-page.ts')
     const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
-    const next = [{ what: 'Regenerate this page', command }]
+    const next = [{ what: 'Generate this page', command }]
     saveText(tableHtml(result, model, { commandOf: commandFor, words: legendEntries(result), next }), html, io, '--html')
     if (!json && html !== '-') io.stdout.write(`\nopen ${shellQuote(html)} in a browser\n`)
   }

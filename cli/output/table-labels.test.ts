@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { checkTable, type Table } from '../../checker/index.ts'
+import { judgeTable, type Table } from '../../checker/index.ts'
 import { stores } from '../../models/stores/stores.ts'
 import { cellLabel, columnHeading } from './table-labels.ts'
 import { tableText } from './table-text.ts'
@@ -23,7 +23,7 @@ it('does not relabel another table with the same column names', () => {
 it('prints the labels unwrapped, and defines only those that occur', () => {
   const row = 'Redis (CP)'
   const redis = { ...systems, rows: { [row]: systems.rows[row] ?? {} }, expect: { [row]: systems.expect[row] ?? [] } }
-  const text = tableText(checkTable({ ...stores, tables: { redis } }, 'redis'), redis, 'stores', { width: 80, colour: false })
+  const text = tableText(judgeTable({ ...stores, tables: { redis } }, 'redis'), redis, 'stores', { width: 80, colour: false })
   expect(text).toMatch(/^ +node crash +power failure.*\nRedis \(CP\) +may lose recent writes +may lose recent writes/m)
   expect(text).toContain('\natomic within a group: atomic only if')
   expect(text).not.toContain('regular')

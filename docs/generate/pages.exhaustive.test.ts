@@ -8,7 +8,7 @@ import { indexPage, modelPage, pageName, pagesFolder } from './page.ts'
 
 const folder = resolve(import.meta.dirname, '../..', pagesFolder)
 const readPage = (name: string): string => (existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : '')
-const remedy = 'npm run docs:models writes the pages anew'
+const remedy = 'npm run docs:models regenerates the pages'
 
 describe('the page of', () => {
   it.each(models)('$name matches the generated text and is at most 120 lines, excluding tables', (model) => {
@@ -42,10 +42,10 @@ describe('the model pages', () => {
       Object.entries(constants)
         .map(([name, value]) => `\`${name}=${value}\``)
         .join(', ') || '-'
-    expect(told, 'npm run bench:smallest -- MODEL looks for them').toEqual(
+    expect(told, 'npm run bench:smallest -- MODEL searches for them').toEqual(
       models.flatMap(({ name, bugs }) => Object.entries(bugs).map(([bug, its]) => [name, bug, brought(its)])),
     )
     for (const row of rows)
-      expect(row.at(-1), row.join()).toMatch(/^(no smaller constants show it|there are none smaller|undecided at .*|not looked at yet) \|$/)
+      expect(row.at(-1), row.join()).toMatch(/^(not found with smaller constants|no smaller constants exist|undecided at .*|not checked yet) \|$/)
   })
 })

@@ -166,7 +166,7 @@ describe('links', () => {
 describe('list helpers', () => {
   it('noneTwice accepts distinct values and names a duplicate', () => {
     expect([noneTwice([]), noneTwice([3, 1, 2])]).toEqual([true, true])
-    expect(noneTwice([1, 2, 3, 2, 1])).toBe('2 comes twice: 1, 2, 3, 2, 1')
+    expect(noneTwice([1, 2, 3, 2, 1])).toBe('2 appears twice in 1, 2, 3, 2, 1')
   })
 
   it('rowsOf splits rows into constants and expected words', () => {

@@ -42,7 +42,7 @@ export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOp
   const { violates = '', constants: named = {} } = model.bugs[bug] ?? { about: '' }
   const baseline = check(model, { constants, checkPurity: false })
   if (baseline.verdict !== 'holds')
-    throw new Error(`${model.name} without the bug ${bug} does not hold at the constants that the bug brings`)
+    throw new Error(`${model.name} without the bug ${bug} does not hold with the bug's constants`)
   const tried: ConstantChange[] = []
   const found: ConstantChange[] = []
   const undecided: ConstantChange[] = []
@@ -69,7 +69,7 @@ export function correctedStates(model: Model, bug: string): number {
       bugs.length === 0 && expect === 'holds' && isEqual(program(model, { constants: instanceConstants }).constants, constants),
   )
   if (instance?.distinct === undefined)
-    throw new Error(`${model.name} has no instance without the bug ${bug} at the constants that it brings`)
+    throw new Error(`${model.name} has no instance without the bug ${bug} that uses the bug's constants`)
   return instance.distinct
 }
 

@@ -58,22 +58,22 @@ const isWorkload =
 const headings: Readonly<Record<string, Restriction>> = {
   'dynamo/quorums': hasOneWriter,
   'dynamo/siblingSessions/monotonic writes, with contexts': ({ context }) => context === true,
-  'dynamo/versions/what is read, changed and written back is kept': ({ context }) => context === true,
+  'dynamo/versions/read-modify-writes survive': ({ context }) => context === true,
 }
 
 /** The workloads within each `scope`, by its text. */
 const scopes: Readonly<Record<string, Restriction>> = {
-  'while nothing fails': ({ fault }) => fault === 'none',
-  'a store with stand-ins is assumed to reach some on both sides': () => true,
+  'without faults': ({ fault }) => fault === 'none',
+  'a store with sloppy quorums is assumed to reach stand-ins on both sides': () => true,
   'without deletions': ({ deletes }) => deletes === false,
   'with writers that do not read first': ({ context }) => context === false,
   'with one writer, which reads before each write': (constants) => hasOneWriter(constants) && constants['context'] === true,
   'with one writer; last writer wins loses concurrent writes even without a fault': hasOneWriter,
-  'with reads of items only, not of predicates': readsOnlyItems,
-  'with increments that are one statement each': ({ workload }) => !String(workload).startsWith('lost-update'),
-  'in the workload crossing-updates only': isWorkload('crossing-updates'),
-  'in the workload lost-update only': isWorkload('lost-update'),
-  'in the workload write-skew only': isWorkload('write-skew'),
+  'item reads only, no predicate reads': readsOnlyItems,
+  'with single-statement increments': ({ workload }) => !String(workload).startsWith('lost-update'),
+  'in the crossing-updates workload only': isWorkload('crossing-updates'),
+  'in the lost-update workload only': isWorkload('lost-update'),
+  'in the write-skew workload only': isWorkload('write-skew'),
 }
 
 interface Attempt extends Required<Variant> {
