@@ -121,7 +121,7 @@ describe('showTrace on a lasso', () => {
       initially  n: 0
 
          ⟲  then stutters forever: no action is declared fair
-      ✗ no state of this execution satisfies it: nothing happens any more
+      ✗ no state of this execution satisfies it: no further progress
         goes is violated: it goes
 
       "

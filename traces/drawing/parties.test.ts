@@ -142,9 +142,9 @@ describe('parties', () => {
          1  │     │◄────●     │     │     client 0: ask (1)
             │     │     │     │     │       asked[0]: 0 → 1
             │◄╌╌╌╌┤     │     │     │       sends to 0: "from 0"
-         2  │     ╥     │     │     │     node 1 is partitioned from the others  (0
-            │     ║     │     │     │       more possible)
-         3  │     ╨     │     │     │     all are connected again
+         2  │     ╥     │     │     │     node 1 is partitioned from the others
+            │     ║     │     │     │       (fault budget: 0 left)
+         3  │     ╨     │     │     │     the partition heals
          4  ●◄────┤     │     │     │     node 0 receives "from 0" from 1, sent in
             │     │     │     │     │       step 1
             │     │     │     │     │       seen: 0 → 1
@@ -227,7 +227,7 @@ describe('parties', () => {
     [
       'a fractional role count',
       { ...named, roles: () => ({ node: 2, client: 1.5, witness: null }) },
-      /roles of model store: "client" has the count 1.5; expected a whole number/,
+      /roles of model store: "client" has the count 1.5; expected a non-negative integer/,
     ],
     [
       'a party number beyond the role count',

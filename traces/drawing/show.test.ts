@@ -90,7 +90,8 @@ describe('showTrace', () => {
             ┇     │     │       votedFor: null → 0, votes: [] → [0]
             ├╌╌╌╌►│╌╌╌╌►│       sends to 1 and 2: ask{candidate: {id: 0, log: []},
             ┇     │     │         term: 1}
-         2  ┇     │     ╥     node 2 is partitioned from the others  (0 more possible)
+         2  ┇     │     ╥     node 2 is partitioned from the others  (fault budget: 0
+            ┇     │     ║       left)
          3  ┇     ◆     ║     node 1 times out
             ┇     ┇     ║       role: follower → candidate, term: 0 → 1
             ┇     ┇     ║       votedFor: null → 1, votes: [] → [1]
@@ -99,12 +100,12 @@ describe('showTrace', () => {
          4  ├────►●     ║     node 1 receives ask from 0, sent in step 1
             ┇     ┇     ║       votedFor: 1 → 0
             ┇◄╌╌╌╌┤     ║       sends to 0: grant{term: 1}
-         5  ┇     ┇     ╨     all are connected again
-         6  ┇╳╌╌╌╌┤     │     ask from 1 to 0 is lost  (0 more possible)
+         5  ┇     ┇     ╨     the partition heals
+         6  ┇╳╌╌╌╌┤     │     ask from 1 to 0 is lost  (fault budget: 0 left)
          7  ┇     ├────►●     node 2 receives ask from 1, sent in step 3
             ┇     ┇     │       term: 0 → 1, votedFor: null → 1
             ┇     ┇◄╌╌╌╌┤       sends to 1: grant{term: 1}
-         8  ┇◄╌╌╌╌┤     │     grant from 1 to 0 is duplicated  (0 more possible)
+         8  ┇◄╌╌╌╌┤     │     grant from 1 to 0 is duplicated  (fault budget: 0 left)
          9  ●◄────┤     │     node 0 receives grant from 1, sent in step 4
             ┃     ┇     │       role: candidate → leader, votes: [0] → [0, 1]
         10  ┃     ●◄────┤     node 1 receives grant from 2, sent in step 7
@@ -121,7 +122,7 @@ describe('showTrace', () => {
       in flight  ask from 0 to 2, sent in step 1
                  grant from 1 to 0, sent in step 8
 
-      ● acts   ◆ timer   ╌ sends   ─ receives   ╳ crash, or lost   ║ partitioned
+      ● acts   ◆ timer   ╌ sends   ─ receives   ╳ crash or loss   ║ partitioned
       ┇ candidate   ┃ leader
       "
     `)
@@ -278,8 +279,8 @@ describe('showTrace', () => {
               sends to 0: grant{term: 1}
          3  node 0 receives grant from 8
               votes: [0] → [0, 8]
-      ? oneLeader is not violated after step 3
-        any more; the trace claimed: something
+      ? oneLeader is no longer violated after
+        step 3; the trace reported: something
         that is not so
 
       finally    server[0]: {role: candidate,

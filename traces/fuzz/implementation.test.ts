@@ -81,7 +81,7 @@ describe('a nondeterministic model', () => {
   it('reports a divergence if the implementation takes an element that is not there', async () => {
     const result = await fuzz(pool, implementation(pooling((one) => (one.inside.length === 2 ? 7 : one.take(() => 0)))))
     expect(result.divergence?.trace.steps.map(({ action }) => action)).toEqual(['put', 'put', 'take'])
-    expect(result.divergence?.trace.message).toMatch(/^a pool: take\(\d\): 7; the model allows \d$/)
+    expect(result.divergence?.trace.message).toMatch(/^a pool: take\(\d\): observed 7, but the model predicts \d$/)
   })
 
   it('reports a divergence if the implementation takes the same element twice', async () => {
@@ -154,7 +154,7 @@ describe('replay on an implementation', () => {
 
   it('reproduces a counterexample if the implementation has the bug, and is prevented otherwise', async () => {
     expect(await taken(true, ({ inside }) => inside)).toEqual(['reproduced', 'alone: does not hold: one at a time'])
-    expect(await taken(false, ({ inside }) => inside)).toEqual(['prevented', 'enter(1): shows [true, false]'])
+    expect(await taken(false, ({ inside }) => inside)).toEqual(['prevented', 'enter(1): observed state [true, false], but the model predicts state [true, true]'])
   })
 
   it('reports that the implementation conforms to a witness', async () => {
@@ -278,7 +278,7 @@ describe('walks', () => {
     const controller = new AbortController()
     const onWalk = ({ walks }: { walks: number }): void => (walks === 5 ? controller.abort() : undefined)
     const result = await fuzz(leases, lease(), { runs: 20, signal: controller.signal, onWalk })
-    expect(result).toMatchObject({ verdict: 'inconclusive', interrupted: true, reason: 'it was interrupted', runs: { taken: 5 } })
+    expect(result).toMatchObject({ verdict: 'inconclusive', interrupted: true, reason: 'the run was interrupted', runs: { taken: 5 } })
   })
 
   it('count as not comparable if they reach an action that the implementation lacks', async () => {
@@ -303,7 +303,7 @@ describe('an invalid implementation', () => {
     [
       'an outcome of an unknown action',
       { acquire: { of: 'take' } },
-      'a lease: of acquire: action take has no function; name an action that has one',
+      'a lease: action acquire: "of" refers to take, which has no function; name an action that has one',
     ],
     [
       'a misspelt option',
@@ -311,7 +311,7 @@ describe('an invalid implementation', () => {
       'a lease: action acquire: unknown option "retuns"; did you mean "returns"?',
     ],
     ['an undefined function', { acquire: { do: undefined } as never }, 'a lease: action acquire: do must be a function'],
-    ['an action with neither do nor of', { acquire: {} as never }, 'a lease: action acquire has neither do nor of; add one of them'],
+    ['an action with neither do nor of', { acquire: {} as never }, 'a lease: action acquire has neither "do" nor "of"; add one of them'],
     [
       'returns on only one outcome of a call',
       { acquire: (one) => one.release(), release: { of: 'acquire', returns: () => 1 } },

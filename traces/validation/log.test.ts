@@ -80,7 +80,7 @@ describe('validate with invalid input', () => {
       '{"action":"timeout","args":{"each":"0"}}',
       'args[0] of timeout is "0", but the model has 0, 1, 2; correct the log, or change the constants',
     ],
-    ['{"action":"timeout","args":[0,1]}', 'action timeout takes 1 at most, not 2'],
+    ['{"action":"timeout","args":[0,1]}', 'action timeout takes at most 1 argument, but the event has 2'],
     ['{"action":"timeout","args":{"over":1}}', 'action timeout: unknown argument "over"; expected each'],
     ['{"action":"timeout","process":7}', 'process of timeout is 7, but the model has 0, 1, 2; correct the log, or change the constants'],
     [

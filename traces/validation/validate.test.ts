@@ -41,8 +41,8 @@ describe('a log that the model explains', () => {
     expect(found).toMatchObject({ verdict: 'explained', stepEvents: [0, null, 1] })
     expect(render(found)).toMatchInlineSnapshot(`
       "✓ explained: log.jsonl
-        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 7 pairs of event
-          and state in ? s
+        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 7 event-state
+          pairs in ? s
 
       2 events are explained by 3 steps of the model, 1 of them not logged: receive
       "
@@ -119,7 +119,7 @@ describe('a log that the model explains', () => {
     ])
     expect(validate(drawing, [draw(1, 1), last])).toMatchObject({ verdict: 'impossible', explained: 1 })
     expect(validate(drawing, [draw(1, 3)])).toMatchObject({ verdict: 'impossible', explained: 0 })
-    expect(() => validate(drawing, [draw(1, 1, 1)])).toThrow('log: event 1: action draw takes 2 at most, not 3')
+    expect(() => validate(drawing, [draw(1, 1, 1)])).toThrow('log: event 1: action draw takes at most 2 arguments, but the event has 3')
   })
 
   it('may contain only state observations, but not be empty or have unknown fields', () => {
@@ -166,15 +166,15 @@ describe('a log that the model does not explain', () => {
   it('lists the enabled steps if the logged action is disabled', () => {
     expect(render(validate(election, [...elected.slice(0, 2), { action: 'timeout', args: [1], line: 3 }]))).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl:3 timeout(1)
-        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 3 pairs of event
-          and state in ? s
+        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 3 event-state
+          pairs in ? s
 
       the 2 events before it are explained by 2 steps of the model
 
       the model does not allow this event here
-        timeout(1) is not enabled there
+        timeout(1) is not enabled
 
-      the model allows there
+      steps that the model allows at this point
         timeout(2)
         receive(0, {from: 1, message: grant{term: 1}})
         receive(2, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}})
@@ -191,16 +191,16 @@ describe('a log that the model does not explain', () => {
     ])
     expect(render(found)).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl:2 receive(1, {message: ask{trm: 2}})
-        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 2 pairs of event
-          and state in ? s
+        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 2 event-state
+          pairs in ? s
 
       the 1 event before it is explained by 1 step of the model
 
       the model does not allow this event here
-        of receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}}), args[1].message.trm:
-          the log says 2, and the model has no such value
+        in receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}}), args[1].message.trm:
+          the log has 2, but the model has no such value
 
-      the model allows there
+      steps that the model allows at this point
         receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}})
         receive(2, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}})
         timeout(1)
@@ -218,16 +218,16 @@ describe('a log that the model does not explain', () => {
     ])
     expect(render(found)).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl, event 2 receive(1) → {"server[1].votedFor": 2}
-        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 2 pairs of event
-          and state in ? s
+        election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 2 event-state
+          pairs in ? s
 
       the 1 event before it is explained by 1 step of the model
 
       the model does not allow this event here
         after receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}}),
-          server[1].votedFor: the log says 2, and it is 0 in the model
+          server[1].votedFor: the log has 2, but the model has 0
 
-      the model allows there
+      steps that the model allows at this point
         receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}})
         receive(2, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}})
         timeout(1)
@@ -321,6 +321,6 @@ describe('expect(log).toBeExplainedBy(model)', () => {
 
   it('rejects arguments that are not a list of events and a model', () => {
     expect(() => expect('log.jsonl').toBeExplainedBy(election)).toThrow('expected a list of events')
-    expect(() => expect(elected).toBeExplainedBy({} as Model)).toThrow('expected a model, made by defineModel')
+    expect(() => expect(elected).toBeExplainedBy({} as Model)).toThrow('expected a model created by defineModel')
   })
 })

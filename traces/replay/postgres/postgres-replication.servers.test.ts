@@ -94,11 +94,11 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     })
 
     it('shows neither write on the primary while both clients wait', { repeats }, async () => {
-      expect(await fork({ second: 'primary', isPatient: true })).toBe('prevented: client 3: reads all at 0: []')
+      expect(await fork({ second: 'primary', isPatient: true })).toBe('prevented: client 3: reads all at 0: observed [], but the model predicts [2]')
     })
 
     it('prevents a long fork between two standbys', { repeats }, async () => {
-      expect(await fork({ second: 'standby' })).toBe('prevented: 0 → 2: write 2: [1,2]')
+      expect(await fork({ second: 'standby' })).toBe('prevented: 0 → 2: write 2: observed [1,2], but the model predicts [2]')
     })
   })
 

@@ -108,14 +108,14 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
     it.each([1, 5] as const)('frees the lock of the next holder if it uses DEL (%i servers)', { repeats }, async (count) => {
       expect(await run(lateRelease(operation('A', 'delete')), count)).toMatchObject({
         verdict: 'reproduced',
-        reason: expect.stringContaining('for C as holder 3, then for B as holder 2'),
+        reason: expect.stringContaining('by C as holder 3, then by B as holder 2'),
       })
     })
 
     it.each([1, 5] as const)('has no effect if it checks ownership (%i servers)', { repeats }, async (count) => {
       expect(await run(lateRelease(operation('A', 'release', 0)), count)).toMatchObject({
         verdict: 'prevented',
-        reason: 'C: acquire: null',
+        reason: 'C: acquire: observed null, but the model predicts 3',
       })
     })
   })

@@ -20,7 +20,7 @@ describe('registerPlan', () => {
   it('partitions servers that exchange no messages, and holds acknowledgements until the model delivers them', () => {
     const { steps } = planOf('linearizable', { constants: { reads: 'local', isElected: true } })
     expect(steps.map(({ of, text }) => `${of} ${text}`)).toEqual([
-      '0 2: is cut off',
+      '0 2: is partitioned',
       '1 1 → 0: is held',
       '1 client 0: write 1 at 0',
       '3 0 → 1: entry',
@@ -32,7 +32,7 @@ describe('registerPlan', () => {
   it('elects the same leader as the model, and reads from the server that answers in the model', () => {
     const { steps } = planOf('linearizable', { bugs: ['stale-read-from-deposed-leader'] })
     expect(steps.map(({ text }) => text)).toEqual([
-      '0: is cut off',
+      '0: is partitioned',
       '1: is elected',
       '2 → 1: is held',
       'client 0: write 1 at 1',
@@ -44,7 +44,7 @@ describe('registerPlan', () => {
   })
 
   it('rejects unsupported steps and properties that clients cannot observe', () => {
-    expect(() => planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })).toThrow('cannot be taken on real servers: askAgain')
+    expect(() => planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })).toThrow('action askAgain of raft-clients cannot be replayed on real servers')
     const trace = traceOf('linearizable', { constants: { reads: 'local', isElected: true } })
     const replayed = replay(raftClients, trace)
     expect(() => registerPlan({ ...replayed, trace: { ...trace, property: 'logMatching' } })).toThrow('this one violates logMatching')

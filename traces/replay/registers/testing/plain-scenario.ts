@@ -34,7 +34,7 @@ function readAt(actor: string, node: number): RealStep {
 }
 
 export function partitionStep(node: number): StepSpec {
-  return [`${node}: is cut off`, { kind: 'link', from: String(node), to: allOtherServers, mode: 'cut' }, ok]
+  return [`${node}: is partitioned`, { kind: 'link', from: String(node), to: allOtherServers, mode: 'cut' }, ok]
 }
 
 export function electStep(node: number): StepSpec {
