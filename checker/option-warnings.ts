@@ -1,7 +1,8 @@
-/** Words the warnings for options that have no effect: the downgrades of a `SearchPlan`, and those that depend on a result or a command. */
-import type { Program } from './language/program.ts'
-import { livenessKinds } from './language/properties.ts'
-import { type Downgrade, downgradeReason, type SearchPlan } from './plan.ts'
+/**
+ * Formats the warnings for options that have no effect. The rules for a single check are in `plan.ts`. This file adds those for sweeps,
+ * log validation and repeated flags, which have no `SearchPlan`.
+ */
+import type { SearchPlan } from './plan.ts'
 import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 
@@ -10,14 +11,9 @@ export type OptionUse = CheckUse | SweepUse | ValidateUse | AssignmentsUse
 
 interface CheckUse {
   readonly kind: 'check'
-  readonly options: CheckOptions & { readonly minimize?: boolean }
-  readonly result: CheckResult
-  /** Builds the checked program with its declared fairness. Called only by the rules that need it. */
-  readonly buildProgram: () => Program
-  /** The plan for `options`. */
+  /** The plan for the user's options. */
   readonly plan: SearchPlan
-  /** The name of the program's VIEW, if it has one. */
-  readonly viewName?: string | undefined
+  readonly result: Pick<CheckResult, 'workers'>
 }
 
 interface SweepUse {
@@ -50,7 +46,7 @@ export function findIneffectiveOptions(use: OptionUse): string[] {
 function applyRules(use: OptionUse): readonly Rule[] {
   switch (use.kind) {
     case 'check':
-      return applyCheckRules(use)
+      return rulesOfPlan(use)
     case 'sweep': {
       const { seed, seeds, workers = 1, failFast = false } = use.options
       const single = use.checks === 1 && 'there is only one check to run'
@@ -75,43 +71,20 @@ function applyRules(use: OptionUse): readonly Rule[] {
   }
 }
 
-function applyCheckRules(use: CheckUse): readonly Rule[] {
-  const { options, plan, result, buildProgram, viewName = 'VIEW' } = use
-  const planned = (option: Downgrade['option']): string | false => downgradeReason(plan, option) ?? false
-  const kinds = Object.values(result.properties).map(({ kind }) => kind)
-  const livenessCount = kinds.filter((kind) => livenessKinds.some((liveness) => liveness === kind)).length
-  return [
-    ['--seed', planned('seed')],
-    ['--walks', planned('walks')],
-    ['--bug-depth (bugDepth)', planned('bugDepth')],
-    ['--max-violations (maxViolations)', planned('maxViolations')],
-    ['--no-fairness (fairness: false)', options.fairness === false && explainUnusedFairness(livenessCount, buildProgram)],
-    [
-      '--minimize',
-      options.minimize === true &&
-        livenessCount > 0 &&
-        livenessCount === kinds.length &&
-        'only liveness properties were checked, and their counterexamples are not minimized',
-    ],
-    ['--workers', (options.workers ?? 1) > 1 && result.workers === 1 && (planned('workers') || explainUnusedWorkers(use))],
-    [viewName, planned('view')],
-    ['SYMMETRY', planned('symmetry') && `the model was explored without symmetry (${planned('symmetry')})`],
-  ]
-}
-
-function explainUnusedFairness(livenessCount: number, buildProgram: () => Program): string | false {
-  if (livenessCount === 0) return 'fairness applies only to liveness properties, and none was checked'
-  const { actions, fairSteps } = buildProgram()
-  const isDeclared = fairSteps.length > 0 || actions.some(({ fair, unit }) => fair !== null || unit !== undefined)
-  return !isDeclared && 'the model declares no fairness'
+function rulesOfPlan({ plan, result }: CheckUse): readonly Rule[] {
+  return plan.downgrades.flatMap(({ option, label, reason }): Rule[] => {
+    // A caller of the API can run walks on its own threads, and pass them in as `walked`.
+    if (label === null || (option === 'workers' && result.workers > 1)) return []
+    return [[label, option === 'symmetry' ? `the model was explored without symmetry (${reason})` : reason]]
+  })
 }
 
 /** A breadth-first search adds a worker for every 50,000 states. Well above that, a single thread means that none could be added. */
 const parallelFromStates = 200_000
 
-/** Returns `false` if the search could have used more threads but finished before it needed them. */
-function explainUnusedWorkers({ options, result }: CheckUse): string | false {
-  if (result.strategy !== 'bfs') return false
+/** Returns the `workerShortage` of a completed search: `false` if it used several threads, or finished before it needed them. */
+export function explainWorkerShortage(options: CheckOptions, result: CheckResult): string | false {
+  if (result.strategy !== 'bfs' || result.workers > 1) return false
   // A resumed search may have had little left to explore.
   const isLarge = result.distinct >= parallelFromStates && !options.journal?.saved
   return (

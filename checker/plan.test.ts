@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, cells, defineModel, ids, type Program, perId, program } from './index.ts'
-import { type Downgrade, downgradeReason, planSearch } from './plan.ts'
+import { type Downgrade, downgradeReason, findWorkersConflict, planSearch } from './plan.ts'
 import { MemoryJournal } from './testing/memory-journal.ts'
 
 const model = defineModel({
@@ -55,6 +55,8 @@ describe('planSearch', () => {
     ['safety', 'many walks', manyWalks, 'random none memory 4', []],
     ['safety', 'few walks', { ...manyWalks, walks: 5 }, 'random none memory 1', ['workers']],
     ['safety', 'many walks and maxStates', { ...manyWalks, maxStates: 9 }, 'random none memory 1', ['workers']],
+    ['safety', 'fairness turned off', { fairness: false }, 'bfs none memory 1', ['fairness']],
+    ['liveness', 'fairness turned off', { fairness: false }, 'bfs none memory 1', []],
     ['liveness', 'many walks', manyWalks, 'random none memory 1', ['workers']],
     ['liveness', 'a readable journal', disk, 'bfs none checkpointed 1', ['disk']],
     ['VIEW', 'workers', { workers: 4 }, 'bfs view memory 1', ['workers']],
@@ -78,8 +80,8 @@ describe('planSearch', () => {
     ['asymmetric', 'declares no `symmetry`', { symmetry: true }],
     ['safety', 'needs the strategy bfs', { symmetry: true, strategy: 'pct' }],
     ['liveness', 'cannot decide live', { symmetry: true }],
-    ['safety', 'workers must be a whole number', { workers: 0 }],
-    ['safety', 'walks must be a whole number', { strategy: 'random', walks: 1.5 }],
+    ['safety', 'workers must be an integer', { workers: 0 }],
+    ['safety', 'walks must be an integer', { strategy: 'random', walks: 1.5 }],
   ])('rejects options for a %s program with "%s"', (name, message, options) => {
     expect(() => planSearch(programs[name], options)).toThrow(message)
   })
@@ -91,6 +93,20 @@ describe('planSearch', () => {
   it('runs walks on one thread unless the caller can start threads', () => {
     expect(planSearch(safety, manyWalks).workers).toBe(1)
   })
+
+  it('downgrades minimize only if all properties are liveness properties', () => {
+    const reasonFor = (instance: Program) => downgradeReason(planSearch(instance, { minimize: true }), 'minimize')
+    const live = program(model, { properties: ['live'] })
+    expect(reasonFor(live)).toContain('only liveness properties')
+    expect([safety, liveness, { ...live, done: () => true }].map(reasonFor)).toEqual([null, null, null])
+  })
+
+  it.each<CheckOptions>([{ strategy: 'dfs' }, { symmetry: true }])(
+    'downgrades workers with %o for the reason that the CLI gives',
+    (options) => {
+      expect(downgradeReason(planSearch(safety, { ...options, workers: 2 }), 'workers')).toBe(findWorkersConflict(options))
+    },
+  )
 
   it('drops optional symmetry after a failed attempt, and reports the failure', () => {
     const plan = planSearch(programs.SYMMETRY, {}, { symmetryFailure: 'not symmetric' })

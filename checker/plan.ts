@@ -1,6 +1,6 @@
 /**
  * Resolves the options of a check into a `SearchPlan`. This file decides which options can be combined: an impossible combination is
- * rejected, and an option that is accepted but cannot be honoured is listed as a downgrade.
+ * rejected, and an option that is accepted but cannot be honoured is listed as a downgrade. `listDowngrades` has one rule per option.
  */
 import { badOption, messageWithoutFix } from '../core/errors.ts'
 import { formatCount } from '../core/text/quantities.ts'
@@ -44,10 +44,15 @@ export type StoragePlan = 'memory' | 'checkpointed' | 'spillable'
 
 /** An option, or a declaration of the model, that the search does not honour in full. */
 export interface Downgrade {
-  readonly option: 'seed' | 'walks' | 'bugDepth' | 'maxViolations' | 'workers' | 'view' | 'symmetry' | 'disk'
+  readonly option: 'seed' | 'walks' | 'bugDepth' | 'maxViolations' | 'fairness' | 'minimize' | 'workers' | 'view' | 'symmetry' | 'disk'
+  /** The option as users write it. `null` if the option still has an effect, so that it needs no warning. */
+  readonly label: string | null
   /** A user-facing clause without a final period. */
   readonly reason: string
 }
+
+/** The options of a check, and the command line's `--minimize`. */
+export type PlanOptions = CheckOptions & { readonly minimize?: boolean }
 
 /** Inputs to planning that are not options of the check. */
 export interface PlanContext {
@@ -55,6 +60,10 @@ export interface PlanContext {
   readonly hasWalkThreads?: boolean
   /** Why an earlier attempt with optional symmetry failed, if one did. */
   readonly symmetryFailure?: string | null
+  /** Why a completed search used one thread although its plan allowed more, if it did. */
+  readonly workerShortage?: string | false
+  /** Returns whether the model declares fairness, which a program built with `fairness: false` has lost. Assumed true if absent. */
+  readonly declaresFairness?: () => boolean
 }
 
 export const walkDefaults: WalkSettings = { seed: 1, count: 10_000, maxDepth: 100, bugDepth: 3 }
@@ -63,8 +72,8 @@ export const walkDefaults: WalkSettings = { seed: 1, count: 10_000, maxDepth: 10
  * Plans the search of a program. Pure: it runs no model code and does not inspect the machine.
  * @throws UserError `bad-option` if an option is invalid or the options cannot be combined
  */
-export function planSearch(program: Program, options: CheckOptions, context: PlanContext = {}): SearchPlan {
-  const { journal, witness, maxViolations = 1 } = options
+export function planSearch(program: Program, options: PlanOptions, context: PlanContext = {}): SearchPlan {
+  const { journal } = options
   const strategy = options.strategy ?? 'bfs'
   const bestStorage = journal === undefined ? 'memory' : planCheckpoints(program, strategy)
   const storage = journal !== undefined && journal.store === undefined ? 'checkpointed' : bestStorage
@@ -72,20 +81,56 @@ export function planSearch(program: Program, options: CheckOptions, context: Pla
   const { reduction, symmetryDropped } = planReduction(program, strategy, options, context)
   const workers = requireWhole('workers', options.workers ?? 1, 1)
   const singleThreaded = explainSingleThread(program, strategy, reduction, options, context)
-
-  const onlyWalks = walks === null && `it applies only to the strategies random and pct, not to ${strategy}`
-  const reasons: Record<Downgrade['option'], string | false> = {
-    seed: options.seed !== undefined && onlyWalks,
-    walks: options.walks !== undefined && onlyWalks,
-    bugDepth: options.bugDepth !== undefined && strategy !== 'pct' && `it applies only to the strategy pct, not to ${strategy}`,
-    maxViolations: maxViolations > 1 && witness !== undefined && 'a witness search stops at the first witness',
-    workers: workers > 1 && singleThreaded,
-    view: program.alikeBy !== null && strategy !== 'bfs' && `it applies only to the strategy bfs, so ${strategy} distinguishes all states`,
-    symmetry: symmetryDropped,
-    disk: bestStorage === 'checkpointed' && 'liveness needs all states in memory',
-  }
-  const downgrades = Object.entries(reasons).flatMap(([option, reason]) => (reason === false ? [] : [{ option, reason } as Downgrade]))
+  const downgrades = listDowngrades(program, options, { strategy, bestStorage, symmetryDropped, singleThreaded }, context)
   return { strategy, walks, reduction, storage, workers: singleThreaded === false ? workers : 1, downgrades }
+}
+
+/** The decisions of `planSearch` that the option rules depend on. Each string is a reason. */
+interface Decisions {
+  readonly strategy: Strategy
+  /** The storage that the search would use if its journal could be read back. */
+  readonly bestStorage: StoragePlan
+  readonly symmetryDropped: string | false
+  readonly singleThreaded: string | false
+}
+
+/** `reason` is `false` if the option was not given, only spells out the default, or is honoured. */
+type OptionRule = readonly [option: Downgrade['option'], label: Downgrade['label'], reason: string | false]
+
+/** Applies the option rules. Their order is the order of the warnings. */
+function listDowngrades(program: Program, options: PlanOptions, decisions: Decisions, context: PlanContext): Downgrade[] {
+  const { seed, walks, bugDepth, maxViolations = 1, witness, fairness, minimize, workers = 1 } = options
+  const { strategy, bestStorage, symmetryDropped, singleThreaded } = decisions
+  const { workerShortage = false, declaresFairness = () => true } = context
+  const view = program.alikeBy
+  const requires = (...strategies: readonly Strategy[]): string | false =>
+    !strategies.includes(strategy) &&
+    `it applies only to the ${strategies.length > 1 ? 'strategies' : 'strategy'} ${strategies.join(' and ')}, not to ${strategy}`
+  const rules: readonly OptionRule[] = [
+    ['seed', '--seed', seed !== undefined && requires('random', 'pct')],
+    ['walks', '--walks', walks !== undefined && requires('random', 'pct')],
+    ['bugDepth', '--bug-depth (bugDepth)', bugDepth !== undefined && requires('pct')],
+    [
+      'maxViolations',
+      '--max-violations (maxViolations)',
+      maxViolations > 1 && witness !== undefined && 'a witness search stops at the first witness',
+    ],
+    ['fairness', '--no-fairness (fairness: false)', fairness === false && explainUnusedFairness(program, declaresFairness)],
+    [
+      'minimize',
+      '--minimize',
+      minimize === true && hasOnlyLiveness(program) && 'only liveness properties were checked, and their counterexamples are not minimized',
+    ],
+    ['workers', '--workers', workers > 1 && (singleThreaded || workerShortage)],
+    [
+      'view',
+      view?.name ?? null,
+      view !== null && strategy !== 'bfs' && `it applies only to the strategy bfs, so ${strategy} distinguishes all states`,
+    ],
+    ['symmetry', 'SYMMETRY', symmetryDropped],
+    ['disk', null, bestStorage === 'checkpointed' && 'liveness needs all states in memory'],
+  ]
+  return rules.flatMap(([option, label, reason]) => (reason === false ? [] : [{ option, label, reason }]))
 }
 
 /** Returns why the plan downgrades an option, or `null` if it does not. */
@@ -165,24 +210,42 @@ function findSymmetryConflict({ model, properties, unchecked, alikeBy }: Program
   return null
 }
 
+/**
+ * Returns why these options limit a search of any model to one thread, or `false` if they do not. The command line rejects `--workers`
+ * for this reason, before it loads the model; the API only warns.
+ */
+export function findWorkersConflict({ strategy, symmetry }: Pick<CheckOptions, 'strategy' | 'symmetry'>): string | false {
+  if (strategy === 'dfs') return 'a depth-first search uses one thread'
+  return symmetry === true && 'a search with symmetry reduction uses one thread'
+}
+
 /** Returns why the search is limited to one thread, or `false` if it is not. */
 function explainSingleThread(
   program: Program,
   strategy: Strategy,
   reduction: ReductionPlan,
-  { walks = 0, maxStates, maxViolations = 1 }: CheckOptions,
+  options: CheckOptions,
   { hasWalkThreads = false }: PlanContext,
 ): string | false {
-  if (strategy === 'dfs') return 'a depth-first search uses one thread'
-  if (strategy === 'bfs') {
-    if (reduction.kind === 'symmetry') return 'a search with symmetry reduction uses one thread'
-    return reduction.kind === 'view' && `a search with ${reduction.view.name} uses one thread`
-  }
+  const { walks = 0, maxStates, maxViolations = 1 } = options
+  const conflict = findWorkersConflict({ strategy, symmetry: reduction.kind === 'symmetry' })
+  if (conflict !== false) return conflict
+  if (strategy === 'bfs') return reduction.kind === 'view' && `a search with ${reduction.view.name} uses one thread`
   if (!hasWalkThreads) return 'only the command line runs random walks in parallel'
   // Batches of walks can run in parallel only if none depends on the results of the others.
   const areIndependent = maxStates === undefined && maxViolations === 1 && !hasLiveness(program)
   if (walks > batchSize.walks && areIndependent) return false
   return `walks run in parallel only if there are more than ${formatCount(batchSize.walks)}, and no liveness properties, --max-states or --max-violations`
+}
+
+function explainUnusedFairness(program: Program, declaresFairness: () => boolean): string | false {
+  if (!hasLiveness(program)) return 'fairness applies only to liveness properties, and none was checked'
+  return !declaresFairness() && 'the model declares no fairness'
+}
+
+/** The deadlock check counts as a safety property. */
+function hasOnlyLiveness({ properties, done }: Program): boolean {
+  return properties.size > 0 && !done && [...properties.values()].every(isLiveness)
 }
 
 function hasLiveness({ properties }: Program): boolean {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findCoverageWarnings } from './coverage.ts'
-import { type CheckOptions, cell, cells, check, defineModel, ids, judgeTable, type Model, program } from './index.ts'
-import { findIneffectiveOptions } from './option-warnings.ts'
+import { type CheckOptions, type CheckResult, cell, cells, check, defineModel, ids, judgeTable, type Model, program } from './index.ts'
+import { explainWorkerShortage, findIneffectiveOptions } from './option-warnings.ts'
 import { planSearch } from './plan.ts'
 
 function flags(isFair: boolean): Model {
@@ -70,10 +70,12 @@ describe('options', () => {
 
   it('workers warn if a large breadth-first search could not use them', () => {
     const result = { ...check(model), distinct: 1_000_000 }
-    const plan = planSearch(program(model), { workers: 2 })
-    const use = { kind: 'check', options: { workers: 2 }, buildProgram: () => program(model), plan } as const
-    expect(findIneffectiveOptions({ ...use, result })).toEqual([expect.stringMatching(/^--workers has no effect: the search used one/)])
-    expect(findIneffectiveOptions({ ...use, result: { ...result, workers: 2 } })).toEqual([])
+    const warningsAfter = (ended: CheckResult): string[] => {
+      const plan = planSearch(program(model), { workers: 2 }, { workerShortage: explainWorkerShortage({}, ended) })
+      return findIneffectiveOptions({ kind: 'check', plan, result: ended })
+    }
+    expect(warningsAfter(result)).toEqual([expect.stringMatching(/^--workers has no effect: the search used one/)])
+    expect(warningsAfter({ ...result, workers: 2 })).toEqual([])
   })
 })
 

@@ -9,7 +9,7 @@ import type { StateLayout } from './layout.ts'
  * - States are passed as `layout.words` 32-bit words, packed with the current `layout`.
  * - A set that canonicalizes (symmetry, VIEW) treats equivalent states as equal, and stores the first state of each class.
  * - For a state that is already in the set, `put` and `find` return a non-negative number that is below `size`. That number is the state's
- *   ID only in an `IndexedVisitedSet`, or for the state last passed to `seek`.
+ *   ID only in an `IndexedVisitedSet`.
  */
 export interface VisitedSet {
   readonly layout: StateLayout
@@ -20,7 +20,7 @@ export interface VisitedSet {
   readonly memoBytes: number
   /** Whether this is an `IndexedVisitedSet`. */
   readonly isIndexed: boolean
-  /** Whether older states reside in a `ExternalStateLog`, not in the set itself. */
+  /** Whether older states reside in an `ExternalStateLog`, not in the set itself. */
   readonly isExternal: boolean
   /** Whether the WebAssembly loop can expand the states. */
   readonly isCompiled: boolean
@@ -34,8 +34,6 @@ export interface VisitedSet {
   get(id: number, words: Int32Array): void
   /** Fills `to` with consecutive states, faster than repeated `get`. `from` must not precede the states added since the last spill. */
   copy?(from: number, to: Int32Array): void
-  /** Makes `put` and `find` return the true ID of this state, until the next call. Required unless `isIndexed`. */
-  seek?(id: number): void
   /** Whether the layout can hold every value interned so far. Only for sets whose lookup keys can contain values that the state does not. */
   hasRoom?(): boolean
   /** Repacks the states with enough bits for all current values, keeping their IDs. Returns the set to use from now on, possibly this one. */

@@ -73,5 +73,5 @@ it('rejects a resume if the saved states exceed the memory limit', () => {
   const journal = new MemoryJournal(true)
   check(words, { journal })
   refuseAfter(0)
-  expect(() => check(words, { journal })).toThrow('the saved states need more memory than the search may take')
+  expect(() => check(words, { journal })).toThrow('the states in the checkpoint exceed the memory limit')
 })

@@ -141,12 +141,10 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
     expect(harness.set.size).toBe(states.length)
   })
 
-  it('returns the ID of a visited state if it is indexed, and otherwise after seek', () => {
+  it('returns the ID of a visited state if it is indexed', () => {
     const harness = filled()
-    for (const [id, state] of states.entries()) {
-      if (!harness.set.isIndexed) harness.set.seek?.(id)
-      expect([harness.find(state), harness.put(state)]).toEqual([id, id])
-    }
+    const wrong = states.filter((state, id) => harness.find(state) !== id || harness.put(state) !== id)
+    expect(wrong.length === 0).toBe(harness.set.isIndexed)
   })
 
   it('evicts states to the store if and only if it is external', () => {

@@ -4,7 +4,7 @@ import { programForCheck } from '../../checker/check.ts'
 import type { Strategy } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
-import { walkDefaults } from '../../checker/plan.ts'
+import { findWorkersConflict, walkDefaults } from '../../checker/plan.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
@@ -175,12 +175,12 @@ function rejectTableConflicts(table: string, command: Commander): void {
     )
 }
 
-/** Rejects flags that cannot apply to a single check. The API only warns about such `workers`. */
-function rejectUnusableFlags({ workers = 1, failFast, strategy, symmetry }: CheckFlags): void {
+/** Rejects flags that cannot apply to a single check. */
+function rejectUnusableFlags({ workers = 1, failFast, ...searchFlags }: CheckFlags): void {
   if (failFast !== undefined)
     throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
-  if (workers > 1 && (strategy === 'dfs' || symmetry === true))
-    throw new UserError('bad-option', 'a single check with --strategy dfs or --symmetry uses one thread; remove --workers')
+  const conflict = workers > 1 && findWorkersConflict(searchFlags)
+  if (conflict !== false) throw new UserError('bad-option', `${conflict}; remove --workers`)
 }
 
 /** Returns an option parser that validates the text with `parse`, but keeps it unparsed. */
