@@ -5,6 +5,7 @@
  * touches only typed arrays, and model code runs only on a cache miss.
  */
 import { extended } from '../../core/growing-array.ts'
+import { invariant } from '../../core/invariant.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
@@ -44,6 +45,8 @@ export class Space {
   readonly boundary: Boundary | null
   readonly #enabledMask: Int32Array
   #current = outside
+  /** Called for each transition while its successor is in `#next`. Set only during `instanceBetween`. */
+  #onTransition: ((instance: number) => void) | null = null
 
   constructor(machine: Machine, reserve: (bytes: number) => void) {
     this.machine = machine
@@ -106,6 +109,28 @@ export class Space {
     const found = this.expand(false)
     successors.checksTemporaryLists = true
     this.prunedCount = cut
+    return found
+  }
+
+  /**
+   * Returns the first action instance that leads from `parent` to `child`, and makes `parent` the current state. It compares states, not
+   * IDs: not every visited set can look up IDs, and one that canonicalizes gives the same ID to different states.
+   */
+  instanceBetween(parent: number, child: number): number {
+    const target = this.peek(child).slice()
+    let found = -1
+    this.load(parent)
+    this.#onTransition = (instance) => {
+      if (found >= 0) return
+      this.table.layout.unpack(this.#next, this.#scratch)
+      if (this.#scratch.every((value, slot) => value === target[slot])) found = instance
+    }
+    try {
+      this.revisit()
+    } finally {
+      this.#onTransition = null
+    }
+    invariant(found >= 0, 'a state is among the successors of its parent')
     return found
   }
 
@@ -217,6 +242,7 @@ export class Space {
       at = this.#write(data, at + entryHead, instance)
       if (at < 0) return this.#widenAndRetry(list, from, cut)
       if (failure >= 0) this.failed.push({ at: found, failure })
+      if (this.#onTransition !== null) this.#onTransition(instance)
       this.instances[found] = instance
       this.successors[found++] = this.#addSuccessor()
     }

@@ -48,12 +48,7 @@ function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): 
   const instances = place.instance === undefined ? [] : [place.instance]
   let state = place.state
   for (let parent = parents.get(state); parent >= 0; parent = parents.get(state)) {
-    space.table.seek?.(state)
-    space.load(parent)
-    const count = space.revisit()
-    const at = space.successors.subarray(0, count).indexOf(state)
-    invariant(at >= 0, 'a state must be a successor of its parent')
-    instances.push(space.instances[at] as number)
+    instances.push(space.instanceBetween(parent, state))
     state = parent
   }
   return { initial: stateRecord(search, space.peek(state)), instances: instances.reverse() }

@@ -1,6 +1,6 @@
 /**
  * The WebAssembly visited set for states in an external log. Memory holds a window of the frontier, the most recently discovered states,
- * and a membership key for every state. With symmetry, the key is the canonical form. The set does not map keys to IDs; see `seek`.
+ * and a membership key for every state. With symmetry, the key is the canonical form. The set does not map keys to IDs.
  */
 
 import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'
@@ -51,8 +51,6 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
   #window = emptyWindow
   /** The first ID that is not in the log yet. */
   #firstRecent = 0
-  #sought = -1
-  #soughtWords: Int32Array = new Int32Array(0)
 
   private constructor(layout: StateLayout, { memory, module }: ExternalInstance, keys: KeyBackend, options: ExternalSetOptions) {
     super(layout, memory, module)
@@ -117,26 +115,8 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
   }
 
   override put(words: Int32Array): number {
-    const { size } = this
-    if (size - this.#firstRecent === this.memory.places.foundMax) this.#options.reserve(Number.POSITIVE_INFINITY)
-    const id = super.put(words)
-    return this.size === size && this.#isSought(words) ? this.#sought : id
-  }
-
-  override find(words: Int32Array): number {
-    const id = super.find(words)
-    return id >= 0 && this.#isSought(words) ? this.#sought : id
-  }
-
-  /** Makes `find` and `put` return the true ID of this state. For other visited states, the returned number only indicates membership. */
-  seek(id: number): void {
-    this.#sought = id
-    this.#soughtWords = new Int32Array(this.layout.words)
-    this.get(id, this.#soughtWords)
-  }
-
-  #isSought(words: Int32Array): boolean {
-    return this.#sought >= 0 && words.every((word, i) => word === this.#soughtWords[i])
+    if (this.size - this.#firstRecent === this.memory.places.foundMax) this.#options.reserve(Number.POSITIVE_INFINITY)
+    return super.put(words)
   }
 
   get(id: number, words: Int32Array): void {

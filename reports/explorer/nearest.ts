@@ -81,10 +81,8 @@ function stepsTo(space: Space, parents: StateIntArray, found: number): TraceStep
   const { actions, program } = space.machine
   const steps: TraceStep[] = []
   for (let state = found, parent = parents.get(state); parent >= 0; state = parent, parent = parents.get(state)) {
-    space.load(parent)
-    const at = space.successors.subarray(0, space.revisit()).indexOf(state)
-    const instance = actions.instances[space.instances[at] as number]
-    invariant(instance !== undefined, 'a state is among the successors of its parent')
+    const instance = actions.instances[space.instanceBetween(parent, state)]
+    invariant(instance !== undefined, 'every transition belongs to an action instance')
     steps.push({ action: program.actions[instance.action]?.name as string, args: instance.args, process: instance.process })
   }
   return steps.reverse()
