@@ -46,6 +46,8 @@ describe('the model pages', () => {
       models.flatMap(({ name, bugs }) => Object.entries(bugs).map(([bug, its]) => [name, bug, brought(its)])),
     )
     for (const row of rows)
-      expect(row.at(-1), row.join()).toMatch(/^(not found with smaller constants|no smaller constants exist|undecided at .*|not checked yet) \|$/)
+      expect(row.at(-1), row.join()).toMatch(
+        /^(not found with smaller constants|no smaller constants exist|undecided at .*|not checked yet) \|$/,
+      )
   })
 })
