@@ -90,7 +90,7 @@ describe('a field that reports the outcome', () => {
   it('makes a read of null count, although nil is unknown by default', () => {
     const lost = (fields: object): string => verdictOf(events(['write', 1, {}], ['read', null, fields]))
     expect([lost({}), lost({ found: false }), lost({ value: '', error: 'ErrNoKey' })]).toEqual(['holds', 'violated', 'violated'])
-    expect(lost({ value: 1, found: false })).toContain('its field found says that there was no value')
+    expect(lost({ value: 1, found: false })).toContain('its field found indicates a missing value')
   })
 
   it('rejects a failed read of a missing key only if the verdict depends on it', () => {
@@ -129,7 +129,7 @@ describe('a field that reports the outcome', () => {
     expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', [expect.stringContaining('status: timeout at h:2')]])
     expect(verdictOf(porcupine(['put', 'a', { Err: 0 }], ['get', '', { Value: '', Err: 0 }]))).toBe('violated')
     expect(verdictOf(porcupine(['put', 'a', null], ['get', '', { value: '', ok: false }]))).toContain('whether ok: false means')
-    expect(verdictOf(porcupine(['put', 'a', { ok: false }], ['get', '', 'a']))).toContain('put certainly had no effect')
+    expect(verdictOf(porcupine(['put', 'a', { ok: false }], ['get', '', 'a']))).toContain('put definitely had no effect')
     expect(verdictOf(porcupine(['put', 'a', null], ['get', '', { Err: 2 }]))).toContain('whether Err: 2 means that the key was missing')
     expect(verdictOf(porcupine(['put', 'a', null], ['delete', '', { Err: 'ErrNoKey' }]))).toContain('means that the key was missing')
   })
@@ -172,13 +172,13 @@ describe('an unknown field', () => {
   it('is rejected if it changes the verdict only together with another ambiguity', () => {
     const read = ['read', null, { value: 1, wall: 4 }, { wall: 3 }] as const
     const write = ['write', 1, { type: 'fail', error: 'timeout', wall: 2 }, { wall: 1 }] as const
-    expect(verdictOf(events(read, write), { initial: 0 })).toMatch(/can have taken effect.*rename wall to time/)
+    expect(verdictOf(events(read, write), { initial: 0 })).toMatch(/may have taken effect.*rename wall to time/)
   })
 
   it('is rejected if it may name the object, or hold the result', () => {
     const [x, y] = [{ register: 'x' }, { register: 'y' }]
     expect(verdictOf(events(['write', 1, {}, x], ['write', 2, {}, y], ['read', null, { value: 1 }, x]))).toContain(
-      'field register names the object',
+      'field register identifies the object',
     )
     expect(verdictOf(events(['write', 1, {}], ['cas', [1, 2], { result: false }]))).toContain('field result is the result of cas')
   })
@@ -252,7 +252,7 @@ describe('a field that may decide the verdict', () => {
       verdictOf(
         events(['write', 1, {}, { [name]: 'a' }], ['write', 2, {}, { [name]: 'b' }], ['read', null, { value: 1 }, { [name]: label }]),
       )
-    expect(labelled('warehouse', 'a')).toContain('the field warehouse names the object')
+    expect(labelled('warehouse', 'a')).toContain('the field warehouse identifies the object')
     expect([labelled('warehouse', 'b'), labelled('node', 'a')]).toEqual(['violated', 'violated'])
     expect(verdictOf(events(['write', 1, {}, { sku: 'a' }], ['read', null, { value: 1 }, { sku: 'b' }]), { initial: 0 })).toContain(
       'sku names',
@@ -270,7 +270,7 @@ describe('a field that may decide the verdict', () => {
         .map((event) => JSON.stringify(event))
         .join('\n')
     expect(verdictOf(history(1), { initial: 0 })).toBe('holds')
-    expect(verdictOf(history(0), { initial: 0 })).toContain('user names')
+    expect(verdictOf(history(0), { initial: 0 })).toContain('user identifies')
   })
 
   it('is ignored if it names the user beside a key, or is a nested text that resembles a time', () => {
@@ -289,7 +289,7 @@ describe('a field that may decide the verdict', () => {
   })
 
   it('is rejected if it refuses a put that is later read, or is a text that the key never held', () => {
-    expect(verdictOf(porcupine(['put', 'b', { err: 'ErrVersion' }], ['get', '', 'b']))).toContain('put certainly had no effect')
+    expect(verdictOf(porcupine(['put', 'b', { err: 'ErrVersion' }], ['get', '', 'b']))).toContain('put definitely had no effect')
     expect(verdictOf(porcupine(['put', 'a', {}], ['append', 'b', 'zzz']))).toContain('the values that append returned')
     for (const result of ['a', 'ab', 'STORED']) expect(verdictOf(porcupine(['put', 'a', {}], ['append', 'b', result]))).toBe('holds')
   })
@@ -343,7 +343,7 @@ describe('the result convention', () => {
 
   it('is echoes, with a warning, if every result is one and none is marked as observed', () => {
     expect(verdictOf(adds(1, 1, 1), as(counter))).toBe('holds')
-    expect(warningsOf(adds(1, 1, 1), as(counter))).toEqual([expect.stringContaining('read as echoes')])
+    expect(warningsOf(adds(1, 1, 1), as(counter))).toEqual([expect.stringContaining('treated as echoes')])
     expect(verdictOf(events(['add', 1, {}], ['add', 1, { observed: true }]), as(counter))).toBe('violated')
   })
 })
@@ -362,7 +362,7 @@ describe('a default', () => {
       expect(verdictOf(porcupine(['put', 'a', null], ['delete', '', null], ['get', '', missing]))).toBe('holds')
     expect(verdictOf(porcupine(['get', '', null], ['put', '', null], ['get', '', '']))).toBe('holds')
     expect(verdictOf(porcupine(['put', '', null], ['get', '', null]))).toBe('violated')
-    expect(verdictOf(porcupine(['get', '', 'NOT_FOUND']))).toContain('the value "NOT_FOUND" of a get, which nothing writes')
+    expect(verdictOf(porcupine(['get', '', 'NOT_FOUND']))).toContain('the value "NOT_FOUND" returned by a get, which no operation writes')
   })
 
   it('for the initial value is doubted unless the read can have seen a failed write of its key', () => {

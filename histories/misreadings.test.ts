@@ -69,7 +69,7 @@ describe('a history', () => {
   it('is rejected if it is not valid UTF-8', () => {
     const bytes = Buffer.from('{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"read","value":"ab"}\n')
     bytes[bytes.length - 5] = 0xff
-    expect(verdictOf(bytes)).toMatch(/^history-syntax h:2:\d+: found bytes that are not UTF-8/)
+    expect(verdictOf(bytes)).toMatch(/^history-syntax h:2:\d+: found bytes that are not valid UTF-8/)
   })
 
   it('compares EDN sets regardless of their order', () => {
@@ -85,7 +85,7 @@ describe('a history', () => {
       { ...event, index: 0, type: 'invoke' as const },
       { ...event, index: 0, type: 'ok' as const },
     ]
-    expect(errorOf(() => verify(repeated, register))).toMatch(/^history-events event 0: its index does not increase/)
+    expect(errorOf(() => verify(repeated, register))).toMatch(/^history-events event 0: its index is not greater than the previous one/)
   })
 
   it('of a queue with initial elements is linearizable, but exactly-once does not apply', () => {

@@ -24,9 +24,9 @@ describe.skipIf(published.length === 0)('published histories of workloads', () =
   })
 
   it('report the expected finding', () => {
-    expect(sentences('bank-negative-balances.json')).toEqual(['the read at event 3 by process 0 shows -1 in account 7'])
+    expect(sentences('bank-negative-balances.json')).toEqual(['the read at event 3 by process 0 returned -1 in account 7'])
     expect(sentences('long-fork.edn')).toEqual([
-      'the read at event 1 by process 0 sees the write of key 1 but not that of 2, and the read at event 3 by process 0 sees that of 2 but not that of 1: no order of the two writes explains both',
+      'long fork: the read at event 1 by process 0 observed the write to key 1 but not to 2, and the read at event 3 by process 0 observed the write to 2 but not to 1; no order of the two writes explains both',
     ])
   })
 
@@ -34,6 +34,6 @@ describe.skipIf(published.length === 0)('published histories of workloads', () =
     const files = ['bank.edn', 'bank.json', 'set.edn', 'long-fork.edn', 'bank-negative-balances.json']
     expect(files.map((file) => verifyPublished(file).model)).toEqual(['bank', 'bank', 'set', 'long-fork', 'bank'])
     for (const file of ['counter.edn', 'counter.json'])
-      expect(() => verifyPublished(file)).toThrow('cannot tell which workload this is (its operations are add); choose one with --model')
+      expect(() => verifyPublished(file)).toThrow('cannot infer the workload (its operations are add); choose one with --model')
   })
 })

@@ -32,7 +32,7 @@ describe('the schedule file format', () => {
   })
 
   it.each([
-    ['invalid JSON', '{', /^a.json: not valid JSON; give a file saved with counterpoint maelstrom --out$/],
+    ['invalid JSON', '{', /^a.json: not valid JSON; pass a file saved with counterpoint maelstrom --out$/],
     ['a trace of a model', '{"schema": 1}', /^a.json: maelstrom is not valid in a Maelstrom schedule/],
     ['an unknown step', writeSchedule(document).replace('"heal"', '"help"'), /^a.json: steps.7.do is not valid in a Maelstrom schedule/],
     ['a negative time advance', writeSchedule(document).replace('500', '-500'), /^a.json: steps.8.ms is not valid in a Maelstrom schedule/],

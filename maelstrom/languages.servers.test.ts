@@ -58,7 +58,7 @@ end
 
   it('is violated if it caches reads', async () => {
     const answer = `(body['type'] == 'read' && $known[key]) || ask(body).tap { |said| $known[key] = said if said['type'] == 'read_ok' }`
-    expect(await verdictOf(node(answer), 20)).toMatch(/^real clock, violated: key \d: the read by process c\d /)
+    expect(await verdictOf(node(answer), 20)).toMatch(/^real clock, violated: key \d: stale read: process c\d read /)
   })
 })
 

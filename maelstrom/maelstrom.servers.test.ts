@@ -23,7 +23,7 @@ describe('the broadcast workload', () => {
     const result = await runMaelstrom({ bin: example('broadcast-once.mjs'), workload: 'broadcast', ops: 8, drops: 2 })
     expect([result.verdict, result.run?.wrong]).toEqual(['violated', 'consistency'])
     expect(result.reason).toMatch(
-      /^n\d: \d+ was added by process c\d, acknowledged at event \d+, but the only read that began later lacks it/,
+      /^n\d: lost element: \d+ was added by process c\d \(acknowledged at event \d+\), but is missing from the only later read/,
     )
     const { document, shrunk } = result
     expect(document?.steps.map((step) => step.do)).toEqual(['invoke', 'deliver', 'drop'])

@@ -22,7 +22,7 @@ describe('a node that', () => {
       'uses an unknown sender',
       `console.log(JSON.stringify({ src: 'n9', dest: 'n1', body: { type: 'a' } }))`,
       'unknown-sender',
-      /^n\d sent a message with src n9: /,
+      /^n\d sent a message with the unknown src n9: /,
     ],
     [
       'writes to an unknown receiver',
@@ -34,13 +34,13 @@ describe('a node that', () => {
       'replies to a request that was never sent',
       `node.send('c1', { type: 'echo_ok', echo: '', in_reply_to: 77 })`,
       'unasked',
-      /^n\d answered message 77 of c1, which c1 never sent: /,
+      /^n\d replied to message 77 from c1, which c1 never sent: /,
     ],
     [
       'sends a malformed reply',
       `return { type: 'echo_ok' }`,
       'bad-answer',
-      /^n\d sent an invalid answer to echo: echo_ok has no echo: {"type":"echo_ok","in_reply_to":1}$/,
+      /^n\d sent an invalid reply to echo: echo_ok has no echo: {"type":"echo_ok","in_reply_to":1}$/,
     ],
   ] as const)('%s is reported in one line, with a minimal schedule', async (_, act, kind, line) => {
     const bin = programs.node(`node.on('echo', () => { ${act} })`)
@@ -52,7 +52,7 @@ describe('a node that', () => {
 
   it.each([
     ['cannot be loaded', 'oh no(', /^--bin .*: n0 exited with status 1: SyntaxError: /],
-    ['does not answer init', 'setInterval(() => {}, 1000)', /^--bin .*: n0 did not answer init$/],
+    ['does not reply to init', 'setInterval(() => {}, 1000)', /^--bin .*: n0 did not reply to init$/],
   ])('%s causes a user error', async (_, source, message) => {
     const bin = programs.file('.mjs', `${source}\nprocess.stdin.resume()`)
     const error: unknown = await runMaelstrom({ bin, workload: 'echo' }).catch((thrown: unknown) => thrown)

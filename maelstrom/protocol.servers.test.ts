@@ -233,7 +233,7 @@ describe('an empty map', () => {
         node.on('list_committed_offsets', () => ({ type: 'list_committed_offsets_ok', offsets: filled(committed) }))`)
     expect(await run(log(false), 'kafka', { nodes: 1, ops: 16 })).toBe(holds)
     expect(await run(log(true), 'kafka', { nodes: 1, ops: 16 })).toMatch(
-      /^violated: offset 0 of k\d holds \d+ for process c\d, who sent it, but nobody polled it/,
+      /^violated: lost write: process c\d sent \d+ at offset 0 of k\d, but it was never polled/,
     )
   })
 })
@@ -253,7 +253,7 @@ describe('an empty list', () => {
         node.on('broadcast', (body) => { add(body); return { type: 'broadcast_ok' } })
         node.on('read', () => ({ type: 'read_ok', ${name}: all.size === 0 || ${isForgetful} ? null : [...all] }))`)
     expect(await run(set(false), workload)).toBe(holds)
-    expect(await run(set(true), workload)).toMatch(/^violated: n0: \d+ was added by process c\d/)
+    expect(await run(set(true), workload)).toMatch(/^violated: n0: lost element: \d+ was added by process c\d/)
   })
 })
 
@@ -311,19 +311,19 @@ describe('a malformed reply', () => {
     ['broadcast', `type === 'read' ? { type: 'read_ok' } : { type: type + '_ok' }`, 'read_ok has no messages'],
     ['g-set', `type === 'read' ? { type: 'read_ok' } : { type: type + '_ok' }`, 'read_ok has no value'],
     ['g-counter', `type === 'read' ? { type: 'read_ok' } : { type: type + '_ok' }`, 'read_ok has no value'],
-    ['pn-counter', `type === 'read' ? { type: 'read_ok', value: null } : { type: type + '_ok' }`, 'expected a whole number, found null'],
+    ['pn-counter', `type === 'read' ? { type: 'read_ok', value: null } : { type: type + '_ok' }`, 'expected an integer, found null'],
     ['kafka', `{ type: type + '_ok' }`, 'send_ok has no offset'],
     ['lin-kv', `{ type: type + '_ok' }`, 'read_ok has no value'],
     ['txn-list-append', `{ type: 'txn_ok' }`, 'txn_ok has no txn'],
     ['txn-rw-register', `{ type: 'txn_ok' }`, 'txn_ok has no txn'],
     ['echo', `{ type: 'error', text: 'no' }`, 'error has no code'],
-    ['echo', `{ type: 'error', code: 'busy' }`, 'expected the code of an error, a number, found'],
+    ['echo', `{ type: 'error', code: 'busy' }`, 'expected a numeric error code, found'],
   ])('in %s is reported with the missing or invalid field: %s', async (workload, answer, message) => {
     const bin = programs.node(`
       for (const type of ['topology', 'echo', 'generate', 'broadcast', 'add', 'send', 'poll', 'commit_offsets', 'list_committed_offsets', 'read', 'write', 'cas', 'txn'])
         node.on(type, () => type === 'topology' ? { type: 'topology_ok' } : (${answer}))`)
     const found = await run(bin, workload, { nodes: 1 })
-    expect(found).toMatch(/^violated: n\d sent an invalid answer to [\w-]+: /)
+    expect(found).toMatch(/^violated: n\d sent an invalid reply to [\w-]+: /)
     expect(found).toContain(message)
   })
 

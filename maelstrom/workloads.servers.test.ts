@@ -70,14 +70,14 @@ describe.each([
     programs.node(`node.on('generate', () => ({ type: 'generate_ok', id: Date.now() }))`),
     /^the identifier \d+ was given to c\d and again to c\d/,
   ],
-  ['g-counter', counter('(sums[src] ?? 0) + sum'), /^the read at event \d+ by process c\d returns \d+, but all that may have been added/],
-  ['pn-counter', counter('Math.max(sums[src] ?? 0, sum)'), /^the read at event \d+ by process c\d returns -?\d+, but/],
+  ['g-counter', counter('(sums[src] ?? 0) + sum'), /^the read at event \d+ by process c\d returned \d+, but the counter was at most/],
+  ['pn-counter', counter('Math.max(sums[src] ?? 0, sum)'), /^the read at event \d+ by process c\d returned -?\d+, but/],
   [
     'kafka',
     logs(`
       await node.ask('lin-kv', { type: 'write', key, value: [...before, msg] })
       return { type: 'send_ok', offset: before.length }`),
-    /^offset \d+ of k\d holds \d+ for process c\d, who sent it, but offset \d+ of k\d holds \d+ for process c\d/,
+    /^process c\d sent \d+ at offset \d+ of k\d, but process c\d \w+ \d+ at offset \d+ of k\d/,
   ],
 ])('%s', (workload, bin, reason) => {
   it('is violated by a faulty program', async () => {

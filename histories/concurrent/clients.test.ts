@@ -46,7 +46,7 @@ it('a property says how much of its programs it has tried', async () => {
 it('functions get no more arguments than an input and a key, and nobody calls outside of them', async () => {
   const counts = new Set<number>()
   const system = (schedule: ClientSchedule) => {
-    expect(() => schedule.client()).toThrow('no client is calling')
+    expect(() => schedule.client()).toThrow('no client is active')
     return { write: (...given: readonly unknown[]) => void counts.add(given.length) }
   }
   await fc.assert(linearizable(register, { commands: { write: fc.nat(3) }, system }), { numRuns: 3 })

@@ -214,7 +214,7 @@ describe('failures of other kinds', () => {
   it('are operations that never end, unless they may', async () => {
     const { program, message } = await failureOf(linearizable(queue, { commands, system: waiting }), 1)
     expect(program).toBe('client 0: dequeue')
-    expect(message).toMatch(/^✗ dequeue by process 0 never ends[\s\S]*the interleaving, 1 step:/)
+    expect(message).toMatch(/^✗ dequeue by process 0 did not finish[\s\S]*the interleaving, 1 step:/)
     await fc.assert(linearizable(queue, { commands, system: waiting, mayBlock: true }), { numRuns: effort(10) })
   })
 
@@ -222,7 +222,7 @@ describe('failures of other kinds', () => {
     const silent = { commands: { dequeue: nothing }, system: waiting, mayBlock: true }
     await expect(fc.assert(linearizable(queue, silent), { numRuns: 20 })).rejects.toThrow('Property failed')
     expect((await failureOf(linearizable(queue, silent), 20)).message).toMatch(
-      /^nothing was checked: in \d+ programs, no operation has ended/,
+      /^nothing was checked: no operation completed in \d+ programs/,
     )
   })
 
@@ -247,7 +247,7 @@ describe('failures of other kinds', () => {
     const system = () => ({ enqueue: () => {}, dequeue: () => Promise.reject(new RangeError('empty')) })
     const { counterexample, errorInstance } = await fc.check(linearizable(queue, { commands, system }), { seed: 1 })
     expect(String(counterexample?.[0])).toBe('client 0: dequeue')
-    expect((errorInstance as Error).message).toContain('✗ an operation throws: RangeError: empty')
+    expect((errorInstance as Error).message).toContain('✗ an operation threw: RangeError: empty')
     expect((errorInstance as Error).cause).toBeInstanceOf(RangeError)
     await fc.assert(linearizable(queue, { commands, system, errors: () => 'fail' }), { numRuns: effort(10) })
   })
@@ -259,7 +259,7 @@ describe('failures of other kinds', () => {
       return { read: () => answer }
     }
     const { message } = await failureOf(linearizable(counter, { commands: { read: nothing }, system }), 1)
-    expect(message).toContain('ran differently the second time')
+    expect(message).toContain('behaved differently when replayed')
   })
 
   it('write the history of the smallest one where they are told to', async () => {
@@ -268,7 +268,7 @@ describe('failures of other kinds', () => {
     await fc.check(linearizable(counter, { ...options, system: carefulCounter }), { numRuns: effort(5) })
     expect(existsSync(save)).toBe(false)
     const { message } = await failureOf(linearizable(counter, { ...options, system: carelessCounter }), 1)
-    expect(message).toContain(`the history is in ${save}`)
+    expect(message).toContain(`the history was saved to ${save}`)
     expect(readHistoryFile(save).history).toHaveLength(6)
   })
 })
@@ -303,7 +303,7 @@ describe('random programs', () => {
   })
 
   it('need commands', () => {
-    expect(() => programs({})).toThrow('clients need commands')
+    expect(() => programs({})).toThrow('commands is empty')
   })
 
   it('are typed: a system has a function for each command', () => {

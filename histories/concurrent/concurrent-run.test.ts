@@ -198,7 +198,7 @@ describe('runs of a program', () => {
 
   it('refuse systems that lack a function, and results that are not plain data', async () => {
     const program = new ConcurrentProgram([[call('read')]])
-    await expect(runProgram(program, inOrder(), () => ({}))).rejects.toThrow('unknown function "read" of the system')
+    await expect(runProgram(program, inOrder(), () => ({}))).rejects.toThrow('the system has no function "read"')
     const cannot = runProgram(program, inOrder(), () => ({ read: () => new Date() }), { errors: () => 'info' })
     await expect(cannot).rejects.toThrow('the result of read is a Date')
   })

@@ -139,7 +139,7 @@ describe('showJudgement', () => {
       "✓ sequentially consistent
         cas-register · 120 operations · search · 1.50 s
         every read is at most 2 writes old
-        explaining order: x: write 1, x: read → 1, x: write 4, x: cas [1 2] → ok,
+        valid order: x: write 1, x: read → 1, x: write 4, x: cas [1 2] → ok,
         x: read → 0, y: write 7, x: write 1, x: read → 1, … (12 operations)
       "
     `)

@@ -94,7 +94,7 @@ describe('the EDN reader', () => {
     ['2r102', 'h:1:1: found 2r102, expected a number that a double can hold, or an integer'],
     ['08', 'h:1:1: found 08, expected a number that a double can hold, or an integer'],
     ['1e999', 'h:1:1: found 1e999, expected a number that a double can hold, or an integer'],
-    ['[1 2', 'h:1:1: the file ends inside what starts here, expected ]; it may be truncated'],
+    ['[1 2', 'h:1:1: the file ends inside the collection that starts here, expected ]; it may be truncated'],
     ['[1\n {:a', 'h:2:5: the file ends, expected a value; it may be truncated'],
     ['{:a 1 :a 2}', 'h:1:7: found the key a twice in a map'],
     ['[1 2)', 'h:1:5: found ), expected a value'],

@@ -11,7 +11,7 @@ describe('a Jepsen log', () => {
     ['that of 0.2', '2021-03-04 05:06:07,891{GMT}\tINFO\t[jepsen worker 3] jepsen.util: '],
     ['that of 0.3.12', '2025-03-04 05:06:07,891{GMT}\tINFO\t[jepsen worker 3] jepsen.print: '],
     ['an indent', '    INFO [2020-02-03 10:11:12,131] jepsen worker 3 - jepsen.util '],
-    ['a program of one\u2019s own', '[12] my.suite.log 10:11 > '],
+    ['a custom program', '[12] my.suite.log 10:11 > '],
     ['progress output', ' 50%'],
   ])('is read with %s before each event', (_, prefix) => {
     const text = events.map((event) => `${prefix}${event}\n`).join('')
@@ -47,9 +47,9 @@ describe('a Jepsen log', () => {
     ['1 ok :read 7', 'found ok :read, expected an event'],
     ['1 :ok read 7', 'found :ok read, expected an event'],
     ['client-1 :okay :read 7', 'found :okay :read, expected an event'],
-    ['2 :ok :read 7', 'process 2 completes ok of read, which it did not invoke'],
-    ['client-1 :ok :read 7', 'process client-1 completes ok of read, which it did not invoke'],
-    ['1\t:ok\t:read\t7 8', 'found 7 8, expected one value; put several into brackets, or a text into quotes'],
+    ['2 :ok :read 7', 'process 2 completes read with ok, but there is no matching invocation'],
+    ['client-1 :ok :read 7', 'process client-1 completes read with ok, but there is no matching invocation'],
+    ['1\t:ok\t:read\t7 8', 'found 7 8, expected one value; put multiple values in brackets and strings in quotes'],
     ['client-1\t:ok\t:read\t7 8', 'found 7 8, expected one value'],
     ['1 :ok :read seven eight', 'found seven eight, expected one value'],
   ])('is rejected if an event is damaged: %s', (line, message) => {

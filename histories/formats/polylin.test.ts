@@ -67,7 +67,7 @@ describe('the PolyLin reader', () => {
       '0 ok contains true',
     ])
     expect(errorOf(() => readText('# set\ninsert 7 0 5'))).toBe(
-      'history-syntax h:2:1: found insert 7 0 5, expected also what a set answered, 0 or 1, as in insert 7 1 0 5',
+      'history-syntax h:2:1: found insert 7 0 5, expected the result of the set operation (0 or 1) as well, as in insert 7 1 0 5',
     )
   })
 

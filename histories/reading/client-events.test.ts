@@ -6,22 +6,22 @@ describe('invalid events', () => {
     [
       'two returns for one call',
       '{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}',
-      'history-events h:3:1: process 0 completes ok of write, but its write (line 1) has already completed (line 2); remove one of the two completions',
+      'history-events h:3:1: process 0 completes write with ok, but its write (line 1) has already completed (line 2); remove one of the two completions',
     ],
     [
       'a return after a crash',
       '{:process 0 :type :invoke :f :write}\n{:process 0 :type :info :f :write}\n{:process 0 :type :ok :f :write}',
-      'history-events h:3:1: process 0 completes ok of write, but its write (line 1) has already completed (line 2); remove one of the two completions',
+      'history-events h:3:1: process 0 completes write with ok, but its write (line 1) has already completed (line 2); remove one of the two completions',
     ],
     [
       'a return without a call',
       '{:process 1 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 1}',
-      'history-events h:2:1: process 0 completes ok of read, which it did not invoke; add the invocation before it, or remove this event',
+      'history-events h:2:1: process 0 completes read with ok, but there is no matching invocation; add one before it, or remove this event',
     ],
     [
       'a crash without a call',
       '[{:process 0 :type :info :f :read :value 1}]',
-      'history-events h:1:2: process 0 completes info of read, which it did not invoke; add the invocation before it, or remove this event',
+      'history-events h:1:2: process 0 completes read with info, but there is no matching invocation; add one before it, or remove this event',
     ],
     [
       'a call while another is open',
@@ -41,7 +41,7 @@ describe('invalid events', () => {
     [
       'a return of another operation',
       '{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"write"}',
-      'history-events h:2:1: process 0 returns ok of write, but its open operation is read (line 1); a completion has the f of its invocation',
+      'history-events h:2:1: process 0 completes write with ok, but its open operation is read (line 1); a completion must have the same f as its invocation',
     ],
     [
       'a return with another key',
@@ -72,17 +72,17 @@ describe('invalid events', () => {
     [
       'overlapping calls without processes',
       '{:type :invoke :f :read}\n{:type :invoke :f :write :value 1}',
-      'history-syntax h:2:1: found an event without a process, invoked while the read of line 1 is open; give every event its process',
+      'history-syntax h:2:1: found an event without a process, invoked while the read of line 1 is open; add a process to every event',
     ],
     [
       'a process that is missing',
       '{:process 1 :type :invoke :f :read}\n{:type :ok :f :read}',
-      'history-syntax h:2:1: found an event without a process after others with; give every event its process',
+      'history-syntax h:2:1: found an event without a process, but earlier events have one; add a process to every event',
     ],
     [
       'a process that the others do not have',
       '{:type :invoke :f :read}\n{:process 1 :type :ok :f :read}',
-      'history-syntax h:2:1: found an event with a process after others without; give every event its process',
+      'history-syntax h:2:1: found an event with a process, but earlier events have none; add a process to every event',
     ],
     [
       'a process that is a list',
@@ -105,12 +105,12 @@ describe('invalid events', () => {
       'history-syntax h:2:1: found {, expected a keyword such as :type, or }; close the event before the next one',
     ],
     [
-      'a last event that is cut off',
+      'a truncated last event',
       '{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f',
       'history-syntax h:2:25: the file ends, expected a value; it may be truncated',
     ],
     [
-      'a vector that is cut off',
+      'a truncated vector',
       '[{:process 0 :type :invoke :f :read}\n',
       'history-syntax h:2:1: the file ends, expected an event or ]; it may be truncated',
     ],
@@ -146,9 +146,9 @@ describe('invalid events', () => {
       'history-syntax h:2:2: found 7, expected an event such as {"process": 0, "type": "invoke", "f": "read"}',
     ],
     [
-      'a value in a log that is no EDN',
+      'a log value that is not EDN',
       'INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2\n',
-      'history-syntax h:1:36: the file ends inside what starts here, expected ]; it may be truncated',
+      'history-syntax h:1:36: the file ends inside the collection that starts here, expected ]; it may be truncated',
     ],
     [
       'an unknown type in a log',
@@ -167,7 +167,7 @@ describe('invalid events', () => {
     ],
     ['a document without events', '{"counterpoint": "history", "version": 1}', 'history-syntax h:1:41: found }, expected , and "events"'],
     [
-      'events that are no array',
+      'events that are not an array',
       '{"counterpoint": "history", "version": 1, "events": {}}',
       'history-syntax h:1:53: found {, expected an array of events',
     ],
@@ -179,7 +179,7 @@ describe('invalid events', () => {
     [
       'a LiMo return without a call',
       '# @object atomic-stack\n[1] return 1\n',
-      'history-events h:2:1: process 1 completes ok, which it did not invoke; add the invocation before it, or remove this event',
+      'history-events h:2:1: process 1 completes an operation with ok, but there is no matching invocation; add one before it, or remove this event',
     ],
     [
       'a PolyLin line without times',

@@ -17,7 +17,7 @@ describe('a history with only completions', () => {
 
   it('is rejected if an invocation follows', () => {
     expect(errorOf(() => readText(`${write}\n${read}\n{:process 0, :type :invoke, :f :read}`))).toBe(
-      'history-events h:1:1: process 0 completes ok of write, which it did not invoke; add the invocation before it, or remove this event',
+      'history-events h:1:1: process 0 completes write with ok, but there is no matching invocation; add one before it, or remove this event',
     )
     const late = `${`${write}\n`.repeat(1000)}{:process 0, :type :invoke, :f :read}`
     expect(errorOf(() => readText(late))).toBe(

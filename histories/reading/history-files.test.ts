@@ -163,7 +163,7 @@ describe('the order of events', () => {
     expect(verdictOf(numbered((i) => i % 4))).toBe('holds of 3')
     const timeless = numbered((i) => i % 4).replace(/"time":\d+,/g, '')
     expect(verdictOf(timeless)).toContain(
-      'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 1 has no time',
+      'h:5:1: found an out-of-order event, and the events cannot be sorted because the event on line 1 has no time',
     )
   })
 
@@ -230,17 +230,17 @@ describe('the order of events', () => {
     const rows = [...writer, ...reader(1, 300)]
     const partly = lines(...rows.map((row, i): Row => (i === 2 ? [row[0], row[1], row[2], row[3]] : row)))
     expect(verdictOf(partly)).toContain(
-      'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 3 has no time',
+      'h:5:1: found an out-of-order event, and the events cannot be sorted because the event on line 3 has no time',
     )
     expect(verdictOf(lines(...rows).replaceAll('"time"', '"ts"'))).toContain(
-      'h:5:1: found events that are not sorted by ts, and have no time',
+      'h:5:1: found events that are not sorted by ts and have no time field',
     )
     expect(verdictOf(lines(...writer, ...reader(1, 700)).replaceAll('"time"', '"ts"'))).toBe('violated of 3')
   })
 
   it('must be chronological in a streamed file', () => {
     expect(verdictOf(lines(...writer, ...reader(1, 300)), { stream: true })).toContain(
-      'h:5:1: found an event older than others above it, and a streamed file cannot be sorted',
+      'h:5:1: found an out-of-order event, and a streamed file cannot be sorted',
     )
   })
 
@@ -283,16 +283,16 @@ describe('the order of events', () => {
 
     it.each([
       ['the same process', lines(...writer), 'other 0: process a also occurs in h'],
-      ['no times', lines(['c', 'invoke', 'read', null]), 'other 0:1:1: found an event without a time; give every event its time'],
+      ['no times', lines(['c', 'invoke', 'read', null]), 'other 0:1:1: found an event without a time; add a time to every event'],
       ['other names for times', lines(...reader(1, 300)).replaceAll('"time"', '"ts"'), 'found an event without a time; rename ts to time'],
-      ['another format', edn('1 :type :invoke :f :read :time 5'), 'other 0: its format is jepsen-edn, but that of h is jepsen-json'],
+      ['another format', edn('1 :type :invoke :f :read :time 5'), 'other 0: its format is jepsen-edn, but h is jepsen-json'],
     ])('is rejected with %s', (_, text, message) => {
       expect(merged(lines(...writer), text)).toContain(message)
     })
 
     it('cannot be streamed', () => {
       expect(verdictOf(lines(...writer), { stream: true, merge: [saveFile(lines(...reader(1, 300)), 'other')] })).toContain(
-        'option files are merged as a whole',
+        'option merged files cannot be streamed',
       )
     })
   })
@@ -307,7 +307,7 @@ describe('events without processes', () => {
   })
 
   it('are rejected if the specification depends on processes', () => {
-    expect(verdictOf(held, { spec: mutex as unknown as Spec })).toContain('h: the events have no process, which the check of a mutex needs')
+    expect(verdictOf(held, { spec: mutex as unknown as Spec })).toContain('h: the events have no process, which checking a mutex requires')
   })
 })
 
@@ -355,7 +355,7 @@ describe('the time unit', () => {
 
   it('rejects dates mixed with numbers, and invalid dates', () => {
     const mixed = `${dated}${lines([2, 'invoke', 'read', null, 1_766_000_004_000])}`
-    expect(verdictOf(mixed)).toContain('h:7:1: found the time 1766000004000, expected one as in the events before')
+    expect(verdictOf(mixed)).toContain('h:7:1: found the time 1766000004000, expected the same format as in earlier events')
     const expected = 'expected nanoseconds as a number, or a date such as'
     expect(verdictOf(dated.replace(/2025-[^"]+/, 'yesterday'))).toContain(`h:1:1: found the time yesterday, ${expected}`)
     expect(verdictOf(dated.replace('2025-12-', '2025-13-'))).toContain(expected)

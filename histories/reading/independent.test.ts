@@ -44,7 +44,7 @@ describe('[key value] tuples', () => {
     ['the arguments of compare-and-set', ['0 invoke cas [1 2]', '0 ok cas [1 2]']],
     ['compare-and-set beside reads of nothing', ['0 invoke cas [1 2]', '1 invoke read nil', '0 ok cas [1 2]', '1 ok read 2']],
     ['lists that a set returns', ['0 invoke read nil', '0 ok read [1 2]']],
-    ['a key that changes on the way', ['0 invoke read [1 nil]', '0 ok read [2 nil]']],
+    ['a key that changes between invocation and completion', ['0 invoke read [1 nil]', '0 ok read [2 nil]']],
     ['a single event', ['0 invoke read [1 nil]']],
     ['two writes of a transaction', ['0 invoke txn [[:w :x 1] [:w :y 1]]', '0 ok txn [[:w :x 1] [:w :y 1]]']],
     ['transactions', ['0 invoke txn [[:r :x nil] [:w :y 1]]', '0 ok txn [[:r :x 1] [:w :y 1]]']],
@@ -66,9 +66,9 @@ describe('[key value] tuples', () => {
   })
 
   it.each([
-    ['0 invoke write 3', 'found the value 3, expected a tuple [key value] as in the events before'],
+    ['0 invoke write 3', 'found the value 3, expected a tuple [key value] as in earlier events'],
     ['1 ok read [8 3]', 'found the key 8, expected 7 as in its invocation (line 1)'],
-    ['1 ok read 3', 'found the value 3, expected a tuple [key value] as in the events before'],
+    ['1 ok read 3', 'found the value 3, expected a tuple [key value] as in earlier events'],
   ])('followed by %s give an error that names the line and the option', (event, message) => {
     const tuples = Array.from({ length: 1200 }, (_, i) => `${2 + (i >> 1)} ${i % 2 ? 'ok' : 'invoke'} read [7 nil]`)
     expect(errorOf(() => readText(edn('1 invoke read [7 nil]', ...tuples, event)))).toBe(

@@ -74,7 +74,7 @@ describe('the transactions of a file', () => {
       `{:process ${key}, :type :${type}, :f :txn, :value [${step}], :key ${key}}`
     const text = [event(5, 'invoke', '[:w :x 1]'), event(5, 'ok', '[:w :x 1]'), event(6, 'invoke', '[:r :x nil]')].join('\n')
     const read = (some: string): unknown => readTransactions([Buffer.from(some)], { file: 'h' })
-    expect(() => read(text)).toThrow('event 2: transactions of the objects 5 and 6 are in one history')
+    expect(() => read(text)).toThrow('event 2: the history mixes transactions on the objects 5 and 6')
     expect(() => read(text.replaceAll('6', '5'))).not.toThrow()
   })
 
@@ -117,13 +117,13 @@ describe('the transactions of a file', () => {
       'not only appends',
       edn('[:append 1 2]', '[:r 2 5] [:w 2 5]'),
       {},
-      'history-operation h: event 2: found a write, but earlier operations are of list-append; use one of the two in a history',
+      'history-operation h: event 2: found a write, but earlier operations belong to list-append; a history cannot mix the two models',
     ],
     [
       'not what was named',
       edn('[:append 1 2]'),
       { model: 'rw-register' },
-      'history-operation h: event 0: found an append, but the model given is rw-register; use --model list-append, or remove it',
+      'history-operation h: event 0: found an append, but the selected model is rw-register; use --model list-append, or remove the option',
     ],
     [
       'not unique',
@@ -135,7 +135,7 @@ describe('the transactions of a file', () => {
       'not lists',
       edn('[:append 1 2]', '[:r 1 2]'),
       {},
-      'history-events h: the transaction of event 2 reads 2 of key 1, expected a list, because the key is appended to',
+      'history-events h: the transaction of event 2 reads 2 from key 1, expected a list, because the key is appended to',
     ],
     ['no text', '{:type :invoke, :f :txn, :value [[:append 1 2', {}, 'history-syntax h:1:34: the file ends'],
   ])('that are %s are rejected with a location', (_, text, options, message) => {

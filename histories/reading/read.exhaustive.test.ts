@@ -221,7 +221,7 @@ describe('a file that is not a history', () => {
     ['what is this?\n', `h:1:1: unknown format; choose one with --format: ${list}`],
     [
       '{\n  "schema": 1,\n  "model": "raft",\n  "steps": []\n}',
-      'h:1:1: this is a trace of a model, not a recorded history; show it with counterpoint show',
+      'h:1:1: this is a model trace, not a recorded history; view it with counterpoint show',
     ],
   ])('%j is rejected with a one-line error', (text, message) => {
     const error = errorOf(() => readText(text))

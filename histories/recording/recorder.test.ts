@@ -136,7 +136,7 @@ describe('slow calls', () => {
     const late = gate<number>()
     const broken = gate<number>()
     await expect(client.call('read', null, () => late.promise)).rejects.toThrow(
-      new TimeoutError('read took longer than 5 ms; its result is unknown'),
+      new TimeoutError('read timed out after 5 ms; its result is unknown'),
     )
     await expect(client.call('write', 1, () => broken.promise, { timeoutMs: 1 })).rejects.toBeInstanceOf(TimeoutError)
     late.open(7)

@@ -99,13 +99,13 @@ describe('a recorded transaction', () => {
     const record = transactionRecorder()
     const committed = record.begin('a')
     committed.commit()
-    const why = 'history-events a transaction of process a continues after it was committed; begin another one'
+    const why = 'history-events a transaction of process a was used after it was committed; begin a new transaction'
     for (const action of [() => committed.write('x', 1), () => committed.read('x', 1), () => committed.commit(), () => committed.abort()])
       expect(errorOf(action)).toBe(why)
     const aborted = record.begin('b')
     aborted.abort()
     expect(errorOf(() => aborted.append('x', 1))).toBe(
-      'history-events a transaction of process b continues after it was aborted; begin another one',
+      'history-events a transaction of process b was used after it was aborted; begin a new transaction',
     )
     const lost = record.begin('c')
     lost.unknown()

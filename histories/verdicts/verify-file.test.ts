@@ -50,9 +50,9 @@ describe('verifyFile', () => {
     expect(verifyText(operations(versioned, { ...versioned, version: 2 }))).toMatchObject({ judgements: [{ verdict: 'violated' }] })
     expect(verifyText(operations(versioned, { value: '' }))).toMatchObject({ judgements: [{ verdict: 'violated' }] })
     expect(() => verifyText(operations(versioned, { value: 'a' }))).toThrow(
-      'history.txt:2: get returned a, but {value: a, version: 3} was written: only what is written has the field version; remove it',
+      'history.txt:2: get returned a, but {value: a, version: 3} was written: the field version occurs only in written values; remove it',
     )
-    expect(() => verifyText(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('only what is read has the field term; remove it')
+    expect(() => verifyText(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('the field term occurs only in read values; remove it')
   })
 
   it('chooses etcd only if an operation is unique to it', () => {
@@ -139,8 +139,8 @@ describe('verifyFile', () => {
       edn('0 :invoke :read nil', '0 :ok :read nil', '1 :invoke :cas 1', '1 :ok :cas 1'),
       { stream: true },
     ],
-    ['history.txt: cannot tell which specification applies (its operations are erase)', edn('0 :invoke :erase 1'), {}],
-    ['history.txt: cannot tell which specification applies (its operations are peek)', edn('0 :invoke :peek nil'), {}],
+    ['history.txt: cannot infer the specification (its operations are erase)', edn('0 :invoke :erase 1'), {}],
+    ['history.txt: cannot infer the specification (its operations are peek)', edn('0 :invoke :peek nil'), {}],
     ['history.txt', edn('1 :invoke :read nil', '0 :ok :read 1'), {}],
     ['history.txt', edn('0 :invoke :read nil', '0 :invoke :read nil'), {}],
     ['history.txt', 'neither this nor that', {}],

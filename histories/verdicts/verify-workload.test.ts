@@ -32,7 +32,7 @@ describe('verifyWorkloadFile', () => {
       events: 4,
       annotations: 1,
       evidence: {
-        note: '1 read of a set with 1 acknowledged element: 0 stay in it to the end',
+        note: '1 read of a set with 1 acknowledged element: 0 present at the end',
         counts: { 'lost-element': 1 },
         findings: [
           {

@@ -40,34 +40,34 @@ describe('the kafka log checker', () => {
     [
       'two messages at one offset',
       [send('a', 1, 0), send('b', 2, 0)],
-      'offset 0 of k holds 1 for process a, who sent it, but offset 0 of k holds 2 for process b, who sent it',
+      'process a sent 1 at offset 0 of k, but process b sent 2 at offset 0 of k',
     ],
     [
       'a message at two offsets',
       [send('a', 1, 0), poll('b', 0, [3, 1])],
-      'offset 0 of k holds 1 for process a, who sent it, but offset 3 of k holds 1 for process b, who polled it',
+      'duplicate message: process a sent 1 at offset 0 of k, and process b polled 1 at offset 3 of k',
     ],
     [
       'a message that was never sent',
       [send('a', 1, 0), poll('b', 0, [0, 1], [1, 9])],
-      'offset 1 of k holds 9 for process b, who polled it, but nobody sent it',
+      'thin-air read: process b polled 9 at offset 1 of k, but it was never sent',
     ],
-    ['a poll that goes back', [...two, poll('b', 0, [1, 2], [0, 1])], 'process b polled 1 at offset 0 of k right after 2 at offset 1'],
+    ['a poll that goes back', [...two, poll('b', 0, [1, 2], [0, 1])], 'non-monotonic poll: process b polled 1 at offset 0 of k right after 2 at offset 1'],
     [
       'a message that no poll returns',
       [...two, poll('b', 0, [1, 2])],
-      'offset 0 of k holds 1 for process a, who sent it, but nobody polled it, although offset 1 of k holds 2 for process b, who polled it',
+      'lost write: process a sent 1 at offset 0 of k, but it was never polled, although process b polled 2 at offset 1 of k',
     ],
-    ['decreasing send offsets', [send('a', 1, 4), send('a', 2, 3)], 'process a sent 2 at offset 3 of k right after 1 at offset 4'],
+    ['decreasing send offsets', [send('a', 1, 4), send('a', 2, 3)], 'non-monotonic send: process a sent 2 at offset 3 of k right after 1 at offset 4'],
     [
       'a poll that begins too early',
       [...two, poll('b', 1, [0, 1], [1, 2])],
-      'the poll of k by b (event 5) begins at offset 0, before 1, the requested offset',
+      'the poll of k by b (event 5) begins at offset 0, before the requested offset 1',
     ],
     [
       'a poll that skips a message that others see',
       [...two, poll('b', 0, [1, 2]), poll('a', 0, [0, 1], [1, 2])],
-      'the poll of k by b (event 5) begins at offset 1, but from 0, the requested offset, the next message is at 0',
+      'the poll of k by b (event 5) begins at offset 1, but the first message from the requested offset 0 is at 0',
     ],
     [
       'a committed offset that was never polled',

@@ -65,14 +65,14 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       await waitForStep(page, 1, 2)
       await stepButton(page, 'server 2', /receives requestVote from 0/).click()
       await waitForStep(page, 2, 2)
-      const tree = page.getByRole('region', { name: 'what has been walked' })
+      const tree = page.getByRole('region', { name: 'explored paths' })
       await tree.getByRole('heading', { name: '1 other branch' }).waitFor()
       expect(await digest(page)).not.toBe(left)
       const branch = tree.getByRole('list', { name: 'after step 1', exact: true })
       await branch.getByRole('button', { name: /^step 2: server 1 receives/ }).click()
       await page.waitForURL(new RegExp(`state=${left}`))
       await branch.getByRole('button', { name: /^step 2: server 2 receives/ }).waitFor()
-      await tree.getByRole('button', { name: /^forget the branch that ends with step 2: server 2 receives/ }).click()
+      await tree.getByRole('button', { name: /^remove the branch that ends with step 2: server 2 receives/ }).click()
       await expect.poll(() => tree.count()).toBe(0)
       await page.locator('.row').nth(1).click()
       await waitForStep(page, 1, 2)
@@ -106,11 +106,11 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       await page.keyboard.press('n')
       await waitForStatus(page, /1 step from the start/)
       await page.keyboard.press('r')
-      await waitForStatus(page, /at random/)
+      await waitForStatus(page, /random steps?/)
       await page.keyboard.press('/')
       await page.keyboard.type('s.server[2].currentTerm === 2')
       await page.keyboard.press('Enter')
-      await waitForStatus(page, /from where you were|is no state|satisfies it/)
+      await waitForStatus(page, /from your previous state|is no matching state|current state matches/)
       for (let i = 0; i < 60 && (await page.locator('.choice:focus').count()) === 0; i++) await page.keyboard.press('Tab')
       const steps = await page.locator('output').textContent()
       await page.keyboard.press('Enter')
@@ -146,12 +146,12 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
         await waitForStatus(page, /^✗ the predicate s\.server\[: syntax error/)
         await field.fill("s.server.filter(({ role }) => role.is === 'leader').length === 2")
         await find.click()
-        await waitForStatus(page, /^7 steps from where you were; \d+ states looked at$/)
+        await waitForStatus(page, /^7 steps from your previous state; searched \d+ states$/)
         await waitForStep(page, 7, 7)
         await page.getByRole('heading', { name: 'servers 0 and 2 both lead term 1' }).waitFor()
         await expect.poll(() => page.getByRole('button', { name: /violated after step 7/ }).count()).toBe(1)
         await find.click()
-        await waitForStatus(page, /^the state here satisfies it/)
+        await waitForStatus(page, /^the current state matches/)
         const [download] = await Promise.all([
           page.waitForEvent('download'),
           page.getByRole('button', { name: 'save as trace', exact: true }).click(),
@@ -182,7 +182,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
     let shown: string | null = ''
     const state = (page: Page): Promise<string | null> => page.getByRole('region', { name: 'state', exact: true }).textContent()
     await exploring(raft, async ({ page }) => {
-      await page.getByRole('button', { name: 'walk at random' }).click()
+      await page.getByRole('button', { name: 'random walk' }).click()
       await waitForStep(page, 10, 10)
       await page.keyboard.press('Shift+Tab')
       await page.locator('.row').nth(4).click()
@@ -203,11 +203,11 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       },
       { hash },
     )
-    await exploring(raft, async ({ page }) => page.getByText('this link led to another state when it was made').waitFor(), {
+    await exploring(raft, async ({ page }) => page.getByText('this link originally led to a different state').waitFor(), {
       hash,
       constants: { maxLog: 0, crashes: 2 },
     })
-    await exploring(raft, async ({ page }) => page.getByText('the model allows 1 of 2 steps of the path').waitFor(), {
+    await exploring(raft, async ({ page }) => page.getByText("the model allows 1 of 2 steps of the path").waitFor(), {
       hash: '#path=0.0.99',
     })
   })
@@ -247,7 +247,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
     await exploring(throwing, async ({ page }) => {
       await page.keyboard.press('1')
       await page.getByRole('alert').getByText('action go of model throwing threw: there is no second step').waitFor()
-      await page.getByRole('heading', { name: 'nothing is known of this place yet' }).waitFor()
+      await page.getByRole('heading', { name: 'this state has not been checked yet' }).waitFor()
       await page.keyboard.press('Home')
       await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
       await expect.poll(() => page.locator('.notice').textContent()).toBe('')
@@ -260,7 +260,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       const held: Route[] = []
       await page.route('**/api/choices', (route) => void held.push(route))
       await page.keyboard.press('1')
-      await page.getByRole('heading', { name: 'nothing is known of this place yet' }).waitFor()
+      await page.getByRole('heading', { name: 'this state has not been checked yet' }).waitFor()
       await expect.poll(() => held.length).toBe(1)
       await held[0]?.continue()
       await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
@@ -290,7 +290,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
     await page.locator('.choice').first().click()
     await page
       .getByRole('alert')
-      .getByText(/^the explorer does not answer .*; start it again$/)
+      .getByText(/^the explorer is not responding .*; restart it$/)
       .waitFor()
     await page.close()
   })

@@ -29,7 +29,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
 
   it('render as a keyboard-accessible tree that collapses long runs and is restored from a link', async () => {
     let hash = ''
-    const treeOf = (page: Page) => page.getByRole('region', { name: 'what has been walked' })
+    const treeOf = (page: Page) => page.getByRole('region', { name: 'explored paths' })
     const summary = async (page: Page): Promise<string> => (await treeOf(page).textContent()) ?? ''
     const session = new ExplorerSession(program(raft))
     const signal = new AbortController().signal
@@ -39,7 +39,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
     const other = enabled.findIndex((one) => one.choice !== path[3] && !one.isIdle)
     await withExplorerPage(browser, raft, async ({ page }) => {
       await page.getByRole('spinbutton', { name: 'seed' }).fill('1')
-      await page.getByRole('button', { name: 'walk at random' }).click()
+      await page.getByRole('button', { name: 'random walk' }).click()
       await waitForStep(page, 10, 10)
       await page.locator('.row').nth(2).click()
       await waitForStep(page, 2, 10)
@@ -47,7 +47,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
       await page.keyboard.press('Enter')
       await waitForStep(page, 3, 3)
       const tree = treeOf(page)
-      await tree.getByRole('heading', { name: 'the present path ● and 1 other branch ○' }).waitFor()
+      await tree.getByRole('heading', { name: 'the current path ● and 1 other branch ○' }).waitFor()
       await expect.poll(() => tree.locator('[aria-current=step]').textContent()).toMatch(/^step 3: /)
       const branch = tree.getByRole('list', { name: 'branch 1 after step 2', exact: true })
       await expect.poll(() => branch.locator(':scope > li').count()).toBe(3)
@@ -74,7 +74,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
         await treeOf(page).getByRole('button', { name: 'the initial state' }).click()
         await waitForStep(page, 0, 3)
         await treeOf(page)
-          .getByRole('button', { name: /^forget the branch/ })
+          .getByRole('button', { name: /^remove the branch/ })
           .focus()
         await page.keyboard.press('Enter')
         await expect.poll(() => treeOf(page).count()).toBe(0)
@@ -101,13 +101,13 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
         await waitForStep(page, politeness.length, politeness.length)
         await expect
           .poll(() => loop.textContent())
-          .toBe('⟲ the same state as after step 4; to repeat steps 5 to 6 forever violates process0GetsIn')
+          .toBe('⟲ the same state as after step 4; repeating steps 5 to 6 forever violates process0GetsIn')
         await page.getByRole('heading', { name: /triggered after step 1/ }).waitFor()
         await expect.poll(() => page.locator('text.lasso').textContent()).toContain('⟲ back to the state after step 4, forever')
         expect(await accessibilityViolations(page)).toEqual([])
         await page.getByRole('button', { name: 'save as lasso' }).focus()
         await page.keyboard.press('Enter')
-        await waitForStatus(page, /^saved as lasso\.json: process0GetsIn is violated forever; counterpoint show and replay take it$/)
+        await waitForStatus(page, /^saved as lasso\.json: process0GetsIn is violated forever; open it with counterpoint show or replay$/)
         const trace = readTrace(readFileSync(join(folder, 'lasso.json'), 'utf8'), 'lasso.json')
         expect(trace.loop).toBe(4)
         expect(replay(peterson, trace).finding?.property).toBe('process0GetsIn')

@@ -79,9 +79,9 @@ describe('the explorer server', () => {
     ['another host', () => ({ ...own(), host: 'evil.example' }), 'the host is not'],
     ['a host of another port', () => ({ ...own(), host: '127.0.0.1:1' }), 'the host is not'],
     ['a host that only begins well', () => ({ ...own(), host: `127.0.0.1:${port}.evil.example` }), 'the host is not'],
-    ['another origin', () => ({ ...own(), origin: 'https://evil.example' }), 'the request comes from another page'],
-    ['the origin of no page', () => ({ ...own(), origin: 'null' }), 'the request comes from another page'],
-    ['an origin of another port', () => ({ ...own(), origin: 'http://127.0.0.1:1' }), 'the request comes from another page'],
+    ['another origin', () => ({ ...own(), origin: 'https://evil.example' }), 'the request comes from another origin'],
+    ['a null origin', () => ({ ...own(), origin: 'null' }), 'the request comes from another origin'],
+    ['an origin of another port', () => ({ ...own(), origin: 'http://127.0.0.1:1' }), 'the request comes from another origin'],
     ['no token', () => ({ 'content-type': 'application/json' }), 'the token is missing or wrong'],
     ['a wrong token', () => ({ ...own(), authorization: `Bearer ${token.slice(0, -1)}` }), 'the token is missing or wrong'],
     ['a token of the wrong kind', () => ({ ...own(), authorization: `Basic ${token}` }), 'the token is missing or wrong'],
@@ -163,7 +163,7 @@ describe('the explorer server', () => {
       error: expect.stringMatching(/^the predicate s\.: syntax error/),
     })
     expect(await callApi(explorer, 'find', { path: [0], predicate: '(() => { for (;;); })()' })).toEqual({
-      error: expect.stringContaining('takes more than 1000 ms; it may be in an endless loop'),
+      error: expect.stringContaining('timed out after 1000 ms; it may be in an infinite loop'),
     })
     expect(await callApi(explorer, 'find', { path: [0], predicate: 's.server[0].currentTerm === 1' })).toMatchObject({ path: [0, 0] })
   })

@@ -78,7 +78,7 @@ export class Walker {
         const what = offer === undefined ? `choice ${choice} does not exist` : `choice ${choice} is outside the boundary`
         return {
           stops,
-          cut: `the model allows only ${i} of the path's ${choices.length} steps, after which ${what}; the model has changed`,
+          cut: `the model allows ${i} of ${choices.length} steps of the path, after which ${what}; the model has changed`,
         }
       }
       stops.push(

@@ -37,7 +37,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       expect(await page.title()).toBe('✗ the read by process 3 returned 1, when only 3 was possible · stale-read.edn')
       await expect
         .poll(() => page.locator('.rule').textContent())
-        .toContain('Not linearizable: the read by process 3 returned 1, but write 3')
+        .toContain('Not linearizable: stale read: process 3 read 1, but process 0 had already overwritten 1 with 3')
       await expect.poll(() => page.locator('.next code').first().textContent()).toBe('counterpoint verify')
       await expect.poll(() => page.locator('.label.failing').textContent()).toBe('✗ read → 1')
       await expect.poll(() => page.locator('.bar.core').count()).toBe(3)
@@ -83,12 +83,12 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       ])
       for (const [name, expected] of [
         ['last operation', 'read → 1'],
-        ['operation before', 'read → 3'],
+        ['previous operation', 'read → 3'],
         ['next operation', 'read → 1'],
         ['first operation', 'write 1'],
-        ['on in the order', 'write 3'],
-        ['back in the order', 'write 1'],
-        ['next of the conflict', 'write 3'],
+        ['next in the order', 'write 3'],
+        ['previous in the order', 'write 1'],
+        ['next in conflict', 'write 3'],
         ['✗ violation', 'read → 1'],
       ] as const) {
         await page.getByRole('button', { name, exact: true }).click()
@@ -127,7 +127,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     await opened(
       syntheticHistory(300),
       async (page) => {
-        const place = page.getByRole('region', { name: 'operations in time' })
+        const place = page.getByRole('region', { name: 'timeline of operations' })
         const width = (): Promise<number> => place.evaluate((element) => element.scrollWidth)
         const share = (): Promise<number> =>
           place.evaluate((element) => (element.scrollLeft + element.clientWidth / 2) / element.scrollWidth)
@@ -144,7 +144,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
         await page.keyboard.press('1')
         await expect.poll(width).toBe(plain)
         await page.getByRole('button', { name: 'zoom in' }).click()
-        await page.getByRole('button', { name: 'every label' }).click()
+        await page.getByRole('button', { name: 'fit labels' }).click()
         await expect.poll(width).toBe(plain)
         await page.keyboard.press('0')
         await expect.poll(width).toBeLessThan(plain)
@@ -166,7 +166,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
 
   it.runIf(isThorough)('renders only the visible bars of 20,000 operations, with a note', async () => {
     await opened(syntheticHistory(20_000), async (page) => {
-      await expect.poll(() => page.getByText('Only what is in sight is drawn').count()).toBe(1)
+      await expect.poll(() => page.getByText('Only the visible part is drawn').count()).toBe(1)
       await expect.poll(() => chosen(page)).toBe('write 1 19999')
       await expect.poll(() => page.locator('.label.failing').textContent()).toBe('✗ write 1 19999')
       await expect.poll(() => page.locator('.bar').count()).toBeLessThan(400)

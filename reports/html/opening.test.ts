@@ -75,6 +75,6 @@ describe('the summary of a report', () => {
     const [violation] = check(growing('it is 1')).violations
     if (violation === undefined) throw new Error('there is no violation')
     const replayed = { ...replay(growing('it is 1'), violation.trace), finding: null }
-    expect(traceReport(replayed).header.opening).toMatchObject({ headline: 'zero is not violated any more', step: 0 })
+    expect(traceReport(replayed).header.opening).toMatchObject({ headline: 'zero is no longer violated', step: 0 })
   })
 })

@@ -156,7 +156,7 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
     await opened(
       syntheticHistory(8000, 'write'),
       async (page) => {
-        await expect.poll(() => page.locator('.exports').textContent()).toContain('The PNG is of the operations around the chosen one')
+        await expect.poll(() => page.locator('.exports').textContent()).toContain('The PNG shows the operations around the selected one')
         const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
         expect(svg.match(/<text class="label/g)).toHaveLength(8000)
         const [width, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
@@ -173,7 +173,7 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
       async (page) => {
         await expect
           .poll(() => page.locator('.exports').textContent())
-          .toMatch(/The PNG is of the states after steps 5\d\d to 9\d\d, around/)
+          .toMatch(/The PNG shows the states after steps 5\d\d to 9\d\d, around/)
         const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
         expect(svg.match(/<g class="row /g)).toHaveLength(1501)
         const [, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))

@@ -76,7 +76,7 @@ describe.skipIf(browserProgram === null)(`printed reports${browserProgram === nu
       syntheticTrace(2600),
       async (page) => {
         await expect.poll(() => page.locator('.printed .row').count()).toBe(2000)
-        await expect.poll(() => page.locator('.trace').textContent()).toContain('the states after steps 500 to 2,499 are on this paper')
+        await expect.poll(() => page.locator('.trace').textContent()).toContain('the states after steps 500 to 2,499 are printed')
         await expect.poll(() => page.locator('.printed .row').first().textContent()).toContain('500')
         await expect.poll(() => page.locator('.printed .row').last().textContent()).toContain('2499')
       },
@@ -120,7 +120,7 @@ describe.skipIf(browserProgram === null)(`printed reports${browserProgram === nu
     await printed(
       syntheticHistory(6000, 'w'),
       async (page) => {
-        await expect.poll(() => page.locator('.history').textContent()).toContain('Of 6,000 operations, 2,001 to 4,000 are on this paper')
+        await expect.poll(() => page.locator('.history').textContent()).toContain('Of 6,000 operations, 2,001 to 4,000 are printed')
         await expect.poll(() => page.locator('.printed .bar.chosen').count()).toBeGreaterThan(0)
         // Times are relative to the whole history, in which operation 2,000 is called at 2 ms.
         await expect.poll(() => page.locator('.printed .axis').nth(2).textContent()).toBe('2 ms')

@@ -10,7 +10,7 @@ function replayed(text: string): ReportDocument {
   const { header, views } = syntheticTrace(3)
   const row = (of: number, real: string | null, isAllowed = true) => ({ of, text, model: `${text} ${of}`, real, isAllowed })
   const rows = [row(1, text), row(2, `other ${text}`, false), row(3, null)]
-  const next = [{ what: 'Replay it again', command: `counterpoint replay ${text}` }]
+  const next = [{ what: 'Rerun the replay', command: `counterpoint replay ${text}` }]
   const opening = { what: 'replay', bugs: [], headline: text, rule: { name: 'Diverged:', text }, about: [], step: 2, next }
   return {
     header: { ...header, opening },

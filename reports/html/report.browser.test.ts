@@ -90,7 +90,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
       expect(await page.locator('h1').textContent()).toBe('✗ servers 0 and 2 both lead term 1')
       expect(await page.locator('.rule').allTextContents()).toEqual([
         'electionSafety is violated: at most one server leads in a given term',
-        'A restarted server has forgotten its vote, and votes again in the same term',
+        'A server loses its vote on restart, and votes again in the same term',
       ])
       expect(await page.locator('.next code').allTextContents()).toEqual(['counterpoint check raft --bug vote-not-persisted'])
       expect(await accessibilityViolations(page)).toEqual([])

@@ -23,7 +23,7 @@ function tableOf(text: string): TableDocument {
     cells: [...cells.slice(0, -1), last],
     reports: [{ header: { ...header, opening, warnings: [text] }, views }],
     cost: 'one search',
-    next: [{ what: 'Make this page', command: text }],
+    next: [{ what: 'Generate this report', command: text }],
   }
 }
 
@@ -55,7 +55,7 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
       await expect.poll(() => page.url()).toMatch(/#view=0&step=2&cell=5$/)
       await page.reload()
       await expect.poll(() => page.locator('output').innerText()).toBe('2 of 3')
-      await page.getByRole('link', { name: 'all of the table' }).click()
+      await page.getByRole('link', { name: 'back to the table' }).click()
       await page.getByRole('link', { name: 'lost' }).press('Enter')
       await expect.poll(() => page.locator('output').innerText()).toBe('3 of 3')
       await page.goBack()

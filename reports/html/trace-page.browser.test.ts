@@ -102,7 +102,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     await opened(
       reportOf(raft, 'commit-on-half'),
       async (page) => {
-        await page.getByText('All of the state').click()
+        await page.getByText('Full state').click()
         await expect.poll(() => page.locator('.tree .changed').count()).toBeGreaterThan(0)
         await expect.poll(() => page.locator('.tree ins').first().textContent()).not.toBe('')
         const folded = page.locator('.tree > li:not(.changed) > .fold').first()
@@ -117,7 +117,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
         await expect.poll(() => page.getByRole('list', { name: 'watched' }).textContent()).toContain('server')
         await page.keyboard.press('End')
         await expect.poll(() => page.getByRole('list', { name: 'watched' }).textContent()).toContain('server')
-        await page.getByRole('button', { name: /^no longer watch/ }).click()
+        await page.getByRole('button', { name: /^stop watching/ }).click()
         await expect.poll(() => page.getByRole('list', { name: 'watched' }).count()).toBe(0)
         const changed = await page.locator('.tree .changed').count()
         await page.getByRole('combobox').selectOption('0')
@@ -215,7 +215,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
 
   it('renders only the visible rows of 5,000 steps, with a note', async () => {
     await opened(syntheticTrace(5000), async (page) => {
-      await expect.poll(() => page.getByText('Only what is near is drawn').count()).toBe(1)
+      await expect.poll(() => page.getByText('Only the visible part of the').count()).toBe(1)
       await expect.poll(() => page.locator('.row').count()).toBeLessThan(300)
       for (let i = 0; i < 20; i++) await page.keyboard.press('j')
       await page.keyboard.press('End')

@@ -100,7 +100,7 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
       }
       await page.getByRole('button', { name: 'next transaction' }).click()
       await expect.poll(() => details.textContent()).toMatch(/T1 of process 1.*committed; from event \d+ to event \d+.*write :alice off/s)
-      await page.getByRole('button', { name: 'transaction before' }).click()
+      await page.getByRole('button', { name: 'previous transaction' }).click()
       await expect.poll(() => details.locator('h2').textContent()).toContain('T3')
       await page.locator('.bars .inside').nth(2).click()
       await expect.poll(() => details.locator('h2').textContent()).toContain('T2')
@@ -121,7 +121,7 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
       await expect.poll(() => page.locator('.oracle bdi').textContent()).toBe(hostile)
       await expect.poll(() => page.locator('.cycle .transaction').count()).toBe(7)
       await expect.poll(() => page.locator('.bar').count()).toBeLessThan(400)
-      await expect.poll(() => page.getByText('Only what is in sight is drawn').count()).toBe(1)
+      await expect.poll(() => page.getByText('Only the visible part is drawn').count()).toBe(1)
       expect(await accessibilityViolations(page)).toEqual([])
       await page.getByRole('tab').nth(1).click()
       await expect.poll(() => page.locator('.cycle .transaction').count()).toBe(7)

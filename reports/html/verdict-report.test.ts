@@ -54,7 +54,7 @@ describe('the summary of a history report', () => {
   it.each<[headline: string, rule: string, Parameters<typeof verifyFile>]>([
     [
       'the read by process 3 returned 1, when only 3 was possible',
-      'Not linearizable: the read by process 3 returned 1, but write 3 by process 0 had completed before it began and nothing wrote 1 later',
+      'Not linearizable: stale read: process 3 read 1, but process 0 had already overwritten 1 with 3 before the read started',
       [example('stale-read.edn')],
     ],
     [
@@ -65,7 +65,7 @@ describe('the summary of a history report', () => {
     ['no order explains that the read by process 3 returned 1', 'Not linearizable:', [example('stale-read.edn'), { stream: true }]],
     ['sequentially consistent, in all 5 operations', 'an order of the operations', [example('stale-read.edn'), { levels: ['sequential'] }]],
     [
-      'all 2 levels that apply hold, in all 5 operations',
+      'all 2 applicable levels hold, in all 5 operations',
       'sequential, pram',
       [example('stale-read.edn'), { levels: ['sequential', 'pram'] }],
     ],
@@ -80,7 +80,7 @@ describe('the summary of a history report', () => {
     const open = reportOf(file('only-calls.edn', [[0, 'invoke', 'read', 'nil']])).header
     expect([open.tone, open.opening?.headline]).toEqual(['unsure', 'unknown whether linearizable'])
     const nil = [...done(0, 'write', '1'), ...done(1, 'read', 'nil'), ...done(1, 'read', 'nil', '1')]
-    expect(reportOf(file('nil.edn', nil)).header.opening?.about).toEqual(['Not judged: 1 read of nil, whose results are unknown.'])
+    expect(reportOf(file('nil.edn', nil)).header.opening?.about).toEqual(['Not checked: 1 read of nil, whose results are unknown.'])
   })
 
   it('keeps the differing parts when it shortens long results', () => {
@@ -109,7 +109,7 @@ describe('the report of a history', () => {
     const report = reportOf(example('stale-read.edn'))
     const object = objectOf(report)
     expect(report.header).toMatchObject({ tone: 'bad', sentence: 'not linearizable' })
-    expect(historyOf(report).sentence).toContain('process 3 returned 1')
+    expect(historyOf(report).sentence).toContain('process 3 read 1')
     expect(orderTexts(object)).toEqual(['1 write 1: null -> 1', '2 write 3: 1 -> 3', '3 read → 3: 3 -> 3'])
     expect(object.order).toMatchObject({ isWhole: false, length: 3 })
     const failing = object.operations.find(({ id }) => id === object.failing)
@@ -147,7 +147,7 @@ describe('the report of a history', () => {
     expect(operations).toHaveLength(20_000)
     expect(operations.map(({ id }) => id)).toContain(failing)
     expect(operations.filter(({ isCore }) => isCore).map(({ text }) => text)).toContain('write 5')
-    expect(historyOf(report).notes.join(' ')).toContain('Of 24,001 operations 20,000 are in this page')
+    expect(historyOf(report).notes.join(' ')).toContain('This page shows 20,000 of 24,001 operations')
     // Positions count the omitted operations too.
     expect(order?.places.at(-1)?.position).toBe(order?.length)
     for (const { id, position, after } of order?.places ?? []) expect([position, after]).toEqual([id + 1, String(id)])
@@ -262,7 +262,7 @@ describe('the report of transactions', () => {
     // The cycle is in the middle of the selection.
     expect(transactions.findIndex(({ name }) => name !== null)).toBeGreaterThan(990)
     expect(transactions.findIndex(({ name }) => name !== null)).toBeLessThan(1010)
-    expect(notes.join(' ')).toContain('Of 3,002 transactions 2,000 are in this page')
+    expect(notes.join(' ')).toContain('This page shows 2,000 of 3,002 transactions')
   })
 
   it('orders transactions per session if the history has no times, with a note', () => {

@@ -9,20 +9,20 @@ const violated = [
 describe('the description of a loop', () => {
   it('names the repeated state, the steps and the violated properties', () => {
     expect(describeLoop({ loop: 3, unfair: null, violated }, 7)).toBe(
-      'the same state as after step 3; to repeat steps 4 to 7 forever violates first, second',
+      'the same state as after step 3; repeating steps 4 to 7 forever violates first, second',
     )
     expect(describeLoop({ loop: 0, unfair: null, violated: [] }, 1)).toBe(
-      'the initial state again; to repeat step 1 forever violates nothing',
+      'the initial state again; repeating step 1 forever violates no property',
     )
   })
 
   it('gives the reason if the loop is unfair', () => {
     expect(describeLoop({ loop: 1, unfair: 'pass(0) is weakly fair and never happens', violated: [] }, 3)).toBe(
-      'the same state as after step 1; no execution repeats steps 2 to 3 forever, as pass(0) is weakly fair and never happens',
+      'the same state as after step 1; no execution repeats steps 2 to 3 forever, because pass(0) is weakly fair and never happens',
     )
   })
 
   it('distinguishes a terminal state from a cycle', () => {
-    expect(describeLoop({ loop: 2, unfair: null, violated }, 2)).toMatch(/^nothing can happen any more; .* violates first, second$/)
+    expect(describeLoop({ loop: 2, unfair: null, violated }, 2)).toMatch(/^no step is enabled; .* violates first, second$/)
   })
 })
