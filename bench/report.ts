@@ -80,7 +80,7 @@ async function traceFrames(page: Page): Promise<FrameTimes[]> {
 
 async function historyFrames(page: Page): Promise<FrameTimes[]> {
   await openTab(page, 1)
-  const bars = page.getByRole('region', { name: 'operations in time' })
+  const bars = page.getByRole('region', { name: 'timeline of operations' })
   await bars.waitFor()
   await page.keyboard.press('Home')
   const near = [
@@ -94,7 +94,7 @@ async function historyFrames(page: Page): Promise<FrameTimes[]> {
 
 async function transactionsFrames(page: Page): Promise<FrameTimes[]> {
   await openTab(page, 2)
-  const bars = page.getByRole('region', { name: 'transactions from beginning to end' })
+  const bars = page.getByRole('region', { name: 'timeline of transactions' })
   await bars.waitFor()
   await page.keyboard.press('Home')
   return [

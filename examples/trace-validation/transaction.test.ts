@@ -31,9 +31,7 @@ it('is rejected at the commit event when the coordinator counts votes instead of
     explained: 6,
     event: { action: 'commit', state: { tm: 'committed' } },
   })
-  expect(() => expect(log).toBeExplainedBy(twoPhaseCommit, options)).toThrow(
-    /impossible: log, event 7 commit[\s\S]*commit is not enabled/,
-  )
+  expect(() => expect(log).toBeExplainedBy(twoPhaseCommit, options)).toThrow(/impossible: log, event 7 commit[\s\S]*commit is not enabled/)
 })
 
 async function logOf(run: Parameters<typeof runTransaction>[0]): Promise<LogEvent[]> {

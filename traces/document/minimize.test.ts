@@ -117,7 +117,9 @@ describe('a minimized counterexample', () => {
 describe('minimization', () => {
   it('throws if the trace does not violate its property', () => {
     const trace = pathOf(election, { property: 'oneLeader' }, [['timeout', 0]])
-    expect(() => minimize(election, trace)).toThrow('the trace neither violates nor witnesses its property, oneLeader; there is nothing to minimize')
+    expect(() => minimize(election, trace)).toThrow(
+      'the trace neither violates nor witnesses its property, oneLeader; there is nothing to minimize',
+    )
   })
 
   it('returns a valid counterexample when stopped early', () => {

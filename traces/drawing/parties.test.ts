@@ -142,8 +142,8 @@ describe('parties', () => {
          1  │     │◄────●     │     │     client 0: ask (1)
             │     │     │     │     │       asked[0]: 0 → 1
             │◄╌╌╌╌┤     │     │     │       sends to 0: "from 0"
-         2  │     ╥     │     │     │     node 1 is partitioned from the others
-            │     ║     │     │     │       (fault budget: 0 left)
+         2  │     ╥     │     │     │     node 1 is partitioned from the others  (0
+            │     ║     │     │     │       more allowed)
          3  │     ╨     │     │     │     the partition heals
          4  ●◄────┤     │     │     │     node 0 receives "from 0" from 1, sent in
             │     │     │     │     │       step 1

@@ -90,8 +90,7 @@ describe('showTrace', () => {
             ┇     │     │       votedFor: null → 0, votes: [] → [0]
             ├╌╌╌╌►│╌╌╌╌►│       sends to 1 and 2: ask{candidate: {id: 0, log: []},
             ┇     │     │         term: 1}
-         2  ┇     │     ╥     node 2 is partitioned from the others  (fault budget: 0
-            ┇     │     ║       left)
+         2  ┇     │     ╥     node 2 is partitioned from the others  (0 more allowed)
          3  ┇     ◆     ║     node 1 times out
             ┇     ┇     ║       role: follower → candidate, term: 0 → 1
             ┇     ┇     ║       votedFor: null → 1, votes: [] → [1]
@@ -101,11 +100,11 @@ describe('showTrace', () => {
             ┇     ┇     ║       votedFor: 1 → 0
             ┇◄╌╌╌╌┤     ║       sends to 0: grant{term: 1}
          5  ┇     ┇     ╨     the partition heals
-         6  ┇╳╌╌╌╌┤     │     ask from 1 to 0 is lost  (fault budget: 0 left)
+         6  ┇╳╌╌╌╌┤     │     ask from 1 to 0 is lost  (0 more allowed)
          7  ┇     ├────►●     node 2 receives ask from 1, sent in step 3
             ┇     ┇     │       term: 0 → 1, votedFor: null → 1
             ┇     ┇◄╌╌╌╌┤       sends to 1: grant{term: 1}
-         8  ┇◄╌╌╌╌┤     │     grant from 1 to 0 is duplicated  (fault budget: 0 left)
+         8  ┇◄╌╌╌╌┤     │     grant from 1 to 0 is duplicated  (0 more allowed)
          9  ●◄────┤     │     node 0 receives grant from 1, sent in step 4
             ┃     ┇     │       role: candidate → leader, votes: [0] → [0, 1]
         10  ┃     ●◄────┤     node 1 receives grant from 2, sent in step 7

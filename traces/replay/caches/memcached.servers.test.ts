@@ -13,9 +13,23 @@ describe.skipIf(missing !== null)(`memcached${missing === null ? '' : ` (skipped
   it.each([
     ['a stale set', 'fresh', noLeases, 'as in the trace', 'reproduced', 'at the end, the cache holds 0 and the database holds 1'],
     ['a stale set', 'fresh', noLeases, 'leases', 'prevented', 'reader 0: cache 0: error NF: the lease is no longer valid'],
-    ['a thundering herd', 'oneAsks', noLeases, 'as in the trace', 'reproduced', 'reader 0 and reader 1 missed the cache and will query the database'],
+    [
+      'a thundering herd',
+      'oneAsks',
+      noLeases,
+      'as in the trace',
+      'reproduced',
+      'reader 0 and reader 1 missed the cache and will query the database',
+    ],
     ['a thundering herd', 'oneAsks', noLeases, 'leases', 'prevented', 'reader 1: get: error Z: another reader holds the lease'],
-    ['deleted first', 'fresh', { bugs: ['deleted-first'] }, 'leases', 'reproduced', 'at the end, the cache holds 0 and the database holds 1'],
+    [
+      'deleted first',
+      'fresh',
+      { bugs: ['deleted-first'] },
+      'leases',
+      'reproduced',
+      'at the end, the cache holds 0 and the database holds 1',
+    ],
     [
       'two writers that set',
       'fresh',

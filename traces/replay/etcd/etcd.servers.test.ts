@@ -66,7 +66,10 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
         return [{ ...step, step: { kind: 'settle', node: '1' } as const, allowed: [{ kind: 'ok' } as const] }, step]
       return step.step.kind === 'operation' ? [{ ...step, allowed: [{ kind: 'ok' } as const] }] : []
     })
-    expect(await run({ ...plan, steps }, 'serializable')).toMatchObject({ verdict: 'diverged', reason: 'client 0: read at 1: observed 1, but the model predicts nothing' })
+    expect(await run({ ...plan, steps }, 'serializable')).toMatchObject({
+      verdict: 'diverged',
+      reason: 'client 0: read at 1: observed 1, but the model predicts nothing',
+    })
   })
 
   it('a deposed leader serves a stale serializable read and blocks a linearizable one', { repeats }, async () => {
@@ -158,7 +161,9 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     await open.close()
     const registers = traceOf(raftClients, 'linearizable', { constants: localReads })
     await expect(etcdTarget.open({ url }, etcdTarget.plan(registers), registers)).rejects.toThrow('remove --target')
-    await expect(etcdTarget.open({ url, level: 'serializable' }, etcdTarget.plan(locks), locks)).rejects.toThrow('does not apply to traces of chubby')
+    await expect(etcdTarget.open({ url, level: 'serializable' }, etcdTarget.plan(locks), locks)).rejects.toThrow(
+      'does not apply to traces of chubby',
+    )
   })
 
   it('reports an unreachable server without revealing the password', async () => {

@@ -46,7 +46,7 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
   const run = replayer(programs)
 
   it.each<[string, RegExp]>([
-    ['a stale read', /the read by process client 1 returned null/],
+    ['a stale read', /stale read: process client 1 read null/],
     ['reads that go backwards over two replicas', /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', /^reproduced: acknowledged write 1 is lost$/],
     ['two sides that accept writes', /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
@@ -78,7 +78,11 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     ],
     ['a replica promoted that lags', 'synchronous', 'client 0: await response: waits for a synchronous standby'],
     ['a write seen at a replica first', 'reads at the primary', 'client 1: read at 1: observed nothing, but the model predicts 1'],
-    ['a read of a write that has too few acknowledgements', 'synchronous, any 1', 'client 1: read at 0: observed nothing, but the model predicts 1'],
+    [
+      'a read of a write that has too few acknowledgements',
+      'synchronous, any 1',
+      'client 1: read at 0: observed nothing, but the model predicts 1',
+    ],
   ])('prevents %s with %s', { repeats }, async (name, level, reason) => {
     expect(await run(name, level)).toBe(`prevented: ${reason}`)
   })
@@ -94,7 +98,9 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     })
 
     it('shows neither write on the primary while both clients wait', { repeats }, async () => {
-      expect(await fork({ second: 'primary', isPatient: true })).toBe('prevented: client 3: reads all at 0: observed [], but the model predicts [2]')
+      expect(await fork({ second: 'primary', isPatient: true })).toBe(
+        'prevented: client 3: reads all at 0: observed [], but the model predicts [2]',
+      )
     })
 
     it('prevents a long fork between two standbys', { repeats }, async () => {

@@ -22,11 +22,11 @@ const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${r
 
 describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each<[string, string | undefined, RegExp]>([
-    ['a stale read', undefined, /the read by process client 1 returned null/],
+    ['a stale read', undefined, /stale read: process client 1 read null/],
     ['reads that go backwards over two replicas', undefined, /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', undefined, /^reproduced: acknowledged write 1 is lost$/],
     ['two sides that accept writes', undefined, /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
-    ['a read of a write that has too few acknowledgements', undefined, /the register cannot have held one value at a time/],
+    ['a read of a write that has too few acknowledgements', undefined, /the register would have had to hold more than one value at a time/],
     ['a write with enough acknowledgements that is lost', undefined, /^reproduced: acknowledged write 1 is lost$/],
     ['a replica promoted that lags', 'WAIT 1', /^reproduced: acknowledged write 1 is lost$/],
     ['a wait for acknowledgements that is given up', 'WAIT 1, unchecked', /^reproduced: acknowledged write 1 is lost$/],
@@ -42,7 +42,11 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
   it.each<[string, string, string]>([
     ['a stale read', 'reads at the primary', 'client 1: read at 1: observed 1, but the model predicts nothing'],
     ['a stale read', 'WAIT all', 'client 0: write 1 at 0: waits for WAIT 1 0'],
-    ['reads that go backwards over two replicas', 'reads at the primary', 'client 1: read at 2: observed 1, but the model predicts nothing'],
+    [
+      'reads that go backwards over two replicas',
+      'reads at the primary',
+      'client 1: read at 2: observed 1, but the model predicts nothing',
+    ],
     ['an acknowledged write that a failover loses', 'WAIT 1', 'client 0: write 1 at 0: waits for WAIT 1 0'],
     ['two sides that accept writes', 'old primary stopped', 'client 0: write 1 at 0: error not connected: the server is down'],
     ['two sides that accept writes', 'WAIT all', 'client 0: write 1 at 0: waits for WAIT 1 0'],
@@ -58,7 +62,9 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
   })
 
   it('makes a write visible on the primary before it is acknowledged, so no replica is ahead', { repeats }, async () => {
-    expect(formatVerdict(await run('a write seen at a replica first', 'WAIT all'))).toBe('prevented: client 1: read at 0: observed 1, but the model predicts nothing')
+    expect(formatVerdict(await run('a write seen at a replica first', 'WAIT all'))).toBe(
+      'prevented: client 1: read at 0: observed 1, but the model predicts nothing',
+    )
   })
 })
 

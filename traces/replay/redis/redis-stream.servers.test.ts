@@ -27,7 +27,15 @@ describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` 
   it.each([
     ['work that takes too long', sqs, 'ordered', { constants: { timeouts: 1 } }, plain, 'reproduced', took('1, 2, 1')],
     ['work that takes too long', sqs, 'ordered', { constants: { timeouts: 1 } }, checked, 'prevented', `worker 0: finish: ${refused}`],
-    ['late, but not redelivered', sqs, 'once', { constants: { timeouts: 1 } }, plain, 'prevented', 'worker 0: receive: observed nothing, but the model predicts message 1'],
+    [
+      'late, but not redelivered',
+      sqs,
+      'once',
+      { constants: { timeouts: 1 } },
+      plain,
+      'prevented',
+      'worker 0: receive: observed nothing, but the model predicts message 1',
+    ],
     ['sent again with another number', sqs, 'once', { constants: { isLate: true } }, plain, 'reproduced', took('1, 1')],
     ['two workers at once', sqs, 'ordered', { constants: { kind: 'standard' } }, plain, 'reproduced', took('2, 1')],
     ['acknowledged too early', sqs, 'atLeastOnce', { bugs: ['deleted-before-done'] }, plain, 'reproduced', took('none; 1 is lost')],

@@ -51,14 +51,17 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
     })
 
     it(`a crash of one of ${replicas} servers with persistence does not cause two holders`, { repeats }, async () => {
-      expect(await run(scenario, durable)).toMatchObject({ verdict: 'prevented', reason: 'client 1: asks server 2: refused' })
+      expect(await run(scenario, durable)).toMatchObject({
+        verdict: 'prevented',
+        reason: 'client 1: lock at server 2: observed denied, but the model predicts granted',
+      })
     })
 
     it(`only one client gets a majority of ${replicas} servers if none crashes`, { repeats }, async () => {
       const steps = scenario.steps.filter(({ step }) => step.kind !== 'crash' && step.kind !== 'restart')
       expect(await run({ ...scenario, steps }, volatile)).toMatchObject({
         verdict: 'prevented',
-        reason: 'client 1: asks server 2: refused',
+        reason: 'client 1: lock at server 2: observed denied, but the model predicts granted',
       })
     })
   }

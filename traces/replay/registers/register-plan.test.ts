@@ -44,7 +44,9 @@ describe('registerPlan', () => {
   })
 
   it('rejects unsupported steps and properties that clients cannot observe', () => {
-    expect(() => planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })).toThrow('action askAgain of raft-clients cannot be replayed on real servers')
+    expect(() => planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })).toThrow(
+      'action askAgain of raft-clients cannot be replayed on real servers',
+    )
     const trace = traceOf('linearizable', { constants: { reads: 'local', isElected: true } })
     const replayed = replay(raftClients, trace)
     expect(() => registerPlan({ ...replayed, trace: { ...trace, property: 'logMatching' } })).toThrow('this one violates logMatching')

@@ -27,11 +27,11 @@ const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${r
 
 describe.skipIf(!hasYjs())(`yjs (if it is missing, ${yjsRemedy})`, () => {
   it.each([
-    ['ties-unbroken', '1 → 0: 2: shows 2'],
-    ['last-message-wins', '0 → 1: 1: shows 2'],
-    ['clock-not-advanced', '0 → 1: 1: shows 1'],
-    ['merge-by-sum', '1 → 0: 2: shows 2'],
-    ['one-entry', '1 → 0: 1: shows 2'],
+    ['ties-unbroken', '1 → 0: 2: observed value 2, but the model predicts value 1'],
+    ['last-message-wins', '0 → 1: 1: observed value 2, but the model predicts value 1'],
+    ['clock-not-advanced', '0 → 1: 1: observed value 1, but the model predicts value 2'],
+    ['merge-by-sum', '1 → 0: 2: observed value 2, but the model predicts value 3'],
+    ['one-entry', '1 → 0: 1: observed value 2, but the model predicts value 1'],
   ])('prevents %s', async (bug, seen) => {
     expect(await run(yjs(), bug)).toBe(`prevented: ${seen}`)
   })

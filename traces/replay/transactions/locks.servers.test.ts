@@ -73,7 +73,8 @@ for (const database of [...postgresDatabases, mariadb, mysql, ...innodbWithRollb
       }
       expect(codesOf(found)).toEqual(['1205'])
       // COMMIT succeeds in both cases.
-      if (endsWhole) expect(found).toMatchObject({ verdict: 'prevented', reason: 'T2: commit: "x: committed" is 0, but the model predicts 2' })
+      if (endsWhole)
+        expect(found).toMatchObject({ verdict: 'prevented', reason: 'T2: commit: "x: committed" is 0, but the model predicts 2' })
       else expect(found).toMatchObject({ verdict: 'reproduced', reason: expect.stringMatching(/^serializable violated: fractured-read/) })
     })
   })

@@ -112,7 +112,9 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
   it.each(lateHolders)('a resource that compares creation zxids rejects the former owner (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'fenced')).toMatchObject({
       verdict: 'prevented',
-      reason: expect.stringMatching(/use the resource: error FENCED: the lock was created at zxid \d+, but a holder with zxid \d+ has since used the resource$/),
+      reason: expect.stringMatching(
+        /use the resource: error FENCED: the lock was created at zxid \d+, but a holder with zxid \d+ has since used the resource$/,
+      ),
     })
   })
 
