@@ -255,7 +255,7 @@ describe('a field that may decide the verdict', () => {
     expect(labelled('warehouse', 'a')).toContain('the field warehouse identifies the object')
     expect([labelled('warehouse', 'b'), labelled('node', 'a')]).toEqual(['violated', 'violated'])
     expect(verdictOf(events(['write', 1, {}, { sku: 'a' }], ['read', null, { value: 1 }, { sku: 'b' }]), { initial: 0 })).toContain(
-      'sku names',
+      'sku identifies',
     )
   })
 

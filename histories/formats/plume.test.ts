@@ -108,7 +108,7 @@ describe('the Plume reader', () => {
 
   it('rejects a transaction that resumes after another of its session', () => {
     expect(errorOf(() => tableOf('r(1,2,3,4)\nr(1,2,3,5)\nr(1,2,9,4)\n r(1,2,3,4)\n'))).toBe(
-      "history-events h:4:2: found another step of transaction 4 of session 3 after its transaction 5 began; the transactions of a session cannot interleave, so group their steps",
+      'history-events h:4:2: found another step of transaction 4 of session 3 after its transaction 5 began; the transactions of a session cannot interleave, so group their steps',
     )
   })
 })

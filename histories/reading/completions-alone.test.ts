@@ -21,7 +21,7 @@ describe('a history with only completions', () => {
     )
     const late = `${`${write}\n`.repeat(1000)}{:process 0, :type :invoke, :f :read}`
     expect(errorOf(() => readText(late))).toBe(
-      'history-events h:1001:1: found an invocation after 1000 completions without one; add the missing invocations, or remove all',
+      'history-events h:1001:1: found an invocation after 1000 completions without one; add the missing invocations, or remove all invocations',
     )
   })
 })

@@ -52,7 +52,9 @@ describe('verifyFile', () => {
     expect(() => verifyText(operations(versioned, { value: 'a' }))).toThrow(
       'history.txt:2: get returned a, but {value: a, version: 3} was written: the field version occurs only in written values; remove it',
     )
-    expect(() => verifyText(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('the field term occurs only in read values; remove it')
+    expect(() => verifyText(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow(
+      'the field term occurs only in read values; remove it',
+    )
   })
 
   it('chooses etcd only if an operation is unique to it', () => {

@@ -52,13 +52,21 @@ describe('the kafka log checker', () => {
       [send('a', 1, 0), poll('b', 0, [0, 1], [1, 9])],
       'thin-air read: process b polled 9 at offset 1 of k, but it was never sent',
     ],
-    ['a poll that goes back', [...two, poll('b', 0, [1, 2], [0, 1])], 'non-monotonic poll: process b polled 1 at offset 0 of k right after 2 at offset 1'],
+    [
+      'a poll that goes back',
+      [...two, poll('b', 0, [1, 2], [0, 1])],
+      'non-monotonic poll: process b polled 1 at offset 0 of k right after 2 at offset 1',
+    ],
     [
       'a message that no poll returns',
       [...two, poll('b', 0, [1, 2])],
       'lost write: process a sent 1 at offset 0 of k, but it was never polled, although process b polled 2 at offset 1 of k',
     ],
-    ['decreasing send offsets', [send('a', 1, 4), send('a', 2, 3)], 'non-monotonic send: process a sent 2 at offset 3 of k right after 1 at offset 4'],
+    [
+      'decreasing send offsets',
+      [send('a', 1, 4), send('a', 2, 3)],
+      'non-monotonic send: process a sent 2 at offset 3 of k right after 1 at offset 4',
+    ],
     [
       'a poll that begins too early',
       [...two, poll('b', 1, [0, 1], [1, 2])],

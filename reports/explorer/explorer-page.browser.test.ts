@@ -207,7 +207,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       hash,
       constants: { maxLog: 0, crashes: 2 },
     })
-    await exploring(raft, async ({ page }) => page.getByText("the model allows 1 of 2 steps of the path").waitFor(), {
+    await exploring(raft, async ({ page }) => page.getByText('the model allows 1 of 2 steps of the path').waitFor(), {
       hash: '#path=0.0.99',
     })
   })

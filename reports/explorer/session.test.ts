@@ -92,14 +92,14 @@ describe('the path and choices routes', () => {
     const session = sessionOf(raft)
     expect(await request(session, 'path', { path: [0, 1, 99, 0] })).toMatchObject({
       path: [0, 1],
-      cut: "the model allows 1 of 3 steps of the path, after which choice 99 does not exist; the model has changed",
+      cut: 'the model allows 1 of 3 steps of the path, after which choice 99 does not exist; the model has changed',
     })
     expect(await request(session, 'path', { path: [7, 1] })).toMatchObject({
       path: [0],
       cut: expect.stringContaining('initial state 7 does not exist (the model has 1)'),
     })
     await expect(request(session, 'choices', { path: [0, 99] })).rejects.toThrow(
-      "the model allows 0 of 1 steps of the path, after which choice 99 does not exist",
+      'the model allows 0 of 1 steps of the path, after which choice 99 does not exist',
     )
   })
 
@@ -139,7 +139,12 @@ describe('the path and choices routes', () => {
     const options = { constants: { drops: 1, partitions: 1 } }
     const { refused } = (await request(sessionOf(election, options), 'choices', { path: [0] })) as ChoicesResponse
     const by = (text: string) => refused.find((one) => one.text.startsWith(text))
-    expect(by('heal')).toMatchObject({ by: 'when', source: null, also: 'an active partition', slots: [{ name: 'net.side', value: 'null' }] })
+    expect(by('heal')).toMatchObject({
+      by: 'when',
+      source: null,
+      also: 'an active partition',
+      slots: [{ name: 'net.side', value: 'null' }],
+    })
     expect(by('drop')).toMatchObject({ by: 'over', source: null, also: 'a message in flight and a remaining budget for drops' })
     expect(by('receive')).toMatchObject({
       by: 'over',
@@ -253,7 +258,7 @@ describe('a step out of the boundary', () => {
     expect(possible).toMatchObject([{ choice: 0, isOutside: true, step: { changes: [{ path: 'x', before: '3', after: '4' }] } }])
     expect(await request(session, 'path', { path: [0, 0, 0, 0, 0] })).toMatchObject({
       path: [0, 0, 0, 0],
-      cut: "the model allows 3 of 4 steps of the path, after which choice 0 is outside the boundary; the model has changed",
+      cut: 'the model allows 3 of 4 steps of the path, after which choice 0 is outside the boundary; the model has changed',
     })
     expect(await request(session, 'find', { path: [0], predicate: 's.x > 3' })).toEqual({ path: null, states: 4, limit: null })
   })
