@@ -300,7 +300,7 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['when', 's.list.pop()', /only `then` may change the state/],
     ['when', 's.out = 1', /only `then` may change the state/],
     ['when', 's.bag.add(1)', /only `then` may change the state/],
-    ['when', 'choose([1])', /works in `then` only/],
+    ['when', 'choose([1])', /can be called only in `then`/],
   ])('in %s: %s', (part, code, message) => {
     const model = modelOf(`{ then() {}, ${part}(s) { try { ${code} } catch {} return true } }`)
     for (const memoize of [true, false]) expect(() => check(model, { memoize })).toThrow(message)

@@ -193,7 +193,7 @@ describe('an invalid table is rejected', () => {
     [
       'a word',
       { expect: { ...table.expect, four: ['holds'] } },
-      'bad-model: table t of model m: expect has 1 word in row "four", for 2 columns',
+      'bad-model: table t of model m: expect has 1 label in row "four", but the table has 2 columns',
     ],
     [
       'words that a column has',

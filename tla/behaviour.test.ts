@@ -569,7 +569,10 @@ describe('an invalid configuration is rejected', () => {
   it.each([
     ['INIT Init NEXT Next', "Test.tla:5:9: this action does not assign a value to y'; add UNCHANGED y"],
     ['INIT Init NEXT Next POSTCONDITION x', 'Test.tla: POSTCONDITION x is not supported'],
-    ['INIT Init NEXT Next PROPERTY Q', 'Test.tla:8:22: ~> is a temporal operator and cannot be part of an expression; an enclosing quantifier'],
+    [
+      'INIT Init NEXT Next PROPERTY Q',
+      'Test.tla:8:22: ~> is a temporal operator and cannot be part of an expression; an enclosing quantifier',
+    ],
     ['INIT Init NEXT Next PROPERTY P', 'Test.tla:6:10: nested temporal formulas are not supported here'],
     ['INIT Init', 'the configuration specifies no behaviour; add SPECIFICATION Spec, or INIT and NEXT'],
     ['INIT Init NEXT Next INVARIANTS', "Test.tla:5:9: this action does not assign a value to y'"],

@@ -49,7 +49,11 @@ describe('an action has the same steps as an equivalent plain one', () => {
     ],
     ['with a primed ENABLED', tla`Inc /\ (ENABLED Inc)'`, tla`Inc /\ x = 0`],
     ['with UNCHANGED of an argument', tla`x < 2 /\ x' = x + 1 /\ Keep(<<y>>)`, 'Inc'],
-    ['with next values on the right of =>', tla`(x = 0 => x' = 1) /\ (x # 0 => x' = 2) /\ y' = y`, tla`Inc \/ (x = 2 /\ UNCHANGED <<x, y>>)`],
+    [
+      'with next values on the right of =>',
+      tla`(x = 0 => x' = 1) /\ (x # 0 => x' = 2) /\ y' = y`,
+      tla`Inc \/ (x = 2 /\ UNCHANGED <<x, y>>)`,
+    ],
     ['with a choice on the right of =>', tla`y' \in {y} /\ x = 0 /\ (y = 0 => x' \in {1, 2})`, tla`x = 0 /\ x' \in {1, 2} /\ y' = y`],
     ['with @ in the path of EXCEPT', tla`x < 2 /\ y' = y /\ x' = [<<<<0, 0>>>> EXCEPT ![1] = [@ EXCEPT ![Len(@)] = x + 1]][1][2]`, 'Inc'],
   ])('%s', (_, action, twin) => {

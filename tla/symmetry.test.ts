@@ -95,12 +95,14 @@ describe('SYMMETRY', () => {
     expect(check(wrong)).toMatchObject({
       distinct: check(wrong, { symmetry: false }).distinct,
       symmetry: null,
-      unreduced: 'symmetry: last begins with a value at p2, but not at p3',
+      unreduced: 'symmetry: last initially has a value at p2, but not at p3',
     })
     expect(check(whole)).toMatchObject({
       verdict: 'violated',
       symmetry: null,
-      unreduced: expect.stringContaining('cannot decide Answered of model Test: liveness depends on the identity of each process') as string,
+      unreduced: expect.stringContaining(
+        'cannot decide Answered of model Test: liveness depends on the identity of each process',
+      ) as string,
     })
   })
 
@@ -108,7 +110,12 @@ describe('SYMMETRY', () => {
     // No representative state violates this invariant.
     ['an invariant names a model value', 'SYMMETRY All INVARIANT InTurn', 'property InTurn behaves differently when p1 and p2'],
     ['an invariant names a model value in the range of a set', 'SYMMETRY All INVARIANT FromFirst', 'the declared elements of sent include'],
-    ['a function begins with some of them', 'SYMMETRY All', 'last begins with a value at p2, but not at p3', 'Partly'],
+    [
+      'a function is initially defined for only some of the values',
+      'SYMMETRY All',
+      'last initially has a value at p2, but not at p3',
+      'Partly',
+    ],
     ['it has some permutations only', 'SYMMETRY Round', 'SYMMETRY Round is not supported'],
     ['it is not about model values', 'SYMMETRY Strings', 'SYMMETRY Strings is not supported'],
     ['it is not a set', 'SYMMETRY Seven', 'SYMMETRY Seven is not supported'],

@@ -86,6 +86,8 @@ describe('a trace for TLC', () => {
       properties: (on) => ({ off: on.always((s) => !s.on) }),
     })
     const [violation] = check(model).violations
-    expect(() => traceTlc(replay(model, violation?.trace as Trace))).toThrow('exporting to TLC requires the trace\'s original TLA+ specification')
+    expect(() => traceTlc(replay(model, violation?.trace as Trace))).toThrow(
+      "exporting to TLC requires the trace's original TLA+ specification",
+    )
   })
 })

@@ -121,7 +121,7 @@ describe('choose', () => {
         ),
       ),
     ).toThrow('when of action a of model m: choose(...) selects the outcome of a step and can be called only in `then`')
-    expect(() => choose([1])).toThrow('works in `then` only')
+    expect(() => choose([1])).toThrow('can be called only in `then`')
   })
 
   it('rejects an endless loop of choices and candidates that are not plain data', () => {

@@ -217,7 +217,11 @@ describe('a part of a model with the wrong type is rejected:', () => {
     ['a list for `over`', action({ over: [1, 2] }), '`over` of an action is an array; it must be a function'],
     ['a number for `each`', action({ each: 2 }), '`each` of an action is a number; it must be a list, such as ids(3)'],
     ['a function that is not called for `each`', action({ each: ids }), '`each` of an action is a function'],
-    ['cells without a number', { state: () => ({ served: cells(undefined as never, 0) }) }, 'expected a number of slots or ids, got undefined'],
+    [
+      'cells without a number',
+      { state: () => ({ served: cells(undefined as never, 0) }) },
+      'expected a number of slots or ids, got undefined',
+    ],
     ['a value for the boundary', { boundary: 3 }, '`boundary` of model queue is a number'],
     [
       'properties in a function body instead of a record',

@@ -247,10 +247,7 @@ describe('a model that is not type-checked', () => {
 
   it.each([
     [{ ...whole, name: undefined }, "bad-model: a model has no name; add one, as in defineModel({ name: 'lock', ... })"],
-    [
-      { ...whole, properties: undefined },
-      'bad-model: model m needs a `properties` function; see docs/reference/model-language.md',
-    ],
+    [{ ...whole, properties: undefined }, 'bad-model: model m needs a `properties` function; see docs/reference/model-language.md'],
   ])('is rejected without a required field', (spec, reason) => {
     expect(refusal(() => defineModel(spec as never))).toBe(reason)
   })
@@ -270,8 +267,6 @@ describe('a model that is not type-checked', () => {
         }),
       }),
     })
-    expect(refusal(() => check(keeping))).toMatch(
-      /not extensible; an object is frozen once it has been part of a state; change a copy$/,
-    )
+    expect(refusal(() => check(keeping))).toMatch(/not extensible; an object is frozen once it has been part of a state; change a copy$/)
   })
 })

@@ -119,8 +119,7 @@ describe('an execution that leaves the boundary', () => {
     expect(properties['inside']).toMatchObject({ verdict: 'holds', message: null })
     expect(properties['beyond']).toMatchObject({
       verdict: 'inconclusive',
-      message:
-        'undecided: no execution within the boundary satisfies all fairness constraints, so the property would hold vacuously',
+      message: 'undecided: no execution within the boundary satisfies all fairness constraints, so the property would hold vacuously',
     })
   })
 

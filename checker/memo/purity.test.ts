@@ -495,10 +495,10 @@ describe('an invalid operation is reported with its slot and action:', () => {
           s.fifo.shift()
         },
       },
-      /^bad-operation: .*model m.*fifo.*empty/,
+      /^bad-operation: .*model m.*empty fifo/,
     ],
     [
-      'shifting twice what has one element',
+      'shifting a one-element fifo twice',
       {
         then: (s) => {
           s.fifo.push(1)
@@ -506,7 +506,7 @@ describe('an invalid operation is reported with its slot and action:', () => {
           s.fifo.shift()
         },
       },
-      /^bad-operation: .*model m.*fifo.*empty/,
+      /^bad-operation: .*model m.*empty fifo/,
     ],
     [
       'an absent message after a look at the bag',

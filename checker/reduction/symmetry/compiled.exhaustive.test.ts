@@ -127,8 +127,6 @@ it.each(['action take', 'boundary'])('detects that %s is asymmetric when that sh
     properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
   })
   const checked = vi.spyOn(WasmExternalSet.prototype, 'checkSymmetry')
-  expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(
-    `${what} behaves differently when 0 and 1 are swapped`,
-  )
+  expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(`${what} behaves differently when 0 and 1 are swapped`)
   expect(checked.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -187,9 +187,7 @@ describe('symmetry', () => {
       actions: () => ({}),
       properties: () => ({}),
     })
-    expect(errorMessageOf(() => symmetric(model))).toContain(
-      'order can be [2,0,1], which is not restored by swapping 0 and 1 twice',
-    )
+    expect(errorMessageOf(() => symmetric(model))).toContain('order can be [2,0,1], which is not restored by swapping 0 and 1 twice')
   })
 
   it('is rejected when an orbit is too large to verify', () => {
