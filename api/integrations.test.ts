@@ -47,7 +47,7 @@ describe('the vitest matchers', () => {
 
   it('fail with and without .not when a limit stops the search', () => {
     expect(toHold(lock(false), { maxStates: 1 })).toMatchObject({ pass: false })
-    expect(toHold(lock(false), { maxStates: 1 }).message()).toContain('limit on states')
+    expect(toHold(lock(false), { maxStates: 1 }).message()).toContain('stopped at the states limit')
     expect(() => expect(lock(true)).not.toHold({ maxStates: 1 })).toThrow('inconclusive')
     expect(() => expect(lock(true)).not.toBreak('mutualExclusion', { maxStates: 1 })).toThrow('inconclusive')
   })

@@ -151,7 +151,7 @@ describe('the history matchers', () => {
     expect(readAfterWrite(null)).not.toBeLinearizable(register, { save: path('passes.edn') })
     expect(existsSync(path('passes.edn'))).toBe(false)
     const message = failure(() => expect(readAfterWrite(null)).toBeLinearizable(register, { save: path('fails.edn') }))
-    expect(message).toContain(`the history is in ${path('fails.edn')}`)
+    expect(message).toContain(`the history was saved to ${path('fails.edn')}`)
     expect(readHistoryFile(path('fails.edn')).history).toEqual(readAfterWrite(null))
     failure(() => expect(readAfterWrite(1)).not.toBeLinearizable(register, { save: path('fails.json') }))
     expect(existsSync(path('fails.json'))).toBe(true)

@@ -54,9 +54,9 @@ describe('toKeepInvariant', () => {
     const save = join(folder, 'bank.edn')
     const message = failure(() => expect(banking({ a: 45, b: 50 })).toKeepInvariant('bank', { save }))
     expect(message).toContain('✗ the bank invariant is violated')
-    expect(message.replaceAll(/\s+/g, ' ')).toContain('account a shows the transfer of 5 from a to b (event 2), account b does not')
+    expect(message.replaceAll(/\s+/g, ' ')).toContain('account a reflects the transfer of 5 from a to b (event 2), but account b does not')
     expect(message).toContain('event 5  process 0 ok read {a: 45, b: 50}')
-    expect(message).toContain(`the history is in ${save}`)
+    expect(message).toContain(`the history was saved to ${save}`)
     expect(existsSync(save)).toBe(true)
     expect(failure(() => expect(banking({ a: 45, b: 55 })).not.toKeepInvariant('bank'))).toContain(
       'expected a history that does not satisfy the bank invariant, but this one does',
@@ -74,7 +74,7 @@ describe('toKeepInvariant', () => {
     const record = recorder()
     await record.client().call('add', 1, () => null)
     expect(failure(() => expect(record).toKeepInvariant('set'))).toContain('? unknown whether the set invariant holds')
-    expect(failure(() => expect(record).not.toKeepInvariant('set'))).toContain('no read completed of a set with 1 acknowledged element')
+    expect(failure(() => expect(record).not.toKeepInvariant('set'))).toContain('no completed read of a set with 1 acknowledged element')
     await record.client().call('read', null, () => [1])
     expect(record).toKeepInvariant('set')
   })

@@ -22,7 +22,7 @@ describe('operations', () => {
 
   it('rejects an invocation by a process that has crashed', () => {
     const history = [event(0, 1, 'invoke', 'write'), event(1, 1, 'info', 'write'), event(2, 1, 'invoke')]
-    expect(() => operations(history)).toThrow('event 2: process 1 invokes read while its write is open')
+    expect(() => operations(history)).toThrow('event 2: process 1 invokes read while its write is still pending')
   })
 
   it('rejects a completion without an invocation, and a second completion', () => {
@@ -35,7 +35,9 @@ describe('operations', () => {
     expect(() => operations([event(0, 1, 'invoke'), done])).toThrow('event 1: its type is "done"; expected invoke, ok, fail or info')
     const { value: _, ...without } = event(1, 1, 'ok')
     const misnamed = { ...without, result: 99 } as unknown as HistoryEvent
-    expect(() => operations([event(0, 1, 'invoke'), misnamed])).toThrow('event 1: it has no value, but "result"; rename that to value')
+    expect(() => operations([event(0, 1, 'invoke'), misnamed])).toThrow(
+      'event 1: it has the field "result" but no value; rename the field to value',
+    )
   })
 
   it('returns one operation per invocation for any interleaving', () => {

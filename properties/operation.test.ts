@@ -193,7 +193,7 @@ describe('operationsOf', () => {
     ['event 0: cas-register: unknown operation "toString"', [[0, 'invoke', 'toString', 1]]],
     ['event 0: process 0 completes read', [[0, 'ok', 'read', 1]]],
     [
-      'event 1: process 0 invokes read while its read is open',
+      'event 1: process 0 invokes read while its read is still pending',
       [
         [0, 'invoke', 'read'],
         [0, 'invoke', 'read'],

@@ -8,25 +8,25 @@ import { judge } from './verify.ts'
 
 const returning = (outcome: () => unknown) => defineSpec<Value>({ name: 'bag', initial: [1], operations: { take: outcome as Apply } })
 
-const expected = '{ state, returns }, several of them, or a string'
+const expected = '{ state, returns }, a list of those, or a string'
 
 describe('outcome validation', () => {
   it.each<[string, () => unknown]>([
-    ['gives an outcome with the unknown field "retuns"; did you mean "returns"?', () => ({ state: [], retuns: 1 })],
-    ['gives an outcome with the unknown field "sate"; did you mean "state"?', () => [{ returns: 3 }, { sate: [], returns: 1 }]],
-    ['gives an outcome whose returns is undefined; give the result, null if there is none', () => ({ returns: undefined })],
-    ['gives an outcome whose state is undefined; give the state after it', () => ({ state: undefined, returns: 1 })],
-    ['gives an outcome that completes with "failed"; did you mean "fail"?', () => ({ completes: 'failed' })],
-    [`gives a Promise as its outcome; expected ${expected}`, async () => ({ returns: 1 })],
-    [`gives a Promise as its outcome; expected ${expected}`, () => [Promise.resolve({ returns: 1 })]],
+    ['returned an outcome with the unknown field "retuns"; did you mean "returns"?', () => ({ state: [], retuns: 1 })],
+    ['returned an outcome with the unknown field "sate"; did you mean "state"?', () => [{ returns: 3 }, { sate: [], returns: 1 }]],
+    ['returned an outcome whose returns is undefined; set returns to the result (null if there is none)', () => ({ returns: undefined })],
+    ['returned an outcome whose state is undefined; set state to the next state', () => ({ state: undefined, returns: 1 })],
+    ['returned an outcome that completes with "failed"; did you mean "fail"?', () => ({ completes: 'failed' })],
+    [`returned a Promise as its outcome; expected ${expected}`, async () => ({ returns: 1 })],
+    [`returned a Promise as its outcome; expected ${expected}`, () => [Promise.resolve({ returns: 1 })]],
     [
-      `gives a Generator as its outcome; expected ${expected}`,
+      `returned a Generator as its outcome; expected ${expected}`,
       function* () {
         yield { returns: 1 }
       },
     ],
-    [`gives undefined as its outcome; expected ${expected}`, () => undefined],
-    [`gives "empty" as its outcome; expected ${expected}`, () => ['empty']],
+    [`returned undefined as its outcome; expected ${expected}`, () => undefined],
+    [`returned "empty" as its outcome; expected ${expected}`, () => ['empty']],
   ])('rejects a malformed outcome: %s', (message, take) => {
     const check = (): unknown => judge(parseHistoryLine('0 take, 0 ok 3'), returning(take))
     expect(check).toThrow(HistoryError)
@@ -36,10 +36,10 @@ describe('outcome validation', () => {
   })
 
   it.each<[string, (output: Value) => unknown]>([
-    ['gives nothing', (output) => void output],
-    ['gives a promise', async (output) => output === 1],
-    ['gives a sentence', (output) => output === 1 || 'it should be 1'],
-    ['gives no truth value', () => []],
+    ['returned undefined', (output) => void output],
+    ['returned a promise', async (output) => output === 1],
+    ['returned a string', (output) => output === 1 || 'it should be 1'],
+    ['returned an object or function', () => []],
     ['threw "boom"', raise],
   ])('rejects a returns predicate that %s', (why, returns) => {
     const check = (): unknown =>
@@ -48,7 +48,7 @@ describe('outcome validation', () => {
         returning(() => ({ returns })),
       )
     expect(check).toThrow(HistoryError)
-    expect(check).toThrow(`bag: the function returns of take ${why} for 3; expected true or false`)
+    expect(check).toThrow(`bag: the returns predicate of take ${why} for 3; expected true or false`)
   })
 })
 

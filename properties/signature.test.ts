@@ -33,7 +33,7 @@ describe('signature validation', () => {
     ['multi-register', 'txn', { x: 1 }, null, 'event 0: txn takes a list of steps'],
     ['multi-register', 'txn', [['read', 'x', null]], { x: 1 }, 'event 1: txn returns a list of steps'],
     ['key-value', 'get', 'x', 1, 'event 0: get takes no argument'],
-    ['key-value', 'append', 1, null, 'event 0: append takes a text, found 1'],
+    ['key-value', 'append', 1, null, 'event 0: append takes a string, found 1'],
     ['key-value', 'delete', 'x', null, 'event 0: delete takes no argument'],
     ['key-value', 'put', 1, false, 'event 1: put returns anything but false'],
     ['counter', 'add', '5', null, 'event 0: add takes a number up to 2^53, or nothing, found "5"'],
@@ -50,8 +50,8 @@ describe('signature validation', () => {
     ['deque', 'peek-back', 'left', 1, 'event 0: peek-back takes no argument'],
     ['priority-queue', 'insert', ['urgent', 3], null, 'event 0: insert takes a number'],
     ['min-priority-queue', 'poll', null, ['urgent', 3], 'event 1: poll returns a number, or nothing'],
-    ['log', 'append', 'a', { offset: 0 }, 'event 1: append returns a whole number from 0, or nothing'],
-    ['log', 'get', '0', null, 'event 0: get takes a whole number from 0, found "0"'],
+    ['log', 'append', 'a', { offset: 0 }, 'event 1: append returns a non-negative integer, or nothing'],
+    ['log', 'get', '0', null, 'event 0: get takes a non-negative integer, found "0"'],
     ['log', 'read', null, 'a', 'event 1: read returns a list'],
     [
       'fenced-lock',
@@ -63,15 +63,15 @@ describe('signature validation', () => {
     ['fenced-lock', 'use', { token: 3 }, null, 'event 0: use takes a number'],
     ['lease', 'acquire', 'client 1', null, 'event 0: acquire takes a number from 0'],
     ['lease', 'renew', null, null, 'event 0: renew takes a number from 0'],
-    ['semaphore', 'acquire', 'client 1', null, 'event 0: acquire takes a whole number from 0, or nothing, found "client 1"'],
-    ['semaphore', 'release', -1, null, 'event 0: release takes a whole number from 0'],
+    ['semaphore', 'acquire', 'client 1', null, 'event 0: acquire takes a non-negative integer, or nothing, found "client 1"'],
+    ['semaphore', 'release', -1, null, 'event 0: release takes a non-negative integer'],
     ['bank', 'transfer', ['a', 'b', 5], null, 'event 0: transfer takes a record {from, to, amount}'],
     ['bank', 'transfer', { from: 'a', to: 'b', amount: '5' }, null, 'event 0: transfer takes a record'],
     ['bank', 'read', null, [10, 10], 'event 1: read returns a record of balances'],
   ])('rejects %s: %s %j = %j', (model, f, input, output, message) => {
     const events = history([f, input, output])
     expect(() => verify(events, named(model))).toThrow(message)
-    expect(() => verify(events, named(model), { level: 'sequential' })).toThrow(`choose another model than ${model}`)
+    expect(() => verify(events, named(model), { level: 'sequential' })).toThrow(`choose a model other than ${model}`)
     const stream = new LinearizabilityStream(named(model))
     expect(() => {
       for (const event of events) stream.push(event)
@@ -144,8 +144,8 @@ describe('an initial state of the wrong shape', () => {
     ['bank', [10, 10]],
     ['multi-register', 0],
   ])('is rejected for %s: %j', (model, initial) => {
-    expect(() => verify([], named(model), { initial })).toThrow(`initial: a ${model} starts with`)
-    expect(() => new LinearizabilityStream(named(model), { reading: { initial } })).toThrow(`a ${model} starts with`)
+    expect(() => verify([], named(model), { initial })).toThrow(`initial: the initial value of a ${model} must be`)
+    expect(() => new LinearizabilityStream(named(model), { reading: { initial } })).toThrow(`the initial value of a ${model} must be`)
   })
 })
 

@@ -119,7 +119,7 @@ describe('an invalid specification', () => {
   it('is reported if its operations are impure', () => {
     let calls = 0
     expect(wrong(() => ({ returns: calls++ === 0 ? 3 : 4 }))).toThrow(
-      'wrong is impure: when its operations ran again, go 3 → 3 by process 0 cannot happen there; use no random numbers',
+      'wrong is impure: when its operations were replayed, go 3 → 3 by process 0 is illegal at its position in the order; avoid random numbers',
     )
   })
 

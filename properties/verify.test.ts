@@ -74,7 +74,7 @@ describe('the result of verify', () => {
       verdict: 'violated',
       decision: {
         sentence:
-          'the read by process 1 returned null, but write 1 by process 0 had completed before it began, and null was the initial value',
+          'stale read: process 1 read null, but process 0 had already overwritten the initial value null with 1 before the read started',
         failing: { id: 1, f: 'read' },
         core: [{ id: 0 }, { id: 1 }],
         isMinimal: true,
@@ -124,8 +124,8 @@ describe('the result of verify', () => {
 
 describe('an argument that is not a history or not a specification', () => {
   it.each([
-    ['expected a history, a list of events; that of a recorder is `recorder.history`', { history: [] }, register],
-    ['expected a specification, such as register of counterpoint/properties', [], 'register'],
+    ['expected a history (a list of events); for a recorder, pass `recorder.history`', { history: [] }, register],
+    ['expected a specification, such as register from counterpoint/properties', [], 'register'],
     ['expected a specification', [], undefined],
   ])('is rejected: %s', (message, history, spec) => {
     expect(() => verify(history as never, spec as never)).toThrow(message)
@@ -185,7 +185,7 @@ describe('limits', () => {
     expect(judgement).toMatchObject({ verdict: 'unknown', decision: { verdict: 'unknown', limit } })
     expect(judgement.decision).toHaveProperty(
       'reached',
-      expect.stringMatching(/^[\d,]+ of 48 completed operations are explained, [\d,]+ configurations are open$/),
+      expect.stringMatching(/^[\d,]+ of 48 completed operations linearized, [\d,]+ candidate configurations$/),
     )
   })
 

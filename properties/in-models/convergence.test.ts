@@ -20,7 +20,7 @@ describe('predicates on replicated state', () => {
 
   it('available names a waiting client that cannot get a response', () => {
     expect(available([], () => false)).toBe(true)
-    expect(available([0, 1], (client) => client === 0)).toBe('1 waits for an answer that is impossible until the fault ends')
+    expect(available([0, 1], (client) => client === 0)).toBe('1 cannot get a response until the fault ends')
   })
 
   it('atomic rejects a partly applied change and ignores undecided parts', () => {

@@ -98,14 +98,14 @@ describe('the state of the history monitor', () => {
 
 describe('the history monitor', () => {
   it('rejects malformed event sequences and unknown operations', () => {
-    expect(() => valueAfter('0 write 1, 0 read')).toThrow('process 0 invokes read while its write is open')
-    expect(() => valueAfter('0 ok')).toThrow('process 0 ends an operation (ok) without having invoked one')
-    expect(() => valueAfter('0 info')).toThrow('process 0 ends an operation (info) without having invoked one')
+    expect(() => valueAfter('0 write 1, 0 read')).toThrow('process 0 invokes read while its write is still pending')
+    expect(() => valueAfter('0 ok')).toThrow('process 0 completes an operation (ok) that it did not invoke')
+    expect(() => valueAfter('0 info')).toThrow('process 0 completes an operation (info) that it did not invoke')
     expect(() => valueAfter('0 raed')).toThrow('register: unknown operation "raed"; did you mean "read"?')
   })
 
   it('rejects a specification that uses timestamps', () => {
-    expect(() => history(lease)).toThrow('lease looks at the times of operations, and models have none')
+    expect(() => history(lease)).toThrow('lease uses the timestamps of operations, which models do not have')
   })
 
   it('lets a process invoke operations again after a crash', () => {

@@ -56,7 +56,7 @@ describe('the sessions monitor for a register', () => {
   it('explains a violation in one sentence', () => {
     const monitor = sessions(register)
     const value = valueAfter(monitor, '0 write 1, 0 ok, 0 read, 0 ok null')
-    expect(monitor.questions.readYourWrites(value)).toBe('process 0 read null, the initial value, after it had written 1')
+    expect(monitor.questions.readYourWrites(value)).toBe('stale read: process 0 read null, the initial value, after it had written 1')
     expect(monitor.questions.monotonicReads(value)).toBe(true)
   })
 
@@ -64,7 +64,7 @@ describe('the sessions monitor for a register', () => {
     const monitor = sessions(queue)
     const value = valueAfter(monitor, '0 enqueue 1, 0 ok, 0 dequeue, 0 ok 1')
     expect(monitor.questions.sequential(value)).toBe(true)
-    expect(() => monitor.questions.readYourWrites(value)).toThrow(/cannot decide whether .*: queue is not read and written like a register/)
+    expect(() => monitor.questions.readYourWrites(value)).toThrow(/cannot decide whether .*: queue is not register-like/)
   })
 
   it('rejects a completion without an invocation, and an unknown operation', () => {

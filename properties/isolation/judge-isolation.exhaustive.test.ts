@@ -201,8 +201,12 @@ it.each([
   ['no transaction', '', 'no transaction committed'],
   ['only aborted transactions', 's1 aborted 0-1: w x 1, r x 2', 'no transaction committed'],
   ['only an indeterminate transaction', 's1 unknown 0-: w x 1', 'no transaction committed'],
-  ['only a read with an unknown result', 's1 0-1: r x ?\n s2 aborted 2-3: w x 1', 'no operation of a committed transaction is known'],
-  ['a read that is ignored', 's1 0-1: r x 7', 'no operation of a committed transaction is known, or all are ignored'],
+  [
+    'only a read with an unknown result',
+    's1 0-1: r x ?\n s2 aborted 2-3: w x 1',
+    'every operation of a committed transaction is ignored or has an unknown result',
+  ],
+  ['a read that is ignored', 's1 0-1: r x 7', 'every operation of a committed transaction is ignored or has an unknown result'],
 ])('every level is unknown for a history with %s', (_, text, why) => {
   const judgement = judgeIsolation(tableOf(parseTransactions(text)), { levels: isolationLevels, neverWritten: 'ignored' })
   const applicable = judgement.levels.filter(({ verdict }) => verdict !== 'inapplicable')
@@ -280,7 +284,7 @@ describe('limits', () => {
     const stages = new Set<string>()
     judgeIsolation(registers, { levels: ['causal', 'read-atomic'], anomalies: true, onStage: (stage) => stages.add(stage) })
     expect([...stages].map((stage) => stage.replace(/:.*/, ''))).toEqual(
-      expect.arrayContaining(['inference of dependencies', 'search for cycles of dependencies', 'read-atomic']),
+      expect.arrayContaining(['dependency inference', 'search for dependency cycles', 'read-atomic']),
     )
   })
 })

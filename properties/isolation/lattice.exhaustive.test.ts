@@ -167,7 +167,7 @@ describe('level names', () => {
     expect(new Set(lines).size).toBe(lines.length)
     for (const line of lines) expect(line).toMatch(/^[^\n]{20,170}$/)
     expect(describeIsolationLevel('strict-serializable')).toBe(
-      'the result is that of some serial order of the transactions; respects real-time and session order (Adya 1999, PL-3)',
+      'the result is equivalent to some serial order of the transactions; respects real-time and session order (Adya 1999, PL-3)',
     )
   })
 })

@@ -60,7 +60,7 @@ describe('litmus tests', () => {
     const decision = checkWritesFollowReads(problemOf(parseColumns('A: ra3 wb2 rb2 ra0\nB: wa3')))
     expect(decision).toMatchObject({
       verdict: 'violated',
-      sentence: expect.stringContaining('process A read 0 of a, the initial value, after it had read 2 of b'),
+      sentence: expect.stringContaining('process A read 0 from a, the initial value, after it had read 2 from b'),
     })
     expect(decision.verdict === 'violated' && decision.core.map(({ f }) => f)).toEqual(['read', 'write', 'read', 'read'])
   })
@@ -84,17 +84,17 @@ describe('litmus tests', () => {
       thin: sentence(checkCausalMemory, 'A: rx7'),
     }).toMatchInlineSnapshot(`
       {
-        "answer": "process C read 0 of x, the initial value, after it had read 1 of y, whose writer had seen that process A wrote 1 to x",
-        "back": "process C read 1 of x again, after it had read 1 of x and had read 2 of x: its reads went backwards",
-        "buffers": "no order explains these operations: process A wrote 1 to x before it read 0 of y; process A read 0 of y before process B wrote 1 to y, which overwrote it; process B wrote 1 to y before it read 0 of x; process B read 0 of x before process A wrote 1 to x, which overwrote it",
-        "cause": "process C read 1 of x, which had been overwritten before: process A wrote 1 to x and process B read 1 of x from it; process B read 1 of x before it wrote 2 to x; and the read came after that",
-        "circle": "these orderings form a cycle: process A read 1 of x before it wrote 1 to y; process A wrote 1 to y and process B read 1 of y from it; process B read 1 of y before it wrote 1 to x; process B wrote 1 to x and process A read 1 of x from it",
-        "convergence": "no order explains these operations: process A wrote 1 to x before process B wrote 2 to x, because process A read 2 of x after the first; process B wrote 2 to x before process A wrote 1 to x, because process B read 1 of x after the first",
-        "message": "process B read 0 of x, the initial value, after it had read 1 of y; but process A wrote 1 to x, and then wrote 1 to y",
-        "order": "process B read 1 of x after it had read 2 of x; but process A wrote 1 to x, and then wrote 2 to x",
-        "own": "process A read 0 of x, the initial value, after it had written 1 to x",
-        "pram": "process B read 0 of x, the initial value, too late: process A wrote 1 to x before it wrote 1 to y; process A wrote 1 to y and process B read 1 of y from it; process B read 1 of y before it read 0 of x",
-        "thin": "process A read 7 of x, which had never been written",
+        "answer": "causality violation: process C read 0 from x, the initial value, after it had read 1 from y, whose writer had observed that process A wrote 1 to x",
+        "back": "non-monotonic read: process C read 1 from x again, after it had read 1 from x and then had read 2 from x",
+        "buffers": "no order explains these operations: process A wrote 1 to x before it read 0 from y; process A read 0 from y before process B wrote 1 to y, which overwrote it; process B wrote 1 to y before it read 0 from x; process B read 0 from x before process A wrote 1 to x, which overwrote it",
+        "cause": "stale read: process C read 1 from x, which had already been overwritten: process A wrote 1 to x before process B read 1 from x (reads-from); process B read 1 from x before it wrote 2 to x; and the read came after that",
+        "circle": "causal cycle: process A read 1 from x before it wrote 1 to y; process A wrote 1 to y before process B read 1 from y (reads-from); process B read 1 from y before it wrote 1 to x; process B wrote 1 to x before process A read 1 from x (reads-from)",
+        "convergence": "no order explains these operations: process A wrote 1 to x before process B wrote 2 to x, because process A read 2 from x after the first write; process B wrote 2 to x before process A wrote 1 to x, because process B read 1 from x after the first write",
+        "message": "reordered writes: process B read 0 from x, the initial value, after it had read 1 from y, but process A wrote 1 to x, and then wrote 1 to y",
+        "order": "reordered writes: process B read 1 from x after it had read 2 from x, but process A wrote 1 to x, and then wrote 2 to x",
+        "own": "stale read: process A read 0 from x, the initial value, after it had written 1 to x",
+        "pram": "stale read: process B read 0 from x, the initial value, although a write precedes the read: process A wrote 1 to x before it wrote 1 to y; process A wrote 1 to y before process B read 1 from y (reads-from); process B read 1 from y before it read 0 from x",
+        "thin": "thin-air read: process A read 7 from x, which had never been written",
       }
     `)
   })

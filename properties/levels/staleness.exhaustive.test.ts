@@ -86,11 +86,11 @@ describe('staleness bounds', () => {
     expect(decision).toMatchObject({
       verdict: 'violated',
       sentence:
-        'process B read 1 of x, but between process A wrote 1 to x and that came 2 writes: process A wrote 2 to x, process A wrote 3 to x',
+        'stale read: process B read 1 from x, but 2 writes completed before the read and after process A wrote 1 to x: process A wrote 2 to x, process A wrote 3 to x',
     })
   })
 
   it('k = 0 is rejected', () => {
-    expect(() => kAtomic(0)).toThrow(/k is 0/)
+    expect(() => kAtomic(0)).toThrow(/k must be a positive integer .*, not 0/)
   })
 })

@@ -23,14 +23,16 @@ describe('the priority queue monitor', () => {
 
   it('names the greater value that was present throughout a poll', () => {
     expect(sentenceOf('0 insert 5, 0 ok, 0 insert 7, 0 ok, 1 poll, 1 ok 5, 2 poll, 2 ok 7')).toBe(
-      'the poll by process 1 returned 5, but something greater was in it all the time: 7 from the return of insert 7 by process 0 until poll by process 2 began',
+      'priority order violated: the poll by process 1 returned 5, but the queue held a greater value throughout that call: 7 from the return of insert 7 by process 0 until poll by process 2 began',
     )
   })
 
   it('rejects a poll during which several greater values together were always present', () => {
     const history =
       '0 insert 1, 0 ok, 0 insert 5, 0 ok, 1 poll, 0 insert 7, 0 ok, 2 poll, 2 ok 7, 0 insert 6, 0 ok, 2 poll, 2 ok 6, 1 ok 1, 2 poll, 2 ok 5'
-    expect(sentenceOf(history)).toContain('the poll by process 1 returned 1, but something greater was in it all the time: 5')
+    expect(sentenceOf(history)).toContain(
+      'priority order violated: the poll by process 1 returned 1, but the queue held a greater value throughout that call: 5',
+    )
   })
 
   it('orders integers of any size', () => {

@@ -14,8 +14,8 @@ describe('the queue monitor', () => {
 
   it('names the two values that were dequeued out of order', () => {
     expect(sentenceOf('0 enqueue 1, 0 ok, 0 enqueue 2, 0 ok, 1 dequeue, 1 ok 2, 2 dequeue, 2 ok 1')).toBe(
-      'the dequeue by process 1 returned 2, and completed before the dequeue by process 2 began, which returned 1; ' +
-        'yet enqueue 1 by process 0 had completed before enqueue 2 by process 0 began: first in, first out',
+      'FIFO order violated: the dequeue by process 1 returned 2 before the dequeue by process 2 began, which returned 1, ' +
+        'although enqueue 1 by process 0 had completed before enqueue 2 by process 0 began',
     )
   })
 
@@ -26,7 +26,7 @@ describe('the queue monitor', () => {
   it('rejects an empty dequeue if several values together kept the queue non-empty', () => {
     const history = '0 enqueue 1, 0 ok, 1 dequeue, 0 enqueue 2, 0 ok, 2 dequeue, 2 ok 1, 1 ok null, 2 dequeue, 2 ok 2'
     expect(sentenceOf(history)).toBe(
-      'the dequeue by process 1 returned empty, but the queue was never empty in the meantime: ' +
+      'the dequeue by process 1 returned empty, but the queue was never empty during that call: it held ' +
         '1 from the return of enqueue 1 by process 0 until dequeue by process 2 began and 2 from the return of enqueue 2 by process 0 until dequeue by process 2 began',
     )
   })
@@ -36,9 +36,9 @@ describe('the queue monitor', () => {
   })
 
   it('rejects a value that nothing enqueued, one that was dequeued twice, and one that was dequeued too early', () => {
-    expect(sentenceOf('0 dequeue, 0 ok "a"')).toBe('the dequeue by process 0 returned a, which had never been inserted')
+    expect(sentenceOf('0 dequeue, 0 ok "a"')).toBe('unexpected item: the dequeue by process 0 returned a, which had never been inserted')
     expect(sentenceOf('0 enqueue 1, 0 ok, 0 dequeue, 0 ok 1, 1 dequeue, 1 ok 1')).toContain('and so did the dequeue by process 1')
-    expect(sentenceOf('0 dequeue, 0 ok 1, 1 enqueue 1, 1 ok')).toContain('before the enqueue 1 by process 1 began')
+    expect(sentenceOf('0 dequeue, 0 ok 1, 1 enqueue 1, 1 ok')).toContain('before its only insertion, the enqueue 1 by process 1, began')
   })
 
   it('linearizes a crashed enqueue only if its value was dequeued', () => {
@@ -48,7 +48,7 @@ describe('the queue monitor', () => {
   it('applies despite crashed dequeues, unless the verdict depends on the values that they took', () => {
     expect(orderOf('0 enqueue 1, 0 ok, 1 dequeue, 2 dequeue, 2 ok 1')).toBe('enqueue 0, dequeue 2')
     const inverted = '0 enqueue 1, 0 ok, 0 enqueue 2, 0 ok, 1 dequeue, 1 ok 2, 1 dequeue, 1 ok 1'
-    expect(sentenceOf(`${inverted}, 3 enqueue 3, 3 ok, 4 dequeue`)).toContain('first in, first out')
+    expect(sentenceOf(`${inverted}, 3 enqueue 3, 3 ok, 4 dequeue`)).toContain('FIFO order violated')
     expect(reasonOf('0 enqueue 1, 0 ok, 1 dequeue, 2 dequeue, 2 ok null')).toBe(
       'it is unknown which values the pending removals took, if any',
     )
@@ -64,7 +64,7 @@ describe('the queue monitor', () => {
   it('does not apply to duplicate values, unknown results, other operations, failures or a non-empty initial queue', () => {
     expect(reasonOf('0 enqueue 1, 0 ok, 0 enqueue 1, 0 ok')).toBe('1 is inserted twice')
     expect(reasonOf('0 dequeue, 0 ok ?')).toContain('is unknown')
-    expect(reasonOf('0 size, 0 ok 1')).toBe('size is none of enqueue, dequeue')
+    expect(reasonOf('0 size, 0 ok 1')).toBe('size is not one of enqueue, dequeue')
     expect(reasonOf('0 enqueue 1, 0 fail')).toContain('was observed to fail')
     expect(queueMonitor.judge([], [1])).toHaveProperty('verdict', 'inapplicable')
   })

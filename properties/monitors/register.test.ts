@@ -14,25 +14,26 @@ describe('the register monitor', () => {
 
   it('rejects a stale read after a completed write', () => {
     expect(sentenceOf('0 write 1, 0 ok, 1 write 2, 1 ok, 2 read, 2 ok 1')).toBe(
-      'the read by process 2 returned 1, but the write 2 by process 1 had completed before it began and begun after the write 1 by process 0 had: ' +
-        'the value 1 was overwritten',
+      'stale read: process 2 read 1, but process 1 had already overwritten 1 with 2 before the read started',
     )
     expect(sentenceOf('0 write 1, 0 ok, 1 read, 1 ok null')).toBe(
-      'the read by process 1 returned null, but the write 1 by process 0 had completed before it began: the initial value null was overwritten',
+      'stale read: process 1 read null, but process 0 had already overwritten the initial value null with 1 before the read started',
     )
   })
 
   it('rejects reads that see two concurrent writes in both orders', () => {
     const history = '0 write 1, 1 write 2, 2 read, 2 ok 1, 2 read, 2 ok 2, 2 read, 2 ok 1, 0 ok, 1 ok'
     expect(sentenceOf(history)).toBe(
-      'the register cannot have held one value at a time: 1 from the return of the read by process 2 until the read by process 2 began ' +
+      'the register would have had to hold more than one value at a time: 1 from the return of the read by process 2 until the read by process 2 began ' +
         'and 2 at some moment between the call of the read by process 2 and the return of the read by process 2',
     )
   })
 
   it('rejects a value that nothing wrote, and one that was read before its write', () => {
-    expect(sentenceOf('0 read, 0 ok 9')).toBe('the read by process 0 returned 9, which had never been written')
-    expect(sentenceOf('0 read, 0 ok 1, 1 write 1, 1 ok')).toContain('before the write 1 by process 1 began')
+    expect(sentenceOf('0 read, 0 ok 9')).toBe('thin-air read: process 0 read 9, which had never been written')
+    expect(sentenceOf('0 read, 0 ok 1, 1 write 1, 1 ok')).toContain(
+      'future read: process 0 read 1 before its only write, by process 1, started',
+    )
   })
 
   it('linearizes a crashed write only if its value was read', () => {

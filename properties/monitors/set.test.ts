@@ -19,7 +19,7 @@ describe('the set monitor', () => {
 
   it('rejects two successful inserts with no possible remove between them', () => {
     expect(sentenceOf('0 insert 1, 0 ok true, 1 insert 1, 1 ok true')).toBe(
-      'the insert 1 by process 1 returned true, but the insert 1 by process 0 returned true, and nothing else can have changed 1 in between',
+      'the insert 1 by process 1 returned true, but the insert 1 by process 0 returned true, and no other operation can have inserted or removed 1 in between',
     )
   })
 
@@ -37,13 +37,13 @@ describe('the set monitor', () => {
   it('checks each element independently', () => {
     expect(orderOf('0 insert 1, 0 ok true, 1 contains 2, 1 ok false')).toBe('insert 0, contains 1')
     expect(sentenceOf('0 insert 1, 0 ok true, 1 contains 2, 1 ok true')).toBe(
-      'the contains 2 by process 1 returned true, but nothing that could have put in 2 had begun',
+      'the contains 2 by process 1 returned true, but no operation that could have inserted 2 had begun',
     )
   })
 
   it('does not apply to other operations, or to updates without a boolean result', () => {
     expect(reasonOf('0 insert 1, 0 ok')).toBe('the insert 1 by process 0 returned null, which is neither true nor false')
-    expect(reasonOf('0 add 1, 0 ok')).toBe('add is none of insert, remove, contains')
+    expect(reasonOf('0 add 1, 0 ok')).toBe('add is not one of insert, remove, contains')
     expect(orderOf('0 contains 1, 0 ok ?')).toBe('contains 0')
   })
 })

@@ -14,8 +14,8 @@ describe('the stack monitor', () => {
 
   it('names the value that was above a popped value', () => {
     expect(sentenceOf('0 push 1, 0 ok, 0 push 2, 0 ok, 1 pop, 1 ok 1, 2 pop, 2 ok 2')).toBe(
-      'the pop by process 1 returned 1, but 2 was above it: push 2 by process 0 began after push 1 by process 0 had completed, ' +
-        'and was complete before that pop began; 2 was popped only afterwards, by process 2',
+      'LIFO order violated: the pop by process 1 returned 1, but 2 was above it: push 2 by process 0 began after push 1 by process 0 had completed, ' +
+        'and completed before that pop began; 2 was popped only afterwards, by process 2',
     )
   })
 
@@ -26,7 +26,7 @@ describe('the stack monitor', () => {
   it('rejects three values that conflict although each pair is linearizable', () => {
     const events = '0 push 1, 1 push 2, 0 ok, 2 push 3, 1 ok, 3 pop, 2 ok, 3 ok 1, 4 pop, 4 ok 2, 5 pop, 5 ok 3'
     expect(sentenceOf(events)).toBe(
-      'no order of these operations is last in, first out: the stack held 1 from the return of push 1 by process 0 until pop by process 3 began, ' +
+      'LIFO order violated: no order of these operations is legal; the stack held 1 from the return of push 1 by process 0 until pop by process 3 began, ' +
         '2 from the return of push 2 by process 1 until pop by process 4 began and 3 from the return of push 3 by process 2 until pop by process 5 began',
     )
   })
@@ -40,7 +40,7 @@ describe('the stack monitor', () => {
   it('linearizes an empty pop if the stack can be empty, and otherwise names its contents', () => {
     expect(orderOf('0 push 1, 1 pop, 2 pop, 1 ok 1, 2 ok null, 0 ok')).toBe('push 0, pop 1, pop 2')
     expect(sentenceOf('0 push 1, 0 ok, 1 pop, 1 ok null')).toBe(
-      'the pop by process 1 returned empty, but the stack was never empty in the meantime: 1 from the return of push 1 by process 0 on',
+      'the pop by process 1 returned empty, but the stack was never empty during that call: it held 1 from the return of push 1 by process 0 onward',
     )
   })
 
@@ -49,7 +49,7 @@ describe('the stack monitor', () => {
   })
 
   it('rejects a peek that began after the value was popped', () => {
-    expect(sentenceOf('0 push 1, 0 ok, 0 pop, 0 ok 1, 1 peek, 1 ok 1')).toContain('had removed it and completed before')
+    expect(sentenceOf('0 push 1, 0 ok, 0 pop, 0 ok 1, 1 peek, 1 ok 1')).toContain('had already removed it')
   })
 
   it('linearizes a crashed push only if its value was observed', () => {

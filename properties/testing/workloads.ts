@@ -59,10 +59,10 @@ const bag = defineSpec<readonly number[]>({
 
 const overwritten = [real('write', u1), real('write', u2), forged('read', null, u1)]
 const registerScripts = {
-  'a read of what was overwritten': overwritten,
-  'a read of what was overwritten, by another': [real('write', u1), real('write', u2), forged('read', null, u1, 1)],
-  'a read of what nobody wrote': [forged('read', null, u3)],
-  'a read that goes back': [real('write', u1), real('write', u2), forged('read', null, u2, 1), forged('read', null, u1, 1)],
+  'a stale read': overwritten,
+  'a stale read by another process': [real('write', u1), real('write', u2), forged('read', null, u1, 1)],
+  'a thin-air read': [forged('read', null, u3)],
+  'a non-monotonic read': [real('write', u1), real('write', u2), forged('read', null, u2, 1), forged('read', null, u1, 1)],
 }
 
 /** Scripts that violate a container. `order` is an illegal order in which to remove the two inserted elements. */
@@ -91,7 +91,7 @@ export const workloads: readonly Workload[] = [
     calls: [['read', null], (n) => ['write', n % 4], (n) => ['cas', [n % 4, (n >> 2) % 4]]],
     scripts: {
       ...registerScripts,
-      'a compare-and-set of what was overwritten': [real('write', u1), real('write', u2), forged('cas', [u1, u3], null, 1)],
+      'a compare-and-set of an overwritten value': [real('write', u1), real('write', u2), forged('cas', [u1, u3], null, 1)],
       'two that both found the same': [real('write', u1), forged('cas', [u1, u2], true), forged('cas', [u1, u3], true, 1)],
     },
   }),
@@ -115,7 +115,7 @@ export const workloads: readonly Workload[] = [
         f === 'read' ? ((state as Record<string, Value>)[name] ?? null) : value,
       ]),
     scripts: {
-      'a read of what was overwritten': [
+      'a stale read': [
         real('txn', [['write', 'x', u1]]),
         real('txn', [['write', 'x', u2]]),
         forged('txn', [['read', 'x', null]], [['read', 'x', u1]], 1),
@@ -160,7 +160,7 @@ export const workloads: readonly Workload[] = [
     initial: '',
     calls: [['get', null], (n) => ['put', `p${n}.`], (n) => ['append', `a${n}.`], ['delete', null]],
     scripts: {
-      'a read of what was overwritten': [real('put', 'U1.'), real('put', 'U2.'), forged('get', null, 'U1.', 1)],
+      'a stale read': [real('put', 'U1.'), real('put', 'U2.'), forged('get', null, 'U1.', 1)],
       'a lost append': [real('put', 'U1.'), real('append', 'V.'), forged('get', null, 'U1.', 1)],
     },
     operationsMax: 60,
@@ -185,7 +185,7 @@ export const workloads: readonly Workload[] = [
       return done === undefined || typeof done === 'string' ? null : done.response
     },
     scripts: {
-      'a read of what was overwritten': [
+      'a stale read': [
         real('put', { key: 'u', value: u1 }),
         real('put', { key: 'u', value: u2 }),
         forged('range', 'u', { kvs: [{ key: 'u', value: u1 }] }, 1),
@@ -211,7 +211,7 @@ export const workloads: readonly Workload[] = [
         real('next'),
         { call: ['next', null], client: 1, says: ({ script }) => ({ output: script.at(-1)?.output }) },
       ],
-      'a number that goes back': [real('next'), forged('read', null, -1, 1)],
+      'a decreasing number': [real('next'), forged('read', null, -1, 1)],
     },
     isHardToSearch: true,
   }),
@@ -238,7 +238,7 @@ export const workloads: readonly Workload[] = [
     calls: [['read', null], (n) => ['add', n % 30]],
     scripts: {
       'a lost element': [real('add', u1), forged('read', null, (state) => withoutValue(state, u1), 1)],
-      'an element that nobody added': [forged('read', null, (state) => [...(state as readonly Value[]), u3])],
+      'an element that was never added': [forged('read', null, (state) => [...(state as readonly Value[]), u3])],
     },
     operationsMax: 80,
     processesMax: 6,
@@ -249,7 +249,7 @@ export const workloads: readonly Workload[] = [
     scripts: {
       'an element that is inserted twice': [real('insert', u1), forged('insert', u1, true, 1)],
       'an element that is gone': [real('insert', u1), forged('contains', u1, false, 1)],
-      'an element that came back': [real('insert', u1), real('remove', u1), forged('contains', u1, true, 1)],
+      'a removed element that reappears': [real('insert', u1), real('remove', u1), forged('contains', u1, true, 1)],
       'an element that is removed twice': [real('insert', u1), forged('remove', u1, true), forged('remove', u1, true, 1)],
     },
     operationsMax: 60,

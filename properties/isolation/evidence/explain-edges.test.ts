@@ -48,7 +48,7 @@ describe('the justification of an rw edge', () => {
 
   it('cites the overwrite of a version that both transactions read', () => {
     expect(clause([0, rw, 1, 'x'], 's1: r x 1', 's2: r x 1, w x 2', 's3: w x 1')).toBe(
-      "T1 read x as 1, which T3 wrote and T2 overwrote with 2 (T2 had read T3's value before it wrote its own)",
+      "T1 read x as 1, which T3 wrote and T2 overwrote with 2 (T2 read T3's value before writing its own)",
     )
   })
 
@@ -60,40 +60,40 @@ describe('the justification of an rw edge', () => {
 describe('the justification of a ww edge', () => {
   it('cites a read that contains both appends', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4', 's3: r x [3]', 's4: r x [3 4]')).toBe(
-      "T1's append of 3 to x comes before T2's of 4 (T3 read x as [3 4])",
+      "T1's append of 3 to x comes before T2's append of 4 (T3 read x as [3 4])",
     )
   })
 
   it('prefers a reader that the explanation already mentions', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4, r x [3 4]', 's0: r x [3 4]')).toBe(
-      "T1's append of 3 to x comes before T2's of 4 (T2 read x as [3 4])",
+      "T1's append of 3 to x comes before T2's append of 4 (T2 read x as [3 4])",
     )
   })
 
   it('skips a read that lacks the earlier append', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4, r x [4]', 's3: r x [3 4]')).toBe(
-      "T1's append of 3 to x comes before T2's of 4 (T3 read x as [3 4])",
+      "T1's append of 3 to x comes before T2's append of 4 (T3 read x as [3 4])",
     )
   })
 
   it('cites adjacent elements when the appends interleave', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 1, a x 3', 's2: a x 2, a x 4', 's3: r x [1 2 3 4]')).toBe(
-      "T1's append of 1 to x comes before T2's of 2 (T3 read x as [1 2 3 4])",
+      "T1's append of 1 to x comes before T2's append of 2 (T3 read x as [1 2 3 4])",
     )
     expect(clause([1, ww, 0, 'x'], 's1: a x 1, a x 3', 's2: a x 2, a x 4', 's3: r x [1 2 3 4]')).toBe(
-      "T1's append of 2 to x comes before T2's of 3 (T3 read x as [1 2 3 4])",
+      "T1's append of 2 to x comes before T2's append of 3 (T3 read x as [1 2 3 4])",
     )
   })
 
   it('cites a read of the first append when the second was never observed', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4', 's3: r x [3]')).toBe(
-      "T1's append of 3 to x comes before T2's of 4 (T3 read x as [3], and no read contains the second value)",
+      "T1's append of 3 to x comes before T2's append of 4 (T3 read x as [3], and no read contains the second value)",
     )
   })
 
   it('cites the read of a read-modify-write', () => {
     expect(clause([0, ww, 1, 'x'], 's1: w x 3', 's2: r x 3, w x 4')).toBe(
-      "T1's write of 3 to x comes before T2's of 4 (T2 had read T1's value before it wrote its own)",
+      "T1's write of 3 to x comes before T2's write of 4 (T2 read T1's value before writing its own)",
     )
   })
 
@@ -101,18 +101,18 @@ describe('the justification of a ww edge', () => {
     expect(
       clause([0, ww, 1, 'x'], ['s1 0-9: w x 3', 's2 1-10: w x 4', 's3 2-3: r x 3', 's4 4-5: r x 4'], { versions: 'linearizable' }),
     ).toBe(
-      "T1's write of 3 to x comes before T2's of 4 (T3 read the first version and T4 read the second, and T3 ended before T4 began, and x alone is assumed to be linearizable)",
+      "T1's write of 3 to x comes before T2's write of 4 (T3 read the first version and T4 read the second, T3 ended before T4 began, and key x is assumed to be linearizable)",
     )
   })
 
   it('cites session order when registers are assumed sequential', () => {
     expect(clause([0, ww, 1, 'x'], ['s1: w x 3', 's2: w x 4', 's1: r x 4'], { versions: 'sequential' })).toBe(
-      "T1's write of 3 to x comes before T2's of 4 (T1 wrote the first version and T3 read the second, one process ran T1 first, and x alone is assumed to be sequential)",
+      "T1's write of 3 to x comes before T2's write of 4 (T1 wrote the first version and T3 read the second, the same process ran T1 first, and key x is assumed to be sequentially consistent)",
     )
   })
 
   it('omits the reason when there is no evidence for the order', () => {
-    expect(clause([0, ww, 1, 'x'], 's1: w x 3', 's2: w x 4')).toBe("T1's write of 3 to x comes before T2's of 4")
+    expect(clause([0, ww, 1, 'x'], 's1: w x 3', 's2: w x 4')).toBe("T1's write of 3 to x comes before T2's write of 4")
   })
 })
 
@@ -153,7 +153,7 @@ describe('values in explanations', () => {
   it('elide long lists except for their ends and the relevant elements', () => {
     const appends = Array.from({ length: 20 }, (_, i) => `s${i}: a x ${i}`)
     expect(clause([5, ww, 6, 'x'], [...appends, `s20: r x [${Array.from({ length: 20 }, (_, i) => i).join(' ')}]`])).toBe(
-      "T1's append of 5 to x comes before T2's of 6 (T3 read x as [0 … 5 6 … 18 19])",
+      "T1's append of 5 to x comes before T2's append of 6 (T3 read x as [0 … 5 6 … 18 19])",
     )
   })
 })

@@ -63,12 +63,12 @@ describe('the explanation of an order proof', () => {
           T3 = transaction 1 of process s4: read z 6, read x 3
           T4 = transaction 1 of process s3: read y 5, read x 4
         Then
-          Suppose that T1's write of 3 to x comes before T2's of 4.
+          Suppose that T1's write of 3 to x comes before T2's write of 4.
             T2 < T3, because T3 read z as 6, which T2 wrote.
-            However, T3 < T2, because T3 read x as 3, which T1 wrote and T2 overwrote with 4 (as supposed): a contradiction.
-          Suppose instead that T2's write of 4 to x comes before T1's of 3.
+            However, T3 < T2, because T3 read x as 3, which T1 wrote and T2 overwrote with 4 (as assumed): a contradiction.
+          Suppose instead that T2's write of 4 to x comes before T1's write of 3.
             T1 < T4, because T4 read y as 5, which T1 wrote.
-            However, T4 < T1, because T4 read x as 4, which T2 wrote and T1 overwrote with 3 (as supposed): a contradiction.
+            However, T4 < T1, because T4 read x as 4, which T2 wrote and T1 overwrote with 3 (as assumed): a contradiction.
           Both orders lead to a contradiction.
       `),
     )
@@ -85,9 +85,9 @@ describe('the explanation of an order proof', () => {
           T3 = transaction 1 of process s3: read y 5, read x 4
           T4 = transaction 1 of process s4: read z 6, read x 3
         Then
-          T1's write of 3 to x comes before T2's of 4; otherwise:
+          T1's write of 3 to x comes before T2's write of 4; otherwise:
             T1 < T3, because T3 read y as 5, which T1 wrote.
-            However, T3 < T1, because T3 read x as 4, which T2 wrote and T1 overwrote with 3 (as supposed): a contradiction.
+            However, T3 < T1, because T3 read x as 4, which T2 wrote and T1 overwrote with 3 (as assumed): a contradiction.
           T2 < T4, because T4 read z as 6, which T2 wrote.
           However, T4 < T2, because T4 read x as 3, which T1 wrote and T2 overwrote with 4 (as shown): a contradiction.
       `),
@@ -115,15 +115,15 @@ describe('the explanation of an order proof', () => {
       three,
     ).explanation
     expect(because).toEqual([
-      "Suppose that T1's write of 1 to x comes before T2's of 2.",
-      "  Suppose that T2's write of 2 to x comes before T3's of 3.",
-      "    T1 < T3, because T1's write of 1 to x comes before T3's of 3 (as follows from the orders of writes above).",
-      "    However, T3 < T1, because T3's write of 3 to x comes before T1's of 1: a contradiction.",
-      "  Suppose instead that T3's write of 3 to x comes before T2's of 2.",
-      '    All orders of the writes were searched: each of 1,234 combinations leads to a forbidden cycle.',
+      "Suppose that T1's write of 1 to x comes before T2's write of 2.",
+      "  Suppose that T2's write of 2 to x comes before T3's write of 3.",
+      "    T1 < T3, because T1's write of 1 to x comes before T3's write of 3 (by transitivity of the write orders above).",
+      "    However, T3 < T1, because T3's write of 3 to x comes before T1's write of 1: a contradiction.",
+      "  Suppose instead that T3's write of 3 to x comes before T2's write of 2.",
+      '    An exhaustive search of write orders found a forbidden cycle in each of 1,234 combinations.',
       '  Both orders lead to a contradiction.',
-      "Suppose instead that T2's write of 2 to x comes before T1's of 1.",
-      '  All orders of the writes were searched: each of 2 combinations leads to a forbidden cycle.',
+      "Suppose instead that T2's write of 2 to x comes before T1's write of 1.",
+      '  An exhaustive search of write orders found a forbidden cycle in each of 2 combinations.',
     ])
     expect(conclusion).toBe('Both orders lead to a contradiction.')
   })
@@ -144,7 +144,7 @@ describe('the explanation of an order proof', () => {
       ifAfter: { kind: 'searched', conflicts: 2 },
     }
     expect(storyOfProof('serializable', either, several).explanation.because).toContain(
-      '  However, T3 < T2, because T3 read x as 2, which T1 wrote and T2 overwrote with 3 (as supposed): a contradiction.',
+      '  However, T3 < T2, because T3 read x as 2, which T1 wrote and T2 overwrote with 3 (as assumed): a contradiction.',
     )
   })
 

@@ -68,8 +68,8 @@ describe('the explanation of a cycle', () => {
           T2 = transaction 1 of process s1: append x 1, append y 1
           T3 = transaction 1 of process s3: read x [1 2], read y [2 1]
         Then
-          T1 < T2, because T1's append of 2 to y comes before T2's of 1 (T3 read y as [2 1]).
-          However, T2 < T1, because T2's append of 1 to x comes before T1's of 2 (T3 read x as [1 2]): a contradiction.
+          T1 < T2, because T1's append of 2 to y comes before T2's append of 1 (T3 read y as [2 1]).
+          However, T2 < T1, because T2's append of 1 to x comes before T1's append of 2 (T3 read x as [1 2]): a contradiction.
       `),
     )
   })
@@ -157,26 +157,30 @@ describe('the explanation of a non-cycle anomaly', () => {
     ['G1a', 's1: r x 1 | s2 aborted: w x 1', 'T1 read x as 1, which T2 wrote before it aborted.'],
     ['G1a', 's1: r x [1] | s2 aborted: a x 1', 'T1 read x as [1], with 1, which T2 appended before it aborted.'],
     ['G1b', 's1: r x 1 | s2: w x 1, w x 2', 'T1 read x as 1, which T2 wrote and then overwrote with 2.'],
-    ['G1b', 's1: r x [1] | s2: a x 1, a x 2', "T1 read x as [1], which ends with T2's append of 1 and not with its last, of 2."],
+    [
+      'G1b',
+      's1: r x [1] | s2: a x 1, a x 2',
+      "T1 read x as [1], which ends with T2's append of 1 instead of that transaction's final append of 2.",
+    ],
     ['internal', 's1: w x 1, r x nil', 'T1 wrote 1 to x, and then read it as it was before anything was written to it.'],
     ['internal', 's1: w x 1, r x 2 | s2: w x 2', 'T1 wrote 1 to x, and then read it as 2.'],
     ['internal', 's1: a x 1, r x [5] | s2: a x 5', 'T1 appended 1 to x, and then read it as [5], which should end with its own appends.'],
     [
       'internal',
       's1: r x [5 6], a x 1, r x [5 1] | s2: a x 5 | s3: a x 6',
-      'T1 read x as [5 6], and then as [5 1], with nothing but its own writes between.',
+      'T1 read x as [5 6], and then as [5 1], with only its own writes in between.',
     ],
-    ['future-read', 's1: r x 1, w x 1', 'T1 read x as 1, which it wrote only after that.'],
-    ['future-read', 's1: r x [1], a x 1', 'T1 read x as [1], with 1, which it appended only after that.'],
-    ['thin-air-read', 's1: r x 7 | s2: w x 1', 'T1 read x as 7, and nothing wrote 7.'],
-    ['thin-air-read', 's1: r x [1 7] | s2: a x 1', 'T1 read x as [1 7], and nothing appended 7.'],
+    ['future-read', 's1: r x 1, w x 1', 'T1 read x as 1, which it wrote only later.'],
+    ['future-read', 's1: r x [1], a x 1', 'T1 read x as [1], with 1, which it appended only later.'],
+    ['thin-air-read', 's1: r x 7 | s2: w x 1', 'T1 read x as 7, but no transaction wrote 7.'],
+    ['thin-air-read', 's1: r x [1 7] | s2: a x 1', 'T1 read x as [1 7], but no transaction appended 7.'],
     [
       'dirty-update',
       's1 aborted: a x 1 | s2: a x 2 | s3: r x [1 2]',
-      "T3 read x as [1 2], where T2's append of 2 comes after T1's of 1, and T1 aborted.",
+      "T3 read x as [1 2], in which T2's append of 2 follows T1's append of 1, but T1 aborted.",
     ],
-    ['duplicate-elements', 's1: r x [1 2 1] | s2: a x 1 | s3: a x 2', 'T1 read x as [1 2 1]: 1 occurs 2 times, and T2 appended it once.'],
-    ['duplicate-elements', 's1: r x [1 1]', 'T1 read x as [1 1]: 1 occurs 2 times, and nothing appended it.'],
+    ['duplicate-elements', 's1: r x [1 2 1] | s2: a x 1 | s3: a x 2', 'T1 read x as [1 2 1]: 1 occurs 2 times, but T2 appended it once.'],
+    ['duplicate-elements', 's1: r x [1 1]', 'T1 read x as [1 1]: 1 occurs 2 times, but no transaction appended it.'],
     [
       'incompatible-order',
       's1: r x [1 2] | s2: r x [2 1 3] | s3: a x 1 | s4: a x 2 | s5: a x 3',
@@ -218,13 +222,13 @@ describe('the explanation of a non-cycle anomaly', () => {
       s4 6-7: r x 2`
     const found = stories(history, { versions: 'linearizable' }).find(({ name }) => name === 'cyclic-versions')
     expect(found?.explanation.because).toEqual([
-      "T1's write of 1 to x comes before T2's of 2 (T1 wrote the first version and T2 wrote the second, and T1 ended before T2 began, and x alone is assumed to be linearizable).",
-      "T2's write of 2 to x comes before T1's of 1 (T2 wrote the first version and T3 read the second, and T2 ended before T3 began, and x alone is assumed to be linearizable).",
+      "T1's write of 1 to x comes before T2's write of 2 (T1 wrote the first version and T2 wrote the second, T1 ended before T2 began, and key x is assumed to be linearizable).",
+      "T2's write of 2 to x comes before T1's write of 1 (T2 wrote the first version and T3 read the second, T2 ended before T3 began, and key x is assumed to be linearizable).",
     ])
     const late = stories('s1 0-1: w x 1\ns2 2-3: r x nil', { versions: 'linearizable' }).find(({ name }) => name === 'cyclic-versions')
     expect(late?.explanation.because).toEqual([
       'T1 wrote 1 to x.',
-      'T2 read x before anything was written to it, too late (T1 wrote the first version and T2 read the second, and T1 ended before T2 began, and x alone is assumed to be linearizable).',
+      'T2 read x before anything was written to it, but the read must follow that write (T1 wrote the first version and T2 read the second, T1 ended before T2 began, and key x is assumed to be linearizable).',
     ])
   })
 })
@@ -252,8 +256,8 @@ describe("the explanation of a weak level's violation", () => {
           T3 = transaction 1 of process s3: read x 1, read y 2
           T4 = transaction 1 of process s4: read y 2, read x 1
         Then
-          T1 < T2, because T1's write of 1 to y comes before T2's of 2 (T3 read x as 1, which T1 wrote; so of y, T3 had to see T1's 1 or what comes after it, and it saw T2's 2).
-          However, T2 < T1, because T2's write of 2 to x comes before T1's of 1 (T4 read y as 2, which T2 wrote; so of x, T4 had to see T2's 2 or what comes after it, and it saw T1's 1): a contradiction.
+          T1 < T2, because T1's write of 1 to y comes before T2's write of 2 (T3 read x as 1, which T1 wrote; so T3 had to see T1's 1 or a later version of y, and it saw T2's 2).
+          However, T2 < T1, because T2's write of 2 to x comes before T1's write of 1 (T4 read y as 2, which T2 wrote; so T4 had to see T2's 2 or a later version of x, and it saw T1's 1): a contradiction.
       `),
     )
   })
@@ -276,8 +280,8 @@ describe("the explanation of a weak level's violation", () => {
           T4 = transaction 1 of process s3: read y 1, read x 2
           T5 = transaction 1 of process s5: read z 1, read x 1
         Then
-          T1 < T2, because T1's write of 1 to x comes before T2's of 2 (T3 read x as 1, which T1 wrote; T4 read y as 1, which T3 wrote; so of x, T4 had to see T1's 1 or what comes after it, and it saw T2's 2).
-          However, T2 < T1, because T2's write of 2 to x comes before T1's of 1 (T5 read z as 1, which T2 wrote; so of x, T5 had to see T2's 2 or what comes after it, and it saw T1's 1): a contradiction.
+          T1 < T2, because T1's write of 1 to x comes before T2's write of 2 (T3 read x as 1, which T1 wrote; T4 read y as 1, which T3 wrote; so T4 had to see T1's 1 or a later version of x, and it saw T2's 2).
+          However, T2 < T1, because T2's write of 2 to x comes before T1's write of 1 (T5 read z as 1, which T2 wrote; so T5 had to see T2's 2 or a later version of x, and it saw T1's 1): a contradiction.
       `),
     )
   })

@@ -200,11 +200,11 @@ describe('the transaction table', () => {
   it.each<[Partial<Record<keyof Transaction, unknown>>, string]>([
     [
       { began: 0.1, ended: 0.2 },
-      'the transaction that began at 0.1: 0.1 is not a position in a history; number the beginnings and ends from 0',
+      'the transaction that began at 0.1: 0.1 is not a valid position in a history; number the starts and ends from 0',
     ],
-    [{ began: 1, ended: 2 ** 31 }, 'the transaction that began at 1: 2147483648 is not a position'],
-    [{ began: -1, ended: null }, 'the transaction that began at -1: -1 is not a position'],
-    [{ began: 5, ended: 2 }, 'the transaction that began at 5: it ended at 2; the end comes after the beginning'],
+    [{ began: 1, ended: 2 ** 31 }, 'the transaction that began at 1: 2147483648 is not a valid position'],
+    [{ began: -1, ended: null }, 'the transaction that began at -1: -1 is not a valid position'],
+    [{ began: 5, ended: 2 }, 'the transaction that began at 5: it ended at 2; a transaction must end after it begins'],
     [{ status: 'ok' }, 'transaction 0: its status is "ok", expected committed, aborted, unknown'],
     [{ steps: [{ f: 'w', key: 'x', value: 1 }] }, 'transaction 0: it has a step "w", expected read, write, append'],
   ])('rejects a malformed transaction: %j', (odd, message) => {
@@ -214,10 +214,10 @@ describe('the transaction table', () => {
 
   it('rejects mixed writes and appends, scalar reads of a list, and non-data values', () => {
     expect(messageOf(() => tableOf([transaction(w('x', 1)), transaction(append('x', 2))]))).toBe(
-      'history-events: transaction 1 appends to key x, which others have written to; a key is either a register or a list: use two keys',
+      'history-events: transaction 1 appends to key x, which was already written to; use separate keys for registers and lists',
     )
     expect(messageOf(() => tableOf([transaction(), transaction(r('x', 7)), transaction(append('x', 2))]))).toBe(
-      'history-events: transaction 1 reads 7 of key x, expected a list, because the key is appended to',
+      'history-events: transaction 1 reads 7 from key x, expected a list, because the key is appended to',
     )
     expect(messageOf(() => tableOf([transaction(r('x', 0)), transaction(append('x', 2))], { initial: 0 }))).toContain('reads 0 of key x')
     expect(messageOf(() => tableOf([transaction(w('x', Number.NaN))]))).toContain('not-plain-data: value is NaN')

@@ -184,7 +184,7 @@ describe('transactionsOf', () => {
         [0, 'invoke', []],
         [0, 'invoke', []],
       ],
-      'event 1: process 0 begins a transaction while that of event 0 is open; give it another process',
+      'event 1: process 0 begins a transaction while its transaction from event 0 is still pending; use a different process',
     ],
     [
       'begun after a crash',
@@ -193,7 +193,7 @@ describe('transactionsOf', () => {
         [0, 'info', []],
         [0, 'invoke', []],
       ],
-      'event 2: process 0 begins a transaction after one that ended in info; give it a new process',
+      'event 2: process 0 begins a transaction after one that ended in info; use a new process',
     ],
     [
       'ended but not begun',

@@ -59,7 +59,7 @@ describe('the counter checker', () => {
         {
           name: 'read-too-low',
           sentence:
-            'the read at event 4 by process 0 returns 4, but what had been added for certain when it began, at event 3, makes at least 5: it misses 1',
+            'the read at event 4 by process 0 returned 4, but the counter was at least 5 throughout the read, which began at event 3: 1 too low',
           events: [3, 4],
           violates: [],
         },
@@ -77,8 +77,7 @@ describe('the counter checker', () => {
     expect(findings).toEqual([
       {
         name: 'read-too-high',
-        sentence:
-          'the read at event 3 by process 1 returns 10, but all that may have been added when it ended makes at most 5: it has 5 too much',
+        sentence: 'the read at event 3 by process 1 returned 10, but the counter was at most 5 throughout the read: 5 too high',
         events: [2, 3],
         violates: ['read-committed'],
       },
@@ -98,7 +97,7 @@ describe('the counter checker', () => {
   it('holds vacuously with a note when there are no reads other than null', () => {
     const history = events([0, 'invoke', 'add', 5], [0, 'ok', 'add', 5], [1, 'invoke', 'read', null], [1, 'ok', 'read', null])
     const { verdict, note } = judgeCounter(history)
-    expect([verdict, note]).toEqual(['holds', 'no read completed of a counter with 1 add: nothing contradicts them'])
+    expect([verdict, note]).toEqual(['holds', 'no read of the counter completed, so its 1 add could not be checked'])
   })
 
   it('returns unknown when no operation completed', () => {
@@ -121,7 +120,7 @@ describe('the counter checker', () => {
       events(x, [0, 'ok', 'add', 5, 'x'], [1, 'invoke', 'read', null, key], [1, 'ok', 'read', 0, key])
     expect(judgeCounter(history('y')).verdict).toBe('holds')
     expect(judgeCounter(history('x')).findings.map(({ sentence }) => sentence)).toEqual([
-      expect.stringMatching(/^the read of x at event 3 by process 1 returns 0, but/),
+      expect.stringMatching(/^the read of x at event 3 by process 1 returned 0, but/),
     ])
   })
 
@@ -135,9 +134,9 @@ describe('the counter checker', () => {
     [
       'a read of a word',
       () => judgeCounter(events([0, 'invoke', 'read', null], [0, 'ok', 'read', 'a'])),
-      /event 1: a counter is read as a/,
+      /event 1: a read of a counter returned a/,
     ],
-    ['an initial fraction', () => judgeCounter([], { initial: 0.5 }), /the initial value of a counter is an integer, not 0.5/],
+    ['an initial fraction', () => judgeCounter([], { initial: 0.5 }), /the initial value of a counter must be an integer, not 0.5/],
   ])('rejects %s', (_, judge, message) => {
     expect(judge).toThrow(message)
     expect(isHistoryError(thrownBy(judge))).toBe(true)

@@ -102,33 +102,33 @@ describe('the Kafka checker', () => {
     [
       'lost-write',
       [send(0, 1, 0), send(0, 2, 1), poll(1, [1, 2])],
-      'offset 0 of k holds 1 for process 0, who sent it, but nobody polled it, although offset 1 of k holds 2 for process 1, who polled it',
+      'lost write: process 0 sent 1 at offset 0 of k, but it was never polled, although process 1 polled 2 at offset 1 of k',
     ],
-    ['thin-air-read', [poll(1, [0, 9])], 'offset 0 of k holds 9 for process 1, who polled it, but nobody sent it'],
+    ['thin-air-read', [poll(1, [0, 9])], 'thin-air read: process 1 polled 9 at offset 0 of k, but it was never sent'],
     [
       'duplicate',
       [send(0, 1, 0), poll(1, [0, 1], [1, 1])],
-      'offset 0 of k holds 1 for process 0, who sent it, but offset 1 of k holds 1 for process 1, who polled it',
+      'duplicate message: process 0 sent 1 at offset 0 of k, and process 1 polled 1 at offset 1 of k',
     ],
     [
       'inconsistent-offsets',
       [send(0, 1, 0), send(2, 2, 0), poll(1, [0, 1])],
-      'offset 0 of k holds 1 for process 0, who sent it, but offset 0 of k holds 2 for process 2, who sent it',
+      'process 0 sent 1 at offset 0 of k, but process 2 sent 2 at offset 0 of k',
     ],
     [
       'nonmonotonic-poll',
       [send(0, 1, 0), poll(1, [0, 1]), poll(1, [0, 1])],
-      'process 1 polled 1 at offset 0 of k right after 1 at offset 0',
+      'non-monotonic poll: process 1 polled 1 at offset 0 of k right after 1 at offset 0',
     ],
     [
       'poll-skip',
       [send(0, 1, 0), send(0, 2, 1), send(0, 3, 2), poll(2, [0, 1], [1, 2]), poll(1, [0, 1], [2, 3])],
-      'process 1 polled 3 at offset 2 of k right after 1 at offset 0, and skipped 1 message between them',
+      'process 1 polled 3 at offset 2 of k right after 1 at offset 0, skipping 1 message',
     ],
     [
       'nonmonotonic-send',
       [send(0, 1, 4), send(0, 2, 3), poll(1, [3, 2], [4, 1])],
-      'process 0 sent 2 at offset 3 of k right after 1 at offset 4',
+      'non-monotonic send: process 0 sent 2 at offset 3 of k right after 1 at offset 4',
     ],
   ])('reports %s', (name, all, sentence) => {
     const { verdict, findings } = judgeKafka(calls(...all))
@@ -148,7 +148,7 @@ describe('the Kafka checker', () => {
     expect(findings).toMatchObject([
       {
         name: 'G1a',
-        sentence: 'offset 0 of x holds 7 for process 1, who polled it, but its send by process 0 failed',
+        sentence: 'aborted read: process 1 polled 7 at offset 0 of x, but its send by process 0 failed',
         events: [0, 1, 2, 3],
       },
     ])
@@ -168,7 +168,7 @@ describe('the Kafka checker', () => {
 
   it.each([
     [calls([0, 'send', 5, null]), 'event 0: a send has 5, expected a list'],
-    [calls([0, 'poll', [['poll']], [['poll', { k: [3] }]]]), 'event 1: a poll returns 3, expected pairs [offset message]'],
+    [calls([0, 'poll', [['poll']], [['poll', { k: [3] }]]]), 'event 1: a poll returned 3, expected pairs [offset message]'],
     [calls([0, 'poll', [['poll']], [['poll', { k: [['a', 1]] }]]]), 'event 1: found the offset a, expected an integer'],
     [calls([0, 'txn', [['append', 'k', 1]], null]), 'event 0: found [append k 1], expected [send log message] or [poll]'],
   ])('rejects malformed operations', (history, message) => {

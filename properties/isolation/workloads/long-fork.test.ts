@@ -77,7 +77,7 @@ describe('the long-fork checker', () => {
         {
           name: 'long-fork',
           sentence:
-            'the read at event 5 by process 2 sees the write of key 0 but not that of 1, and the read at event 7 by process 3 sees that of 1 but not that of 0: no order of the two writes explains both',
+            'long fork: the read at event 5 by process 2 observed the write to key 0 but not to 1, and the read at event 7 by process 3 observed the write to 1 but not to 0; no order of the two writes explains both',
           events: [0, 1, 2, 3, 5, 7],
           violates: ['prefix'],
         },
@@ -142,7 +142,7 @@ describe('the long-fork checker', () => {
     const history = events([0, 'invoke', 'read', ab], [0, 'ok', 'read', ab], [1, 'invoke', 'read', bc], [1, 'ok', 'read', bc])
     expect(judgeLongFork(history)).toMatchObject({
       verdict: 'unknown',
-      note: 'no two reads are of the same two keys or more: 2 reads of 2 groups of keys',
+      note: 'no two reads cover the same group of two or more keys: 2 reads of 2 groups of keys',
     })
     const keyed = (key: Value): HistoryEvent<Value>[] =>
       [
@@ -192,7 +192,7 @@ describe('the long-fork checker', () => {
     const twice = [...write(0, 0), ...write(1, 1), ...write(2, 0, 'ok', 2), ...read(3, 1, null), ...read(4, null, 1)]
     expect(judgeLongFork(events(...twice))).toMatchObject({
       verdict: 'unknown',
-      note: 'key 0 is written more than once, at events 0 and 4: reads of it do not tell which writes they saw',
+      note: 'key 0 is written more than once, at events 0 and 4, so its reads do not identify a single write',
     })
     const again = write(5, 0, 'fail', 2)
     expect(judgeLongFork(events(...write(0, 0), ...again, ...write(1, 1), ...read(3, 1, null), ...read(4, null, 1))).verdict).toBe(
@@ -212,7 +212,7 @@ describe('the long-fork checker', () => {
   it('returns unknown when a key has two values and the history has no writes', () => {
     expect(judgeLongFork(events(...read(0, 1, null), ...read(1, 2, 1)))).toMatchObject({
       verdict: 'unknown',
-      note: 'key 0 was read as 1 and as 2, and the history does not say who wrote them',
+      note: 'key 0 was read as 1 and as 2, but the history does not record their writes',
     })
   })
 
@@ -222,8 +222,16 @@ describe('the long-fork checker', () => {
     )
     expect(verdict).toBe('violated')
     expect(findings.map(({ name, sentence, violates }) => [name, sentence, violates])).toEqual([
-      ['G1a', 'the read at event 7 by process 3 sees 1 in key 1, which process 1 wrote at event 2, but that failed', ['read-committed']],
-      ['thin-air-read', 'the read at event 9 by process 4 sees 9 in key 0, which was never written', ['read-committed']],
+      [
+        'G1a',
+        'aborted read: the read at event 7 by process 3 returned 1 for key 1, but its write by process 1 at event 2 failed',
+        ['read-committed'],
+      ],
+      [
+        'thin-air-read',
+        'thin-air read: the read at event 9 by process 4 returned 9 for key 0, which was never written',
+        ['read-committed'],
+      ],
     ])
   })
 
@@ -241,7 +249,7 @@ describe('the long-fork checker', () => {
           ],
         ],
       ],
-      'event 0: a transaction reads and writes',
+      'event 0: a transaction both reads and writes',
     ],
     [
       'reads a key twice',

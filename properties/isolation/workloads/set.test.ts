@@ -90,8 +90,8 @@ describe('the set checker', () => {
   it('reports a lost or duplicated initial element', () => {
     const { findings } = judgeSet(events(...read([7, 7]), ...read([])), { initial: [7] })
     expect(findings.map(({ sentence }) => sentence)).toEqual([
-      'the read at event 1 by process 1 has 7 more than once, in which it was once at first',
-      '7 was in it at first and was seen by the read at event 1 by process 1, but the only read that began later lacks it, from the read at event 3 on',
+      'the read at event 1 by process 1 returned 7 more than once; it occurs once in the initial set',
+      'lost element: 7 was in the initial set and was observed by the read at event 1 by process 1, but is missing from the only later read, starting with the read at event 3',
     ])
   })
 
@@ -111,14 +111,14 @@ describe('the set checker', () => {
         {
           name: 'lost-element',
           sentence:
-            '7 was added by process 0, acknowledged at event 1 and was seen by the read at event 3 by process 1, but all 2 reads that began later lack it, from the read at event 5 on',
+            'lost element: 7 was added by process 0 (acknowledged at event 1) and was observed by the read at event 3 by process 1, but is missing from all 2 later reads, starting with the read at event 5',
           events: [1, 3, 5],
           violates: [],
         },
       ],
       counts: new Map([['lost-element', 1]]),
       operations: 4,
-      note: '3 reads of a set with 1 acknowledged element: 0 stay in it to the end',
+      note: '3 reads of a set with 1 acknowledged element: 0 present at the end',
     })
   })
 
@@ -126,9 +126,9 @@ describe('the set checker', () => {
     const history = events(...added, ...read([7]), ...read([]), ...read([7]))
     const { verdict, counts, note } = judgeSet(history)
     expect([verdict, [...counts]]).toEqual(['holds', [['flickering-element', 1]]])
-    expect(note).toBe('3 reads of a set with 1 acknowledged element: 1 stay in it to the end, 1 of them missing from a read before')
+    expect(note).toBe('3 reads of a set with 1 acknowledged element: 1 present at the end, 1 of them missing from an earlier read')
     expect(judgeSet(history, { linearizable: true }).findings.map(({ sentence }) => sentence)).toEqual([
-      '7 was seen by the read at event 3 by process 1, but the read at event 5 by process 1, which began later, lacks it; the read at event 7 sees it again',
+      'stale read: 7 was observed by the read at event 3 by process 1, but is missing from the read at event 5 by process 1, which began later; the read at event 7 observed it again',
     ])
   })
 
@@ -136,7 +136,7 @@ describe('the set checker', () => {
     const history = events(...added, ...read([]), ...read([7]))
     expect([judgeSet(history).verdict, [...judgeSet(history).counts]]).toEqual(['holds', [['stale-element', 1]]])
     expect(judgeSet(history, { linearizable: true }).findings.map(({ sentence }) => sentence)).toEqual([
-      '7 was added by process 0, acknowledged at event 1, but the read at event 3 by process 1, which began later, lacks it; the read at event 5 sees it',
+      'stale read: 7 was added by process 0 (acknowledged at event 1), but is missing from the read at event 3 by process 1, which began later; the read at event 5 observed it',
     ])
   })
 
@@ -146,28 +146,28 @@ describe('the set checker', () => {
       read([7]),
       'unexpected-element',
       ['read-committed'],
-      'the read at event 1 by process 1 sees 7, which was never added',
+      'thin-air read: the read at event 1 by process 1 observed 7, which was never added',
     ],
     [
       'was added only later',
       [...read([7]), ...added],
       'unexpected-element',
       [],
-      'the read at event 1 by process 1 sees 7 before it was added: process 0 added it at event 2',
+      'future read: the read at event 1 by process 1 observed 7 before process 0 added it at event 2',
     ],
     [
       'had a failed add',
       [[0, 'invoke', 'add', 7], [0, 'fail', 'add', 7], ...read([7])],
       'G1a',
       ['read-committed'],
-      'the read at event 3 by process 1 sees 7, whose addition by process 0 (event 0) failed',
+      'aborted read: the read at event 3 by process 1 observed 7, but its add by process 0 (event 0) failed',
     ],
     [
       'occurs twice',
       [...added, ...read([7, 7])],
       'duplicate-elements',
       [],
-      'the read at event 3 by process 1 has 7 more than once, which was added once',
+      'the read at event 3 by process 1 returned 7 more than once; it was added once',
     ],
   ] as const)('reports an element that %s', (_, lines, name, violates, sentence) => {
     const { findings, verdict } = judgeSet(events(...lines))
@@ -203,7 +203,7 @@ describe('the set checker', () => {
 
   it.each([
     ['an unknown operation', [[0, 'invoke', 'ad', 7]], 'event 0: set workload: unknown operation "ad"; did you mean "add"?'],
-    ['a read of a number', read(7), 'event 1: a set is read as 7, expected the list of its elements'],
+    ['a read of a number', read(7), 'event 1: a read of a set returned 7, expected a list of its elements'],
   ] as const)('rejects %s', (_, lines, message) => {
     expect(() => judgeSet(events(...lines))).toThrow(message)
   })

@@ -87,7 +87,7 @@ describe('the diagnosis of a wrong total', () => {
           )
           if (calls.length > 0) expect(calls).toEqual([planted])
           if (calls.length > 0) expect(events).toContain(planted)
-          diagnoses[sentence.includes(' shows the transfer') ? 'singled' : calls.length > 0 ? 'fitting' : 'none']++
+          diagnoses[sentence.includes(' reflects the transfer') ? 'singled' : calls.length > 0 ? 'fitting' : 'none']++
         }
       }),
       { numRuns: effort(300) },
