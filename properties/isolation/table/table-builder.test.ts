@@ -219,7 +219,7 @@ describe('the transaction table', () => {
     expect(messageOf(() => tableOf([transaction(), transaction(r('x', 7)), transaction(append('x', 2))]))).toBe(
       'history-events: transaction 1 reads 7 from key x, expected a list, because the key is appended to',
     )
-    expect(messageOf(() => tableOf([transaction(r('x', 0)), transaction(append('x', 2))], { initial: 0 }))).toContain('reads 0 of key x')
+    expect(messageOf(() => tableOf([transaction(r('x', 0)), transaction(append('x', 2))], { initial: 0 }))).toContain('reads 0 from key x')
     expect(messageOf(() => tableOf([transaction(w('x', Number.NaN))]))).toContain('not-plain-data: value is NaN')
     expect(messageOf(() => tableOf([transaction(r('x', [1, Number.NaN]))]))).toContain('not-plain-data: value is NaN')
   })
