@@ -42,8 +42,8 @@ describe('counterpoint list', () => {
                        only grows, and no process has to act on one
         omits       -  crashes: a crashed manager is one that takes no more steps, and
                        no step is required to happen
-                    -  that a crashed transaction manager blocks the others: the
-                       protocol does not guarantee that they decide at all
+                    -  blocking after a crash of the transaction manager: the protocol
+                       does not guarantee that the resource managers ever decide
       "
     `)
   })
@@ -109,7 +109,8 @@ describe('counterpoint check', () => {
       tm                      3
       prepared                2
 
-      <what it took>
+      0.03 s, 8,393 states/s, 32.2 bytes/state (states 9.3 kB, cache 48 kB); 363 model
+        function calls
 
       ✓ holds: every property holds; all 288 reachable states explored
 

@@ -22,7 +22,7 @@ describe('counterpoint fuzz', () => {
     expect(untimed(stdout)).toMatchInlineSnapshot(`
       "model         lease clients=3 term=3
       on            LeaseLock
-      runs          100: 100 as in the model
+      runs          100: 100 conforming
       steps         3,000
       actions       acquire 815, renew 824, release 846, tick 515
 
@@ -55,21 +55,22 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     expect(untimed(stdout)).toMatchInlineSnapshot(`
       "HastyLeaseLock · conformance of lease
 
-                        model          server
-         1  acquire(1)  true, shows 1  true, shows 1
-         2  release(2)  shows 1        shows null
+                        model          observed
+         1  acquire(1)  true, state 1  true, state 1
+         2  release(2)  state 1        state null
 
-      ≠ diverged at step 2: release(2): shows null (? s)
+      ≠ diverged at step 2: release(2): observed state null, but the model predicts
+        state 1 (? s)
 
       model         lease clients=3 term=3
       on            HastyLeaseLock
       runs          1: 1 diverged
       steps         6
       actions       acquire 3, renew 1, release 2; never: tick
-      smallest      2 of 6 steps; made smaller 3 times; reproduced: it diverged again
+      smallest      2 of 6 steps; shrunk 3 times; reproduced: it diverged again
 
-      ≠ diverged: HastyLeaseLock: release(2): shows null; the model allows shows 1
-                    (? s)
+      ≠ diverged: HastyLeaseLock: release(2): observed state null, but the model
+                    predicts state 1 (? s)
 
       replay: counterpoint replay FOLDER/diverged.json --on ./wrong.ts
       reproduce: counterpoint fuzz ./lease-model.ts --on ./wrong.ts --runs 1 --seed 5
@@ -93,8 +94,9 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
       [
         0,
         "2 steps of model lease replayed: the model allows them, but an implementation
-        diverged: HastyLeaseLock: release(2): shows null; the model allows shows 1
-      replay them on an implementation: counterpoint replay FOLDER/walk.json --on TARGET
+        diverged: HastyLeaseLock: release(2): observed state null, but the model
+        predicts state 1
+      replay on an implementation: counterpoint replay FOLDER/walk.json --on TARGET
       ",
       ]
     `)

@@ -27,10 +27,10 @@ describe('counterpoint check --table', () => {
       long lock     not possible  if it is not released  -
 
       lost update     noLostUpdate: no update is lost
-      stuck for ever  noDeadlock: the system stops only where it is done
+      stuck for ever  noDeadlock: the system stops only when it is done
       free            unlocked: nobody waits
 
-      7 cells by 8 searches of 73 states, ? s
+      7 cells from 8 searches (73 states), ? s
 
       ✓ holds: 7 cells as expected
 

@@ -25,14 +25,14 @@ describe('counterpoint validate', () => {
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(stdout.replace(/\d+\.\d+ s/, '? s')).toMatchInlineSnapshot(`
       "✗ impossible: partial.jsonl:4 commit → {tm: committed}
-        two-phase-commit · resourceManagers=2 · 3 pairs of event and state in ? s
+        two-phase-commit · resourceManagers=2 · 3 event-state pairs in ? s
 
       the 2 events before it are explained by 2 steps of the model
 
       the model does not allow this event here
-        commit is not enabled there
+        commit is not enabled
 
-      the model allows there
+      steps that the model allows at this point
         receivePrepared(0)
         receivePrepared(1)
         abort

@@ -65,9 +65,9 @@ describe('the verdict on a file', () => {
     expect(withoutSeconds(stdout)).toMatchInlineSnapshot(`
       "✓ linearizable: good.edn
         register · 2 operations · zones (Gibbons & Korach 1997) · ? s
-        explaining order: write 1, read → 1
+        valid order: write 1, read → 1
 
-      read: 4 events, --fail did-not-happen, --nil unknown
+      parsed 4 events; using --fail did-not-happen, --nil unknown
       "
     `)
   })
@@ -79,8 +79,8 @@ describe('the verdict on a file', () => {
       "✗ not linearizable: stale-read.edn
         cas-register · 5 operations · just-in-time linearization · ? s
 
-      the read by process 3 returned 1, but write 3 by process 0 had completed before
-      it began and nothing wrote 1 later
+      stale read: process 3 read 1, but process 0 had already overwritten 1 with 3
+      before the read started
 
       process  time →
             0  ┣━ write 1 ━┫ ┣━ write 3 ━┫
@@ -93,7 +93,7 @@ describe('the verdict on a file', () => {
       States possible at that point: 3
       The longest linearization found: write 1, write 3, read → 3 (3 operations)
 
-      read: 10 events, --fail did-not-happen, --nil unknown
+      parsed 10 events; using --fail did-not-happen, --nil unknown
       "
     `)
   })
