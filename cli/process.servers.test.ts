@@ -61,7 +61,7 @@ describe("a user's model file, in a folder without this package", () => {
     rmSync(join(folder, 'lock.ts'))
     const gone = await start(['replay', 'traces/lock.json'], folder)
     expect(gone.stderr).toBe(
-      'error: traces/lock.json: model of this trace: lock.ts: file not found; give the path of a model file; or name its file with --model\n',
+      "error: traces/lock.json: the trace's model cannot be loaded: lock.ts: file not found; give the path of a model file; or specify the model file with --model\n",
     )
     writeFileSync(join(folder, 'lock.ts'), lockModel)
   })
@@ -159,11 +159,15 @@ describe('a model file that cannot be used', () => {
   })
 
   it.each([
-    ['leaves a promise to fail', "Promise.reject(new Error('no'))", /^\.\/stray\.mjs:1:16: uncaught Error: no$/],
-    ['leaves one to fail with a text', "Promise.reject('no')", /^\.\/stray\.mjs: uncaught exception: no; correct the file$/],
-    ['never finishes loading', 'await new Promise(() => {})', /^\.\/stray\.mjs: ended the process, or awaits a promise that never settles/],
-    ['ends the process as if all were well', 'process.exit(0)', /^\.\/stray\.mjs: ended the process, or awaits/],
-    ['ends the process as if something were wrong', 'process.exit(1)', /^\.\/stray\.mjs: ended the process, or awaits/],
+    ['has an unhandled rejection', "Promise.reject(new Error('no'))", /^\.\/stray\.mjs:1:16: uncaught Error: no$/],
+    ['has an unhandled rejection with a string', "Promise.reject('no')", /^\.\/stray\.mjs: uncaught exception: no; correct the file$/],
+    [
+      'never finishes loading',
+      'await new Promise(() => {})',
+      /^\.\/stray\.mjs: exited the process, or awaits a promise that never settles/,
+    ],
+    ['exits with status 0', 'process.exit(0)', /^\.\/stray\.mjs: exited the process, or awaits/],
+    ['exits with status 1', 'process.exit(1)', /^\.\/stray\.mjs: exited the process, or awaits/],
   ])('%s', async (_, statement, message) => {
     expect(await refusal('stray.mjs', `${statement}\n${javascript}`)).toMatch(message)
   })
@@ -221,7 +225,10 @@ export default defineModel({
 `
     writeFileSync(join(folder, 'endless.mjs'), text)
     const { status, stdout, stderr } = await start(['check', './endless.mjs', '--json'], folder)
-    expect({ status, stderr }).toEqual({ status: 130, stderr: 'interrupted; stopping the search (press Ctrl-C again to quit at once)\n' })
+    expect({ status, stderr }).toEqual({
+      status: 130,
+      stderr: 'interrupted; stopping the search (press Ctrl-C again to quit immediately)\n',
+    })
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'inconclusive', limit: 'interrupted' })
   })
 
@@ -300,7 +307,7 @@ describe('standard input', () => {
     writeFileSync(join(folder, 'stale.jsonl'), events.join('\n'))
     const judged = shell(`gzip -c stale.jsonl | $COUNTERPOINT verify ${name}`, folder)
     expect(judged).toMatchObject({ status: 1, stderr: '' })
-    expect(judged.stdout).toContain('returned 2, which had never been written')
+    expect(judged.stdout).toContain('read 2, which had never been written')
     const replayed = shell(`$COUNTERPOINT check ./lock.ts --bug no-guard --out - 2>/dev/null | $COUNTERPOINT replay ${name}`, folder)
     expect(replayed.stdout).toContain('exclusive is still violated')
   })
@@ -311,7 +318,7 @@ describe('standard input', () => {
     writeFileSync(join(folder, 'large.jsonl'), `no event\n${write}${stale}${write.repeat(10_000)}`)
     const judged = shell(`(read -r line; $COUNTERPOINT verify ${name} --model register) < large.jsonl`, folder)
     expect(judged).toMatchObject({ status: 1, stderr: '' })
-    expect(judged.stdout).toContain('the read by process 1 returned 2')
+    expect(judged.stdout).toContain('thin-air read: process 1 read 2')
   })
 })
 

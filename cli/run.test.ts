@@ -80,7 +80,7 @@ describe('counterpoint check', () => {
   it('reports the verdicts, the coverage and the reproduce command', async () => {
     const { status, stdout, stderr } = await runCli(['check', ...small])
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-    const stable = stdout.replace(/^\d.*states\/s.*\n.*ran.*$/m, '<what it took>')
+    const stable = stdout.replace(/^\d.*states\/s.*\n.*calls$/m, '<cost>')
     expect(stable).toMatchInlineSnapshot(`
       "two-phase-commit: A transaction manager and resource managers agree to commit or
         to abort a transaction
@@ -109,8 +109,7 @@ describe('counterpoint check', () => {
       tm                      3
       prepared                2
 
-      0.03 s, 8,393 states/s, 32.2 bytes/state (states 9.3 kB, cache 48 kB); 363 model
-        function calls
+      <cost>
 
       ✓ holds: every property holds; all 288 reachable states explored
 
@@ -202,7 +201,7 @@ describe('counterpoint check', () => {
     const long = ['check', 'two-phase-commit', '--set', 'resourceManagers=8']
     const { status, stdout, stderr } = await runCli(long, { interruptsAt: [1000] })
     expect(status).toBe(130)
-    expect(stderr).toBe('interrupted; stopping the search (press Ctrl-C again to quit at once)\n')
+    expect(stderr).toBe('interrupted; stopping the search (press Ctrl-C again to quit immediately)\n')
     expect(stdout).toContain('? inconclusive: interrupted; no violation in the')
     expect(stdout).toContain('\nreproduce: counterpoint check two-phase-commit --set resourceManagers=8\n')
     // One key press may arrive as two signals. Only a later second signal exits immediately.
@@ -243,7 +242,7 @@ describe('counterpoint show and replay', () => {
     expect(await runCli(['replay', witnessFile])).toMatchObject({
       status: 0,
       stderr: '',
-      stdout: `2 steps of model two-phase-commit replayed\n✓ allAbort is still witnessed: every resource manager aborts\ndraw it: counterpoint show ${witnessFile}\n`,
+      stdout: `2 steps of model two-phase-commit replayed\n✓ allAbort is still witnessed: every resource manager aborts\ndiagram: counterpoint show ${witnessFile}\n`,
     })
     const { stdout } = await runCli(['replay', 'witness.json', '--json'], { cwd: folder })
     expect(JSON.parse(stdout)).toMatchObject({
@@ -261,7 +260,7 @@ describe('counterpoint show and replay', () => {
     const { status, stdout } = await runCli(['replay', file])
     expect(status).toBe(3)
     expect(stdout).toContain('? allAbort is no longer witnessed by this trace')
-    expect((await runCli(['show', file])).stdout).toContain('? allAbort is not witnessed after step 1 any more')
+    expect((await runCli(['show', file])).stdout).toContain('? allAbort is no longer witnessed after step 1')
   })
 
   it('respect --width', async () => {
@@ -308,7 +307,7 @@ describe('bad usage', () => {
       'model token-ring declares no `symmetry`; add it to the model, or check without symmetry',
     )
     expect(await refusal('check', 'two-phase-commit', '--witness', 'consistent')).toBe(
-      'property consistent of model two-phase-commit has no witness; only properties made with on.sometimes have',
+      'property consistent of model two-phase-commit cannot have a witness; choose a property defined with on.sometimes',
     )
   })
 
@@ -325,10 +324,9 @@ describe('bad usage', () => {
   })
 
   it('rejects an option that would have no effect', async () => {
-    for (const other of [['--symmetry'], ['--strategy', 'dfs']])
-      expect(await refusal('check', 'raft', '--workers', '2', ...other)).toBe(
-        '--workers is for breadth-first searches without --symmetry, for random walks, and for several checks; remove it',
-      )
+    const parallel = ['check', 'raft', '--workers', '2']
+    expect(await refusal(...parallel, '--symmetry')).toBe('a search with symmetry reduction uses one thread; remove --workers')
+    expect(await refusal(...parallel, '--strategy', 'dfs')).toBe('a depth-first search uses one thread; remove --workers')
     expect((await runCli(['check', 'two-phase-commit', '--symmetry', '--workers', '1'])).status).toBe(0)
     expect(await refusal('check', 'raft', '--fail-fast')).toBe(
       '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast',
@@ -366,10 +364,10 @@ describe('bad usage', () => {
       )
     expect(readFileSync(join(folder, 'kept.json'), 'utf8')).toBe(before)
     expect(await refusal('show', 'kept.json', '--html', 'both', '--itf', './both')).toBe(
-      '--itf ./both: --html writes this file, too; choose another file',
+      '--itf ./both: --html also writes to this file; choose another file',
     )
     expect(await refusal('check', 'peterson', '--out', 'both', '--html', 'both')).toBe(
-      '--html both: --out writes this file, too; choose another file',
+      '--html both: --out also writes to this file; choose another file',
     )
   })
 
@@ -395,10 +393,10 @@ describe('bad usage', () => {
       'partial.json: steps: missing (expected array)',
     )
     expect(await refusal('replay', written('other.json', JSON.stringify({ ...witness, model: 'epaxos' })))).toMatch(
-      /^other\.json: model of this trace: unknown model "epaxos".*; or name its file with --model$/,
+      /^other\.json: the trace's model cannot be loaded: unknown model "epaxos".*; or specify the model file with --model$/,
     )
     expect(await refusal('replay', 'witness.json', '--model', 'raft')).toBe(
-      'witness.json: the trace is of model two-phase-commit, not of model raft',
+      'witness.json: the trace belongs to model two-phase-commit, not raft',
     )
   })
 
@@ -419,10 +417,10 @@ describe('bad usage', () => {
     )
     const { status, stdout, stderr } = await runCli(['show', 'gone.json', '--width', '200'], { cwd: folder })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-    expect(stdout).toContain('drawn from the trace itself, because model of this trace: unknown model "presumed-abort"')
+    expect(stdout).toContain(`drawn from the saved trace, because the trace's model cannot be loaded: unknown model "presumed-abort"`)
     expect(stdout).toContain(drawn.slice(drawn.indexOf('\n✓'), drawn.indexOf('\nreplay:')))
-    expect(await refusal('replay', 'gone.json')).toContain('gone.json: model of this trace: unknown model')
-    expect(await refusal('show', 'gone.json', '--model', 'raft')).toContain('the trace is of model presumed-abort, not of model raft')
+    expect(await refusal('replay', 'gone.json')).toContain("gone.json: the trace's model cannot be loaded: unknown model")
+    expect(await refusal('show', 'gone.json', '--model', 'raft')).toContain('the trace belongs to model presumed-abort, not raft')
   })
 
   it('prints the help and exits with 2 without a command', async () => {
@@ -482,5 +480,5 @@ it('a missing module is reported as a broken installation, not as an internal er
   const output: Output = { write: (text) => void written.push(text), isTTY: false, columns: 80 }
   const io: Io = { stdout: output, stderr: output, env: {}, cwd: folder, onInterrupt: () => () => {}, exitNow: () => {} }
   expect(reportError(Object.assign(new Error('no zod'), { code: 'ERR_MODULE_NOT_FOUND' }), io)).toBe(70)
-  expect(written.join('')).toMatch(/^error: counterpoint cannot be loaded; install it again: Error: no zod\n/)
+  expect(written.join('')).toMatch(/^error: counterpoint cannot be loaded; reinstall it: Error: no zod\n/)
 })

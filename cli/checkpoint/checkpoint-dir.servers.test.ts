@@ -61,10 +61,10 @@ const comparableResult = ({ distinct, generated, levels, actions, properties, vi
 }
 
 it.each([
-  ['a search of the whole space', ['two-phase-commit', '--set', 'resourceManagers=7']],
-  ['a search by symmetry', ['two-phase-commit', '--set', 'resourceManagers=8', '--symmetry']],
+  ['an exhaustive search', ['two-phase-commit', '--set', 'resourceManagers=7']],
+  ['a search with symmetry reduction', ['two-phase-commit', '--set', 'resourceManagers=8', '--symmetry']],
   ['a counterexample', ['raft', '--bug', 'vote-without-log-check']],
-  ['a TLA+ specification, whose values the process has not made itself,', ['Queue.tla']],
+  ['a TLA+ specification, whose values were created by an earlier process,', ['Queue.tla']],
 ])('%s gives the same result after kill -9 at random moments', async (_, argv) => {
   await runAndKill(3, [...argv, '--disk', 'kept'])
   for (const levels of [1, 2]) await runAndKill(levels, [...argv, '--resume', 'kept'])
@@ -101,8 +101,8 @@ it('does not overwrite a user’s files that have the names of checkpoint files'
     folder,
   )
   expect(runs.map(({ stderr }) => stderr)).toEqual([
-    'error: --disk notes: the search would overwrite notes/process; move that file, or name another directory\n',
-    'error: --disk lists: the search would overwrite lists/states; move that file, or name another directory\n',
+    'error: --disk notes: the search would overwrite notes/process; move that file, or choose another directory\n',
+    'error: --disk lists: the search would overwrite lists/states; move that file, or choose another directory\n',
     '',
   ])
   for (const name of ['notes/process', 'lists/states'] as const) expect(readFileSync(join(folder, name), 'utf8')).toBe(files[name])
@@ -127,9 +127,9 @@ it('rejects a checkpoint that is missing, damaged, in use or of another search',
     'error: --resume kept: no checkpoint found; start a search with --disk\n',
     '',
     expect.stringMatching(/^error: --disk kept: a checkpoint already exists; continue it with --resume/),
-    expect.stringMatching(/^error: --resume kept: the checkpoint belongs to another search: nodes was 3\./),
+    expect.stringMatching(/^error: --resume kept: the checkpoint belongs to a different search: nodes was 3\./),
     expect.stringMatching(/^error: .*(breadth-first|bfs)/),
-    expect.stringMatching(/^error: --resume kept: the checkpoint belongs to another search: --symmetry was off\./),
+    expect.stringMatching(/^error: --resume kept: the checkpoint belongs to a different search: --symmetry was off\./),
     'error: --disk no/new: folder no not found; create it first\n',
     'error: --disk eager.mjs: not a folder; choose another name\n',
   ])
@@ -142,7 +142,7 @@ it('rejects a checkpoint that is missing, damaged, in use or of another search',
   ]
   writeFileSync(lockFile, String(process.pid))
   expect(resumed()).toBe(
-    `error: --resume kept: in use by process ${process.pid}; wait until it ends, or delete kept/process if that process is another program\n`,
+    `error: --resume kept: in use by process ${process.pid}; wait for it to exit, or delete kept/process if that process is an unrelated program\n`,
   )
   rmSync(lockFile)
   const saved = readFileSync(summary, 'utf8')
@@ -194,8 +194,8 @@ it('exactly one of several processes takes over the lock of a killed search', as
 it('prints the capacity, and at a limit the command that resumes the search', async () => {
   const argv = ['check', 'two-phase-commit', '--workers', '2', '--memory', '1g', '--max-states', '100', '--disk', 'stopped']
   const { stdout } = await start([...argv, '--out', 'my trace.json'], folder)
-  expect(stdout).toMatch(/^room for about \d\d,000,000 states in memory and [\d,]+ on disk\n\(fewer if /m)
-  expect(stdout).toContain("go on: counterpoint check two-phase-commit --workers 2 --out 'my trace.json' --resume stopped\n")
+  expect(stdout).toMatch(/^estimated capacity: \d\d,000,000 states in memory and [\d,]+ on disk\n\(fewer if /m)
+  expect(stdout).toContain("resume: counterpoint check two-phase-commit --workers 2 --out 'my trace.json' --resume stopped\n")
 })
 
 function writeFiles(files: Record<string, string>): void {
@@ -279,7 +279,7 @@ describe('--resume after a change to the model', () => {
     expect(run('BAD=99 SIZE=9', '--disk').status).toBe(0)
     expect(run('BAD=3 SIZE=9', '--resume')).toMatchObject({
       status: 2,
-      stderr: expect.stringContaining('property ok now has another result'),
+      stderr: expect.stringContaining('property ok now has a different result'),
     })
     expect(run('BAD=99 SIZE=200', '--resume')).toMatchObject({ status: 2, stderr: expect.stringContaining('level 10 had 0 states') })
     expect(run('BAD=99 SIZE=9', '--resume').status).toBe(0)

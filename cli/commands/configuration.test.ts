@@ -24,9 +24,9 @@ it('list, check, show, replay and validate use the configuration that --config n
 })
 
 it.each([
-  [['show', trace], '--config needs the specification that it is for; add --model with its .tla file'],
-  [['explore', 'raft'], '--config is for TLA+ specifications, whose names end in .tla; remove it'],
-  [['list'], '--config is for TLA+ specifications, whose names end in .tla; remove it'],
+  [['show', trace], '--config requires a TLA+ specification; add --model with the .tla file'],
+  [['explore', 'raft'], '--config applies only to TLA+ specifications (.tla files); remove it'],
+  [['list'], '--config applies only to TLA+ specifications (.tla files); remove it'],
 ])('%j rejects --config without a TLA+ specification', async (command, message) => {
   expect(await runCli([...command, '--config', other])).toMatchObject({ status: 2, stderr: `error: ${message}\n` })
 })

@@ -45,11 +45,11 @@ describe('counterpoint explore', () => {
     [['explore', 'raft', '--bug', 'none'], /^error: model raft: unknown bug "none"/],
     [['explore', 'raft', '--set', 'servers'], /^error: --set servers: expected name=value/],
     [['explore', 'raft', '--property', 'none'], /^error: model raft: unknown property "none"/],
-    [['explore', 'raft', '--at', 'step=3'], /^error: --at step=3: not an explorer link; expected one that ends in #path=/],
+    [['explore', 'raft', '--at', 'step=3'], /^error: --at step=3: not an explorer link; expected a link that ends in #path=/],
     [['explore', 'raft', '--at', "path=0'$(x)"], /^error: --at .*: not an explorer link/],
     [['explore', 'raft', '--out', 'nowhere'], /^error: --out nowhere: folder not found; create it first/],
     [['explore', 'raft', '--port', '0'], /Expected a whole number of at least 1/],
-    [['explore', 'raft', '--port', '65536'], /^error: --port 65536: not a port; choose one from 1 to 65535/],
+    [['explore', 'raft', '--port', '65536'], /^error: --port 65536: out of range; choose a port from 1 to 65535/],
   ])('rejects %j with a one-line error', async (argv, said) => {
     const { status, stdout, stderr } = await runCli(argv, { interruptsAt: [0] })
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
@@ -119,8 +119,8 @@ describe('counterpoint explore', () => {
     writeFileSync(join(folder, 'ring.json'), text)
     const replayed = await runCli(['replay', 'ring.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 0, stderr: '' })
-    expect(replayed.stdout).toContain('3 steps of model token-ring replayed, those after step 0 repeated forever')
-    expect(replayed.stdout).toContain('the model allows it; it was chosen step by step in the explorer')
+    expect(replayed.stdout).toContain('3 steps of model token-ring replayed, with the steps after step 0 repeated forever')
+    expect(replayed.stdout).toContain('the model allows this trace; it was chosen step by step in the explorer')
     const shown = await runCli(['show', 'ring.json'], { cwd: folder })
     expect(shown.stdout).toContain('╰⟲ back to the initial state, forever')
     writeFileSync(join(folder, 'open.json'), text.replace('"loop": 0', '"loop": 1'))
@@ -134,9 +134,9 @@ describe('counterpoint explore', () => {
     const { text } = (await session.handle('trace', { path: [0, 0, 1] }, new AbortController().signal)) as TraceResponse
     writeFileSync(join(folder, 'trace.json'), text)
     const shown = await runCli(['show', 'trace.json'], { cwd: folder })
-    expect(shown.stdout).toMatch(/^raft · a path that it allows · 2 steps by hand\n/)
+    expect(shown.stdout).toMatch(/^raft · valid path · 2 steps by hand\n/)
     const replayed = await runCli(['replay', 'trace.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 0, stderr: '' })
-    expect(replayed.stdout).toContain('the model allows it; it was chosen step by step in the explorer')
+    expect(replayed.stdout).toContain('the model allows this trace; it was chosen step by step in the explorer')
   })
 })

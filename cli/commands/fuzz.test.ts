@@ -78,7 +78,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     `)
     expect(await runCli(['replay', out, '--on', './wrong.ts'], { cwd })).toMatchObject({
       status: 3,
-      stdout: expect.stringContaining('≠ diverged at step 2: release(2): shows null'),
+      stdout: expect.stringContaining('≠ diverged at step 2: release(2): observed state null'),
     })
     expect(await runCli(['replay', out, '--on', './right.ts'], { cwd })).toMatchObject({
       status: 0,
@@ -105,8 +105,8 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
       stdout: expect.stringContaining('"verdict": "holds"'),
     })
     const shown = await runCli(['show', out], { cwd })
-    expect(shown.stdout).toMatch(/^lease · a path that it allows · /)
-    expect(shown.stdout).toContain('≠ diverged: HastyLeaseLock: release(2): shows null; the model allows shows 1')
+    expect(shown.stdout).toMatch(/^lease · valid path · /)
+    expect(shown.stdout).toContain('≠ diverged: HastyLeaseLock: release(2): observed state null, but the model\n  predicts state 1')
   })
 
   it('prints a command that reproduces the divergence', async () => {
@@ -137,7 +137,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
   it('reports an inconclusive result on Ctrl-C', async () => {
     const { status, stdout } = await runCli(['fuzz', lease, '--on', './right.ts'], { cwd, interruptsAt: [0] })
     expect(status).toBe(130)
-    expect(stdout).toContain('? inconclusive: it was interrupted')
+    expect(stdout).toContain('? inconclusive: the run was interrupted')
   })
 
   it.each([

@@ -46,7 +46,7 @@ describe('liveness properties in the CLI', () => {
     const replayed = await runCli(['replay', 'lasso.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 1, stderr: '' })
     expect(replayed.stdout).toContain(
-      '5 steps of model token-ring replayed, those after step 2 repeated forever\n✗ node0GetsIn is still violated',
+      '5 steps of model token-ring replayed, with the steps after step 2 repeated forever\n✗ node0GetsIn is still violated',
     )
     const { stdout } = await runCli(['replay', 'lasso.json', '--json'], { cwd: folder })
     expect(JSON.parse(stdout)).toMatchObject({ kind: 'leadsTo', verdict: 'violated', steps: 5, loop: 2, refused: null })

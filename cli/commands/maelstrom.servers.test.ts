@@ -50,7 +50,7 @@ describe('counterpoint maelstrom', () => {
     expect(schedule.steps).toEqual(JSON.parse(readFileSync(join(folder, 'stale.json'), 'utf8')).steps)
 
     const right = await maelstrom('--replay', 'stale.json', '--bin', example('lin-kv-proxy.mjs'), 'extra')
-    expect(right.stdout).toContain('warning: The arguments for the program have no effect with --replay')
+    expect(right.stdout).toContain('warning: Program arguments have no effect with --replay')
     expect([right.status, right.stdout.includes('no violation')]).toEqual([0, true])
   })
 
@@ -86,27 +86,27 @@ describe('counterpoint maelstrom', () => {
 
   it.each([
     ['no program', ['--workload', 'echo'], 'no program given; add --bin PROGRAM, or --replay FILE'],
-    [
-      'a program that is not there',
-      ['--bin', 'no.js', '--workload', 'echo'],
-      '--bin no.js: file not found; give a JavaScript file or a program',
-    ],
+    ['a missing program', ['--bin', 'no.js', '--workload', 'echo'], '--bin no.js: file not found; pass a JavaScript file or an executable'],
     ['no workload', ['--bin', 'no.js'], 'no workload given; choose one with --workload: echo, unique-ids, broadcast, g-set,'],
-    ['another workload', ['--bin', 'no.js', '--workload', 'mutex'], "option '--workload <name>' argument 'mutex' is invalid."],
+    ['an unknown workload', ['--bin', 'no.js', '--workload', 'mutex'], "option '--workload <name>' argument 'mutex' is invalid."],
     [
-      'another level',
+      'an unknown level',
       ['--bin', 'no.js', '--workload', 'txn-list-append', '--level', 'serialisable'],
       'unknown isolation level "serialisable"; did you mean "serializable"?',
     ],
     [
-      'a level of a workload that has none',
+      'a level for a workload without levels',
       ['--bin', 'no.js', '--workload', 'echo', '--level', 'serializable'],
       'workload echo has no isolation levels; remove level',
     ],
-    ['a file that is not there', ['--replay', 'no.json'], 'no.json: file not found; give a schedule saved with --out'],
-    ['a file that is none', ['--replay', 'none.json'], 'none.json: not valid JSON; give a file saved with counterpoint maelstrom --out'],
+    ['a missing schedule file', ['--replay', 'no.json'], 'no.json: file not found; give a schedule saved with --out'],
     [
-      'what the file says already',
+      'a schedule file that is not JSON',
+      ['--replay', 'none.json'],
+      'none.json: not valid JSON; pass a file saved with counterpoint maelstrom --out',
+    ],
+    [
+      'an option that the schedule file sets',
       ['--replay', 'none.json', '--nodes', '3'],
       '--nodes cannot be combined with --replay: the schedule file sets it',
     ],

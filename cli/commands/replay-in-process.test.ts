@@ -42,14 +42,14 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
     const { real } = readTrace(readFileSync(join(folder, 'real.json'), 'utf8'), 'real.json')
     expect(real).toMatchObject({ verdict: 'prevented', at: expect.any(Number) })
     expect(real?.rows.find(({ isAllowed }) => !isAllowed)?.real).not.toBeNull()
-    const [picture = ''] = stdout.split('trace with all outcomes:')
+    const [picture = ''] = stdout.split('trace with observed outcomes:')
     expect((await runCli(['show', 'real.json'], { cwd: folder })).stdout).toContain(picture)
     expect(await replay('real.json')).toMatchObject({ status: 1 })
     expect(readFileSync(join(folder, 'real.html'), 'utf8')).toContain('"kind":"replay"')
   })
 
   it.each([
-    [['one-entry.json', '--on', 'liferaft'], '--on liferaft replays traces of raft; this trace is of grow-only-counter'],
+    [['one-entry.json', '--on', 'liferaft'], '--on liferaft supports only traces of raft; this is a trace of grow-only-counter'],
     [['one-entry.json', '--on', 'yjs', '--level', 'two'], 'yjs: unknown level "two"; expected one of entry per replica, one entry'],
     [['one-entry.json', '--on', 'yjs', '--target', 'http://localhost'], 'yjs runs in this process; remove --target'],
     [['one-entry.json', '--on', 'yjs', '--keep'], 'yjs runs in this process; remove --keep'],

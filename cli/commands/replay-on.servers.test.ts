@@ -32,12 +32,12 @@ describe('counterpoint replay --on rejects', () => {
   it('a trace of a model that the target does not support', async () => {
     const file = join(folder, 'raft.json')
     await runCli(['check', 'raft', '--bug', 'vote-not-persisted', '--out', file])
-    expect(await refusal(file, '--on', 'postgres')).toBe('--on postgres replays traces of transactions; this trace is of raft')
+    expect(await refusal(file, '--on', 'postgres')).toBe('--on postgres supports only traces of transactions; this is a trace of raft')
   })
 
   it('--level without --on, an unreachable server, and an unwritable output file', async () => {
     expect(await refusal(lostUpdate, '--level', 'serializable')).toBe(
-      '--level requires a real system; name one with --on, or remove --level',
+      '--level requires a real system; select one with --on, or remove --level',
     )
     expect(await refusal(lostUpdate, '--on', 'postgres', '--target', 'postgres://nobody@127.0.0.1:1/none')).toMatch(
       /^--on postgres: .*ECONNREFUSED/,
@@ -77,7 +77,7 @@ describe.skipIf(missing !== null)(`counterpoint replay --on postgres${missing ==
     expect(untimed).toMatchInlineSnapshot(`
       "PostgreSQL, read committed · isolated of transactions
 
-                              model  server
+                              model  observed
          1  T1: begin         ok     ok
          2  T1: read x        0      0
          3  T1: write x := 1  ok     ok

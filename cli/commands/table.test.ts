@@ -62,7 +62,7 @@ describe('counterpoint check --table', () => {
     expect(stdout).toMatch(/^long lock +not possible/m)
     expect(stdout).toMatch(/^no lock +\? inconclusive +\? inconclusive +\? inconclusive$/m)
     expect(stdout).toContain('limit reached: states: no lock (lost update, stuck for ever, free); short |')
-    expect(stdout).toMatch(/^\? inconclusive: 5 of 7 cells uncertain$/m)
+    expect(stdout).toMatch(/^\? inconclusive: 5 of 7 cells inconclusive$/m)
     expect(stdout.trimEnd().split('\n').at(-1)).toBe('reproduce: counterpoint check ./counter.ts --max-states 8 --table')
   })
 
@@ -136,7 +136,7 @@ describe('counterpoint check --table', () => {
     mkdirSync(join(folder, 'traces'))
     const { status, stdout } = await runCheck('./counter.ts', '--table', '--out', 'traces')
     expect(status).toBe(0)
-    expect(stdout).toContain('5 traces in traces; to draw one: counterpoint show traces/locks-no-lock-lost-update.json\n')
+    expect(stdout).toContain('5 traces in traces; to view one: counterpoint show traces/locks-no-lock-lost-update.json\n')
     expect(readdirSync(join(folder, 'traces')).sort()).toEqual([
       'locks-long-lock-stuck-for-ever-2.json',
       'locks-no-lock-lost-update.json',

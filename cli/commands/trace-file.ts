@@ -113,7 +113,7 @@ async function loadModelOfTrace(trace: TraceDocument, file: string, cwd: string,
     return await loadModel(resolveRelativeTo(file, trace.file, cwd), cwd)
   } catch (error) {
     throw isUserError(error)
-      ? new UserError('bad-trace', `${file}: cannot load the trace's model: ${error.message}; or specify the model file with --model`)
+      ? new UserError('bad-trace', `${file}: the trace's model cannot be loaded: ${error.message}; or specify the model file with --model`)
       : error
   }
 }

@@ -46,15 +46,15 @@ describe('counterpoint validate', () => {
     const { status, stdout, stderr } = await runValidate(partial, '--hidden', 'receivePrepared,abort', '--out', 'trace.json')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toContain('✓ explained: partial.jsonl\n')
-    expect(stdout).toContain('draw the path: counterpoint show trace.json')
+    expect(stdout).toContain('diagram: counterpoint show trace.json')
     const shown = await runCli(['show', 'trace.json'], { cwd: folder })
     expect(shown).toMatchObject({ status: 0, stderr: '' })
     expect(shown.stdout).toContain('after step 5: explains all 3 events of the log')
     const replayed = await runCli(['replay', 'trace.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 0, stderr: '' })
-    expect(replayed.stdout).toContain('✓ the model allows it')
+    expect(replayed.stdout).toContain('✓ the model allows this trace')
     const onRaft = await runCli(['replay', 'trace.json', '--on', 'liferaft'], { cwd: folder })
-    expect(onRaft).toMatchObject({ status: 2, stderr: expect.stringContaining('replays traces of raft') })
+    expect(onRaft).toMatchObject({ status: 2, stderr: expect.stringContaining('supports only traces of raft') })
   })
 
   it('reads logs with a BOM, in UTF-16 or with CRLF, and rejects invalid UTF-8', async () => {
@@ -103,7 +103,7 @@ describe('counterpoint validate', () => {
     const { status, stdout } = await runValidate(partial, '--hidden', '*', '--max-hidden', '0')
     expect(status).toBe(3)
     expect(stdout).toContain('? inconclusive: partial.jsonl:4 commit')
-    expect(stdout).toContain('the search reached its limit on hidden steps in a row; allow more')
+    expect(stdout).toContain('the search reached its limit on consecutive hidden steps; allow more')
     expect((await runValidate(partial, '--hidden', '*', '--max-states', '2')).status).toBe(3)
     const interrupted = await runCli(['validate', partial, '--hidden', '*'], { cwd: folder, interruptsAt: [0] })
     expect([0, 130]).toContain(interrupted.status)
@@ -139,7 +139,7 @@ describe('counterpoint validate', () => {
   it.each([
     [['none.jsonl'], 'error: none.jsonl: file not found; give the path of a log\n'],
     [['.'], /^error: \.: cannot read the file \(.*\); give the path of a log\n$/],
-    [[logFile('nameless.jsonl', commit)], 'error: nameless.jsonl: no header names a model; name it with --model\n'],
+    [[logFile('nameless.jsonl', commit)], 'error: nameless.jsonl: the log has no header that names a model; specify one with --model\n'],
     [
       [logFile('unknown.jsonl', header, { action: 'comit' })],
       'error: unknown.jsonl:2: model two-phase-commit: unknown action "comit"; did you mean "commit"?\n',

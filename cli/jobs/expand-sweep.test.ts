@@ -22,9 +22,9 @@ describe('the checks of a sweep', () => {
     [{ sweep: ['servers'] }, '--sweep servers: expected name=value, such as --sweep nodes=3..5'],
     [{ sweep: ['servers=3..'] }, '--sweep servers=3..: expected a range such as 3..5, or values such as 3,5'],
     [{ sweep: ['servers=1..1000000'] }, '--sweep servers=1..1000000: the range has more than 10000 values'],
-    [{ sweep: ['a=1..200', 'b=1..200'] }, '--sweep and --seeds ask for 40000 checks; ask for at most 10000'],
-    [{ sweep: ['inFlight=1..2'] }, 'constant inFlight is set by --set and --sweep; remove one of them'],
-    [{ seeds: '1..4' }, '--seeds is for random walks; add --strategy random or --strategy pct'],
+    [{ sweep: ['a=1..200', 'b=1..200'] }, '--sweep and --seeds expand to 40000 checks; the maximum is 10000'],
+    [{ sweep: ['inFlight=1..2'] }, 'constant inFlight is set by both --set and --sweep; remove one of them'],
+    [{ seeds: '1..4' }, '--seeds applies only to random walks; add --strategy random or --strategy pct'],
   ])('are rejected for %o', (sweep, message) => {
     expect(() => expandSweep(baseRequest, sweep)).toThrow(message)
   })

@@ -104,7 +104,7 @@ async function setUp(settings: readonly string[] = []) {
 
   async function startWorker(words = './ring.mjs --workers 1', options: LaunchOptions = {}): Promise<Command> {
     const worker = launch(`worker ${words}`, options)
-    await worker.printed('waiting for checks')
+    await worker.printed('waiting for jobs')
     return worker
   }
 
@@ -151,12 +151,12 @@ const history = join(root, 'examples/stale-read.edn')
 suite(`server configurations${needs}`, () => {
   it.each([
     { name: 'full memory', setup: ['CONFIG', 'SET', 'maxmemory', '1'], error: /OOM.*raise its maxmemory/ },
-    { name: 'a replica', setup: ['REPLICAOF', '127.0.0.1', 'FREE'], error: /READONLY.*address of the primary/ },
+    { name: 'a replica', setup: ['REPLICAOF', '127.0.0.1', 'FREE'], error: /READONLY.*connect to the primary/ },
     { name: 'a cluster', settings: ['--cluster-enabled', 'yes', '--cluster-port', 'FREE'], error: /Redis Cluster is not supported/ },
     { name: 'a user without scripts', setup: ['ACL', 'SETUSER', 'default', '-@scripting'], error: /NOPERM.*needs the ACL rules/ },
     { name: 'a database that does not exist', path: '/16', error: /DB index is out of range.*correct the database number/ },
     { name: 'a database that does not exist, as a parameter', path: '?db=16', error: /DB index is out of range/ },
-    { name: 'a database that is no number', path: '/jobs', error: /the database must be a number/ },
+    { name: 'a non-numeric database', path: '/jobs', error: /the database must be a number/ },
   ])('$name: commands exit with 2 and a one-line error, and leave no keys', async ({ settings = [], setup = [], path = '', error }) => {
     const ports = new ServerSandbox('queue-ports')
     const free = String(await ports.freePort())
@@ -220,7 +220,7 @@ suite(`server failures${needs}`, () => {
   it.each(['*', '*:wait', '*-0-0'])('jobs are added again after the keys %s are evicted', async (pattern) => {
     const { launch, startWorker, redis } = await setUp()
     const sweep = launch(`${check} --sweep top=2..3`)
-    await sweep.printed('no worker takes checks of ring yet')
+    await sweep.printed('no worker is available for ring yet')
     const evict = "local keys = redis.call('KEYS', ARGV[1]) return redis.call('DEL', unpack(keys))"
     expect(await redis('EVAL', evict, 0, pattern)).toBeGreaterThan(0)
     await startWorker()
@@ -234,7 +234,7 @@ suite(`server failures${needs}`, () => {
     const sweep = launch(`${check} --sweep top=2..4`)
     await began(3)
     await server.crash()
-    for (const command of [sweep, worker]) await command.printed('the connection to the queue is lost; trying again')
+    for (const command of [sweep, worker]) await command.printed('lost the connection to the queue; retrying')
     release(3)
     await server.restart()
     expect(await sweep.verdicts()).toEqual(['holds', 'holds', 'holds'])
@@ -250,10 +250,10 @@ suite(`server failures${needs}`, () => {
     await expect.poll(() => redis('KEYS', '*:results:*')).toEqual([])
     server.server.pause()
     const late = launch(check)
-    expect(await sweep.verdicts()).toEqual(['holds', expect.stringContaining('gave up after 8 s')])
+    expect(await sweep.verdicts()).toEqual(['holds', expect.stringContaining('timed out after 8 s')])
     expect([await sweep.status, await late.status]).toEqual([2, 2])
-    expect(late.output.stderr).toMatch(/^error: --queue: no Redis server answers at .*: no reply in 10 s;.*\n$/)
-    await worker.printed('the queue does not answer')
+    expect(late.output.stderr).toMatch(/^error: --queue: cannot reach a Redis server at .*: no reply in 10 s;.*\n$/)
+    await worker.printed('the queue is not responding')
     worker.kill('SIGINT')
     expect(await worker.status).toBe(0)
   })
@@ -282,7 +282,7 @@ suite(`submitters that end early${needs}`, () => {
     await began(3)
     sweep.kill(signal)
     expect(await sweep.status).toBe(status)
-    await worker.printed('cancelled a job, because its submitter has gone')
+    await worker.printed('cancelled a job because its submitter disconnected')
     expect(await keysWithoutExpiry()).toEqual([])
     expect(await launch(check).verdicts()).toEqual(['holds'])
     expect(existsSync(join(folder, 'began-4'))).toBe(false)
@@ -317,7 +317,7 @@ suite(`workers${needs}`, () => {
     const { launch, startWorker, writeModel } = await setUp()
     const stale = await startWorker(undefined, { cwd: writeModel('stale', 1) })
     const sweep = launch(`${check} --sweep top=2..4`)
-    await stale.printed('skipping the jobs of a submitter: this worker has another version of the model (limit.mjs)')
+    await stale.printed('skipping the jobs of a submitter: this worker has a different version of the model (limit.mjs)')
     await startWorker()
     expect(await sweep.verdicts()).toEqual(['holds', 'holds', 'holds'])
   })
@@ -334,7 +334,7 @@ suite(`workers${needs}`, () => {
     }
     const stale = await startWorker(undefined, { cwd: there })
     const sweep = launch(`${check} --sweep top=2..3`)
-    for (const command of [stale, sweep]) await command.printed('worker has another version of the model (limit.txt)')
+    for (const command of [stale, sweep]) await command.printed('worker has a different version of the model (limit.txt)')
     await startWorker()
     expect(await sweep.verdicts()).toEqual(['violated', 'violated'])
   })
@@ -365,7 +365,7 @@ suite(`workers${needs}`, () => {
     expect(await replaced.status).toBe(2)
     expect(replaced.output.stderr).toContain('restart the worker')
     await startWorker(undefined, options)
-    await submitter.printed('a worker runs another build of Counterpoint')
+    await submitter.printed('a worker runs a different build of Counterpoint')
     await startWorker()
     expect(await submitter.verdicts()).toEqual(['holds'])
   })

@@ -39,7 +39,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     await new Promise<void>((resolve, reject) => {
       ended = start(['worker', ...worker, '--queue', url], workerFolder, (text, kill) => {
         stop = () => kill('SIGTERM')
-        if (text.includes('waiting for checks')) resolve()
+        if (text.includes('waiting for jobs')) resolve()
       })
       void ended.then(({ stderr }) => reject(new Error(stderr)))
     })
@@ -59,7 +59,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     const workers = [0, 1, 2].map((i) =>
       start(['worker', 'two-phase-commit', '--workers', '1', '--queue', apart], tmpdir(), (text, kill) => {
         stops[i] = kill
-        if (text.includes('waiting for checks')) ready++
+        if (text.includes('waiting for jobs')) ready++
         // The worker has logged a result. After 50 ms it has taken its next job.
         else if (i === 0) setTimeout(() => kill('SIGKILL'), 50)
       }),
@@ -90,7 +90,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
       start(['worker', './lock.ts', '--workers', '2', ...apart], there, (_, kill) => void checked.then(() => kill('SIGTERM')))
     for (let i = 0; i < 3; i++) expect((await work()).signal).toBe('SIGKILL')
     await work()
-    expect(verdicts(await checked)).toEqual(['holds', 'ended 3 workers without a result'])
+    expect(verdicts(await checked)).toEqual(['holds', '3 workers died while running this job'])
     expect(readFileSync(join(there, 'deaths'), 'utf8')).toBe('+++')
   })
 
@@ -108,9 +108,9 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(verdicts(await checkOnWorker(check, ['./lock.ts'], there))).toEqual(['violated'])
     writeFileSync(join(there, 'allowed.ts'), 'export const allowed = 9\n')
     const mismatched = await checkOnWorker(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '10' })
-    const difference = 'a worker has another version of the model (allowed.ts); copy the files to it'
+    const difference = 'a worker has a different version of the model (allowed.ts); copy the files to it'
     expect([mismatched.status, verdicts(mismatched)]).toEqual([3, [difference]])
-    expect(mismatched.stderr).toContain(`no worker matches, waiting up to 10 s for one: ${difference}\n`)
+    expect(mismatched.stderr).toContain(`no compatible worker, waiting up to 10 s for one: ${difference}\n`)
   })
 
   it.concurrent('passes the TLA+ configuration and the search options to the worker', async () => {
@@ -152,8 +152,8 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
       expect(await start(refused, folder)).toMatchObject({
         status: 2,
         stderr: [
-          'error: large.jsonl: larger than 32 MB, which a queue does not take; check it without --queue\n',
-          'error: --level serializable: only for transactions (--model list-append or rw-register), not for register\n',
+          "error: large.jsonl: exceeds the queue's size limit of 32 MB; check it without --queue\n",
+          'error: --level serializable: applies only to transactions (--model list-append or rw-register), not to register\n',
         ].join(''),
       })
     })
@@ -161,13 +161,13 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
 
   it('rejects an invalid address or login without printing the password', async () => {
     const run = async (address: string) => (await start([...sweep, '--queue', address], tmpdir())).stderr
-    expect(await run('localhost')).toBe('error: --queue: expected the address of a Redis or Valkey, such as redis://localhost:6379\n')
+    expect(await run('localhost')).toBe('error: --queue: expected a Redis or Valkey URL, such as redis://localhost:6379\n')
     expect(await run(url.replace('secret', 'secrets'))).toBe(
-      `error: --queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST\n`,
+      `error: --queue: authentication failed at ${new URL(url).host}; give the credentials as in redis://USER:PASSWORD@HOST\n`,
     )
     const unreachableUrl = `redis://bob:top@secret@127.0.0.1:${await place.freePort()}`
     expect(await run(unreachableUrl)).toMatch(
-      /^error: --queue: no Redis server answers at redis:\/\/127\.0\.0\.1:\d+: .*; start one there, or correct the address\n$/,
+      /^error: --queue: cannot reach a Redis server at redis:\/\/127\.0\.0\.1:\d+: .*; start one, or correct the URL\n$/,
     )
   })
 })

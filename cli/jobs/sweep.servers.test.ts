@@ -42,7 +42,7 @@ describe('check --sweep', () => {
     const rare = (name: string, clients: number) => `${name}: on.action({ when: () => c.clients === ${clients}, then: () => {} }),`
     writeFileSync(join(folder, 'rare.ts'), lockModel.replace('release:', `${rare('withThree', 3)} ${rare('withFour', 4)} $&`))
     const { stdout } = await start(['check', './rare.ts', '--sweep', 'clients=2..3'], folder)
-    expect(stdout).toContain('\nnever enabled in any of them: withFour\n')
+    expect(stdout).toContain('\nnever enabled in any check: withFour\n')
   })
 
   it('prints no listener warning with more than ten threads', async () => {
@@ -55,14 +55,14 @@ describe('check --sweep', () => {
     expect(await run('raft', '--sweep', 'servers=3..1')).toBe('error: --sweep servers=3..1: the range is empty; write 1..3\n')
     const { status, stdout } = await start(['check', 'dynamo', '--set', 'nodes=2', '--sweep', 'N=2..3'], tmpdir())
     expect(status).toBe(0)
-    expect(stdout).toMatch(/^- refused {7}N=3: dynamo has N=3 and nodes=2; N is at most the/m)
+    expect(stdout).toMatch(/^- refused {7}N=3: dynamo has N=3 and nodes=2; N must not exceed/m)
   })
 })
 
 describe('check --strategy random --workers', () => {
   it.each([
-    ['where all holds', ['two-phase-commit', '--strategy', 'random', '--walks', '25000', '--max-depth', '5']],
-    ['where there is a counterexample', ['raft', '--bug', 'vote-without-log-check', '--strategy', 'pct', '--walks', '30000']],
+    ['when every property holds', ['two-phase-commit', '--strategy', 'random', '--walks', '25000', '--max-depth', '5']],
+    ['when there is a counterexample', ['raft', '--bug', 'vote-without-log-check', '--strategy', 'pct', '--walks', '30000']],
   ])('gives the same result as one thread, %s', async (_, argv) => {
     const alone = await runCheck(...argv, '--workers', '1')
     expect((await runCheck(...argv, '--workers', '2')).result).toEqual(alone.result)
@@ -101,7 +101,7 @@ describe('a model that cannot be loaded twice', () => {
   ])('falls back to the main thread with a notice: %s', async (_, argv) => {
     const once = modelFile('once.ts', "if (!isMainThread) throw new Error('only once')")
     const { result, workers = 1, stderr } = await runCheck(once, ...argv, '--workers', '2')
-    expect(stderr).toMatch(/^going on with one thread, as another one failed: \.\/once\.ts:3:\d+: .*only once\n$/)
+    expect(stderr).toMatch(/^continuing on one thread because a worker thread failed: \.\/once\.ts:3:\d+: .*only once\n$/)
     expect(workers).toBe(1)
     expect(result).toEqual((await runCheck(modelFile('twice.ts'), ...argv, '--workers', '1')).result)
   })

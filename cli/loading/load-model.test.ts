@@ -22,7 +22,7 @@ it('rejects PlusCal without its translation', async () => {
   try {
     writeFileSync(join(folder, 'Count.tla'), '---- MODULE Count ----\n(* --fair algorithm count { variable x = 0; { x := 1 } } *)\n====\n')
     writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec')
-    await expect(loadModel('Count.tla', folder)).rejects.toThrow('Count.tla: its PlusCal algorithm is not translated')
+    await expect(loadModel('Count.tla', folder)).rejects.toThrow('Count.tla: its PlusCal algorithm has not been translated')
   } finally {
     rmSync(folder, { recursive: true })
   }

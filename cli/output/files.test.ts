@@ -66,7 +66,7 @@ describe('a file that a command reads', () => {
 describe('two files that a command writes', () => {
   it('must differ, even through symbolic links', async () => {
     expect((await cli('show', 'trace.json', '--html', 'sub/page', '--itf', 'other/page')).stderr).toBe(
-      'error: --itf other/page: --html writes this file, too; choose another file\n',
+      'error: --itf other/page: --html also writes to this file; choose another file\n',
     )
   })
 })

@@ -103,7 +103,7 @@ describe('the summary of a check', () => {
     expect(summary({ terminal: 0 })).not.toContain('terminal')
     const specification = { ...instance, tlc: { variables: () => ({}), action: () => null, alias: null } }
     expect(summaryText({ ...base, terminal: 1 }, specification, { ...printing, width: 120 })).toContain(
-      'deadlock: the configuration does not ask for it',
+      'deadlock: the configuration disables the check',
     )
   })
 

@@ -82,12 +82,12 @@ describe('verify --html', () => {
   })
 
   it.each([
-    [['stale-read.edn', 'write-skew.edn', '--html', 'x.html'], 'error: --html: only for a single history; name one file'],
+    [['stale-read.edn', 'write-skew.edn', '--html', 'x.html'], 'error: --html: requires a single history; pass only one file'],
     [
       ['./stale-read.edn', '--html', 'stale-read.edn'],
       'error: --html stale-read.edn: this would overwrite the history; choose another file',
     ],
-    [['stale-read.edn', '--out', 'x', '--html', './x'], '--html ./x: --out writes this file, too; choose another file'],
+    [['stale-read.edn', '--out', 'x', '--html', './x'], '--html ./x: --out also writes to this file; choose another file'],
     [['stale-read.edn', '--html', 'nowhere/x.html'], 'error: --html nowhere/x.html: folder nowhere not found; create it first'],
   ])('rejects %j with a one-line error', async (argv, message) => {
     const { status, stderr } = await verify(...argv)

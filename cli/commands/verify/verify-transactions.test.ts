@@ -56,7 +56,7 @@ describe('verify of transactions', () => {
   it('writes no graph and reports that when the level holds', async () => {
     const { status, stdout } = await runCli(['verify', example, '--level', 'snapshot-isolation', '--graph', 'none.dot'], { cwd: folder })
     expect(status).toBe(0)
-    expect(stdout).toContain('no graph: no cycle violates a level')
+    expect(stdout).toContain('no graph written: no dependency cycle violates a checked level')
     expect(existsSync(join(folder, 'none.dot'))).toBe(false)
   })
 
@@ -115,24 +115,27 @@ describe('verify of transactions', () => {
       'error: plume.txt: its transactions have no times; choose an isolation level, such as --level serializable',
     ],
     [['verify', 'twice.txt'], 'error: twice.txt: '],
-    [['verify', example, '--level', 'serializable', '--nil', 'value'], 'error: --nil: only for histories of single operations; remove it'],
+    [
+      ['verify', example, '--level', 'serializable', '--nil', 'value'],
+      'error: --nil: applies only to histories of single operations; remove it',
+    ],
     [['verify', example, '--model', 'list-append'], `error: ${example}: event `],
     [
       ['verify', example, '--model', 'register', '--level', 'serializable'],
-      'error: --level serializable: only for transactions (--model list-append or rw-register), not for register',
+      'error: --level serializable: applies only to transactions (--model list-append or rw-register), not to register',
     ],
     [
       ['verify', example, '--model', 'rw-register', '--level', 'linearizable'],
-      'error: --level linearizable: not for transactions; choose one of their isolation levels (see counterpoint verify --help)',
+      'error: --level linearizable: does not apply to transactions; choose an isolation level (see counterpoint verify --help)',
     ],
     [['verify', example, '--level', 'seralizable'], 'did you mean "serializable"'],
     [
       ['verify', 'first-empty.edn', '--initial', '[9]'],
-      'error: --initial: only for rw-register; the lists of list-append start empty; remove it',
+      'error: --initial: applies only to rw-register, because list-append lists start empty; remove it',
     ],
     [['verify', example, '--graph', 'skew.png'], 'Expected a file name that ends in .dot or .gv'],
     [['verify', example, '--graph', 'nowhere/skew.dot'], 'error: --graph nowhere/skew.dot: folder nowhere not found; create it first'],
-    [['verify', example, 'plume.txt', '--graph', 'skew.dot'], 'error: --graph: only for a single history; name one file'],
+    [['verify', example, 'plume.txt', '--graph', 'skew.dot'], 'error: --graph: requires a single history; pass only one file'],
     [['verify', './mine.dot', '--graph', 'mine.dot'], 'error: --graph mine.dot: this would overwrite the history; choose another file'],
   ])('rejects %j with a one-line error', async (argv, message) => {
     const { status, stderr } = await runCli(argv, { cwd: folder })

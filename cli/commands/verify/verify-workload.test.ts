@@ -59,47 +59,59 @@ const planted = [
     'bank',
     [...opening, ...moved, ...shows('0 45, 1 50')],
     'wrong-total',
-    'account 0 shows the transfer of 5 from 0 to 1 (event 2), account 1 does not',
+    'account 0 reflects the transfer of 5 from 0 to 1 (event 2), but account 1 does not',
   ],
   [
     'a doubled transfer',
     'bank',
     [...opening, ...moved, ...shows('0 45, 1 60')],
     'wrong-total',
-    'account 1 shows the transfer of 5 from 0 to 1 (event 2) twice, account 0 once',
+    'account 1 reflects the transfer of 5 from 0 to 1 (event 2) twice, account 0 once',
   ],
   [
     'a read skew',
     'bank',
     [...opening, ...moved, ...shows('0 45, 1 50'), ...shows('0 45, 1 55')],
     'wrong-total',
-    'totals 100 again: a read skew',
+    'totals 100 again, which indicates read skew',
   ],
-  ['an overdraft', 'bank', [...opening, ...shows('0 101, 1 -1')], 'negative-balance', 'shows -1 in account 1'],
+  ['an overdraft', 'bank', [...opening, ...shows('0 101, 1 -1')], 'negative-balance', 'returned -1 in account 1'],
   [
-    'an account of nobody',
+    'an unknown account',
     'bank',
     [...opening, ...shows('0 50, 1 40, 2 10')],
     'wrong-accounts',
-    'shows account 2, which no earlier event names',
+    'returned account 2, which no earlier event mentions',
   ],
-  ['a lost add', 'counter', [...added(0, 2), ...added(0, 3), ...sees(1, '3')], 'read-too-low', 'makes at least 5: it misses 2'],
-  ['an add twice', 'counter', [...added(0, 2), ...sees(1, '4')], 'read-too-high', 'makes at most 2: it has 2 too much'],
+  [
+    'a lost add',
+    'counter',
+    [...added(0, 2), ...added(0, 3), ...sees(1, '3')],
+    'read-too-low',
+    'was at least 5 throughout the read, which began at event 4: 2 too low',
+  ],
+  ['a duplicated add', 'counter', [...added(0, 2), ...sees(1, '4')], 'read-too-high', 'was at most 2 throughout the read: 2 too high'],
   [
     'a lost element',
     'set',
     [...added(0, 2), ...added(0, 3), ...sees(1, '[3]')],
     'lost-element',
-    '2 was added by process 0, acknowledged at event 1',
+    '2 was added by process 0 (acknowledged at event 1)',
   ],
   [
     'a failed element',
     'set',
     ['0 invoke add 2', '0 fail add 2', ...added(1, 3), ...sees(1, '[3 2]')],
     'G1a',
-    'whose addition by process 0 (event 0) failed',
+    'but its add by process 0 (event 0) failed',
   ],
-  ['an element twice', 'set', [...added(0, 2), ...sees(1, '[2 2]')], 'duplicate-elements', 'has 2 more than once, which was added once'],
+  [
+    'a duplicate element',
+    'set',
+    [...added(0, 2), ...sees(1, '[2 2]')],
+    'duplicate-elements',
+    'returned 2 more than once; it was added once',
+  ],
   [
     'a long fork',
     'long-fork',
@@ -112,7 +124,7 @@ const planted = [
     'kafka',
     [...sent(0, 7, 0), ...sent(1, 8, 3), ...polled(2, '[3 8]')],
     'lost-write',
-    'of 1 holds 7 for process 0, who sent it, but nobody polled it',
+    'process 0 sent 7 at offset 0 of 1, but it was never polled',
   ],
 ] as const
 
@@ -160,11 +172,11 @@ describe('verify of workloads', () => {
     const adds = file('adds.edn', ...added(0, 2))
     const counter = await verify(adds, '--model', 'counter', '--level', 'invariant')
     expect(counter.status).toBe(0)
-    expect(counter.stdout).toContain('no read completed of a counter with 1 add: nothing contradicts them')
+    expect(counter.stdout).toContain('no read of the counter completed, so its 1 add could not be checked')
     const set = await verify(adds, '--model', 'set', '--level', 'invariant')
     expect(set.status).toBe(3)
     expect(set.stdout).toContain('? unknown whether the set invariant holds: adds.edn')
-    expect(set.stdout).toContain('no read completed of a set with 1 acknowledged element')
+    expect(set.stdout).toContain('no completed read of a set with 1 acknowledged element')
   })
 
   it('applies --negative-balances and --initial', async () => {
@@ -178,9 +190,9 @@ describe('verify of workloads', () => {
     expect((await documentOf(good.counter, '--level', 'invariant', '--initial', '1')).verdict).toBe('violated')
     const filled = file('filled.edn', ...added(0, 2), ...sees(1, '[2 7]'), ...sees(1, '[2]'))
     expect((await documentOf(filled, '--level', 'invariant')).evidence.counts).toEqual({ 'unexpected-element': 1 })
-    expect((await documentOf(filled, '--level', 'invariant', '--initial', '[7]')).evidence.sentence).toContain('7 was in it at first')
+    expect((await documentOf(filled, '--level', 'invariant', '--initial', '[7]')).evidence.sentence).toContain('7 was in the initial set')
     const { stdout } = await verify(overdrawn, '--model', 'bank', '--level', 'invariant', '--negative-balances', '--initial', '100')
-    expect(stdout).toContain('read: 4 events, --initial 100, --negative-balances')
+    expect(stdout).toContain('parsed 4 events; using --initial 100, --negative-balances')
   })
 
   it('lists three findings of a kind in text and ten in JSON, with the total count', async () => {
@@ -206,8 +218,10 @@ describe('verify of workloads', () => {
     const { status, stdout } = await verify(good.set, lost, never, '--model', 'set', '--level', 'invariant')
     expect(status).toBe(1)
     expect(stdout).toMatch(/^✓ set-good\.edn: the set invariant holds, 2 operations, \d+\.\d+ s$/m)
-    expect(stdout).toMatch(/^✗ one-lost\.edn: the set invariant is violated, 2 operations, \d+\.\d+ s: 2 was added by process 0/m)
-    expect(stdout).toMatch(/^\? never\.edn: unknown whether the set invariant holds, 2 operations, \d+\.\d+ s: no read completed/m)
+    expect(stdout).toMatch(
+      /^✗ one-lost\.edn: the set invariant is violated, 2 operations, \d+\.\d+ s: lost element: 2 was added by process 0/m,
+    )
+    expect(stdout).toMatch(/^\? never\.edn: unknown whether the set invariant holds, 2 operations, \d+\.\d+ s: no completed read/m)
     expect(stdout).toMatch(/3 files: 1 hold, 1 violated, 1 unknown/)
   })
 
@@ -221,7 +235,7 @@ describe('verify of workloads', () => {
     const keys = file('keys.edn', '0 invoke add [:x 2]', '0 ok add [:x 2]', '1 invoke read [:y nil]', '1 ok read [:y 0]')
     const { stdout, status } = await verify(keys, '--model', 'counter', '--level', 'invariant', '--independent')
     expect(status).toBe(0)
-    expect(stdout).toContain('read: 4 events, split by key')
+    expect(stdout).toContain('parsed 4 events, split by key')
   })
 
   writeFileSync(join(folder, 'plume.txt'), 'w(1,1,0,0)\nr(1,1,1,0)\n')
@@ -233,20 +247,23 @@ describe('verify of workloads', () => {
   it.each([
     [
       [adds],
-      'only-adds.edn: cannot tell which workload this is (its operations are add); choose one with --model: bank, counter, set, long-fork, kafka',
+      'only-adds.edn: cannot infer the workload (its operations are add); choose one with --model: bank, counter, set, long-fork, kafka',
     ],
     [[torn], 'torn.edn: event 2: transfer {from: 0}, expected {from, to, amount} with an integer amount, in the smallest unit'],
-    [[words, '--model', 'counter'], 'words.edn: event 1: a counter is read as a, expected an integer'],
+    [[words, '--model', 'counter'], 'words.edn: event 1: a read of a counter returned a, expected an integer'],
     [[good.bank, '--model', 'set'], 'error: bank-good.edn: event 2: set workload: unknown operation "transfer"; expected one of add, read'],
-    [[good.bank, '--model', 'queue'], '--level invariant: only for --model bank, counter, set, long-fork, kafka, not for queue'],
-    [[good.counter, '--initial', '0.5'], '--initial 0.5: a counter starts from an integer'],
-    [[good.bank, '--initial', '"a"'], '--initial a: a bank starts from balances such as {"0": 50, "1": 50}, or their total, an integer'],
-    [[good.bank, '--initial', '{"a": "b"}'], 'bank-good.edn: the initial balances of a bank are a map of integers by account'],
-    [[good.set, '--initial', '1'], '--initial 1: a set starts from the list of its elements, such as [1, 2]'],
-    [[good['long-fork'], '--initial', '1'], '--initial: not for long-fork, whose keys start without values; remove it'],
-    [[good.set, '--negative-balances'], '--negative-balances: only for a bank, not for a set workload; remove it'],
-    [[good.set, '--never-written', 'ignored'], '--never-written: only for other levels; remove it'],
-    [[good['long-fork'], '--graph', 'fork.dot'], '--graph: only for other levels; remove it'],
+    [[good.bank, '--model', 'queue'], '--level invariant: applies only to --model bank, counter, set, long-fork, kafka, not to queue'],
+    [[good.counter, '--initial', '0.5'], '--initial 0.5: the initial value of a counter must be an integer'],
+    [
+      [good.bank, '--initial', '"a"'],
+      '--initial a: the initial value of a bank must be balances such as {"0": 50, "1": 50}, or their total as an integer',
+    ],
+    [[good.bank, '--initial', '{"a": "b"}'], 'bank-good.edn: the initial balances of a bank must be a map of integers by account'],
+    [[good.set, '--initial', '1'], '--initial 1: the initial value of a set must be a list of elements, such as [1, 2]'],
+    [[good['long-fork'], '--initial', '1'], '--initial: does not apply to long-fork, whose keys start empty; remove it'],
+    [[good.set, '--negative-balances'], '--negative-balances: applies only to the bank workload, not to set; remove it'],
+    [[good.set, '--never-written', 'ignored'], '--never-written: applies only to levels other than invariant; remove it'],
+    [[good['long-fork'], '--graph', 'fork.dot'], '--graph: applies only to levels other than invariant; remove it'],
     [
       ['plume.txt', '--model', 'long-fork'],
       'error: plume.txt: its transactions have no times; choose an isolation level, such as --level serializable',
@@ -263,10 +280,10 @@ describe('verify of workloads', () => {
   it.each([
     [
       ['--model', 'long-fork', '--level', 'linearizable'],
-      'error: --level linearizable: long-fork has only --level invariant; for isolation levels, use --model rw-register',
+      'error: --level linearizable: long-fork supports only --level invariant; for isolation levels, use --model rw-register',
     ],
-    [['--model', 'bank', '--negative-balances'], '--negative-balances: only for --level invariant; remove it'],
-    [['--level', 'serializable', '--negative-balances'], '--negative-balances: only for --level invariant; remove it'],
+    [['--model', 'bank', '--negative-balances'], '--negative-balances: applies only to --level invariant; remove it'],
+    [['--level', 'serializable', '--negative-balances'], '--negative-balances: applies only to --level invariant; remove it'],
     [['--level', 'invariants'], 'did you mean "invariant"?'],
   ])('rejects the combination %j', async (argv, message) => {
     const { status, stderr } = await verify(good.bank, ...argv)

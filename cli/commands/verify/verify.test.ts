@@ -112,7 +112,7 @@ describe('the verdict on a file', () => {
     const { status, stdout } = await verify('good.edn', '--level', 'exactly-once')
     expect(status).toBe(3)
     expect(stdout).toContain('– exactly-once: not applicable: good.edn')
-    expect(stdout).toContain('register has no operation that takes an item out')
+    expect(stdout).toContain('register has no operation that removes an item')
   })
 
   it('is unknown when nothing was checked', async () => {
@@ -178,7 +178,7 @@ describe('several levels', () => {
     expect(status).toBe(1)
     const names = stdout.split('\n').flatMap((line) => /^[✓✗?–] (\S+)/u.exec(line)?.[1] ?? [])
     expect(names).toEqual(levelNames)
-    expect(stdout).toMatch(/✗ linearizable {2,}the read by process 1 returned 1/)
+    expect(stdout).toMatch(/✗ linearizable {2,}stale read: process 1 read 1/)
     expect(stdout).toMatch(/✓ pram {2,}holds/)
     expect(stdout).toMatch(/– exactly-once {2,}not applicable: /)
     expect((await verify('good.edn', '--level', 'all')).status).toBe(0)
@@ -230,7 +230,7 @@ describe('several files', () => {
     ])
     expect(withoutSeconds(every.stdout).split('\n')).toEqual([
       '✓ good.edn: linearizable, 2 operations, ? s',
-      expect.stringMatching(/^✗ stale\.edn: not linearizable, 3 operations, \? s: the read by process 1 returned 1, but/),
+      expect.stringMatching(/^✗ stale\.edn: not linearizable, 3 operations, \? s: stale read: process 1 read 1, but/),
       '',
       '4 files: 1 hold, 1 violated, 0 unknown, 2 could not be read (checked in ? s)',
       '',
@@ -274,7 +274,7 @@ describe('--merge', () => {
     const { status, stdout } = await verify('reader.jsonl', 'writer.jsonl', '--merge')
     expect(status).toBe(1)
     expect(stdout).toMatch(/^✗ not linearizable: reader\.jsonl \+ writer\.jsonl\n {2}register · 3 operations/)
-    expect(stdout).toContain('read: 6 events, sorted by time, --time-unit ms,')
+    expect(stdout).toContain('parsed 6 events, sorted by time; using --time-unit ms,')
     expect(await documentOf('reader.jsonl', 'writer.jsonl', '--merge')).toMatchObject({
       file: 'reader.jsonl + writer.jsonl',
       verdict: 'violated',
@@ -296,15 +296,15 @@ describe('--merge', () => {
   it.each([
     [
       ['writer.jsonl', 'writer.jsonl'],
-      'error: writer.jsonl: process a also occurs in writer.jsonl; give every client its own process, or join the files of one client first',
+      "error: writer.jsonl: process a also occurs in writer.jsonl; give every client its own process, or concatenate each client's files first",
     ],
     [
       ['writer.jsonl', 'good.edn'],
-      'error: good.edn: its format is jepsen-edn, but that of writer.jsonl is jepsen-json; merge files of the same format',
+      'error: good.edn: its format is jepsen-edn, but writer.jsonl is jepsen-json; merge files of the same format',
     ],
     [['writer.jsonl', 'other-name.jsonl'], 'other-name.jsonl:1:1: found an event without a time; rename ts to time'],
     [['writer.jsonl', 'nowhere.jsonl'], 'cannot read nowhere.jsonl: no such file'],
-    [['writer.jsonl', 'reader.jsonl', '--stream'], 'files are merged as a whole; remove --stream'],
+    [['writer.jsonl', 'reader.jsonl', '--stream'], 'merged files cannot be streamed; remove --stream'],
   ])('rejects merging %j with a one-line error', async (argv, message) => {
     const { status, stdout, stderr } = await verify(...argv, '--merge')
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
@@ -328,7 +328,7 @@ describe('--json', () => {
       algorithm: 'just-in-time linearization',
       seconds: expect.any(Number),
       evidence: {
-        sentence: 'the read by process 1 returned 1, but write 2 by process 0 had completed before it began and nothing wrote 1 later',
+        sentence: 'stale read: process 1 read 1, but process 0 had already overwritten 1 with 2 before the read started',
         failing: { id: 2, process: 1, f: 'read', input: null, output: 1, completion: 'ok', call: 4, return: 5 },
         prefix: 6,
         core: [{ id: 0 }, { id: 1 }, { id: 2 }].map((operation) => expect.objectContaining(operation)),
@@ -349,7 +349,7 @@ describe('--json', () => {
     expect((await documentOf('good.edn')).evidence).toEqual({ witness: [0, 1] })
     expect((await documentOf(...timeoutArguments)).evidence).toEqual({ limit: 'time', reached: expect.any(String) })
     expect(await documentOf('good.edn', '--level', 'at-least-once')).toMatchObject({
-      evidence: { reason: 'register has no operation that takes an item out' },
+      evidence: { reason: 'register has no operation that removes an item' },
     })
   })
 
@@ -424,7 +424,7 @@ export default defineSpec<number>({
     expect(await documentOf('stack.hist')).toMatchObject({ model: 'stack', format: 'limo' })
     file('lock.edn', edn(...done(0, 'acquire', 'nil')))
     expect((await verify('lock.edn')).stderr).toMatch(
-      /^error: lock\.edn: cannot tell which specification applies \(its operations are acquire\); choose one with --model: mutex, /,
+      /^error: lock\.edn: cannot infer the specification \(its operations are acquire\); choose one with --model: mutex, /,
     )
   })
 
@@ -438,20 +438,23 @@ export default defineSpec<number>({
     [['--level', 'strongest of all'], 'Unknown level "strongest of all"; expected one of linearizable, sequential,'],
     [['--initial', '{x'], 'Expected JSON, such as 0, null, "text" or {"x": 0}.'],
     [['--initial', '1e999'], 'Expected JSON, such as 0, null, "text" or {"x": 0}.'],
-    [['--fail', 'perhaps'], 'Expected did-not-happen, observed, or a meaning of one operation, such as cas=observed.'],
-    [['--fail', 'observed', '--fail', 'cas=observed'], 'A meaning for all operations cannot be combined with others'],
+    [['--fail', 'perhaps'], 'Expected did-not-happen, observed, or a per-operation value such as cas=observed.'],
+    [['--fail', 'observed', '--fail', 'cas=observed'], 'A value for all operations cannot be combined with other values'],
     [['--model', 'register', '--fail', 'cas=observed'], '--fail: register: unknown operation "cas"; expected one of read, write'],
-    [['--k', '3'], 'error: --k: only for --level k-atomic or bounded-staleness, not for linearizable; remove --k, or change the level'],
+    [
+      ['--k', '3'],
+      'error: --k: applies only to --level k-atomic or bounded-staleness, not to linearizable; remove --k, or change the level',
+    ],
     [
       ['--quiet', '1s', '--level', 'k-atomic'],
-      'error: --quiet: only for --level eventual, not for k-atomic; remove --quiet, or change the level',
+      'error: --quiet: applies only to --level eventual, not to k-atomic; remove --quiet, or change the level',
     ],
     [['--k', '0', '--level', 'k-atomic'], 'Expected a whole number of at least 1.'],
     [
       ['--stream', '--level', 'all'],
       'only linearizability can be checked while streaming, and sequential needs the whole history; remove --stream',
     ],
-    [['--stream', '--never-written', 'ignored'], 'only the whole history shows which values are never written; remove --stream'],
+    [['--stream', '--never-written', 'ignored'], 'finding values that are never written requires the whole history; remove --stream'],
     [['--format', 'xml'], 'Allowed choices are jepsen-edn,'],
   ])('rejects %j with a one-line error and a fix', async (argv, message) => {
     const { status, stdout, stderr } = await verify('good.edn', ...argv)
@@ -475,15 +478,15 @@ describe('--fail', () => {
 describe('--stream', () => {
   it.each([
     ['a register', stale, []],
-    ['a register, by search alone', stale, ['--algorithm', 'general']],
-    ['what holds', good, ['--algorithm', 'general']],
+    ['a register with the general algorithm', stale, ['--algorithm', 'general']],
+    ['a linearizable history', good, ['--algorithm', 'general']],
     ['the example', readFileSync(example, 'utf8'), []],
     [
       'several keys',
       edn(...done(0, 'write', '[1 1]'), ...done(0, 'write', '[2 1]'), ...done(0, 'write', '[2 2]'), ...done(1, 'read', '[2 nil]', '[2 1]')),
       ['--independent'],
     ],
-    ['a failure that is known later', edn([0, 'invoke', 'write', '1'], ...done(1, 'read', 'nil', '1'), [0, 'fail', 'write', '1']), []],
+    ['a failure that is reported late', edn([0, 'invoke', 'write', '1'], ...done(1, 'read', 'nil', '1'), [0, 'fail', 'write', '1']), []],
   ])('gives the same result as the in-memory check for %s', async (_, text, argv) => {
     file('streamed.edn', text)
     const [held, streamed] = [await documentOf('streamed.edn', ...argv), await documentOf('streamed.edn', ...argv, '--stream')]
@@ -498,9 +501,13 @@ describe('invalid input', () => {
     [
       'two returns for one call',
       `${good}${edn([1, 'ok', 'read', '1'])}`,
-      ':5:1: process 1 completes ok of read, but its read (line 3) has already completed (line 4); ',
+      ':5:1: process 1 completes read with ok, but its read (line 3) has already completed (line 4); ',
     ],
-    ['a return without a call', `${edn([7, 'ok', 'read', '1'])}${good}`, ':1:1: process 7 completes ok of read, which it did not invoke; '],
+    [
+      'a return without a call',
+      `${edn([7, 'ok', 'read', '1'])}${good}`,
+      ':1:1: process 7 completes read with ok, but there is no matching invocation; ',
+    ],
     [
       'two open calls of a process',
       edn([0, 'invoke', 'write', '1'], [0, 'invoke', 'write', '2']),
@@ -508,9 +515,9 @@ describe('invalid input', () => {
     ],
     ['a time that runs backwards', other, ':4:1: the time of process 1 decreases by 1 ns; '],
     ['a broken line', `${good}{:process 0, :type :invoke, :f :write, :value [1 2}\n`, ':5:51: found }, expected a value'],
-    ['a file that was cut off', `${good}{:process 0, :type :inv`, ':5:1: the file ends inside the event that starts here, expected }; '],
+    ['a truncated file', `${good}{:process 0, :type :inv`, ':5:1: the file ends inside the event that starts here, expected }; '],
     ['an empty file', '', ':1:1: the file is empty, expected a history; '],
-    ['a number that is none', '{"process":0,"type":"invoke","f":"write","value":1e999}\n', ':1:50: found 1e999, expected a value'],
+    ['a number that overflows', '{"process":0,"type":"invoke","f":"write","value":1e999}\n', ':1:50: found 1e999, expected a value'],
     [
       'an operation that the model does not have',
       edn(...done(0, 'wriet', '1')),
