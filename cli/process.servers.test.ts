@@ -318,7 +318,7 @@ describe('standard input', () => {
     writeFileSync(join(folder, 'large.jsonl'), `no event\n${write}${stale}${write.repeat(10_000)}`)
     const judged = shell(`(read -r line; $COUNTERPOINT verify ${name} --model register) < large.jsonl`, folder)
     expect(judged).toMatchObject({ status: 1, stderr: '' })
-    expect(judged.stdout).toContain('thin-air read: process 1 read 2')
+    expect(judged.stdout).toContain('process 1 read 2, which had not been written')
   })
 })
 
