@@ -204,7 +204,10 @@ export function consistent<S extends Value, C extends Commands>(
   return Object.assign(property, { tried })
 }
 
-/** In one program all reads or all updates may fail, but a property in which they always do checks nothing. */
+/**
+ * Whether any read, and any update, has succeeded in the programs run so far. In one program all reads or all updates may fail, but a
+ * property in which they always do checks nothing.
+ */
 type CallTally = Readonly<Record<'reads' | 'updates', CallSummary>>
 
 type Attempt = Awaited<ReturnType<typeof attemptProgram>>

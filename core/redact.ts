@@ -60,6 +60,7 @@ interface UrlParts {
   readonly query: string
 }
 
+/** Splits a URL into its scheme, address and query without validating or decoding it. The parts concatenate to `url`. */
 function splitUrl(url: string): UrlParts {
   // The scheme is optional because Redis clients accept `user:password@host`.
   const scheme = /^(?:[^@?/]*:)?\/\//.exec(url)?.[0] ?? ''

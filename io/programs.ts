@@ -12,8 +12,8 @@ export function findProgram(name: string, folders: readonly string[] = [], accep
 }
 
 /**
- * Returns the paths of the version-numbered entries of a directory such as `/usr/lib/postgresql`, newest first, or none if it is
- * unreadable.
+ * Returns the paths of all entries of a directory such as `/usr/lib/postgresql`, newest version first, or none if it is unreadable.
+ * Entries whose names are not version numbers are included, and make the order unspecified.
  */
 export function listVersionDirectories(folder: string): readonly string[] {
   try {

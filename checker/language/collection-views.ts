@@ -14,6 +14,7 @@ type Elements = readonly Json[]
 // Symbol.for: a user's model file may load a second copy of this module.
 const accessKey: unique symbol = Symbol.for('counterpoint.access') as never
 
+/** Returns the slot behind a bag, fifo or set view, its accessor, and the name of the query that lists its members. */
 function locate(collection: unknown): { readonly access: SlotAccess; readonly slot: number; readonly query: string } {
   const { slot, query } = domainOf(collection) as { slot: number; query: string }
   return { access: (collection as { [accessKey]: SlotAccess })[accessKey], slot, query }

@@ -195,6 +195,7 @@ function movedIndex(index: number, { first, side }: PerId, to: Renaming): number
   return to(Math.floor(index / side)) * side + to(index % side)
 }
 
+/** Returns the message for a `perId` at `path` that permutes nothing, because none of its members belongs to a symmetric ID. */
 function describeUnmoved(where: string, path: string): string {
   return `In the ${where}, perId permutes no member of ${path}, because none belongs to one of the ids. If its first member belongs to process n, write perId(..., n).`
 }

@@ -86,6 +86,7 @@ function columnDescription(table: Table, column: string): string | undefined {
   return description === undefined || scope === undefined ? description : `${description} (${scope})`
 }
 
+/** Returns the display label of the cell value `word`, such as "may be stale" for `stale`, or `word` itself if it has none. */
 export function cellLabel(table: Table, column: string, word: string | null): string | null {
   return word === null ? null : (findLabels(table, column)?.cells[word] ?? word)
 }

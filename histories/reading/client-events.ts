@@ -316,6 +316,7 @@ export class ClientEvents {
   }
 }
 
+/** Formats the value of an event's field, such as `f` or `type`, for an error message. */
 function name(value: Value | undefined): string {
   return typeof value === 'string' ? quoted(value) : showValue(value, 40)
 }

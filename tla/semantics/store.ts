@@ -390,7 +390,10 @@ function isWithin(stored: Stored, { path }: VariablePart): boolean {
   return !(Array.isArray(stored) && stored.length <= path.length)
 }
 
-/** Returns true, given a part's first slot, if this split function is stored whole. */
+/**
+ * Whether a function that normally has slots for each element is instead encoded as a single value in this state.
+ * @param stored the contents of the part's first slot, which then holds that value at index 0
+ */
 function isWhole(stored: Stored, { path }: VariablePart): stored is readonly string[] {
   return Array.isArray(stored) && stored.length === path.length + 1
 }

@@ -28,6 +28,7 @@ interface Properties {
 /** The width of a character in the list of changes. */
 const codeWidth = 7.2
 
+/** Draws row number `at` of the trace diagram in SVG: the initial state, one step, or a collapsed run of local steps. */
 export function RowPicture({ row, changed, at, view, scale, violated, onStep, onOpen }: Properties): JSX.Element {
   const { width, textX, rowHeight, textLines, left } = scale
   const start = top + at * rowHeight

@@ -61,6 +61,7 @@ function compressCircle(boxes: readonly Box[]): readonly Box[] {
   return boxes
 }
 
+/** Whether two boxes are separated by at least `gapX` horizontally or `gapY` vertically. */
 function isApart(a: Box, b: Box): boolean {
   return Math.abs(a.x - b.x) >= (a.width + b.width) / 2 + gapX || Math.abs(a.y - b.y) >= (a.height + b.height) / 2 + gapY
 }
