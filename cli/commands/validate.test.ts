@@ -103,7 +103,7 @@ describe('counterpoint validate', () => {
     const { status, stdout } = await runValidate(partial, '--hidden', '*', '--max-hidden', '0')
     expect(status).toBe(3)
     expect(stdout).toContain('? inconclusive: partial.jsonl:4 commit')
-    expect(stdout).toContain('the search reached its limit on consecutive hidden steps; allow more')
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('its limit on consecutive hidden steps; allow more with --max-hidden')
     expect((await runValidate(partial, '--hidden', '*', '--max-states', '2')).status).toBe(3)
     const interrupted = await runCli(['validate', partial, '--hidden', '*'], { cwd: folder, interruptsAt: [0] })
     expect([0, 130]).toContain(interrupted.status)

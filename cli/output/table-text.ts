@@ -7,7 +7,7 @@ import type { TextOutputOptions } from '../io.ts'
 import { formatSeconds } from '../quantities.ts'
 import { reproduceCommand } from './reproduce.ts'
 import { verdictMarks } from './summary.ts'
-import { applyDisplayLabels, findCellDefinitions, hasDisplayLabels } from './table-labels.ts'
+import { applyDisplayLabels, findCellDefinitions, hasCellLabels } from './table-labels.ts'
 
 /** Display labels are phrases, which are hard to read when wrapped. This fits the longest common one, "may lose recent writes". */
 const labelWidth = 22
@@ -34,7 +34,7 @@ export function tableText(checked: TableResult, definition: Table, modelName: st
     ...title,
     ...from,
     [],
-    ...formatGrid(result, width, hasDisplayLabels(definition) ? labelWidth : 0),
+    ...formatGrid(result, width, hasCellLabels(definition) ? labelWidth : 0),
     [],
     ...legend,
     ...definitions,

@@ -5,7 +5,7 @@ import sortBy from 'lodash/sortBy.js'
 import { describeConstants, type Instance, type Model, type PropertyKind, program, type Table } from '../../checker/index.ts'
 import { deadlockProperty, deadlockSentence } from '../../checker/language/program.ts'
 import { reproduceCommand } from '../../cli/output/reproduce.ts'
-import { cellLabel, columnHeading, findCellDefinitions } from '../../cli/output/table-labels.ts'
+import { cellLabel, columnHeading, findCellDefinitions, headingLabel } from '../../cli/output/table-labels.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 
 /** The output folder, relative to the repository root. */
@@ -174,13 +174,16 @@ function tableText(model: Model, name: string, shown: Table): string {
   const names = Object.keys(columns)
   const labelsOf = (row: string): (string | null)[] => (expect[row] ?? []).map((word, i) => cellLabel(shown, names[i] ?? '', word))
   const asked = Object.values(columns).map(({ property }) => `\`${property}\``)
-  const words = Object.keys(rows).map((row) => [escaped(row), ...labelsOf(row).map((word) => escaped(word ?? '-'))])
+  const words = Object.keys(rows).map((row) => [
+    escaped(headingLabel(model.name, row)),
+    ...labelsOf(row).map((word) => escaped(word ?? '-')),
+  ])
   const computed = `\`${reproduceCommand({ model: model.name, table: name })}\` computes this table.`
   const origin = source === undefined ? [] : [`Source: ${sentence(source)}`]
   const head = [sentence(about), computed, ...origin].join(' ')
   const scopes = Object.values(columns).map(({ scope = '' }) => escaped(scope))
   const scopeRows = scopes.some((scope) => scope !== '') ? [['**scope**', ...scopes]] : []
-  const headings = names.map((column) => escaped(columnHeading(shown, column)))
+  const headings = names.map((column) => escaped(columnHeading(model.name, shown, column)))
   const grid = table(['', ...headings], [['**property**', ...asked], ...scopeRows, ...words])
   const legend = findCellDefinitions(Object.keys(rows).flatMap(labelsOf)).map(({ name: label, value }) => `**${label}**: ${value}`)
   return [head, grid, ...(legend.length === 0 ? [] : [bullets(legend)])].join('\n\n')

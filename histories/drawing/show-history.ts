@@ -12,6 +12,7 @@ import { keyOf, showValue } from '../../core/value.ts'
 import { isResourceLimit } from '../../properties/decision.ts'
 import type { HistoryJudgement, Holds, Operation, Unknown, Violated } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
+import { algorithmLabel } from './algorithm-label.ts'
 import { operationRows, widthMin } from './picture-operations.ts'
 import { unbreakable, wrapKeepingPhrases } from './unbreakable-text.ts'
 import { verdictText } from './verdict-text.ts'
@@ -61,7 +62,7 @@ const indent = 2
 function headline(judgement: HistoryJudgement, width: number, file: string | undefined): StyledText[] {
   const { model, operations, algorithm, seconds } = judgement
   const { sign, text, style } = verdictText(judgement)
-  const facts = [model, plural(operations, 'operation'), ...keyFact(judgement), algorithm, formatElapsed(seconds)]
+  const facts = [model, plural(operations, 'operation'), ...keyFact(judgement), algorithmLabel(algorithm), formatElapsed(seconds)]
   const title = [span(`${sign} ${visible(text)}`, style), span(file === undefined ? '' : `: ${visible(file)}`)]
   return [...wrap(title, { width, indent }), ...paragraph([span(facts.map(unbreakable).join(' · '), 'dim')], width)]
 }

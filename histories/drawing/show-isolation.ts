@@ -7,6 +7,7 @@ import { explanationText, storyOf } from '../../properties/isolation/evidence/ex
 import { storyOfLevel } from '../../properties/isolation/evidence/story-of-level.ts'
 import { levelNamed } from '../../properties/isolation/lattice.ts'
 import { type LevelBase, type LevelOrder, levelBases } from '../../properties/isolation/level.ts'
+import { algorithmLabel } from './algorithm-label.ts'
 import { verdictText } from './verdict-text.ts'
 
 export interface IsolationTextOptions {
@@ -63,7 +64,7 @@ function showSingleLevel(
   { file, model, width = 80, colours, hint }: IsolationTextOptions,
 ): string {
   const { sign, text: verdict, style } = verdictText(level)
-  const facts = [model, transactionsText(judgement), level.algorithm, formatShortDuration(judgement.seconds)].join(' · ')
+  const facts = [model, transactionsText(judgement), algorithmLabel(level.algorithm), formatShortDuration(judgement.seconds)].join(' · ')
   const head = [
     ...wrap([span(`${sign} ${verdict}`, style), span(file === undefined ? '' : `: ${visible(file)}`)], { width, indent: 2 }),
     ...wrap([span(`  ${facts}`, 'dim')], { width, indent: 2 }),

@@ -68,7 +68,7 @@ export function inapplicableVerdict(
   { level = 'linearizable' }: JudgeOptions,
   reason: string,
 ): HistoryJudgement {
-  const algorithm = 'timestamp check'
+  const algorithm = 'a look at the times'
   return {
     model: spec.name,
     level,

@@ -114,7 +114,7 @@ export const timeToLive: Model = defineModel({
     purges: {
       about: 'Whether a stale response can survive a purge, by purge order',
       source: 'Fastly, Purging best practices: race conditions with shielding',
-      columns: { 'stale response after the purge': { property: 'purged', words: { holds: 'no', violated: 'yes' } } },
+      columns: { 'old answer after the purge': { property: 'purged', words: { holds: 'no', violated: 'yes' } } },
       ...rowsOf({
         'from the client to the origin': [{ purge: 'outside-in' }, 'yes'],
         'from the origin to the client': [{ purge: 'inside-out' }, 'no'],

@@ -19,9 +19,9 @@ export const tables: Readonly<Record<string, Table>> = {
       both: { constants: { resource: 'checks', lockDelay: 1 } },
     },
     columns: {
-      'latency within the lock-delay': { property: 'ordered', variants: [{ constants: { latency: 1 } }], words: order },
-      '1 tick longer': { property: 'ordered', variants: [{ constants: { latency: 2 } }], words: order },
-      'unbounded latency': { property: 'ordered', variants: [{ constants: { latency: 0 } }], words: order },
+      'requests within the lock-delay': { property: 'ordered', variants: [{ constants: { latency: 1 } }], words: order },
+      'a tick longer': { property: 'ordered', variants: [{ constants: { latency: 2 } }], words: order },
+      'of any length': { property: 'ordered', variants: [{ constants: { latency: 0 } }], words: order },
     },
     expect: {
       nothing: ['not in order', 'not in order', 'not in order'],
@@ -35,18 +35,18 @@ export const tables: Readonly<Record<string, Table>> = {
     source: 'the paper, section 2.9 and Figure 2',
     isSlow: true,
     rows: {
-      '1 tick': { constants: { ...failover, outage: 1 } },
+      'a tick': { constants: { ...failover, outage: 1 } },
       '2 ticks': { constants: { ...failover, outage: 2 } },
       '3 ticks': { constants: { ...failover, outage: 3 } },
       '4 ticks': { constants: { ...failover, outage: 4 } },
     },
     columns: {
       'no grace': { property: 'survival', variants: [{ constants: { grace: 0 } }], words: survival },
-      '1 tick of grace': { property: 'survival', variants: [{ constants: { grace: 1 } }], words: survival },
+      'a tick of grace': { property: 'survival', variants: [{ constants: { grace: 1 } }], words: survival },
       '2 ticks of grace': { property: 'survival', variants: [{ constants: { grace: 2 } }], words: survival },
     },
     expect: {
-      '1 tick': ['survive', 'survive', 'survive'],
+      'a tick': ['survive', 'survive', 'survive'],
       '2 ticks': ['may end', 'survive', 'survive'],
       '3 ticks': ['may end', 'may end', 'survive'],
       '4 ticks': ['may end', 'may end', 'may end'],
@@ -59,18 +59,18 @@ export const tables: Readonly<Record<string, Table>> = {
     isSlow: true,
     rows: {
       'no drift': { constants: singleClient },
-      '1 tick in 3': { constants: { ...singleClient, driftEvery: 3 } },
-      '1 tick in 2': { constants: { ...singleClient, driftEvery: 2 } },
+      'a tick in 3': { constants: { ...singleClient, driftEvery: 3 } },
+      'a tick in 2': { constants: { ...singleClient, driftEvery: 2 } },
     },
     columns: {
-      'assumes no drift': { property: 'conservative', words: conservative },
-      'assumes 1 tick in 3': { property: 'conservative', variants: [{ constants: { boundEvery: 3 } }], words: conservative },
-      'assumes 1 tick in 2': { property: 'conservative', variants: [{ constants: { boundEvery: 2 } }], words: conservative },
+      'none reckoned with': { property: 'conservative', words: conservative },
+      'a tick in 3 reckoned with': { property: 'conservative', variants: [{ constants: { boundEvery: 3 } }], words: conservative },
+      'a tick in 2 reckoned with': { property: 'conservative', variants: [{ constants: { boundEvery: 2 } }], words: conservative },
     },
     expect: {
       'no drift': ['never', 'never', 'never'],
-      '1 tick in 3': ['may', 'never', 'never'],
-      '1 tick in 2': ['may', 'may', 'never'],
+      'a tick in 3': ['may', 'never', 'never'],
+      'a tick in 2': ['may', 'may', 'never'],
     },
   },
 }
@@ -93,7 +93,7 @@ export const cacheTables: Readonly<Record<string, Table>> = {
     },
     columns: {
       'reads see the last completed write': { property: 'linearizable', words: guaranteeWords },
-      'reads see notified writes': { property: 'eventsAfter', words: guaranteeWords },
+      'reads see what events told': { property: 'eventsAfter', words: guaranteeWords },
     },
     expect: {
       'as published': ['kept', 'kept'],
@@ -118,17 +118,17 @@ export const cellTables: Readonly<Record<string, Table>> = {
     isSlow: true,
     rows: {
       'no drift': { constants: election },
-      '1 tick in 2': { constants: { ...election, driftEvery: 2 } },
-      '1 tick in 1': { constants: { ...election, driftEvery: 1 } },
+      'a tick in 2': { constants: { ...election, driftEvery: 2 } },
+      'a tick in 1': { constants: { ...election, driftEvery: 1 } },
     },
     columns: {
-      'assumes no drift': { property: 'oneMaster', words: masters },
-      'assumes 1 tick in 2': { property: 'oneMaster', variants: [{ constants: { boundEvery: 2 } }], words: masters },
+      'none reckoned with': { property: 'oneMaster', words: masters },
+      'a tick in 2 reckoned with': { property: 'oneMaster', variants: [{ constants: { boundEvery: 2 } }], words: masters },
     },
     expect: {
       'no drift': ['one', 'one'],
-      '1 tick in 2': ['two', 'one'],
-      '1 tick in 1': ['two', 'two'],
+      'a tick in 2': ['two', 'one'],
+      'a tick in 1': ['two', 'two'],
     },
   },
   reads: {
@@ -136,9 +136,9 @@ export const cellTables: Readonly<Record<string, Table>> = {
     source: 'the paper, section 2.1; Gray & Cheriton, SOSP 1989; Terry et al., PDIS 1994, for the session guarantees',
     isSlow: true,
     rows: {
-      'lease checked': { constants: readConstants },
-      'lease not checked': { constants: readConstants, bugs: ['lease-not-checked'] },
-      'lease checked, drift exceeds the bound': { constants: { ...readConstants, driftEvery: 1 } },
+      'it looks at its lease': { constants: readConstants },
+      'it does not': { constants: readConstants, bugs: ['lease-not-checked'] },
+      'it does, but clocks drift more than it reckons with': { constants: { ...readConstants, driftEvery: 1 } },
     },
     columns: {
       linearizable: { property: 'linearizable', variants: [{ constants: { operations: 2 } }], words: guaranteeWords },
@@ -148,9 +148,9 @@ export const cellTables: Readonly<Record<string, Table>> = {
       'writes follow reads': { property: 'writesFollowReads', variants: session, words: guaranteeWords },
     },
     expect: {
-      'lease checked': ['kept', 'kept', 'kept', 'kept', 'kept'],
-      'lease not checked': ['broken', 'broken', 'broken', 'broken', 'broken'],
-      'lease checked, drift exceeds the bound': ['broken', 'broken', 'broken', 'broken', 'broken'],
+      'it looks at its lease': ['kept', 'kept', 'kept', 'kept', 'kept'],
+      'it does not': ['broken', 'broken', 'broken', 'broken', 'broken'],
+      'it does, but clocks drift more than it reckons with': ['broken', 'broken', 'broken', 'broken', 'broken'],
     },
   },
 }

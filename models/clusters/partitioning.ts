@@ -76,7 +76,7 @@ export const partitioning: Model = defineModel({
       source: 'libmemcached and ketama; Dynamo (virtual nodes); the MongoDB manual on monotonically increasing shard keys',
       columns: {
         'keys that move': { property: 'fewMove', variants: sizes, words: { holds: 'few', violated: 'many', differs: 'many with 8 nodes' } },
-        'increasing keys': {
+        'rising keys': {
           property: 'noHotSpot',
           variants: sizes,
           words: { holds: 'spread', violated: 'hot spot', differs: 'hot spot with 8 nodes' },
@@ -84,8 +84,8 @@ export const partitioning: Model = defineModel({
       },
       ...rowsOf({
         'modulo the number of nodes': [{ scheme: 'modulo' }, 'many', 'spread'],
-        'ring, 1 point per node': [{ points: 1 }, 'many', 'hot spot with 8 nodes'],
-        'ring, 32 points per node': [{}, 'few', 'spread'],
+        'ring, 1 point a node': [{ points: 1 }, 'many', 'hot spot with 8 nodes'],
+        'ring, 32 points a node': [{}, 'few', 'spread'],
         rendezvous: [{ scheme: 'rendezvous' }, 'few', 'spread'],
         ranges: [{ scheme: 'range' }, 'many with 8 nodes', 'hot spot'],
       }),

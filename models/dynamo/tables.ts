@@ -18,8 +18,8 @@ const quorums: Readonly<Record<string, Variant>> = {
   'R = 1, W = N': { constants: { R: 1, W: 3 } },
   'R = N, W = 1': { constants: { R: 3, W: 1 } },
   'R + W > N, repair, and a lost disk': { constants: { R: 2, W: 2, readRepair: 'sync', losses: 1 } },
-  'R + W > N, sloppy quorum': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1 } },
-  'R + W > N, sloppy, repair before reads return': {
+  'R + W > N of a sloppy quorum': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1 } },
+  'the same, repair before reads return': {
     constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1, readRepair: 'sync' },
   },
 }
@@ -28,7 +28,7 @@ const noStaleRead: Column = { property: 'freshReads', variants: [{ constants: { 
 
 const readGuarantees: Readonly<Record<string, Column>> = {
   'no stale read': noStaleRead,
-  'read your writes': {
+  'reads own writes': {
     property: 'readYourWrites',
     variants: [{ constants: { judge: 'sessions', writers: 1, writes: 3, context: true, readers: 0 } }],
     words: guaranteeWords,
@@ -52,8 +52,8 @@ const oneWriter: Table = {
     'R = 1, W = N': ['kept', 'kept', 'broken', 'broken'],
     'R = N, W = 1': ['kept', 'kept', 'kept', 'kept'],
     'R + W > N, repair, and a lost disk': ['broken', 'broken', 'broken', 'broken'],
-    'R + W > N, sloppy quorum': ['broken', 'broken', 'broken', 'broken'],
-    'R + W > N, sloppy, repair before reads return': ['broken', 'broken', 'broken', 'broken'],
+    'R + W > N of a sloppy quorum': ['broken', 'broken', 'broken', 'broken'],
+    'the same, repair before reads return': ['broken', 'broken', 'broken', 'broken'],
   },
 }
 
@@ -64,12 +64,12 @@ const twoWriters: Table = {
   about: 'Which guarantees hold with two writers, by source of timestamps (N = 2, R + W > N, read repair before returning unless noted)',
   source: 'Lynch & Shvartsman, Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts, FTCS 1997',
   rows: {
-    'synchronized clocks': { constants: two },
-    'skewed clocks': { constants: { ...two, skew: 2 } },
-    'timestamps queried from R nodes': { constants: { ...two, stamps: 'query' } },
-    'queried timestamps, no repair': { constants: { ...two, stamps: 'query', readRepair: 'none' } },
-    'synchronized clocks, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none' } },
-    'skewed clocks, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none', skew: 2 } },
+    'clocks that agree': { constants: two },
+    'clocks that are apart': { constants: { ...two, skew: 2 } },
+    'timestamps after the newest of R nodes': { constants: { ...two, stamps: 'query' } },
+    'timestamps after the newest, no repair': { constants: { ...two, stamps: 'query', readRepair: 'none' } },
+    'clocks that agree, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none' } },
+    'clocks that are apart, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none', skew: 2 } },
   },
   columns: {
     ...readGuarantees,
@@ -77,12 +77,12 @@ const twoWriters: Table = {
     'no stale read': { ...noStaleRead, scope: 'with writers that do not read first' },
   },
   expect: {
-    'synchronized clocks': ['kept', 'kept', 'kept', 'kept'],
-    'skewed clocks': ['broken', 'broken', 'kept', 'broken'],
-    'timestamps queried from R nodes': ['kept', 'kept', 'kept', 'kept'],
-    'queried timestamps, no repair': ['kept', 'kept', 'broken', 'broken'],
-    'synchronized clocks, R = N, no repair': ['kept', 'kept', 'kept', 'kept'],
-    'skewed clocks, R = N, no repair': ['broken', 'broken', 'kept', 'broken'],
+    'clocks that agree': ['kept', 'kept', 'kept', 'kept'],
+    'clocks that are apart': ['broken', 'broken', 'kept', 'broken'],
+    'timestamps after the newest of R nodes': ['kept', 'kept', 'kept', 'kept'],
+    'timestamps after the newest, no repair': ['kept', 'kept', 'broken', 'broken'],
+    'clocks that agree, R = N, no repair': ['kept', 'kept', 'kept', 'kept'],
+    'clocks that are apart, R = N, no repair': ['broken', 'broken', 'kept', 'broken'],
   },
 }
 
@@ -94,34 +94,34 @@ const versions: Table = {
   about: 'Whether acknowledged writes survive, by how versions are compared (N = 2)',
   source: 'the paper, section 4.4; Preguiça, Baquero, Almeida, Fonte & Gonçalves, arXiv 1011.5808, 2010',
   rows: {
-    'last writer wins, synchronized clocks': { constants: pair },
-    'last writer wins, skewed clocks': { constants: { ...pair, skew: 2 } },
-    'last writer wins, queried timestamps': { constants: { ...pair, stamps: 'query' } },
+    'last writer wins, clocks that agree': { constants: pair },
+    'last writer wins, clocks that are apart': { constants: { ...pair, skew: 2 } },
+    'last writer wins, timestamps after the newest': { constants: { ...pair, stamps: 'query' } },
     'vector clocks with dots': { constants: { ...pair, versions: 'vector' } },
-    'vector clocks without dots': { constants: { ...pair, versions: 'vector' }, bugs: ['clock-without-dot'] },
+    'vector clocks without': { constants: { ...pair, versions: 'vector' }, bugs: ['clock-without-dot'] },
     'vector clocks, no tombstones': { constants: { ...pair, versions: 'vector' }, bugs: ['no-tombstones'] },
     'last writer wins, no tombstones': { constants: pair, bugs: ['no-tombstones'] },
   },
   columns: {
-    'sequential writes survive': {
+    'writes one after the other are kept': {
       property: 'durability',
       scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, context: true } }],
       words: guaranteeWords,
     },
-    'concurrent writes survive': {
+    'concurrent writes are kept': {
       property: 'durability',
       scope: 'without deletions',
       variants: [{ constants: { writers: 2 } }],
       words: guaranteeWords,
     },
-    'read-modify-writes survive': {
+    'what is read, changed and written back is kept': {
       property: 'durability',
       scope: 'without deletions',
       variants: [{ constants: { writers: 2, context: true } }],
       words: guaranteeWords,
     },
-    'deleted values stay deleted': {
+    'what is deleted stays so': {
       property: 'noResurrection',
       scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, deletes: true, context: true, antiEntropy: true } }],
@@ -129,11 +129,11 @@ const versions: Table = {
     },
   },
   expect: {
-    'last writer wins, synchronized clocks': ['kept', 'broken', 'broken', 'kept'],
-    'last writer wins, skewed clocks': ['broken', 'broken', 'broken', 'broken'],
-    'last writer wins, queried timestamps': ['kept', 'broken', 'broken', 'kept'],
+    'last writer wins, clocks that agree': ['kept', 'broken', 'broken', 'kept'],
+    'last writer wins, clocks that are apart': ['broken', 'broken', 'broken', 'broken'],
+    'last writer wins, timestamps after the newest': ['kept', 'broken', 'broken', 'kept'],
     'vector clocks with dots': ['kept', 'kept', 'kept', 'kept'],
-    'vector clocks without dots': ['kept', 'broken', 'broken', 'kept'],
+    'vector clocks without': ['kept', 'broken', 'broken', 'kept'],
     'vector clocks, no tombstones': ['kept', 'kept', 'kept', 'broken'],
     'last writer wins, no tombstones': ['kept', 'broken', 'broken', 'broken'],
   },
@@ -205,26 +205,26 @@ const faults: Table = {
     'W = 1': { constants: { R: 1, W: 1 } },
     'W = 2': { constants: { R: 1, W: 2 } },
     'W = 3': { constants: { R: 1, W: 3 } },
-    'W = 2, sloppy quorum': { constants: { nodes: 4, R: 1, W: 2, quorum: 'sloppy' } },
-    'W = 3, sloppy quorum': { constants: { nodes: 4, R: 1, W: 3, quorum: 'sloppy' } },
+    'W = 2 of a sloppy quorum': { constants: { nodes: 4, R: 1, W: 2, quorum: 'sloppy' } },
+    'W = 3 of a sloppy quorum': { constants: { nodes: 4, R: 1, W: 3, quorum: 'sloppy' } },
   },
   columns: {
-    'available, 1 crash': {
+    'answers during a crash': {
       property: 'availability',
       variants: [{ constants: { ...availabilityBase, crashes: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'available, 2 crashes': {
+    'answers during two': {
       property: 'availability',
       variants: [{ constants: { ...availabilityBase, crashes: 2 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'available, partition': {
+    'answers during a partition': {
       property: 'availability',
       variants: [{ constants: { ...availabilityBase, partitions: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'writes survive disk loss': {
+    'writes outlive a disk': {
       property: 'durability',
       scope: 'with one writer; last writer wins loses concurrent writes even without a fault',
       variants: [{ constants: loss }],
@@ -235,8 +235,8 @@ const faults: Table = {
     'W = 1': ['yes', 'yes', 'yes', 'no'],
     'W = 2': ['yes', 'no', 'no', 'yes'],
     'W = 3': ['no', 'no', 'no', 'yes'],
-    'W = 2, sloppy quorum': ['yes', 'yes', 'no', 'yes'],
-    'W = 3, sloppy quorum': ['yes', 'no', 'no', 'yes'],
+    'W = 2 of a sloppy quorum': ['yes', 'yes', 'no', 'yes'],
+    'W = 3 of a sloppy quorum': ['yes', 'no', 'no', 'yes'],
   },
 }
 
@@ -252,7 +252,7 @@ const siblingSessions: Table = {
     'R = 1, W = N': { constants: sessionBase },
     'R = N, W = 1': { constants: { ...sessionBase, R: 2, W: 1 } },
     'R = 1, W = N, repair before reads return': { constants: { ...sessionBase, readRepair: 'sync' } },
-    'R = 1, W = N, sloppy quorum': { constants: { ...sessionBase, nodes: 3, quorum: 'sloppy', crashes: 1 } },
+    'R = 1, W = N of a sloppy quorum': { constants: { ...sessionBase, nodes: 3, quorum: 'sloppy', crashes: 1 } },
   },
   columns: {
     'read your writes': { property: 'readYourWrites', words: guaranteeWords },
@@ -275,7 +275,7 @@ const siblingSessions: Table = {
     'R = 1, W = N': ['kept', 'broken', 'kept', 'kept', 'kept'],
     'R = N, W = 1': ['kept', 'kept', 'broken', 'kept', null],
     'R = 1, W = N, repair before reads return': ['kept', 'kept', 'kept', 'kept', null],
-    'R = 1, W = N, sloppy quorum': ['broken', 'broken', 'broken', 'broken', null],
+    'R = 1, W = N of a sloppy quorum': ['broken', 'broken', 'broken', 'broken', null],
   },
 }
 

@@ -132,14 +132,14 @@ export const consumerOffsets: Model = defineModel({
     delivery: {
       about: 'Whether a consumer crash or a resent record causes duplicate or missing effects',
       columns: {
-        'duplicate effect': { property: 'once', words: { holds: 'no', violated: 'yes' } },
-        'missing effect': { property: 'all', words: { holds: 'no', violated: 'yes' } },
+        'effect twice': { property: 'once', words: { holds: 'no', violated: 'yes' } },
+        'effect missing': { property: 'all', words: { holds: 'no', violated: 'yes' } },
       },
       ...rowsOf({
-        'commit before processing': [{ commits: 'before' }, 'no', 'yes'],
-        'commit after processing': [{ commits: 'after' }, 'yes', 'no'],
+        'commit before the work': [{ commits: 'before' }, 'no', 'yes'],
+        'commit after the work': [{ commits: 'after' }, 'yes', 'no'],
         'both in one transaction': [{ commits: 'together' }, 'no', 'no'],
-        'one transaction, non-idempotent producer': [{ commits: 'together', producer: 'plain' }, 'yes', 'no'],
+        'the same, producer without sequence numbers': [{ commits: 'together', producer: 'plain' }, 'yes', 'no'],
       }),
     },
   },

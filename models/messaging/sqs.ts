@@ -129,14 +129,14 @@ export const sqs: Model = defineModel({
     promises: {
       about: 'The guarantees of a queue, by queue type and fault',
       columns: {
-        'processed at most once': { property: 'once', words: { holds: 'yes', violated: 'no' } },
+        'done once': { property: 'once', words: { holds: 'yes', violated: 'no' } },
         'in order': { property: 'ordered', words: { holds: 'yes', violated: 'no' } },
-        'eventually processed': { property: 'atLeastOnce', words: { holds: 'yes', violated: 'no' } },
+        'done at all': { property: 'atLeastOnce', words: { holds: 'yes', violated: 'no' } },
       },
       ...rowsOf({
         fifo: [{}, 'yes', 'yes', 'yes'],
-        'fifo, visibility timeout exceeded': [{ timeouts: 1 }, 'no', 'no', 'yes'],
-        'fifo, resent after 5 minutes': [{ isLate: true }, 'no', 'yes', 'yes'],
+        'fifo, work longer than the visibility timeout': [{ timeouts: 1 }, 'no', 'no', 'yes'],
+        'fifo, sent again after 5 minutes': [{ isLate: true }, 'no', 'yes', 'yes'],
         'fifo with a dead-letter queue': [{ timeouts: 1, workers: 1, maxReceives: 1, resends: 0 }, 'yes', 'no', 'yes'],
         standard: [{ kind: 'standard' }, 'no', 'no', 'yes'],
       }),

@@ -94,12 +94,12 @@ export const rateLimit: Model = defineModel({
   tables: {
     algorithms: {
       about: 'Whether the limit can be exceeded in a window-length interval',
-      columns: { 'limit exceeded': { property: 'limited', words: { holds: 'never', violated: 'sometimes' } } },
+      columns: { 'more than the limit': { property: 'limited', words: { holds: 'never', violated: 'sometimes' } } },
       ...rowsOf({
         'sliding log': [{}, 'never'],
         'fixed window': [{ nodes: 1, algorithm: 'fixed-window' }, 'sometimes'],
         'token bucket as large as the limit': [{ nodes: 1, algorithm: 'token-bucket' }, 'sometimes'],
-        'sliding log, per-node counters': [{ counts: 'own' }, 'sometimes'],
+        'sliding log, counted by each node': [{ counts: 'own' }, 'sometimes'],
       }),
     },
   },

@@ -20,7 +20,7 @@ it.each([
   [stores, 'systems', 'Dynamo (AP)', 'reads', '"clients":"w r r"'],
   [transactions, 'berenson', 'REPEATABLE READ', 'A5A read skew', '"workload":"read-skew-of-rows"'],
   [transactions, 'costs', 'cursor stability', 'writer waits for reader', '"workload":"fuzzy-read-by-cursor"'],
-  [dynamo, 'versions', 'last writer wins, synchronized clocks', 'sequential writes survive', '"writers":2'],
+  [dynamo, 'versions', 'last writer wins, clocks that agree', 'writes one after the other are kept', '"writers":2'],
 ])('finds a workload that breaks an unqualified cell (%#)', (model, table, row, column, workload) => {
   expect(auditTable(overclaim(model, table, row, column), table, true).broken).toContainEqual(expect.stringContaining(workload))
 })

@@ -58,7 +58,7 @@ const isWorkload =
 const headings: Readonly<Record<string, Restriction>> = {
   'dynamo/quorums': hasOneWriter,
   'dynamo/siblingSessions/monotonic writes, with contexts': ({ context }) => context === true,
-  'dynamo/versions/read-modify-writes survive': ({ context }) => context === true,
+  'dynamo/versions/what is read, changed and written back is kept': ({ context }) => context === true,
 }
 
 /** The workloads within each `scope`, by its text. */

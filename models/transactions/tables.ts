@@ -65,7 +65,7 @@ const others: Table = {
   rows: {
     'no control': control('none'),
     'short write locks, degree 0': control('write-locks-short'),
-    'statement-level snapshots': control('mvcc-read-committed'),
+    'versions by statement': control('mvcc-read-committed'),
     'snapshots, first updater wins': control('snapshot-first-updater-wins'),
     'serializable snapshots': control('serializable-snapshot'),
     'timestamp ordering': control('timestamp-ordering'),
@@ -75,7 +75,7 @@ const others: Table = {
   expect: {
     'no control': [yes, yes, yes, yes, yes, yes, yes, yes],
     'short write locks, degree 0': [yes, yes, yes, yes, yes, yes, yes, yes],
-    'statement-level snapshots': [no, no, yes, yes, yes, yes, yes, yes],
+    'versions by statement': [no, no, yes, yes, yes, yes, yes, yes],
     'snapshots, first updater wins': [no, no, no, no, no, sometimes, no, yes],
     'serializable snapshots': [no, no, no, no, no, no, no, no],
     'timestamp ordering': [no, no, no, no, no, no, no, no],
@@ -102,7 +102,7 @@ const costs: Table = {
     'two-phase locking, wait-die': control('two-phase-locking', 'wait-die'),
     'two-phase locking, wound-wait': control('two-phase-locking', 'wound-wait'),
     'two-phase locking, no-wait': control('two-phase-locking', 'no-wait'),
-    'statement-level snapshots': control('mvcc-read-committed'),
+    'versions by statement': control('mvcc-read-committed'),
     'snapshots, first committer wins': control('snapshot-first-committer-wins'),
     'snapshots, first updater wins': control('snapshot-first-updater-wins'),
     'serializable snapshots': control('serializable-snapshot'),
@@ -117,7 +117,7 @@ const costs: Table = {
     deadlock: { property: 'noWaitCircle', variants: on({ judge: 'costs' }, ['crossing-updates']), words: yesIfViolated },
     'reader waits for writer': { property: 'readersDoNotWait', variants: on({ judge: 'costs' }, ['read-skew']), words: yesIfViolated },
     'writer waits for reader': { property: 'writersDoNotWaitForReaders', variants: on({ judge: 'costs' }, ['fuzzy-read', 'fuzzy-read-by-cursor']), words: yesIfViolated },
-    'unnecessary aborts': {
+    'aborts in vain': {
       property: 'noWastedAborts',
       variants: on({ judge: 'costs' }, ['dirty-write', 'crossing-updates', 'read-only-anomaly']),
       words: yesIfViolated,
@@ -134,7 +134,7 @@ const costs: Table = {
     'two-phase locking, wait-die': ['yes', 'no', 'no', 'no', 'no', 'yes', 'yes', 'yes'],
     'two-phase locking, wound-wait': ['yes', 'no', 'no', 'no', 'no', 'yes', 'yes', 'yes'],
     'two-phase locking, no-wait': ['yes', 'no', 'no', 'no', 'no', 'no', 'no', 'yes'],
-    'statement-level snapshots': ['no', 'no', 'yes', 'yes', 'yes', 'no', 'no', 'no'],
+    'versions by statement': ['no', 'no', 'yes', 'yes', 'yes', 'no', 'no', 'no'],
     'snapshots, first committer wins': ['no', 'no', 'yes', 'no', 'no', 'no', 'no', 'sometimes'],
     'snapshots, first updater wins': ['no', 'no', 'yes', 'no', 'yes', 'no', 'no', 'sometimes'],
     'serializable snapshots': ['yes', 'no', 'no', 'no', 'yes', 'no', 'no', 'yes'],

@@ -1,6 +1,7 @@
 import { basename } from 'node:path'
 import { formatCount, formatShortDuration, plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
+import { algorithmLabel } from '../../histories/drawing/algorithm-label.ts'
 import { transactionsText } from '../../histories/drawing/show-isolation.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
 import { verdictText } from '../../histories/drawing/verdict-text.ts'
@@ -107,7 +108,7 @@ function transactionsParts(found: TransactionsVerdict): Parts {
             ...levelFacts(levels, ['unknown', 'inapplicable']),
           ]),
       ...(names.length === 0 ? [] : [{ name: 'anomalies', value: names.join(', ') }]),
-      ...(levels.length === 1 && levels[0] !== undefined ? [{ name: 'algorithm', value: levels[0].algorithm }] : []),
+      ...(levels.length === 1 && levels[0] !== undefined ? [{ name: 'algorithm', value: algorithmLabel(levels[0].algorithm) }] : []),
       { name: 'time', value: formatShortDuration(seconds) },
     ],
     views,
@@ -176,7 +177,7 @@ function timeFacts(judgements: FileVerdict['judgements']): Fact[] {
   const [only] = judgements
   const seconds = judgements.reduce((sum, one) => sum + one.seconds, 0)
   return [
-    ...(only !== undefined && judgements.length === 1 ? [{ name: 'algorithm', value: only.algorithm }] : []),
+    ...(only !== undefined && judgements.length === 1 ? [{ name: 'algorithm', value: algorithmLabel(only.algorithm) }] : []),
     { name: 'time', value: formatShortDuration(seconds) },
   ]
 }

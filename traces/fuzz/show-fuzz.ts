@@ -48,7 +48,7 @@ function summaryLines({
     ...row('prevented', formatReasons(prevented)),
     ...row('not compared', formatReasons(notComparable)),
     ...row('steps', `${formatCount(steps)}${branched}`),
-    ...row('actions', `${taken.join(', ')}${never.length > 0 ? `; never: ${never.join(', ')}` : ''}`),
+    ...row('actions', [taken.join(', '), never.length > 0 ? `never: ${never.join(', ')}` : ''].filter((text) => text !== '').join('; ')),
     ...(divergence === null ? [] : row('smallest', sizeText(divergence))),
     [],
   ]

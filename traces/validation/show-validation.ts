@@ -72,7 +72,7 @@ function failureLines(validation: Validation, failure: Failure): StyledText[] {
   const { verdict, limit, trace } = validation
   const lines: StyledText[] = []
   if (verdict === 'inconclusive') {
-    const remedy = limit === 'hidden' ? 'allow more consecutive hidden steps (maxHidden)' : 'raise the limit, or log more'
+    const remedy = limit === 'hidden' ? 'allow more with --max-hidden (maxHidden)' : 'raise the limit, or log more'
     const what = limit === 'interrupted' ? 'the search was interrupted' : `the search reached its limit on ${limitNames[limit ?? 'states']}`
     lines.push([span(`${what}${limit === 'interrupted' ? '' : `; ${remedy}`}`, 'bold')])
     lines.push([span('the first unexplained event:')])

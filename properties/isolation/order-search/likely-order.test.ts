@@ -44,6 +44,6 @@ describe('the heuristic initial order', () => {
   it.each(stores)('satisfies %s without conflicts for a %s store', (base, isolation) => {
     const { facts } = infer(tableOf([...generateTransactions({ kind: 'register', count: 5000, ...(isolation && { isolation }) })]))
     const decision = decideStrong(facts, base, 'none', new Budget())
-    expect(decision).toMatchObject({ verdict: 'holds', algorithm: 'heuristic write order' })
+    expect(decision).toMatchObject({ verdict: 'holds', algorithm: 'likely order of writes' })
   })
 })

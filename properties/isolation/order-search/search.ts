@@ -65,9 +65,9 @@ export interface SearchUnknown {
 }
 
 const knownGraphStage = 'dependency cycles'
-const heuristicStage = 'heuristic write order'
-const inferenceStage = 'write order inference'
-const solverStage = 'write order search'
+const heuristicStage = 'likely order of writes'
+const inferenceStage = 'inference of write orders'
+const solverStage = 'search of write orders'
 
 /** The work limit of the first solver run: a constant plus an amount per arc. */
 const earlyWork = 1 << 22
