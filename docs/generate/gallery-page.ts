@@ -88,7 +88,7 @@ export const pictures: readonly Picture[] = [
     commands: [staleTrace, [...staleReplay, '--html', 'etcd-stale-read.html']],
     report: 'etcd-stale-read.html',
     hash: '#view=0',
-    sentence: 'reproduced: linearizable violated: stale read: process client 1 read null',
+    sentence: 'reproduced: linearizable violated: stale read: client 1 read null',
     target: 'etcd',
     height: 560,
   },

@@ -24,8 +24,8 @@ describe('the register monitor', () => {
   it('rejects reads that see two concurrent writes in both orders', () => {
     const history = '0 write 1, 1 write 2, 2 read, 2 ok 1, 2 read, 2 ok 2, 2 read, 2 ok 1, 0 ok, 1 ok'
     expect(sentenceOf(history)).toBe(
-      'the register would have had to hold more than one value at a time: 1 from the return of the read by process 2 until the read by process 2 began ' +
-        'and 2 at some moment between the call of the read by process 2 and the return of the read by process 2',
+      'the register would need two values at once: it must hold 1 for the whole time between two reads by process 2, ' +
+        'but also 2 at some point during the read by process 2',
     )
   })
 

@@ -46,7 +46,7 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
   const run = replayer(programs)
 
   it.each<[string, RegExp]>([
-    ['a stale read', /stale read: process client 1 read null/],
+    ['a stale read', /stale read: client 1 read null/],
     ['reads that go backwards over two replicas', /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', /^reproduced: acknowledged write 1 is lost$/],
     ['two sides that accept writes', /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],

@@ -9,15 +9,10 @@ const missing = redisClusterTarget.missing()
 
 describe.skipIf(missing !== null)(`a Redis Cluster${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each([
-    ['asking-kept', 'linearizable', 'reproduced', /read null, but process client 0 had already overwritten the initial value null with 1/],
+    ['asking-kept', 'linearizable', 'reproduced', /read null, but client 0 had already overwritten the initial value null with 1/],
     ['asking-not-needed', 'linearizable', 'prevented', /error MOVED: node 0$/],
     ['importing-last', 'served', 'reproduced', /^client 0: redirected repeatedly and never served$/],
-    [
-      'given-up-midway',
-      'linearizable',
-      'reproduced',
-      /read null, but process client 0 had already overwritten the initial value null with 1/,
-    ],
+    ['given-up-midway', 'linearizable', 'reproduced', /read null, but client 0 had already overwritten the initial value null with 1/],
   ] as const)('%s: %s is %s', async (bug, property, expected, why) => {
     const replayed = traceOf(redisCluster, property, { bugs: [bug] })
     const scenario = redisClusterTarget.plan(replayed)

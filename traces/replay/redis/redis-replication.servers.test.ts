@@ -22,11 +22,11 @@ const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${r
 
 describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each<[string, string | undefined, RegExp]>([
-    ['a stale read', undefined, /stale read: process client 1 read null/],
+    ['a stale read', undefined, /stale read: client 1 read null/],
     ['reads that go backwards over two replicas', undefined, /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', undefined, /^reproduced: acknowledged write 1 is lost$/],
     ['two sides that accept writes', undefined, /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
-    ['a read of a write that has too few acknowledgements', undefined, /the register would have had to hold more than one value at a time/],
+    ['a read of a write that has too few acknowledgements', undefined, /the register would need two values at once/],
     ['a write with enough acknowledgements that is lost', undefined, /^reproduced: acknowledged write 1 is lost$/],
     ['a replica promoted that lags', 'WAIT 1', /^reproduced: acknowledged write 1 is lost$/],
     ['a wait for acknowledgements that is given up', 'WAIT 1, unchecked', /^reproduced: acknowledged write 1 is lost$/],

@@ -9,6 +9,7 @@ import type { RaftLog } from '../../../models/raft/log.ts'
 import { type HistoryEvent, type LevelName, register, type Value, verify } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { shortenClientNames } from '../client-names.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage } from './register-adapter.ts'
 import { registerHistory } from './register-history.ts'
@@ -161,7 +162,7 @@ export function registerPlan(replayed: Replay): Scenario {
 /** Verifies a register history at a consistency level. */
 export function checkRegister(history: readonly HistoryEvent<Value>[], level: LevelName): HistoryFinding {
   const { verdict, decision } = verify(history, register, { level })
-  const why = decision.verdict === 'violated' ? `: ${decision.sentence}` : ''
+  const why = decision.verdict === 'violated' ? `: ${shortenClientNames(decision.sentence)}` : ''
   return { violated: verdict === 'violated', text: `${level} ${verdict}${why}` }
 }
 

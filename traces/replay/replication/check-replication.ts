@@ -1,6 +1,7 @@
 /** Checks replication guarantees against the client history and the servers' final logs. */
 import { durable, type HistoryEvent, type LevelName, register, type Value, verify } from '../../../properties/index.ts'
 import type { OperationResult } from '../adapter.ts'
+import { shortenClientNames } from '../client-names.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 import { emptyLogValue } from './replicated-server.ts'
 
@@ -67,7 +68,10 @@ export function checkReplication(history: readonly HistoryEvent<Value>[], proper
     default: {
       const operations = history.filter(({ f }) => f === 'read' || f === 'write')
       const { verdict, level, decision } = verify(operations, register, { level: levels[property] ?? 'linearizable' })
-      return { violated: verdict === 'violated', text: decision.verdict === 'violated' ? decision.sentence : `${level} ${verdict}` }
+      return {
+        violated: verdict === 'violated',
+        text: decision.verdict === 'violated' ? shortenClientNames(decision.sentence) : `${level} ${verdict}`,
+      }
     }
   }
 }
