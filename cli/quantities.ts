@@ -45,3 +45,11 @@ function parseQuantity(text: string, units: Readonly<Record<string, number>>): n
   const value = factor === undefined ? 0 : Number(number) * factor
   return value > 0 && Number.isFinite(value) ? value : null
 }
+
+/** Returns an option parser that validates the text with `parse`, but keeps it unparsed. */
+export function validatedText(parse: (text: string) => number): (text: string) => string {
+  return (text) => {
+    parse(text)
+    return text
+  }
+}

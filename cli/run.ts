@@ -72,6 +72,10 @@ export function reportError(error: unknown, io: Io, argv: readonly string[] = []
     if (error.code !== 'commander.help') io.stderr.write(`${lineOf(error)}\n`)
     return exitStatus.badInput
   }
+  if (isUserError(error) && error.code === 'bad-driver') {
+    io.stderr.write(`error: ${redactText(error.message, argv).split('\n').map(visible).join('\n')}\n`)
+    return exitStatus.badInput
+  }
   if (isUserError(error) || isHistoryError(error)) {
     io.stderr.write(`error: ${lineOf(error)}\n`)
     return exitStatus.badInput

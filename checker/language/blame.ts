@@ -8,7 +8,7 @@ import { modelLocation } from './source-location.ts'
  */
 export function blameModel(error: unknown, where: string, missing: () => string | undefined = () => undefined): Error {
   const blamed = blame(error, where)
-  if (!isUserError(blamed)) return blamed
+  if (!isUserError(blamed) || blamed.code === 'bad-driver') return blamed
   // A bad constant is the caller's mistake, so the model's line would mislead.
   const location = blamed.code === 'bad-constant' ? '' : modelLocation(error)
   const hint = /\b(undefined|NaN)\b|is not (a function|iterable)/.test(blamed.message)
@@ -24,6 +24,7 @@ export function blame(error: unknown, where: string): Error {
   if (isUserError(error)) {
     const hasContext =
       error.code === 'model-threw' ||
+      error.code === 'bad-driver' ||
       error.code === 'bad-constant' ||
       error.code === 'unknown-constant' ||
       error.code === 'unknown-bug' ||

@@ -30,6 +30,7 @@ const dataKeys = [
   'omits',
   'tables',
   'ignoreOutside',
+  'internal',
   'isReduced',
   'refines',
 ]

@@ -97,6 +97,14 @@ export interface StateEquivalence {
   readonly parts: readonly (string | ((s: StateObject) => unknown))[]
 }
 
+/** The parts of a state that drawings omit. They are stored and compared like any other. */
+export interface InternalState {
+  /** The names of slots or families. */
+  readonly slots?: readonly string[]
+  /** The names of record fields, at any depth of a slot's value, a message or an action's argument. */
+  readonly fields?: readonly string[]
+}
+
 /** The abstract model that a model implements, and the refinement mapping. */
 export interface RefinedModel<C extends ConstantDecls, L extends Layout> {
   readonly model: Model
@@ -172,6 +180,8 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly roles?: (c: Constants<C>, bug: BugSwitch<B>) => Roles
   /** Returns the messages of a step that no network slot holds, such as a request that is answered at once. Affects only diagrams. */
   readonly calls?: (before: StateView<L>, after: StateView<L>, step: StepTaken, c: Constants<C>) => readonly Call[]
+  /** Bookkeeping that would clutter diagrams and reports. */
+  readonly internal?: InternalState
   /** Returns the variables of a state for ITF traces. By default, they are the slots. */
   readonly itf?: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
   /** Set by TLA+ specifications, for traces in TLC's format. */
@@ -215,6 +225,7 @@ export interface ErasedSpec {
   readonly alikeBy?: (c: object) => StateEquivalence
   readonly roles?: (c: object, bug: (name: string) => boolean) => Roles
   readonly calls?: (before: StateObject, after: StateObject, step: StepTaken, c: object) => unknown
+  readonly internal?: InternalState
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
   readonly tlc?: (c: object) => TlcFormat
 }

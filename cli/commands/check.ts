@@ -9,6 +9,7 @@ import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import type { DriverSession } from '../../traces/drivers/session.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { defaultThreadCount, freeCores, usableCores } from '../jobs/cores.ts'
 import type { CheckRunner } from '../jobs/outcome.ts'
@@ -16,16 +17,17 @@ import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
-import { type CheckRequest, reproduceCommand, shellQuote } from '../output/reproduce.ts'
+import { type CheckRequest, type DriverFlags, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { headerText, strategyNames } from '../output/summary.ts'
-import { integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
+import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addConfigOption } from './configuration.ts'
+import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import type { ParallelRunOptions } from './run-tables.ts'
 import { search } from './search.ts'
 import type { SavedTraces } from './trace-file.ts'
 
-interface CheckFlags {
+interface CheckFlags extends DriverFlags {
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
   readonly property?: readonly string[]
@@ -59,6 +61,7 @@ interface CheckFlags {
 
 export const defineCheck: Command = (command, io, end) => {
   addConfigOption(command.optionsGroup('What to check:'), 'argument')
+  addDriverOptions(command, 'check real nodes of the protocol instead of the model; the shell command starts a node driver')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
@@ -112,12 +115,19 @@ export const defineCheck: Command = (command, io, end) => {
     .action(async (name: string, flags: CheckFlags) => {
       const request = requestOf(name, flags)
       const [json, markdown] = [flags.json === true, flags.markdown === true]
+      if (flags.driver !== undefined)
+        rejectOptions(
+          command,
+          ['bug', 'table', 'sweep', 'seeds', 'queue', 'disk', 'resume', 'symmetry'],
+          'cannot be combined with --driver',
+        )
       if (flags.table === undefined) {
         if (markdown) throw new UserError('bad-option', '--markdown requires --table; add --table, or remove --markdown')
         if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined)
           return end(await runSweepCommand(request, flags, io))
         rejectUnusableFlags(flags)
-        return end(await runCheck({ ...request, ...pick(flags, ['workers']) }, flags, io))
+        const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout']) }
+        return end(await (flags.driver === undefined ? runCheck(single, flags, io) : runDriverCheck(single, flags, io)))
       }
       rejectTableConflicts('--table', command)
       if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
@@ -152,6 +162,7 @@ Examples:
   counterpoint check ./my-model.ts --bug lost-update --out trace.json
   counterpoint check ./my-model.ts --json | jq .verdict
   counterpoint check raft --witness leaderElected
+  counterpoint check raft --driver 'python3 driver.py' --set restarts=1
   counterpoint check transactions --table berenson
   counterpoint check raft --sweep servers=2..3 --sweep maxTerm=1..3
 
@@ -181,14 +192,6 @@ function rejectUnusableFlags({ workers = 1, failFast, ...searchFlags }: CheckFla
     throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
   const conflict = workers > 1 && findWorkersConflict(searchFlags)
   if (conflict !== false) throw new UserError('bad-option', `${conflict}; remove --workers`)
-}
-
-/** Returns an option parser that validates the text with `parse`, but keeps it unparsed. */
-export function validatedText(parse: (text: string) => number): (text: string) => string {
-  return (text) => {
-    parse(text)
-    return text
-  }
 }
 
 async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
@@ -252,13 +255,20 @@ function requestOf(model: string, flags: CheckFlags): CheckRequest {
   }
 }
 
-async function runCheck(request: CheckRequest, { json = false, html, disk, resume, set = [] }: CheckFlags, baseIo: Io): Promise<number> {
+async function runDriverCheck(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
+  const { DriverSession } = await import('../../traces/drivers/session.ts')
+  return withDriver(flags, io, (process) => runCheck(request, flags, io, new DriverSession(process, request.model)))
+}
+
+/** @param session supplies the model in place of `request.model`, and confirms the counterexamples */
+async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, session?: DriverSession): Promise<number> {
+  const { json = false, html, disk, resume, set = [] } = flags
   const writes: readonly OutputFile[] = [
     ['--out', request.out],
     ['--html', html],
   ]
   const io = redirectForOutputs(baseIo, writes, json)
-  const loaded = await loadModel(request.model, io.cwd)
+  const loaded = session === undefined ? await loadModel(request.model, io.cwd) : { model: session.model, file: null, parts: [] }
   const instance = programForCheck(loaded.model, pick(request, checkOptionNames))
   validateOutputs(writes, [['model', loaded.file]], io.cwd)
   const folder = resume ?? disk
@@ -276,7 +286,8 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io)
   const { minimal } = searched
   const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
-  const result = { ...searched.result, warnings: [...searched.result.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
+  const confirmed = (await session?.confirmResult(searched.result)) ?? searched.result
+  const result = { ...confirmed, warnings: [...confirmed.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
   const { written, failure }: SavedTraces = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))

@@ -8,15 +8,18 @@ import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { shellQuote } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { integerAtLeast } from '../quantities.ts'
-import type { Command } from './command.ts'
+import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
+import { type Command, collect } from './command.ts'
 import { addConfigOption } from './configuration.ts'
+import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
+import type { NodeReplayFlags } from './replay-nodes.ts'
 import { replayOnTarget, type TargetFlags } from './replay-on.ts'
-import { openTrace } from './trace-file.ts'
+import { openTrace, readDocument } from './trace-file.ts'
 
-interface Flags extends TargetFlags {
-  readonly json?: boolean
-}
+interface Flags extends TargetFlags, NodeReplayFlags {}
+
+/** The options that only a search on real nodes uses. */
+const guidedSearchOptions = ['set', 'property', 'maxStates', 'time', 'memory']
 
 export const defineReplay: Command = (command, io, end) => {
   addConfigOption(command, 'option')
@@ -31,11 +34,25 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--target <url>', 'URL of a running server; the run modifies only objects that it creates (default: start a private server)')
     .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', integerAtLeast(1))
     .option('--keep', "do not delete the objects that the run creates, or the private server's data directory")
-    .option('--out <file>', 'save the client history for `verify` (.edn or .json)')
+    .option('--out <file>', 'save the client history for `verify` (.edn or .json); with a node driver, save the counterexample')
     .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
     .option('--html <file>', 'write an HTML report that compares the model with the real system')
+    .optionsGroup('On a driver:')
+  addDriverOptions(command, 'shell command that starts a driver for your implementation')
+    .option('--set <name=value>', 'override a budget of the guided search, such as restarts=3 (repeatable)', collect)
+    .option('--property <name>', 'check only this property of the real nodes (repeatable)', collect)
+    .option('--max-states <n>', 'maximum number of states of the guided search (default: 2000000)', integerAtLeast(1))
+    .option('--time <duration>', 'maximum time of the guided search, such as 30s', validatedText(parseDuration))
+    .option('--memory <size>', 'maximum memory of the process, such as 4g', validatedText(parseBytes))
     .addHelpText('after', help)
     .action(async (file: string, flags: Flags) => {
+      if (flags.driver !== undefined) {
+        rejectOptions(command, ['on', 'model', 'level', 'target', 'runs', 'keep'], 'cannot be combined with a node driver')
+        const trace = readDocument(file, io.cwd)
+        const { replayOnNodes } = await import('./replay-nodes.ts')
+        return end(await withDriver(flags, io, (process) => replayOnNodes({ file, trace, process }, flags, io)))
+      }
+      rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
       const replayed = await openTrace(file, io.cwd, flags.model)
       const printing = textOptionsFor(io)
       if (flags.on !== undefined) return end(await replayOnTarget({ file, replayed, flags, json: flags.json === true }, printing, io))
@@ -54,10 +71,12 @@ Examples:
   counterpoint replay trace.json
   counterpoint replay trace.json --model ./fixed-model.ts
   counterpoint replay trace.json --on postgres --level 'repeatable read'
+  counterpoint replay trace.json --driver 'python3 driver.py' --out real.json
 
 Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
 input, such as a trace that the model does not allow, 3 a witness no longer holds.
-On a real system: 0 prevented, 1 reproduced, 3 diverged from the model, or inconclusive.`
+On a real system: 0 prevented, 1 reproduced, 3 diverged from the model, or inconclusive.
+On a node driver: 1 reproduced, 3 not reproduced.`
 
 /** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */
 function verdictOf({ trace, finding }: Replay): Verdict {

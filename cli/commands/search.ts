@@ -44,7 +44,7 @@ export async function search(
   const interruption = signal === undefined ? handleInterrupts(io, progress) : { signal, end: () => {} }
   try {
     const options = pick(request, checkOptionNames)
-    const caller = { userOptions: userRequest, hasWalkThreads: true }
+    const caller = { userOptions: userRequest, hasWalkThreads: request.driver === undefined }
     const isParallel = workers > 1 && strategy !== 'bfs' && planSearch(programForCheck(model, options), options, caller).workers > 1
     const walked =
       isParallel && (await (await import('../jobs/parallel-walks.ts')).runParallelWalks(model, request, progress, interruption.signal, io))

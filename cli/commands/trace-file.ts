@@ -33,6 +33,8 @@ export async function openTrace(file: string, cwd: string, override: string | un
 /** Like `openTrace`, but falls back to the drawing data stored in the trace if its model is missing or no longer allows it. */
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
+  const ofRealNodes = trace.driver !== undefined && override === undefined ? storedDrawable(trace) : null
+  if (ofRealNodes !== null) return { ...ofRealNodes, reads: [['trace', file]] }
   try {
     return await replayDocument(trace, file, cwd, override)
   } catch (error) {
@@ -43,7 +45,7 @@ export async function openDrawing(file: string, cwd: string, override: string | 
   }
 }
 
-function readDocument(file: string, cwd: string): TraceDocument {
+export function readDocument(file: string, cwd: string): TraceDocument {
   return readTrace(readText(file, cwd, 'the path of a trace saved with counterpoint check --out'), file)
 }
 
@@ -107,6 +109,11 @@ export function findUnusedName(file: string, cwd: string): string {
 }
 
 async function loadModelOfTrace(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<LoadedModel> {
+  if (trace.driver !== undefined)
+    throw new UserError(
+      'bad-trace',
+      `${file}: the trace was found on real nodes of ${trace.driver.name}; give the driver's command with --driver`,
+    )
   if (override !== undefined) return loadModel(override, cwd)
   try {
     if (trace.file === undefined) return await loadBundledModel(trace.model)

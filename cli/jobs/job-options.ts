@@ -1,10 +1,13 @@
 /** The check options that can be sent to a thread or a queue worker. */
 import { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
-import type { CheckRequest } from '../output/reproduce.ts'
+import type { CheckRequest, DriverFlags } from '../output/reproduce.ts'
 
 /** A check request without its model, output files, and values that cannot be serialized. */
-export type CheckJobOptions = Omit<CheckRequest, 'model' | 'out' | 'table' | 'signal' | 'journal' | 'walked' | 'workers'>
+export type CheckJobOptions = Omit<
+  CheckRequest,
+  'model' | 'out' | 'table' | 'signal' | 'journal' | 'walked' | 'workers' | keyof DriverFlags
+>
 
 export function toJobOptions(request: CheckRequest): CheckJobOptions {
   const { model: _, out: __, table: ___, signal: ____, journal: _____, walked: ______, workers: _______, ...options } = request

@@ -1,6 +1,6 @@
 /** The follow-up commands at the end of a trace's HTML report or terminal drawing. Each can be run as printed. */
 import type { NextCommand } from '../../reports/html/document.ts'
-import { type CheckRequest, type CommandOption, commandText, reproduceCommand, shellQuote } from './reproduce.ts'
+import { type CheckRequest, type CommandOption, commandText, driverOptions, reproduceCommand, shellQuote } from './reproduce.ts'
 
 interface CheckContext {
   readonly request: CheckRequest
@@ -13,10 +13,11 @@ interface CheckContext {
 
 export function commandsAfterCheck({ request, isFound, saved, html }: CheckContext): readonly NextCommand[] {
   const again = reproduceCommand(request)
+  const replayCommand = (file: string): string => commandText('replay', [file], driverOptions(request))
   const replay =
     saved === undefined || saved === '-'
-      ? { what: 'Save and replay the trace', command: `${again} --out trace.json; counterpoint replay trace.json` }
-      : { what: 'Replay the trace', command: commandText('replay', [saved], []) }
+      ? { what: 'Save and replay the trace', command: `${again} --out trace.json; ${replayCommand('trace.json')}` }
+      : { what: 'Replay the trace', command: replayCommand(saved) }
   return [
     { what: isFound ? 'Reproduce this result' : 'Rerun the check', command: again },
     ...(isFound ? [replay] : []),

@@ -4,7 +4,7 @@ import { reportedFindings } from '../../checker/search/result.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandLines, commandsAfterCheck } from './next-commands.ts'
-import { type CheckRequest, commandText } from './reproduce.ts'
+import { type CheckRequest, commandText, driverOptions } from './reproduce.ts'
 import { summaryText, verdictText } from './summary.ts'
 import { warningsText } from './warnings.ts'
 
@@ -34,7 +34,9 @@ export function reportText(result: CheckResult, instance: Program, { request, wr
   const isVerdictShown = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))
   if (!isVerdictShown) parts.push(verdictText(result, printing))
   const next = commandsAfterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })
-  const others = written.slice(1).map((file) => ({ what: 'Replay the trace', command: commandText('replay', [file], []) }))
+  const others = written
+    .slice(1)
+    .map((file) => ({ what: 'Replay the trace', command: commandText('replay', [file], driverOptions(request)) }))
   return `${parts.join('\n')}\n${commandLines(found.length === 0 ? next.slice(0, 1) : [...next, ...others])}`
 }
 

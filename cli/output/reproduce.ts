@@ -2,7 +2,13 @@
 import type { CheckOptions } from '../../checker/index.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
 
-export interface CheckRequest extends CheckOptions {
+/** The options that start a driver, as the user wrote them. */
+export interface DriverFlags {
+  readonly driver?: string
+  readonly driverTimeout?: string
+}
+
+export interface CheckRequest extends CheckOptions, DriverFlags {
   /** The model's name or path, as the user wrote it. */
   readonly model: string
   /** This and `memory` keep the user's spelling, such as `30s` and `4g`. */
@@ -22,6 +28,7 @@ export function reproduceCommand(request: CheckRequest, more: readonly CommandOp
   const { strategy = 'bfs', seed = 1, table, minimize } = request
   const randomized = strategy === 'random' || strategy === 'pct'
   const options: readonly CommandOption[] = [
+    ...driverOptions(request),
     ...modelOptions(request),
     ['--witness', request.witness],
     ['--table', table !== true && table],
@@ -52,6 +59,13 @@ export function modelOptions({ constants = {}, bugs = [], properties = [] }: Che
     ...Object.entries(constants).map(([name, value]) => ['--set', `${name}=${String(value)}`] as const),
     ...bugs.map((bug) => ['--bug', bug] as const),
     ...properties.map((property) => ['--property', property] as const),
+  ]
+}
+
+export function driverOptions({ driver, driverTimeout }: DriverFlags): readonly CommandOption[] {
+  return [
+    ['--driver', driver],
+    ['--driver-timeout', driverTimeout],
   ]
 }
 

@@ -1,0 +1,40 @@
+/** The `--driver` options, which `check`, `explore`, `replay` and `fuzz` share. */
+import type { Command as Commander } from 'commander'
+import { badOption } from '../../core/errors.ts'
+import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import type { Io } from '../io.ts'
+import type { DriverFlags } from '../output/reproduce.ts'
+import { parseDuration, validatedText } from '../quantities.ts'
+
+/** @param about the help text of `--driver` */
+export function addDriverOptions(command: Commander, about: string): Commander {
+  return command
+    .option('--driver <command>', about)
+    .option('--driver-timeout <duration>', 'maximum time for one reply of the driver (default: 10s)', validatedText(parseDuration))
+    .hook('preAction', () => {
+      const { driver, driverTimeout } = command.opts<DriverFlags>()
+      if (driver === undefined && driverTimeout !== undefined)
+        throw badOption('--driver-timeout requires --driver; add it, or remove the timeout')
+    })
+}
+
+/** Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends. */
+export async function withDriver<T>(
+  { driver = '', driverTimeout }: DriverFlags,
+  io: Io,
+  use: (process: DriverProcess) => Promise<T>,
+): Promise<T> {
+  const { withDriverProcess } = await import('../../traces/drivers/driver-process.ts')
+  return withDriverProcess(
+    { driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) },
+    use,
+  )
+}
+
+/** Throws if the user gave one of these options. `names` are attribute names, such as `maxStates`. */
+export function rejectOptions(command: Commander, names: readonly string[], reason: string): void {
+  const given = command.options.find(
+    (option) => names.includes(option.attributeName()) && command.getOptionValueSource(option.attributeName()) === 'cli',
+  )
+  if (given !== undefined) throw badOption(`${given.long} ${reason}; remove it`)
+}

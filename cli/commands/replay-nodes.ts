@@ -1,0 +1,112 @@
+/** `counterpoint replay --driver` with a node driver: searches near a trace on real nodes, and prints their counterexample. */
+import type { CheckOptions } from '../../checker/index.ts'
+import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
+import { pick } from '../../core/collections.ts'
+import { formatCount } from '../../core/text/quantities.ts'
+import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
+import { reportHtml } from '../../reports/html/report.ts'
+import { traceReport } from '../../reports/html/trace-report.ts'
+import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
+import { type Drawable, storedDrawable } from '../../traces/drawing/drawable.ts'
+import { showReplay } from '../../traces/drawing/show.ts'
+import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import { type DriverReplay, type GuidedSearchOptions, replayInSession } from '../../traces/drivers/replay-driver.ts'
+import { DriverSession } from '../../traces/drivers/session.ts'
+import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { commandLines } from '../output/next-commands.ts'
+import { commandText, type DriverFlags, driverOptions, modelOptions, shellQuote } from '../output/reproduce.ts'
+import { verdictMarks } from '../output/summary.ts'
+import { warningsText } from '../output/warnings.ts'
+import { parseBytes, parseDuration } from '../quantities.ts'
+import { parseAssignments } from './command.ts'
+import { search } from './search.ts'
+
+export interface NodeReplayFlags extends DriverFlags {
+  readonly set?: readonly string[]
+  readonly property?: readonly string[]
+  readonly maxStates?: number
+  readonly time?: string
+  readonly memory?: string
+  readonly out?: string
+  readonly record?: string
+  readonly html?: string
+  readonly json?: boolean
+}
+
+const checkVerdicts = { reproduced: 'violated', 'not-reproduced': 'inconclusive', conforms: 'holds' } as const
+
+/** @param file the path of the trace, as the user wrote it */
+export async function replayOnNodes(
+  { file, trace, process }: { readonly file: string; readonly trace: TraceDocument; readonly process: DriverProcess },
+  flags: NodeReplayFlags,
+  baseIo: Io,
+): Promise<number> {
+  const { json = false, set = [], html } = flags
+  const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
+  const io = redirectForOutputs(baseIo, writes, json)
+  validateOutputs(writes, [['trace', file]], io.cwd)
+  const options = searchOptionsOf(flags)
+  const found = await replayInSession(
+    new DriverSession(process, trace.model),
+    trace,
+    options,
+    async (model, checkOptions: CheckOptions) => {
+      return (await search(model, { ...checkOptions, model: model.name }, json, io)).result
+    },
+  )
+  const result = { ...found, warnings: [...found.warnings, ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })] }
+  const drawing = result.trace === null ? null : (storedDrawable(result.trace) as Drawable)
+  const printing = textOptionsFor(io)
+  io.stdout.write(json ? `${JSON.stringify(result, null, 2)}\n` : formatResult(result, drawing, printing))
+
+  const limits = [
+    ['--max-states', flags.maxStates],
+    ['--time', flags.time],
+    ['--memory', flags.memory],
+  ] as const
+  const command = commandText('replay', [file], [...driverOptions(flags), ...modelOptions(options), ...limits])
+  const saved = flags.out ?? flags.record
+  const next =
+    saved === undefined || saved === '-'
+      ? [{ what: 'save', command: `${command} --out real.json` }]
+      : [{ what: 'debug', command: commandText('explore', [saved], driverOptions(flags)) }]
+  for (const [flag, to] of writes) {
+    if (to === undefined) continue
+    if (drawing === null) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(to)}\n`)
+    else if (flag !== '--html') saveText(writeTrace(drawing.trace), to, io, flag)
+    else {
+      const report = traceReport(drawing, { command, next: [{ what: 'Rerun the replay', command }] })
+      saveText(reportHtml({ ...report, header: { ...report.header, warnings: result.warnings } }), to, io, flag)
+    }
+  }
+  if (!json && drawing !== null) {
+    io.stdout.write(commandLines(next))
+    if (html !== undefined && html !== '-') io.stdout.write(`open ${shellQuote(html)} in a browser\n`)
+  }
+  return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[checkVerdicts[result.verdict]]
+}
+
+function searchOptionsOf(flags: NodeReplayFlags): GuidedSearchOptions {
+  return {
+    ...pick(flags, ['maxStates']),
+    constants: parseAssignments(flags.set ?? [], '--set', 'restarts=3'),
+    properties: [...new Set(flags.property)],
+    ...(flags.time !== undefined && { timeMs: parseDuration(flags.time) }),
+    ...(flags.memory !== undefined && { memoryBytes: parseBytes(flags.memory) }),
+  }
+}
+
+function formatResult(result: DriverReplay, drawing: Drawable | null, printing: TextOutputOptions): string {
+  const { driver, verdict, reason, states, constants, warnings } = result
+  const { mark, style } = verdictMarks[checkVerdicts[verdict]]
+  const bounds = Object.entries(constants).map(([name, value]) => `${name}=${value}`)
+  const detail =
+    drawing === null ? `bounds: ${bounds.join(' ')}` : `${formatCount(states)} states explored; confirmed on a fresh driver process`
+  const lines = [[span(`${mark} ${visible(driver)}`, ['bold', style]), span(`: ${visible(reason)}`)], [span(`  ${detail}`)]]
+  const verdictText = renderLines(
+    lines.flatMap((line) => wrap(line, { width: printing.width, indent: 2 })),
+    printing.colour,
+  )
+  return `${drawing === null ? '' : `${showReplay(drawing, printing)}\n`}${verdictText}${warningsText(warnings, printing)}`
+}

@@ -1,0 +1,22 @@
+/** Checks real nodes without a guide. */
+import { type CheckOptions, check } from '../../checker/index.ts'
+import { type DriverCommand, withDriverProcess } from './driver-process.ts'
+import { type DriverCheckResult, DriverSession } from './session.ts'
+
+export interface DriverCheckOptions extends DriverCommand, Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
+
+/**
+ * Explores every execution of a cluster of real nodes within the budgets in `constants`.
+ * @param model the name of a bundled model of the protocol, such as `raft`
+ * @throws UserError `bad-driver` if the driver misbehaves
+ * @example
+ * const result = await checkDriver('raft', { driver: 'python3 driver.py', constants: { servers: 2, restarts: 1 } })
+ * expect(result.verdict).toBe('holds')
+ */
+export function checkDriver(model: string, options: DriverCheckOptions): Promise<DriverCheckResult> {
+  const { driver: _, cwd: __, driverTimeoutMs: ___, ...checkOptions } = options
+  return withDriverProcess(options, (process) => {
+    const session = new DriverSession(process, model)
+    return session.confirmResult(check(session.model, checkOptions))
+  })
+}

@@ -1,0 +1,30 @@
+import type { Json, Model } from '../../checker/index.ts'
+import type { TraceDocument } from '../document/format.ts'
+import type { Guide } from './guide.ts'
+import type { NodeDriver } from './node-driver.ts'
+import type { JsonObject, NodeGreeting } from './protocol.ts'
+
+/** Everything that is specific to one protocol when real nodes are checked: its workload, properties and guides. */
+export interface ProtocolFamily {
+  readonly name: string
+  /** The bundled models of this protocol. `check MODEL --driver` accepts their names, and their traces can be guides. */
+  readonly models: readonly string[]
+  /**
+   * Defines the model of a cluster with `defineCluster`. The defaults of the constants may depend on `model` and on the driver, but
+   * nothing else may depend on `model`: a saved trace records only the constants.
+   */
+  readonly createModel: (driver: NodeDriver, guide: Guide | null, model: string) => Model
+  /**
+   * Converts a counterexample of one of `models` to a guide.
+   * @throws UserError `bad-trace` if a step has no counterpart on this driver
+   */
+  readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting) => Guide
+  /**
+   * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a guided
+   * replay finds nothing, they identify the step at which the real nodes behaved differently.
+   */
+  readonly compare?: {
+    readonly model: (state: Readonly<Record<string, Json>>, trace: TraceDocument) => Json
+    readonly real: (nodes: readonly JsonObject[], trace: TraceDocument) => Json
+  }
+}

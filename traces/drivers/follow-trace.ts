@@ -1,0 +1,108 @@
+/**
+ * Runs a saved trace of real nodes again, on the same or a changed driver. It compares the visible state after every step, but continues
+ * past a difference for as long as the steps are possible, so that a harmless change does not hide the violation.
+ */
+import {
+  type Finding,
+  type Json,
+  type Model,
+  program,
+  type Simulation,
+  type State,
+  simulation,
+  type TraceStep,
+  type Transition,
+  UserError,
+} from '../../checker/index.ts'
+import { sortBy } from '../../core/collections.ts'
+import { canonicalKey, sameJson } from '../../core/json.ts'
+import type { TraceDocument } from '../document/format.ts'
+import { noProperty, pathDocument } from '../document/path-document.ts'
+import { diff, type ValueChange } from '../drawing/diff.ts'
+import { storedDrawable } from '../drawing/drawable.ts'
+import { omitFields } from '../drawing/internal-state.ts'
+
+/** The first point at which the real nodes differ from a trace. */
+export interface StateDivergence {
+  /** The 1-based number of the trace step after which the states differ; 0 for the initial state. */
+  readonly step: number
+  /** `before` is the trace's value, and `after` the real one. Empty if the step itself is not possible. */
+  readonly differences: readonly ValueChange[]
+}
+
+export interface FollowedTrace {
+  /** The steps that were actually taken, up to the violation if there is one. Without a violation, its kind is `path`. */
+  readonly trace: TraceDocument
+  readonly finding: Finding | null
+  readonly divergence: StateDivergence | null
+  /** The last state of `trace`, by slot name. */
+  readonly state: Readonly<Record<string, Json>>
+}
+
+/**
+ * Follows a self-contained trace on a cluster model. A violation of the trace's property takes precedence over an earlier one of another
+ * property.
+ * @throws UserError `bad-trace` if the trace does not record its states
+ */
+export function followTrace(model: Model, trace: TraceDocument, properties: readonly string[] = []): FollowedTrace {
+  const recorded = storedDrawable(trace)?.execution
+  if (recorded === undefined) throw new UserError('bad-trace', 'the trace does not record its states; save it again with --out')
+  const instance = program(model, { constants: trace.constants, properties })
+  const sim = simulation(instance)
+  const strip = (value: Json): Json => omitFields(value, model.spec.internal?.fields ?? [])
+  const compare = (step: number, state: State): StateDivergence | null => {
+    const real = sim.record(state)
+    const differences = recorded.slots.flatMap(({ name, type }, slot) => {
+      // Internal fields determine the order of a bag.
+      const order = (value: Json): Json => (type === 'bag' ? sortBy(value as readonly Json[], (element) => canonicalKey(element)) : value)
+      const isComparable = Object.hasOwn(real, name) && /^(node|net)\b/.test(name)
+      return isComparable ? diff(order(recorded.states[step]?.[slot] as Json), order(strip(real[name] as Json)), name) : []
+    })
+    // Messages usually differ only as a consequence of a node's state.
+    const ofNodes = differences.filter(({ path }) => path.startsWith('node'))
+    return differences.length === 0 ? null : { step, differences: ofNodes.length > 0 ? ofNodes : differences }
+  }
+
+  const states = sim.initialStates().slice(0, 1)
+  const steps: Transition[] = []
+  const findings = listViolations(sim, states)
+  let divergence = compare(0, states[0] as State)
+  for (const step of trace.steps) {
+    const taken = takeClosest(sim, states.at(-1) as State, step, strip)
+    if (taken === undefined) {
+      divergence ??= { step: steps.length + 1, differences: [] }
+      break
+    }
+    steps.push(taken)
+    states.push(taken.after)
+    findings.push(...listViolations(sim, states))
+    divergence ??= compare(steps.length, taken.after)
+  }
+  const found = findings.findLast(({ finding }) => finding.property === trace.property) ?? findings[0]
+  const { finding = null, length = steps.length } = found ?? {}
+  const { strategy, seed } = trace
+  const claim = finding ?? { ...noProperty, message: `follows ${length} steps of a saved trace` }
+  const path = pathDocument(instance, { strategy, seed, ...claim }, sim.record(states[0] as State), steps.slice(0, length))
+  return { trace: path, finding, divergence, state: sim.record(states[length] as State) }
+}
+
+/** Returns the violations in the last of `states` and in the step that led to it, each with the number of steps so far. */
+function listViolations(sim: Simulation, states: readonly State[]): { readonly finding: Finding; readonly length: number }[] {
+  const [before, after] = [states.at(-2), states.at(-1) as State]
+  const findings = [...sim.judge(after), ...(before === undefined ? [] : sim.judgeStep(before, after))]
+  return findings.filter(({ kind }) => kind !== 'sometimes').map((finding) => ({ finding, length: states.length - 1 }))
+}
+
+/** Takes a step exactly if possible. Otherwise a message may stand in for one with the same visible fields, or else the same route and kind. */
+function takeClosest(sim: Simulation, state: State, step: TraceStep, strip: (value: Json) => Json): Transition | undefined {
+  const exact = sim.take(state, step)
+  if (!('refused' in exact)) return exact
+  const outline = ({ args }: TraceStep): Json => {
+    const envelope = args[1] as { readonly from?: number; readonly message?: { readonly kind?: string } } | null | undefined
+    return envelope?.message === undefined
+      ? args
+      : [[args[0] as Json].flat()[0] as Json, envelope.from ?? null, envelope.message.kind ?? null]
+  }
+  const candidates = sim.transitions(state).filter((other) => other.action === step.action && sameJson(outline(other), outline(step)))
+  return candidates.find(({ args }) => sameJson(strip(args.at(-1) ?? null), strip(step.args.at(-1) ?? null))) ?? candidates[0]
+}

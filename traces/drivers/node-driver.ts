@@ -1,0 +1,208 @@
+/**
+ * A driver as a pure function from a node state and an input to the next node state and its output.
+ *
+ * A deterministic node is a function of its input history, so one process can play every node in every state: to restore a state, it is
+ * restarted and sent that history again. Replies are cached, so each pair of state and input reaches the driver once.
+ *
+ * Two assumptions are checked on the way. Determinism: every reply during a restore must equal the recorded one. Keys: histories that end
+ * with equal `state`, `timers`, `key` and pending requests are merged into one node state, so a sample of inputs is also sent after a
+ * second history of the same state, and must get the same reply.
+ */
+import { sortBy } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { canonicalKey, type Json, plain } from '../../core/json.ts'
+import { diff } from '../drawing/diff.ts'
+import { literal } from '../drawing/literal.ts'
+import type { ExchangeLine } from './driver-error.ts'
+import type { DriverProcess } from './driver-process.ts'
+import {
+  failureSchema,
+  greetingSchema,
+  hasField,
+  type NodeFailure,
+  type NodeGreeting,
+  type NodeInput,
+  type NodeReply,
+  replySchema,
+} from './protocol.ts'
+
+/** A reply, with the ID of the node state that it leads to. IDs are meaningful only to the `NodeDriver` that returned them. */
+export type NodeOutput = (NodeReply | NodeFailure) & { readonly id: number }
+
+/** The ID of the state before `start`. */
+export const unstartedNode = 0
+
+/** A sequence of inputs that the driver has actually run, as a linked list from the last input to `start`. */
+interface InputHistory {
+  readonly parent: InputHistory | null
+  readonly length: number
+  readonly start: Extract<NodeInput, { do: 'start' }>
+  readonly input: NodeInput
+  /** The last reply as the driver sent it. */
+  readonly raw: Json
+  readonly reply: NodeReply | NodeFailure
+  /** The IDs of the unanswered requests, in ascending order. */
+  readonly pending: readonly number[]
+}
+
+interface NodeState {
+  /** The shortest known history that leads here; `null` for `unstartedNode`. */
+  history: InputHistory | null
+  /** Another history that the driver's key merged into this state. */
+  alternative: InputHistory | null
+  /** The cached outputs, by canonical input. */
+  readonly outputs: Map<string, NodeOutput>
+}
+
+/** Every one of the first `eager` calls that can be audited is, and every `interval`th after that. */
+const audits = { eager: 200, interval: 20 }
+
+export class NodeDriver {
+  readonly process: DriverProcess
+  readonly greeting: NodeGreeting
+  /** The number of distinct pairs of node state and input that were sent to the driver. */
+  calls = 0
+  /** Whether a key has merged two different histories, so that results depend on the keys being complete. */
+  hasMerged = false
+  readonly #usesKeys: boolean
+  readonly #states: NodeState[] = [{ history: null, alternative: null, outputs: new Map() }]
+  readonly #idsByKey: Map<string, number> = new Map()
+  /** The history that the process has just run. */
+  #current: InputHistory | null = null
+  #auditable = 0
+
+  /** @throws UserError `bad-driver` if the first line is not that of a node driver */
+  constructor(process: DriverProcess, { usesKeys }: { readonly usesKeys: boolean }) {
+    this.process = process
+    this.greeting = process.parse(greetingSchema, process.greeting, 'first line')
+    this.#usesKeys = usesKeys
+  }
+
+  /**
+   * Returns the output of node state `id` for an input.
+   * @throws UserError `bad-driver`
+   */
+  step(id: number, given: NodeInput): NodeOutput {
+    const state = this.#states[id] as NodeState
+    const line = canonicalKey(given)
+    return getOrMake(state.outputs, line, () => {
+      // The input may contain proxies of the model's state, which expire when the model function returns.
+      const input = JSON.parse(JSON.stringify(given)) as NodeInput
+      const { history, alternative } = state
+      const next = this.#run(history, input)
+      this.calls++
+      if (alternative !== null && this.#isAuditDue()) this.#audit(next, alternative)
+      return { ...next.reply, id: this.#intern(next) }
+    })
+  }
+
+  /** Returns inputs that bring a new process to node state `id`. */
+  inputsOf(id: number): NodeInput[] {
+    return listHistory(this.#states[id]?.history ?? null).map(({ input }) => input)
+  }
+
+  /** Reports a reply that is well-formed but invalid for the protocol family, with the exchange that leads to node state `id`. */
+  reject(id: number, problem: string, remedy: string): never {
+    return this.process.fail({ problem, remedy, exchanges: { exchange: exchangeOf(this.#states[id]?.history ?? null) } })
+  }
+
+  /** Restores `history` unless the process is there already, and sends one more input. */
+  #run(history: InputHistory | null, input: NodeInput): InputHistory {
+    const restored = history === this.#current ? [] : listHistory(history)
+    const replies = this.process.send([...restored.map((entry) => entry.input), input] as Json[])
+    for (const [i, expected] of restored.entries()) this.#requireSameReply(expected, replies[i] as Json)
+    this.#current = this.#extend(history, input, replies.at(-1) as Json)
+    return this.#current
+  }
+
+  #requireSameReply(expected: InputHistory, raw: Json): void {
+    if (JSON.stringify(raw) === JSON.stringify(expected.raw)) return
+    const repeated = this.#extend(expected.parent, expected.input, raw)
+    const difference = describeDifference(expected.reply, repeated.reply)
+    if (difference === null) return
+    this.process.fail({
+      problem: `is not deterministic: the same inputs got different replies (${difference})`,
+      remedy: 'freeze clocks, seed random generators, avoid threads and unordered iteration, and reset everything on "start"',
+      exchanges: { 'first run': exchangeOf(expected), 'second run': exchangeOf(repeated).slice(-2) },
+    })
+  }
+
+  #isAuditDue(): boolean {
+    return ++this.#auditable <= audits.eager || this.#auditable % audits.interval === 0
+  }
+
+  #audit(expected: InputHistory, alternative: InputHistory): void {
+    const other = this.#run(alternative, expected.input)
+    const difference = describeDifference(expected.reply, other.reply)
+    if (difference === null) return
+    // Rule out nondeterminism before blaming the key.
+    for (const { parent, input, raw } of [expected, other]) this.#requireSameReply(this.#run(parent, input), raw)
+    this.process.fail({
+      problem: `has an incomplete key: two histories with the same state and key then got different replies (${difference})`,
+      remedy: 'include all hidden state in "key", or omit "key"',
+      exchanges: { 'first history': exchangeOf(expected), 'second history': exchangeOf(other) },
+    })
+  }
+
+  /** Validates a reply, and appends it to a history. */
+  #extend(parent: InputHistory | null, input: NodeInput, raw: Json): InputHistory {
+    const start = (parent?.start ?? input) as InputHistory['start']
+    const reply = hasField(raw, 'failed')
+      ? this.process.parse(failureSchema, raw, 'reply')
+      : normalize(this.process.parse(replySchema, raw, 'reply'), this.greeting)
+    const pending = new Set([...(parent?.pending ?? []), ...(input.do === 'request' && input.id !== undefined ? [input.id] : [])])
+    const history = { parent, length: (parent?.length ?? 0) + 1, start, input, raw, reply, pending: [] }
+    const fail = (problem: string, remedy: string): never =>
+      this.process.fail({ problem, remedy, exchanges: { exchange: exchangeOf(history) } })
+    if ('failed' in reply) return parent === null ? fail(`failed to start a node: ${reply.failed}`, 'fix its handling of "start"') : history
+    for (const { to } of reply.sent)
+      if (to >= start.nodes) fail(`sent a message to node ${to}`, `number the nodes from 0 to ${start.nodes - 1}`)
+    for (const { id } of reply.answers)
+      if (!pending.delete(id)) fail(`answered request ${id}, which is not pending on this node`, 'answer each request once, with its "id"')
+    return { ...history, pending: [...pending].sort((a, b) => a - b) }
+  }
+
+  /** Returns the ID of the node state at the end of a history. */
+  #intern(history: InputHistory): number {
+    const create = (): number => this.#states.push({ history, alternative: null, outputs: new Map() }) - 1
+    const { start, reply, pending } = history
+    if (!this.#usesKeys || 'failed' in reply || (reply.key ?? null) === null) return create()
+    const id = getOrMake(this.#idsByKey, canonicalKey([start, reply.state, reply.timers, reply.key, pending]), create)
+    const state = this.#states[id] as NodeState
+    if (state.history === history) return id
+    this.hasMerged = true
+    if (history.length >= (state.history as InputHistory).length) state.alternative = history
+    else [state.history, state.alternative] = [history, state.history]
+    return id
+  }
+}
+
+/** Sorts the parts of a reply whose order has no effect, so that a library may produce them by iterating over a hash map. */
+function normalize(reply: NodeReply, { network }: NodeGreeting): NodeReply {
+  const sent = sortBy(reply.sent, network === 'fifo' ? ({ to }) => to : (envelope) => canonicalKey(envelope))
+  const sorted = { ...reply, sent, answers: sortBy(reply.answers, ({ id }) => id), timers: [...new Set(reply.timers)].sort() }
+  return plain(sorted) as unknown as NodeReply
+}
+
+/** Describes the first difference between two replies, or returns `null` if they are equal. */
+function describeDifference(one: NodeReply | NodeFailure, other: NodeReply | NodeFailure): string | null {
+  const changes = diff(one as unknown as Json, other as unknown as Json, 'reply')
+  const change = changes.find(({ path }) => path !== 'reply.key') ?? changes[0]
+  if (change === undefined) return null
+  const [before, after] = [change.before, change.after].map((value) => (value === undefined ? 'absent' : literal(value, 60)))
+  return `${change.path} was ${before}, then ${after}`
+}
+
+/** Returns the entries of a history, starting with `start`. */
+function listHistory(last: InputHistory | null): InputHistory[] {
+  const entries: InputHistory[] = []
+  for (let entry = last; entry !== null; entry = entry.parent) entries.push(entry)
+  return entries.reverse()
+}
+
+function exchangeOf(history: InputHistory | null): ExchangeLine[] {
+  return listHistory(history).flatMap(({ input, raw }): ExchangeLine[] => [
+    ['→', JSON.stringify(input)],
+    ['←', JSON.stringify(raw)],
+  ])
+}

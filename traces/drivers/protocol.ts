@@ -1,0 +1,84 @@
+/** Version 1 of the protocol between Counterpoint and a node driver. `docs/reference/drivers.md` is its specification. */
+import { z } from 'zod'
+import type { Json } from '../../core/json.ts'
+
+export type JsonObject = { readonly [key: string]: Json }
+
+/** A driver's first line. */
+export interface NodeGreeting {
+  readonly driver: 1
+  readonly name: string
+  /** The delivery order that the library assumes between two nodes. */
+  readonly network: 'fifo' | 'unordered'
+  /** The values of `f` that the driver accepts in a `request`. */
+  readonly requests: readonly string[]
+}
+
+export type NodeInput =
+  /** Discards all state, and becomes this node with an empty disk. `config` depends on the protocol family. */
+  | { readonly do: 'start'; readonly node: number; readonly nodes: number; readonly config?: JsonObject }
+  | { readonly do: 'receive'; readonly from: number; readonly message: NodeMessage }
+  /** Fires a timer that the previous reply offered. */
+  | { readonly do: 'timer'; readonly name: string }
+  /** A client's request. It expects an answer if it has an `id`. */
+  | { readonly do: 'request'; readonly id?: number; readonly f: string; readonly value: Json }
+  /** Crashes and recovers. Only the disk survives. */
+  | { readonly do: 'restart' }
+
+/** A self-contained message. Guides read `kind` and the other fields of their family; drawings show everything except `wire`. */
+export type NodeMessage = JsonObject & { readonly kind: string }
+
+/** The completion of a request. `fail` means that it had no effect, and `info` that its outcome is unknown. */
+export interface NodeAnswer {
+  readonly id: number
+  readonly value: Json
+  readonly outcome: 'ok' | 'fail' | 'info'
+}
+
+export interface NodeReply {
+  readonly state: JsonObject
+  readonly sent: readonly { readonly to: number; readonly message: NodeMessage }[]
+  readonly answers: readonly NodeAnswer[]
+  readonly timers: readonly string[]
+  /** A digest of the state that `state` omits. If it is absent, nodes with different inputs are never merged. */
+  readonly key?: Json
+}
+
+/** The reply after an exception or panic in the library. */
+export interface NodeFailure {
+  readonly failed: string
+}
+
+// Values come from JSON.parse, so they need no further validation.
+const json = z.custom<Json>()
+
+/** Go encodes an empty slice as `null`. */
+function optionalList<T>(element: z.ZodType<T>): z.ZodType<T[]> {
+  return z
+    .array(element)
+    .nullish()
+    .transform((list) => list ?? [])
+}
+
+// The objects are strict, because ignoring a misspelt field such as `send` would make every property hold.
+export const greetingSchema: z.ZodType<NodeGreeting> = z.strictObject({
+  driver: z.literal(1, 'expected 1, the only protocol version that this version of Counterpoint supports'),
+  name: z.string().min(1),
+  network: z.enum(['fifo', 'unordered']),
+  requests: optionalList(z.string()),
+})
+
+export const replySchema: z.ZodType<NodeReply> = z.strictObject({
+  state: z.record(z.string(), json),
+  sent: optionalList(z.strictObject({ to: z.int().nonnegative(), message: z.object({ kind: z.string() }).catchall(json) })),
+  answers: optionalList(z.strictObject({ id: z.int(), value: json.default(null), outcome: z.enum(['ok', 'fail', 'info']).default('ok') })),
+  timers: optionalList(z.string()),
+  key: json.exactOptional(),
+})
+
+export const failureSchema: z.ZodType<NodeFailure> = z.object({ failed: z.string() })
+
+/** Whether a value is a JSON object with a non-null field of this name. */
+export function hasField(value: Json, name: string): value is JsonObject {
+  return typeof value === 'object' && value !== null && ((value as JsonObject)[name] ?? null) !== null
+}

@@ -1,0 +1,142 @@
+/** Replays a trace on real nodes: a model's counterexample as a guide for a search, or a trace of real nodes step by step. */
+import { type CheckOptions, type CheckResult, check, type Limit, type Model } from '../../checker/index.ts'
+import { badOption, UserError } from '../../core/errors.ts'
+import { requireOptions } from '../../core/options.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import type { TraceDocument } from '../document/format.ts'
+import { findingText } from '../document/replay.ts'
+import { describeDivergence } from './divergence-text.ts'
+import { type DriverCommand, withDriverProcess } from './driver-process.ts'
+import { followTrace, type StateDivergence } from './follow-trace.ts'
+import { DriverSession } from './session.ts'
+
+/** The options of a guided search. `constants` override the budgets that the guide derives from the trace. */
+export type GuidedSearchOptions = Pick<CheckOptions, 'constants' | 'properties' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
+
+export interface DriverReplayOptions extends DriverCommand, GuidedSearchOptions {}
+
+export interface DriverReplay {
+  /** The name that the driver reports. */
+  readonly driver: string
+  /**
+   * `reproduced`: the real nodes violate a property, which may differ from that of the trace. `not-reproduced`: they do not, which proves
+   * nothing about other executions. `conforms`: they repeat a saved path that violates nothing.
+   */
+  readonly verdict: 'reproduced' | 'not-reproduced' | 'conforms'
+  /** The verdict and its reason, as a sentence without a final stop. */
+  readonly reason: string
+  /** The property that the real nodes violate, or `null`. */
+  readonly property: string | null
+  /** The confirmed counterexample of the real nodes, or `null`. */
+  readonly trace: TraceDocument | null
+  /** The first step at which the real nodes differ from the trace, if one was found. */
+  readonly divergence: StateDivergence | null
+  /** The constants of the cluster. */
+  readonly constants: CheckResult['constants']
+  /** The number of distinct states explored, and the limit that ended the search, if any. */
+  readonly states: number
+  readonly limit: Limit | null
+  readonly warnings: readonly string[]
+}
+
+/** Runs one search. The command line supplies a version that shows progress. */
+export type SearchRunner = (model: Model, options: CheckOptions) => CheckResult | Promise<CheckResult>
+
+const defaultGuidedStates = 2_000_000
+
+/**
+ * Searches for a violation on real nodes, near a counterexample of a bundled Raft, Dynamo or Chubby model. A trace that was itself found
+ * on real nodes is repeated step by step instead.
+ * @throws UserError `bad-driver` if the driver misbehaves, `bad-trace` if the trace cannot guide it
+ * @example
+ * const [{ trace }] = check(raft, { bugs: ['vote-not-persisted'] }).violations
+ * const { verdict, reason } = await replayOnDriver(trace, { driver: 'python3 driver.py' })
+ */
+export function replayOnDriver(trace: TraceDocument, options: DriverReplayOptions): Promise<DriverReplay> {
+  const names = ['driver', 'cwd', 'driverTimeoutMs', 'constants', 'properties', 'maxStates', 'timeMs', 'memoryBytes', 'signal'] as const
+  requireOptions('replayOnDriver', options, names, badOption)
+  const { driver: _, cwd: __, driverTimeoutMs: ___, ...search } = options
+  return withDriverProcess(options, (process) => replayInSession(new DriverSession(process, trace.model), trace, search, check))
+}
+
+export function replayInSession(
+  session: DriverSession,
+  trace: TraceDocument,
+  options: GuidedSearchOptions,
+  runSearch: SearchRunner,
+): Promise<DriverReplay> {
+  return trace.model === session.model.name ? repeatTrace(session, trace, options) : searchNearTrace(session, trace, options, runSearch)
+}
+
+async function searchNearTrace(
+  session: DriverSession,
+  trace: TraceDocument,
+  options: GuidedSearchOptions,
+  runSearch: SearchRunner,
+): Promise<DriverReplay> {
+  const { driver, family } = session
+  if (trace.file !== undefined)
+    throw new UserError('bad-trace', `the trace is of the model in ${trace.file}; only traces of bundled models can guide a node driver`)
+  const guide = family.createGuide(trace, driver.greeting)
+  const model = family.createModel(driver, guide, trace.model)
+  const search = { maxStates: defaultGuidedStates, ...options, constants: { ...guide.constants, ...options.constants } }
+  let result = await runSearch(model, search)
+  let states = result.distinct
+  const warnings: string[] = []
+  const [first] = result.violations
+  // A weaker invariant often fails on the way to the violation in the trace, and would hide it.
+  if (first !== undefined && first.property !== trace.property && trace.property in result.properties) {
+    const focused = await runSearch(model, { ...search, properties: [trace.property] })
+    states += focused.distinct
+    if (focused.violations.length > 0) {
+      warnings.push(`The real nodes also violate ${first.property}; select it with --property.`)
+      result = focused
+    }
+  }
+  driver.process.verify()
+  const { constants, limit, violations } = result
+  const common = { driver: driver.greeting.name, constants, states, limit, warnings }
+  const [violation] = violations
+  if (violation === undefined) {
+    const end =
+      limit === null ? 'the guide allows no others' : limit === 'interrupted' ? 'interrupted' : `the limit on ${limit} was reached`
+    const reason = `not reproduced in ${formatCount(states)} states (${end})`
+    return { ...common, verdict: 'not-reproduced', reason, property: null, trace: null, divergence: null }
+  }
+  const confirmed = await session.confirm({ ...violation.trace, part: violation.part })
+  return { ...common, ...describeViolation(confirmed, findingText(violation), trace), divergence: null }
+}
+
+async function repeatTrace(session: DriverSession, trace: TraceDocument, options: GuidedSearchOptions): Promise<DriverReplay> {
+  const { constants = {}, properties, maxStates, timeMs, memoryBytes } = options
+  if (Object.keys(constants).length > 0 || (maxStates ?? timeMs ?? memoryBytes) !== undefined)
+    throw badOption('a trace of real nodes is repeated step by step, without a search; remove the constants and limits')
+  const { trace: taken, finding, divergence } = followTrace(session.model, trace, properties)
+  session.driver.process.verify()
+  const common = {
+    driver: session.driver.greeting.name,
+    constants: taken.constants,
+    states: taken.steps.length + 1,
+    limit: null,
+    divergence,
+    warnings: [],
+  }
+  if (finding !== null) return { ...common, ...describeViolation(await session.confirm(taken), findingText(finding), trace) }
+  const none = { ...common, property: null, trace: null }
+  const steps = plural(taken.steps.length, 'step')
+  if (divergence === null && (trace.kind === 'path' || trace.kind === 'sometimes'))
+    return { ...none, verdict: 'conforms', reason: `the real nodes repeated all ${steps} of the trace` }
+  const detail = divergence === null ? '' : `: ${describeDivergence(divergence, trace)}`
+  return { ...none, verdict: 'not-reproduced', reason: `not reproduced in ${steps}${detail}` }
+}
+
+function describeViolation(
+  real: TraceDocument,
+  message: string,
+  original: TraceDocument,
+): Pick<DriverReplay, 'verdict' | 'reason' | 'property' | 'trace'> {
+  const { property, steps } = real
+  const other = property === original.property || original.property === '' ? '' : ` (the trace violates ${original.property})`
+  const reason = `reproduced in ${plural(steps.length, 'step')}: ${property} is violated${other}: ${message}`
+  return { verdict: 'reproduced', reason, property, trace: real }
+}

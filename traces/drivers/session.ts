@@ -1,0 +1,86 @@
+/** A running node driver with the model of its cluster. Every trace that leaves a session has been confirmed on a fresh process. */
+import type { CheckResult, Model, Trace } from '../../checker/index.ts'
+import { memoize } from '../../core/collections.ts'
+import type { TraceDocument } from '../document/format.ts'
+import { replay } from '../document/replay.ts'
+import { selfContained } from '../drawing/drawable.ts'
+import { bookkeeping, type NodeCell } from './cluster.ts'
+import { describeDivergence } from './divergence-text.ts'
+import { DriverProcess } from './driver-process.ts'
+import { familyOf } from './families.ts'
+import type { ProtocolFamily } from './family.ts'
+import { followTrace } from './follow-trace.ts'
+import { NodeDriver } from './node-driver.ts'
+
+/** The result of a check of real nodes. Its traces are confirmed, and can be drawn without the driver. */
+export interface DriverCheckResult extends CheckResult {
+  readonly driver: {
+    readonly name: string
+    /** The number of distinct inputs that the driver processed. */
+    readonly calls: number
+    /** Whether the search merged node states because the driver reported equal keys for them. */
+    readonly trustsKeys: boolean
+  }
+}
+
+export class DriverSession {
+  readonly driver: NodeDriver
+  readonly family: ProtocolFamily
+  /** The unguided model of the cluster. */
+  readonly model: Model
+
+  /**
+   * @param process remains the caller's to close
+   * @param modelName a bundled model of the protocol, or the `model` of a trace of real nodes
+   * @throws UserError if the model has no protocol family, or the process is not a node driver for it
+   */
+  constructor(process: DriverProcess, modelName: string) {
+    this.family = familyOf(modelName)
+    this.driver = new NodeDriver(process, { usesKeys: true })
+    this.model = this.family.createModel(this.driver, null, modelName)
+  }
+
+  /**
+   * Runs a trace of `model` on a new driver process, without keys or cached replies. Returns it self-contained, with each node's inputs.
+   * @throws UserError `bad-driver` if that run differs
+   */
+  async confirm(found: TraceDocument): Promise<TraceDocument> {
+    const trace = selfContained(replay(this.model, found))
+    const process = new DriverProcess(this.driver.process.options)
+    try {
+      const fresh = new NodeDriver(process, { usesKeys: false })
+      const model = this.family.createModel(fresh, null, trace.model)
+      const { finding, divergence, state } = followTrace(model, trace, trace.kind === 'path' ? ['noFailure'] : [trace.property])
+      process.verify()
+      if (divergence !== null || (finding === null && trace.kind !== 'path' && trace.kind !== 'sometimes'))
+        process.fail({
+          problem: `did not repeat a counterexample in a fresh process: ${divergence === null ? `${trace.property} was not violated` : describeDivergence(divergence, trace)}`,
+          remedy: 'make the driver deterministic, and include all hidden state in "key" or omit "key"',
+        })
+      const nodes = Object.entries(state).flatMap(([slot, cell]) => (slot.startsWith('node[') ? [cell as NodeCell<object, null>] : []))
+      return { ...trace, driver: { name: fresh.greeting.name, inputs: nodes.map((cell) => fresh.inputsOf(cell[bookkeeping].id)) } }
+    } finally {
+      await process.close()
+    }
+  }
+
+  /** Confirms the traces of a check, and adds the assumptions on which a passing verdict rests. */
+  async confirmResult(result: CheckResult): Promise<DriverCheckResult> {
+    const { process, greeting, calls, hasMerged } = this.driver
+    process.verify()
+    const confirm = memoize((trace: Trace, part: string | null) => this.confirm({ ...trace, part }))
+    const violations = []
+    for (const violation of result.violations) violations.push({ ...violation, trace: await confirm(violation.trace, violation.part) })
+    const properties = { ...result.properties }
+    for (const [name, property] of Object.entries(properties))
+      if (property.trace !== null) properties[name] = { ...property, trace: await confirm(property.trace, property.part) }
+    const warnings = [...result.warnings, ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : [])]
+    return { ...result, violations, properties, warnings, driver: { name: greeting.name, calls, trustsKeys: hasMerged } }
+  }
+
+  #describeAssumptions({ constants }: CheckResult): string[] {
+    const bounds = Object.entries(constants).map(([name, value]) => `${name}=${value}`)
+    const keys = "The search trusts the driver's state keys: a key that omits hidden state can hide a violation."
+    return [`The verdict covers only these bounds: ${bounds.join(', ')}.`, ...(this.driver.hasMerged ? [keys] : [])]
+  }
+}
