@@ -1,0 +1,147 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { check, type Trace } from '../../checker/index.ts'
+import { hasProcessList, processesOf } from '../../cli/testing/processes.ts'
+import { raft } from '../../models/index.ts'
+import type { TraceDocument } from '../document/format.ts'
+import { checkDriver } from './check-driver.ts'
+import { replayOnDriver } from './replay-driver.ts'
+import { electionDriver } from './testing/election-command.ts'
+import { countStates } from './testing/election-reference.mjs'
+
+const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-drivers-'))
+afterAll(() => rmSync(cwd, { recursive: true }))
+
+const small = { servers: 2, elections: 2 }
+const forgottenVote = check(raft, { bugs: ['vote-not-persisted'] }).violations[0]?.trace as Trace
+
+describe('checkDriver', () => {
+  it.each([small, { servers: 3, elections: 1 }])('explores as many states as a brute-force search with %j', async (constants) => {
+    const result = await checkDriver('raft', { driver: electionDriver(), constants })
+    expect([result.verdict, result.distinct]).toEqual(['holds', countStates(constants)])
+  })
+
+  it('states its bounds, and that it trusts keys only if they merged states', async () => {
+    const keyed = await checkDriver('raft', { driver: electionDriver(), constants: small })
+    const keyless = await checkDriver('raft', { driver: electionDriver('no-key'), constants: small })
+    expect(keyed.warnings.join('\n')).toMatch(/bounds: servers=2.*elections=2[\s\S]*trusts the driver's state keys/)
+    expect([keyless.verdict, keyless.driver.trustsKeys]).toEqual(['holds', false])
+    expect(keyless.distinct).toBeGreaterThan(keyed.distinct)
+  })
+
+  it('is inconclusive at a limit', async () => {
+    expect(await checkDriver('raft', { driver: electionDriver(), maxStates: 20 })).toMatchObject({ verdict: 'inconclusive', limit: 'states' })
+  })
+
+  it.each(['fifo', 'crlf', 'shuffles'])('accepts a driver with the variation %s', async (variation) => {
+    const result = await checkDriver('raft', { driver: electionDriver(variation), constants: { servers: 3, elections: 1 } })
+    expect(result.verdict).toBe('holds')
+  })
+
+  it("finds a planted bug, and records each node's inputs but not the command", async () => {
+    const constants = { servers: 3, elections: 2, restarts: 1 }
+    const [violation] = (await checkDriver('raft', { driver: electionDriver('forgets-vote'), constants })).violations
+    expect(violation?.message).toMatch(/both le[a]?d term 1/)
+    const { driver } = violation?.trace as TraceDocument
+    expect(driver?.inputs.flat()).toHaveLength(3 + 7)
+    expect(JSON.stringify(violation?.trace)).not.toContain('election-driver')
+  })
+
+  it('reports a panic as a violation', async () => {
+    const { violations } = await checkDriver('raft', { driver: electionDriver('panics'), constants: small })
+    expect(violations).toMatchObject([{ property: 'noFailure', message: 'index out of range' }])
+  })
+
+  it('rejects a model without a protocol family', async () => {
+    await expect(checkDriver('paxos', { driver: electionDriver() })).rejects.toThrow(/node drivers support the models raft, .* not paxos/)
+  })
+})
+
+describe('replayOnDriver', () => {
+  it.each([[[]], [['fifo']], [['no-key']]])("reproduces a model's counterexample on a driver with the switches %j", async (switches) => {
+    const result = await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote', ...switches) })
+    expect(result).toMatchObject({ verdict: 'reproduced', property: 'electionSafety' })
+  })
+
+  it('does not claim that a correct driver holds', async () => {
+    const { verdict, reason } = await replayOnDriver(forgottenVote, { driver: electionDriver() })
+    expect(verdict).toBe('not-reproduced')
+    expect(reason).toMatch(/^not reproduced in \d+ states/)
+  })
+
+  it('names the first step at which a repaired driver differs from a saved trace', async () => {
+    const { trace } = await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote') })
+    const { verdict, divergence } = await replayOnDriver(trace as TraceDocument, { driver: electionDriver() })
+    expect(verdict).toBe('not-reproduced')
+    expect(trace?.steps[(divergence?.step ?? 0) - 1]?.action).toBe('restart')
+    expect(divergence?.differences).toEqual([{ path: 'node[1].vote', before: null, after: 0 }])
+  })
+
+  it('repeats a saved trace after the encoding of messages has changed', async () => {
+    const { trace } = await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote') })
+    const again = await replayOnDriver(trace as TraceDocument, { driver: electionDriver('forgets-vote', 'new-encoding') })
+    expect(again).toMatchObject({ verdict: 'reproduced', divergence: null })
+  })
+})
+
+describe('a faulty driver', () => {
+  const failureOf = async (driver: string, options = {}) => {
+    const error = await checkDriver('raft', { driver, cwd, constants: small, ...options }).catch((thrown) => thrown)
+    expect(error).toMatchObject({ code: 'bad-driver' })
+    return error.message
+  }
+
+  it.each([
+    ['exits', /exited with status 7/],
+    ['is-killed', /was killed by SIGKILL|exited with status 137/],
+    ['invalid-json', /not JSON.*\n[\s\S]*← {"state": {oops}/],
+    ['logs-before', /not JSON; .*logs to stderr[\s\S]*← INFO got a message/],
+    ['logs-after', /not JSON[\s\S]*← INFO handled a message/],
+    ['logs-json', /invalid reply: state|answers no input/],
+    ['replies-twice', /answers no input/],
+    ['misspells-sent', /invalid reply: .*"send"/],
+    ['omits-term', /invalid raft state: state\.term/],
+    ['unknown-node', /sent a message to node 9; number the nodes from 0 to 1/],
+    ['unknown-answer', /answered request 42, which is not pending/],
+    ['huge-integer', /integer beyond 2\^53/],
+    ['random', /is not deterministic.*reply\.state\.noise was/],
+  ])('that %s gets an error with the exchange and its stderr', async (fault, expected) => {
+    const message = await failureOf(electionDriver(fault))
+    expect(message).toMatch(expected)
+    expect(message).toMatch(/→ {"do":"receive"[\s\S]*stderr:\n {2}election driver started/)
+  })
+
+  it.each([
+    ['hangs', 'did not reply within 3 s'],
+    ['omits-newline', 'did not finish its line within 3 s'],
+  ])('that %s times out', async (fault, expected) => {
+    expect(await failureOf(electionDriver(fault), { driverTimeoutMs: 3000 })).toContain(expected)
+  })
+
+  it('with an incomplete key gets an error with both histories', async () => {
+    const message = await failureOf(electionDriver('incomplete-key'), { constants: { servers: 4, elections: 1 } })
+    expect(message).toMatch(/has an incomplete key[\s\S]*first history:[\s\S]*second history:/)
+  })
+
+  it('cannot report a counterexample that a fresh process does not repeat', async () => {
+    const replayed = replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote', 'reports-pid') })
+    await expect(replayed).rejects.toThrow(/did not repeat a counterexample in a fresh process: after step 2.*\.pid is/)
+  })
+
+  it.each([
+    ['./no-such-driver', /exited with status 127; check the command[\s\S]*not found/],
+    [electionDriver('version-2'), /invalid first line: driver: expected 1/],
+    ['yes', /not JSON/],
+    ["yes | tr -d '\\n'", /a line of more than 16 MiB/],
+  ])('is rejected at the start: %s', async (driver, expected) => {
+    expect(await failureOf(driver)).toMatch(expected)
+  })
+
+  it.skipIf(!hasProcessList)('leaves no process behind, including its own children', async () => {
+    await failureOf(electionDriver('spawns-child', 'exits'))
+    await checkDriver('raft', { driver: electionDriver('spawns-child'), cwd, constants: small })
+    await expect.poll(() => processesOf(cwd), { timeout: 20_000 }).toEqual([])
+  })
+})

@@ -1,0 +1,1 @@
+export function countStates(bounds: { readonly servers: number; readonly elections: number }): number
