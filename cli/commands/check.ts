@@ -280,7 +280,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   if (!json && checkpoint) io.stdout.write(`${checkpoint.about}\n`)
 
   // Import these before the search, so that reinstalling the package during a long run cannot lose the result.
-  const saving = request.out === undefined ? null : await import('./trace-file.ts')
+  const saving = flags.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
   const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io)

@@ -164,7 +164,7 @@ type InternalLayout = ClusterLayout<JsonObject, Json> & {
   /** The current stage of the guide; always 0 without one. */
   readonly stage: ReturnType<typeof cell<number>>
 }
-type ErasedClusterSpec = ClusterSpec<ConstantDecls, JsonObject, Json, Omit<InternalLayout, "node" | "net">>
+type ErasedClusterSpec = ClusterSpec<ConstantDecls, JsonObject, Json, Omit<InternalLayout, 'node' | 'net'>>
 type AnyAction = ClusterAction<InternalLayout>
 
 interface InFlightMessage {

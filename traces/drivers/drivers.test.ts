@@ -9,7 +9,7 @@ import type { TraceDocument } from '../document/format.ts'
 import { checkDriver } from './check-driver.ts'
 import { replayOnDriver } from './replay-driver.ts'
 import { electionDriver } from './testing/election-command.ts'
-import { countStates } from './testing/election-reference.mjs'
+import { countStates } from './testing/election-reference.mjs.mts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-drivers-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
@@ -32,7 +32,10 @@ describe('checkDriver', () => {
   })
 
   it('is inconclusive at a limit', async () => {
-    expect(await checkDriver('raft', { driver: electionDriver(), maxStates: 20 })).toMatchObject({ verdict: 'inconclusive', limit: 'states' })
+    expect(await checkDriver('raft', { driver: electionDriver(), maxStates: 20 })).toMatchObject({
+      verdict: 'inconclusive',
+      limit: 'states',
+    })
   })
 
   it.each(['fifo', 'crlf', 'shuffles'])('accepts a driver with the variation %s', async (variation) => {

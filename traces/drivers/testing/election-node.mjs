@@ -7,7 +7,8 @@ export function createNode(id, nodes) {
 export function stepNode(before, input, switches) {
   const node = { ...before }
   const sent = []
-  if (input.do === 'restart') Object.assign(node, { role: 'follower', voters: [], vote: switches.includes('forgets-vote') ? null : node.vote })
+  if (input.do === 'restart')
+    Object.assign(node, { role: 'follower', voters: [], vote: switches.includes('forgets-vote') ? null : node.vote })
   if (input.do === 'timer') {
     Object.assign(node, { role: 'candidate', term: node.term + 1, vote: node.id, voters: [node.id] })
     const wire = switches.includes('new-encoding') ? 'v2' : 'v1'
