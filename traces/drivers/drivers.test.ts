@@ -9,7 +9,8 @@ import type { TraceDocument } from '../document/format.ts'
 import { checkDriver } from './check-driver.ts'
 import { replayOnDriver } from './replay-driver.ts'
 import { electionDriver } from './testing/election-command.ts'
-import { countStates } from './testing/election-reference.mjs.mts'
+// @ts-expect-error The reference is plain JavaScript, like the driver whose node it imports.
+import { countStates } from './testing/election-reference.mjs'
 
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-drivers-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
@@ -47,9 +48,9 @@ describe('checkDriver', () => {
     const constants = { servers: 3, elections: 2, restarts: 1 }
     const [violation] = (await checkDriver('raft', { driver: electionDriver('forgets-vote'), constants })).violations
     expect(violation?.message).toMatch(/both le[a]?d term 1/)
-    const { driver } = violation?.trace as TraceDocument
-    expect(driver?.inputs.flat()).toHaveLength(3 + 7)
-    expect(JSON.stringify(violation?.trace)).not.toContain('election-driver')
+    const trace = violation?.trace as TraceDocument
+    expect(trace.driver?.inputs.flat()).toHaveLength(3 + 7)
+    expect(JSON.stringify(trace)).not.toContain('election-driver')
   })
 
   it('reports a panic as a violation', async () => {

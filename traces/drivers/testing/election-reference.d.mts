@@ -1,1 +1,0 @@
-export function countStates(bounds: { readonly servers: number; readonly elections: number }): number
