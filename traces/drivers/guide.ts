@@ -32,6 +32,8 @@ export interface Guide {
   readonly acceptsWholeChannels?: boolean
   /** The constants of the cluster: the trace's size and configuration, and budgets that are large enough for the stages. */
   readonly constants: Readonly<Record<string, number | boolean | string>>
+  /** A more permissive and more expensive guide, which is searched if this one is exhausted without a violation. */
+  readonly fallback?: Guide
 }
 
 /** Returns the index of the stage after an event, or -1 if the guide forbids the event at stage `current`. The first match wins. */
