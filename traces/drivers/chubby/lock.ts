@@ -1,0 +1,168 @@
+/** Real clients that take turns holding a lock and using the resource that it protects. Nodes: the clients, the master, the resource. */
+import { z } from 'zod'
+import { cells, ids, type Json, type Judgement, type Model } from '../../../checker/index.ts'
+import { bookkeeping, defineCluster, type NodeCell } from '../cluster.ts'
+import type { ProtocolFamily } from '../family.ts'
+import type { Guide } from '../guide.ts'
+import type { NodeDriver } from '../node-driver.ts'
+import type { NodeInput } from '../protocol.ts'
+import { createLockGuide } from './guide.ts'
+import { chubbyRequests, clockActions, clockConstants, openSessions, requireRequests, sessionConstants } from './leases.ts'
+
+/** Each role reports one field. */
+interface LockNodeState {
+  /** Whether a client would tell its application that it holds the lock. */
+  readonly holdsLock?: boolean
+  /** The client that holds the lock according to the master. */
+  readonly holder?: number | null
+  /** The clients whose requests the resource has executed, in order. */
+  readonly served?: readonly number[]
+}
+
+interface LockMemory {
+  /** The requests that a client has been given. */
+  readonly requests: readonly string[]
+  /** The successive holders that the master has reported. */
+  readonly holders: readonly number[]
+}
+
+type LockCell = NodeCell<LockNodeState, LockMemory>
+type LockNodes = { readonly node: ArrayLike<LockCell> }
+
+export const lockFamily: ProtocolFamily = {
+  name: 'chubby',
+  models: ['chubby'],
+  createModel: createLockModel,
+  createGuide: createLockGuide,
+  compare: {
+    model: (state) => ({ holder: (state['lock'] as { readonly holder: Json }).holder, servedHolder: state['resource'] as Json }),
+    real: (nodes) => {
+      const [master, { served = [] }] = nodes.slice(-2) as unknown as [LockCell, LockCell]
+      // The model's sequencers number the holders from 1. A real service may number them differently.
+      return { holder: master.holder ?? null, servedHolder: master[bookkeeping].memory.holders.indexOf(served.at(-1) ?? -1) + 1 }
+    },
+  },
+}
+
+function createLockModel(driver: NodeDriver, guide: Guide | null): Model {
+  requireRequests(driver, 'chubby', ['acquire', 'release', 'use'])
+  const at = (s: LockNodes, node: number): LockCell => s.node[node] as LockCell
+  return defineCluster(driver, guide, {
+    family: 'chubby',
+    requests: chubbyRequests,
+    constants: {
+      clients: { default: 2, min: 1, max: 4, about: 'number of clients; each acquires the lock once' },
+      ...clockConstants,
+      ...sessionConstants,
+      isHeld: { default: true, about: 'whether client 0 holds the lock in the initial state' },
+      resource: { default: 'checks', oneOf: ['checks', 'trusts'], about: 'whether the resource checks sequencers' },
+      lockDelay: { default: 0, about: "ticks for which the lock cannot be acquired after its holder's session ends" },
+      latency: { default: 0, about: 'maximum ticks for a request to reach the resource; 0 for unbounded' },
+    },
+    nodeCount: (c) => c.clients + 2,
+    config: ({ clients, lease, maxDrift, grace, lockDelay, resource }, node) => ({
+      role: node < clients ? 'client' : node === clients ? 'master' : 'resource',
+      master: clients,
+      resource: clients + 1,
+      lease,
+      maxDrift,
+      grace,
+      lockDelay,
+      checksSequencers: resource === 'checks',
+    }),
+    stateSchema: (c, node): z.ZodType<LockNodeState> => {
+      const client = z.int().nonnegative().lt(c.clients)
+      if (node < c.clients) return z.looseObject({ holdsLock: z.boolean() })
+      return node === c.clients ? z.looseObject({ holder: client.nullable() }) : z.looseObject({ served: z.array(client) })
+    },
+    remember,
+    setup: (c) => [c.isHeld ? [0, { do: 'request', f: 'acquire', value: null }] : openSessions],
+    slots: (c) => ({
+      isDead: cells(c.clients, false as boolean),
+      /** By client, the ticks for which its requests to the resource have been in flight. Counted only if `latency` bounds them. */
+      delay: cells(c.clients, 0),
+    }),
+    internalSlots: ['delay'],
+    canReceive: (s, to, _, c) => to >= c.clients || !s.isDead[to],
+    actions: (send, c) => {
+      type Draft = Parameters<typeof send>[0]
+      type View = LockNodes & Pick<Draft, 'isDead' | 'delay'> & { readonly net: Pick<Draft['net'], 'pending'> }
+      const [clients, master, resource] = [ids(c.clients), c.clients, c.clients + 1]
+      const isInFlight = (s: Pick<View, 'net'>, client: number): boolean => s.net.pending(resource).some(({ from }) => from === client)
+      const wasGiven = (s: LockNodes, client: number, f: string): boolean => at(s, client)[bookkeeping].memory.requests.includes(f)
+      const holds = (s: LockNodes, client: number): boolean => at(s, client).holdsLock === true && !wasGiven(s, client, 'release')
+      const request = (f: string, isReady: (s: View, client: number) => boolean) => ({
+        nodes: clients,
+        when: (s: View, client: number) => !s.isDead[client] && !wasGiven(s, client, f) && isReady(s, client),
+        then: (s: Draft, client: number) => send(s, client, { do: 'request', f, value: null }),
+      })
+      const { tick, runAhead } = clockActions(send, c, {
+        nodes: c.clients + 2,
+        owner: master,
+        isDead: (s, node) => node < c.clients && s.isDead[node] === true,
+        slowNode: resource,
+      })
+      return {
+        tick: {
+          ...tick,
+          when: (s, ...rest) =>
+            tick.when(s, ...rest) && (c.latency === 0 || clients.every((i) => s.delay[i] < c.latency || !isInFlight(s, i))),
+          then: (s, ...rest) => {
+            if (c.latency > 0) for (const i of clients) s.delay[i] = isInFlight(s, i) ? s.delay[i] + 1 : 0
+            tick.then?.(s, ...rest)
+          },
+        },
+        runAhead,
+        acquire: request('acquire', () => true),
+        use: request('use', holds),
+        // No lock-delay follows a release, so an application must first wait for its request to the resource.
+        release: request(
+          'release',
+          (s, i) => holds(s, i) && !isInFlight(s, i) && (!wasGiven(s, i, 'use') || at(s, resource).served?.includes(i) === true),
+        ),
+        failover: { budget: 'failovers', nodes: [master], then: (s) => send(s, master, { do: 'restart' }) },
+        die: {
+          budget: 'deaths',
+          nodes: clients,
+          when: (s, client) => !s.isDead[client],
+          then: (s, client) => {
+            s.isDead[client] = true
+          },
+        },
+      }
+    },
+    // Requests have no IDs, so there are no answers.
+    onAnswer: () => {},
+    properties: (on, c) => ({
+      exclusive: on.always('at most one client holds the lock with an unexpired lease', (s) => {
+        const holders = ids(c.clients).filter((i) => at(s, i).holdsLock && !s.isDead[i])
+        return holders.length <= 1 || `clients ${holders.join(' and ')} hold the lock at the same time`
+      }),
+      ordered: on.always('the resource never serves an earlier lock holder after a later one', (s) =>
+        checkOrder(at(s, c.clients + 1).served ?? [], at(s, c.clients)[bookkeeping].memory.holders),
+      ),
+      ...(guide === null && {
+        used: on.sometimes('the resource serves a lock holder', (s) => (at(s, c.clients + 1).served ?? []).length > 0),
+      }),
+    }),
+  })
+}
+
+function remember(before: LockCell | null, { holder }: LockNodeState, input: NodeInput): LockMemory {
+  const { requests, holders } = before?.[bookkeeping].memory ?? { requests: [], holders: [] }
+  return {
+    requests: input.do === 'request' ? [...requests, input.f] : requests,
+    holders: typeof holder === 'number' && holder !== holders.at(-1) ? [...holders, holder] : holders,
+  }
+}
+
+/** Checks that the resource served clients in the order in which the master granted them the lock. Sequencers are not trusted. */
+function checkOrder(served: readonly number[], holders: readonly number[]): Judgement {
+  let turn = 0
+  for (const [i, client] of served.entries()) {
+    if (!holders.includes(client)) return `the resource served client ${client}, which the master never reported as the holder`
+    turn = holders.indexOf(client, turn)
+    if (turn < 0) return `the resource served client ${client} after client ${served[i - 1]}, which acquired the lock later`
+  }
+  return true
+}
