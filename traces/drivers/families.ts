@@ -3,10 +3,11 @@ import { cacheFamily } from './chubby/cache.ts'
 import { cellFamily } from './chubby/cell.ts'
 import { lockFamily } from './chubby/lock.ts'
 import { clusterModelName } from './cluster.ts'
+import { dynamoFamily } from './dynamo/family.ts'
 import type { ProtocolFamily } from './family.ts'
 import { raftFamily } from './raft/family.ts'
 
-export const families: readonly ProtocolFamily[] = [raftFamily, lockFamily, cacheFamily, cellFamily]
+export const families: readonly ProtocolFamily[] = [raftFamily, dynamoFamily, lockFamily, cacheFamily, cellFamily]
 
 /**
  * Returns the family of a bundled model, or of a model of real nodes.
