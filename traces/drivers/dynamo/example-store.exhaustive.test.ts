@@ -1,0 +1,51 @@
+import { describe, expect, it } from 'vitest'
+import { type CheckOptions, check, type Trace } from '../../../checker/index.ts'
+import { dynamo } from '../../../models/dynamo/dynamo.ts'
+import { checkDriver } from '../check-driver.ts'
+import { replayOnDriver } from '../replay-driver.ts'
+import { cases, exampleStore } from './testing/known-bugs.ts'
+
+const missing = exampleStore.missing()
+const driver = exampleStore.build('')
+const traceOf = (options: CheckOptions): Trace => check(dynamo, options).violations[0]?.trace as Trace
+const two = { nodes: 2, N: 2, R: 1, W: 2 }
+const sloppy = { nodes: 3, N: 2, R: 1, W: 1, quorum: 'sloppy' }
+
+describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
+  it.each(cases)('shows $bug only with its switch on', async ({ bug, switches, expect: expected }) => {
+    const trace = traceOf({ bugs: [bug] })
+    const { verdict, property } = await replayOnDriver(trace, { driver: [driver, ...switches].join(' ') })
+    expect([verdict, { violates: property }]).toEqual(['reproduced', expected])
+    expect(await replayOnDriver(trace, { driver })).toMatchObject({ verdict: 'not-reproduced', limit: null })
+  })
+
+  it.each([
+    ['freshReads', { R: 1, W: 2, judge: 'freshness' }],
+    ['freshReads', { nodes: 4, quorum: 'sloppy', partitions: 1, judge: 'freshness' }],
+    ['linearizable', { reads: 2 }],
+    ['monotonicReads', { reads: 2, judge: 'sessions' }],
+    ['readYourWrites', { ...two, W: 1, versions: 'vector', writes: 2, context: true, readers: 0, judge: 'sessions' }],
+    ['durability', { ...two, writes: 2, readers: 0, skew: 2, judge: 'durability' }],
+    ['convergence', { ...sloppy, readers: 0, partitions: 1, judge: 'convergence' }],
+  ])('violates %s like the model if it is configured with %j', async (property, constants) => {
+    const trace = traceOf({ constants, properties: [property] })
+    expect(await replayOnDriver(trace, { driver })).toMatchObject({ verdict: 'reproduced', property })
+  })
+
+  it.each([
+    { ...two, crashes: 1 },
+    { ...two, writers: 2, writes: 1, deletes: false, skew: 1, losses: 1 },
+    { ...two, W: 1, readers: 0, drops: 1, syncs: 1, collections: 2 },
+    { ...two, versions: 'vector', context: true, readers: 0, writers: 2, writes: 1, deletes: false, duplicates: 1 },
+    { ...sloppy, versions: 'vector', context: true, readers: 0, suspicions: 1 },
+    { ...two, R: 2, writes: 1, deletes: false, reads: 2, readRepair: 'sync', stamps: 'query', judge: 'linearizability' },
+  ])('violates nothing in any execution with %j', async (constants) => {
+    const { verdict, violations } = await checkDriver('dynamo', { driver, constants })
+    expect([verdict, violations]).toEqual(['holds', []])
+  })
+
+  it('shows a bug without a guide', async () => {
+    const { violations } = await checkDriver('dynamo', { driver: `${driver} no-tombstones`, constants: { ...two, W: 1, readers: 0 } })
+    expect(violations).toMatchObject([{ property: 'noResurrection' }])
+  })
+})
