@@ -63,7 +63,7 @@ export function summaryText(
     propertyRows(result, width, stopped && result.limit === null),
     coverageLines(result, program, stopped).flatMap((line) => wrap(line, { width, indent: 2 })),
     actionRows(result, stopped).flatMap((line) => wrap(line, { width, indent: 4 })),
-    slotRows(result).flatMap((line) => wrap(line, { width, indent: 4 })),
+    slotRows(result, program).flatMap((line) => wrap(line, { width, indent: 4 })),
     costLines(result).flatMap((line) => wrap(line, { width, indent: 2 })),
   ]
   return renderLines(
@@ -200,8 +200,9 @@ function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): St
   })
 }
 
-function slotRows({ slots }: CheckResult): StyledText[] {
-  const sorted = sortBy(Object.entries(slots), ([, values]) => -values)
+function slotRows({ slots }: CheckResult, { model }: Program): StyledText[] {
+  const shown = Object.entries(slots).filter(([name]) => !model.spec.internal?.slots?.includes(name))
+  const sorted = sortBy(shown, ([, values]) => -values)
   return formatTable(
     ['slot', 'distinct values'],
     sorted.map(([name, values]) => [name, formatCount(values)] as const),

@@ -5,6 +5,7 @@ import { formatCount, plural } from '../../core/text/quantities.ts'
 import { isolateDirection } from '../../core/text/text.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { strategyNames } from '../../traces/drawing/strategies.ts'
+import type { DriverCheckResult } from '../../traces/drivers/session.ts'
 import type { Fact, NextCommand, ReportDocument, Tone } from './document.ts'
 import { explorationView } from './exploration-view.ts'
 import { modelFacts, traceReport } from './trace-report.ts'
@@ -35,8 +36,9 @@ function buildReport(result: CheckResult, instance: Program, command: string, ne
       views: [explorationView(result, instance, replayed)],
     })
   }
-  const { model, bugs, constants } = result
-  const { tone, headline, rule, sentence } = outcomeOf(result)
+  const { bugs, constants } = result
+  const model = (result as Partial<DriverCheckResult>).driver?.name ?? result.model
+  const { tone, headline, rule, sentence } = outcomeOf({ ...result, model })
   return {
     header: {
       title: model,

@@ -1,10 +1,11 @@
 /** Builds the exploration tab of a report. */
-import { type CheckResult, type Json, type Program, type Simulation, type State, simulation } from '../../checker/index.ts'
+import { type CheckResult, type Program, type Simulation, type State, simulation, type TraceStep } from '../../checker/index.ts'
 import { livenessKinds } from '../../checker/language/properties.ts'
 import { statesSeen } from '../../checker/search/result.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { type Replay, stepText } from '../../traces/document/replay.ts'
+import { listVisibleSlots, withoutInternalArguments } from '../../traces/drawing/internal-state.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import type { DrawnGraph, ExplorationView, StateNode } from './document.ts'
 
@@ -46,7 +47,8 @@ class GraphBuilder {
     return getOrMake(this.#ids, canonicalKey(this.#sim.record(state)), () => this.nodes.push(node()) - 1)
   }
 
-  link(from: number, to: number, text: string): { isOnTrace: boolean } {
+  link(from: number, to: number, step: TraceStep): { isOnTrace: boolean } {
+    const text = stepText(withoutInternalArguments(step, this.#sim.program.model.spec.internal))
     return getOrMake(this.#edges, `${from} ${to} ${text}`, () => ({ from, to, text, isOnTrace: false }))
   }
 
@@ -58,18 +60,19 @@ class GraphBuilder {
       const node = this.nodes[id]
       if (node !== undefined) node.isOnTrace = true
       const step = trace.steps[i - 1]
-      if (previous !== null && step !== undefined) this.link(previous, id, stepText(step)).isOnTrace = true
+      if (previous !== null && step !== undefined) this.link(previous, id, step).isOnTrace = true
       previous = id
     }
   }
 
   toGraph(isWhole: boolean): DrawnGraph {
-    const { slots } = this.#sim.program.shape
     const nodes = this.nodes.map(
       ({ state, ...node }, id): StateNode => ({
         id,
         ...node,
-        text: slots.map(({ name }, slot) => `${name}: ${literal(state[slot] as Json, 200)}`).join('\n'),
+        text: listVisibleSlots(this.#sim.program, state)
+          .map(({ name, value }) => `${name}: ${literal(value, 200)}`)
+          .join('\n'),
       }),
     )
     return { isWhole, nodes, edges: [...this.#edges.values()] }
@@ -107,6 +110,6 @@ function expand(graph: GraphBuilder, sim: Simulation, id: number, maxNodes: numb
   if (node === undefined) return
   for (const transition of sim.transitions(node.state)) {
     if (!sim.inside(transition.after) || graph.nodes.length >= maxNodes) continue
-    graph.link(id, graph.add(transition.after, node.depth + 1), stepText(transition))
+    graph.link(id, graph.add(transition.after, node.depth + 1), transition)
   }
 }

@@ -15,8 +15,9 @@ export function buildSummary(
   const { trace, sentence, finding } = drawn
   const { kind, bugs, steps } = trace
   const bugDefinitions = 'program' in replayed ? replayed.program.model.bugs : {}
+  const noun = kind === 'path' ? 'path' : kind === 'sometimes' ? 'witness' : 'counterexample'
   return {
-    what: kind === 'path' ? 'path' : kind === 'sometimes' ? 'witness' : 'counterexample',
+    what: trace.driver === undefined ? noun : `${noun} of real nodes`,
     bugs,
     ...(finding === null
       ? { headline: fallbackHeadline, rule: sentence === '' ? null : { name: null, text: visible(sentence) } }

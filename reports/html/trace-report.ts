@@ -2,6 +2,7 @@ import { requireOptions } from '../../core/history-options.ts'
 import { isolateDirection } from '../../core/text/text.ts'
 import type { Replay } from '../../traces/document/replay.ts'
 import { type Drawable, drawable } from '../../traces/drawing/drawable.ts'
+import { headerConstants, titleOf } from '../../traces/drawing/headline.ts'
 import { strategyNames } from '../../traces/drawing/strategies.ts'
 import type { Fact, NextCommand, ReportDocument, ReportHeader, ReportView } from './document.ts'
 import { buildSummary } from './opening.ts'
@@ -58,7 +59,7 @@ export function modelFacts(bugs: readonly string[], constants: Readonly<Record<s
 }
 
 function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawable): ReportHeader {
-  const { property, kind, message, constants, bugs, steps, loop } = trace
+  const { property, kind, message, bugs, steps, loop } = trace
   const because = says === '' ? '' : `: ${isolateDirection(says)}`
   const name = isolateDirection(property)
   const gone = `${name} is no longer ${kind === 'sometimes' ? 'witnessed' : 'violated'}${refused === undefined ? '' : `, because ${isolateDirection(refused)}`}`
@@ -66,15 +67,15 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
   const forEver = loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, repeating forever after step ${loop}`
   const source = outdated === undefined ? [] : [{ name: 'drawn from the saved trace', value: outdated }]
   return {
-    title: trace.model,
+    title: titleOf(trace),
     tone: kind === 'path' || (finding !== null && kind === 'sometimes') ? 'good' : finding === null ? 'unsure' : 'bad',
     sentence:
       kind === 'path'
-        ? `${isolateDirection(trace.model)} allows these steps; ${isolateDirection(message)}`
+        ? `${isolateDirection(titleOf(trace))} allows these steps; ${isolateDirection(message)}`
         : finding === null
           ? gone
           : found,
-    facts: [...modelFacts(bugs, constants), { name: 'steps', value: `${steps.length}${forEver}` }, ...source],
+    facts: [...modelFacts(bugs, headerConstants(trace)), { name: 'steps', value: `${steps.length}${forEver}` }, ...source],
     command: null,
   }
 }

@@ -6,6 +6,7 @@
 import type { Json, State } from '../../checker/index.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { displayArguments } from '../drawing/execution.ts'
+import { withoutInternalArguments } from '../drawing/internal-state.ts'
 import { type Replay, stepText } from './replay.ts'
 
 /** Serializes a trace as an ITF document. */
@@ -21,7 +22,8 @@ export function traceItf(replayed: Replay | Drawable): string {
   let actionName = 'action'
   while (variables.includes(actionName)) actionName += '_'
   const stateOf = (state: State, i: number): object => {
-    const step = trace.steps[i - 1]
+    const taken = trace.steps[i - 1]
+    const step = taken && withoutInternalArguments(taken, execution.internal)
     const slotValues = (): [string, unknown][] =>
       variables.map((variable) => {
         const members = slots.flatMap(({ family, index, type }, at) => {
@@ -44,7 +46,7 @@ export function traceItf(replayed: Replay | Drawable): string {
     '#meta': {
       format: 'ITF',
       'format-description': 'https://apalache-mc.org/docs/adr/015adr-trace.html',
-      source: trace.model,
+      source: trace.driver?.name ?? trace.model,
       description: `${trace.property}: ${trace.message}`,
     },
     vars: [actionName, ...variables],

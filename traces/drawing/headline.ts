@@ -37,3 +37,13 @@ function loopText(loop: number, steps: number): string {
   if (loop === steps) return 'no further progress'
   return loop + 1 === steps ? `step ${steps} repeats forever` : `steps ${loop + 1} to ${steps} repeat forever`
 }
+
+/** Returns the name of the trace's model, or of the driver of its real nodes. */
+export function titleOf({ model, driver }: Drawable['trace']): string {
+  return driver?.name ?? model
+}
+
+/** Returns the constants that a header lists. Real nodes have a budget for every kind of event, and most are 0 in any one trace. */
+export function headerConstants({ constants, driver }: Drawable['trace']): Drawable['trace']['constants'] {
+  return driver === undefined ? constants : Object.fromEntries(Object.entries(constants).filter(([, value]) => value !== 0))
+}

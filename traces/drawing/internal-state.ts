@@ -1,6 +1,7 @@
 /** Removes a model's internal slots and fields from drawings. */
-import type { Json } from '../../checker/index.ts'
+import type { Json, Program, State } from '../../checker/index.ts'
 import type { InternalState } from '../../checker/language/model.ts'
+import type { StateObject } from '../../checker/language/state.ts'
 import type { Execution } from '../document/execution-types.ts'
 
 /** Returns a value without the named fields of its records, at any depth. */
@@ -10,6 +11,38 @@ export function omitFields(value: Json, fields: readonly string[]): Json {
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, member]) => (fields.includes(key) ? [] : [[key, omitFields(member, fields)]])),
   )
+}
+
+/** Returns a step without the internal fields of its arguments. */
+export function withoutInternalArguments<T extends { readonly args: readonly Json[] }>(step: T, internal: InternalState | undefined): T {
+  return internal === undefined ? step : { ...step, args: step.args.map((arg) => omitFields(arg, internal.fields ?? [])) }
+}
+
+/** Returns the slots of a state that drawings show, each with its index in the state and without internal fields. */
+export function listVisibleSlots(
+  { shape, model }: Program,
+  state: State,
+): { readonly slot: number; readonly name: string; readonly value: Json }[] {
+  const { slots: hidden = [], fields } = model.spec.internal ?? {}
+  return shape.slots.flatMap(({ name, family }, slot) => {
+    const value = state[slot] as Json
+    return hidden.includes(family) ? [] : [{ slot, name, value: fields === undefined ? value : omitFields(value, fields) }]
+  })
+}
+
+type Guard = (s: never, ...args: never[]) => unknown
+const guardExplanations: WeakMap<Guard, Guard> = new WeakMap()
+
+/**
+ * Registers a function that says why a guard is false. The explorer shows that reason in place of the guard's source, which refers to
+ * internal state.
+ */
+export function explainGuard<F extends Guard>(guard: F, explain: (...args: Parameters<F>) => string): void {
+  guardExplanations.set(guard, explain as Guard)
+}
+
+export function explanationOf(guard: Guard): ((s: StateObject, ...args: readonly Json[]) => string) | undefined {
+  return guardExplanations.get(guard) as ReturnType<typeof explanationOf>
 }
 
 /** Returns the execution as it is drawn. The complete one remains available as `stored`. */

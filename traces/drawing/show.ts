@@ -11,7 +11,7 @@ import type { TraceDocument } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import { showRun } from '../replay/show-run.ts'
 import { type Drawable, drawable } from './drawable.ts'
-import { buildHeadline } from './headline.ts'
+import { buildHeadline, headerConstants, titleOf } from './headline.ts'
 import { laneWords, type WordRun } from './lane-state.ts'
 import { Lanes, laneLines } from './lanes.ts'
 import { kindOf, literal } from './literal.ts'
@@ -114,18 +114,17 @@ const symbolsOfLanes: Readonly<Record<string, string>> = {
 }
 
 function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[] {
-  const constants = Object.entries(trace.constants)
+  const constants = Object.entries(headerConstants(trace))
     .map(([name, value]) => `${name}=${value}`)
     .join(' ')
   const walk = trace.seed === null ? '' : `, seed ${trace.seed}`
   const steps = `${lengthText(trace)} by ${strategyNames[trace.strategy]}${walk}`
   const fairness = trace.fairness === false ? ['fairness ignored'] : []
-  const about = ['', ...(trace.kind === 'path' ? ['valid path'] : []), ...trace.bugs.map((bug) => `bug ${bug}`), ...fairness, steps].join(
-    ' · ',
-  )
+  const kind = [...(trace.driver === undefined ? [] : ['real nodes']), ...(trace.kind === 'path' ? ['valid path'] : [])]
+  const about = ['', ...kind, ...trace.bugs.map((bug) => `bug ${bug}`), ...fairness, steps].join(' · ')
   const source = outdated === undefined ? '' : `drawn from the saved trace, because ${outdated}`
   const subtitles = [constants, source].filter((text) => text !== '').map((text) => [span('  '), span(visible(text), 'dim')])
-  return [[span(visible(trace.model), 'bold'), span(visible(about))], ...subtitles].flatMap((line) => wrap(line, { width, indent: 2 }))
+  return [[span(visible(titleOf(trace)), 'bold'), span(visible(about))], ...subtitles].flatMap((line) => wrap(line, { width, indent: 2 }))
 }
 
 /** Describes the trace's length, giving stem and loop separately for a lasso. */

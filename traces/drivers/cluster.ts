@@ -22,6 +22,7 @@ import type { NetworkSlot } from '../../checker/language/network.ts'
 import type { PropertyBuilder, PropertyRecord } from '../../checker/language/properties.ts'
 import type { Layout } from '../../checker/language/state.ts'
 import { plain } from '../../core/json.ts'
+import { explainGuard } from '../drawing/internal-state.ts'
 import { advanceStage, type ClusterEvent, canStillOccur, type Guide } from './guide.ts'
 import { type NodeDriver, type NodeOutput, unstartedNode } from './node-driver.ts'
 import type { JsonObject, NodeAnswer, NodeInput, NodeMessage } from './protocol.ts'
@@ -300,6 +301,13 @@ function buildActions(on: ActionBuilder<InternalLayout>, { spec, nodes, guide, c
   const actions = declared.map(([action, { budget, nodes: actors = ids(spec.nodeCount(c)), over, timer, when, then }]) => {
     const index = budgets.indexOf(budget ?? '')
     const eventOf = (node: number, value: Json | undefined): ClusterEvent => ({ action, node, ...(value !== undefined && { value }) })
+    const explain = (s: StateView<InternalLayout>, node: number): string => {
+      const { failed, [bookkeeping]: own } = s.node[node] as AnyCell
+      if (failed !== undefined) return 'the node has failed'
+      if (budget !== undefined && (s.spent[index] as number) >= Number(c[budget])) return `the budget ${budget}=${c[budget]} is used up`
+      if (timer !== undefined && !own.timers.includes(timer)) return `the node does not offer the timer ${timer}`
+      return 'the driver does not support it, or the node is not in a state for it'
+    }
     const definition = {
       each: actors,
       ...(over && { over }),
@@ -316,6 +324,7 @@ function buildActions(on: ActionBuilder<InternalLayout>, { spec, nodes, guide, c
         else send(s, node, { do: 'timer', name: timer as string })
       },
     }
+    explainGuard(definition.when, explain)
     return [action, on.action<number, Json>(definition)] as const
   })
   const receive = on.receive('net', {
