@@ -1,5 +1,4 @@
 /** `counterpoint replay --driver` with a node driver: searches near a trace on real nodes, and prints their counterexample. */
-import type { CheckOptions } from '../../checker/index.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { pick } from '../../core/collections.ts'
 import { formatCount } from '../../core/text/quantities.ts'
@@ -10,7 +9,7 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import { type Drawable, storedDrawable } from '../../traces/drawing/drawable.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
-import { type DriverReplay, type GuidedSearchOptions, replayInSession } from '../../traces/drivers/replay-driver.ts'
+import { type DriverReplay, type GuidedSearchOptions, replayInSession, type SearchRunner } from '../../traces/drivers/replay-driver.ts'
 import { DriverSession } from '../../traces/drivers/session.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
@@ -47,14 +46,7 @@ export async function replayOnNodes(
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [['trace', file]], io.cwd)
   const options = searchOptionsOf(flags)
-  const found = await replayInSession(
-    new DriverSession(process, trace.model),
-    trace,
-    options,
-    async (model, checkOptions: CheckOptions) => {
-      return (await search(model, { ...checkOptions, model: model.name }, json, io)).result
-    },
-  )
+  const { result: found } = await replayInSession(new DriverSession(process, trace.model), trace, options, createSearchRunner(json, io))
   const result = { ...found, warnings: [...found.warnings, ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })] }
   const drawing = result.trace === null ? null : (storedDrawable(result.trace) as Drawable)
   const printing = textOptionsFor(io)
@@ -67,9 +59,10 @@ export async function replayOnNodes(
   ] as const
   const command = commandText('replay', [file], [...driverOptions(flags), ...modelOptions(options), ...limits])
   const saved = flags.out ?? flags.record
+  const explore = { what: 'debug', command: commandText('explore', [file], [...driverOptions(flags), ...modelOptions(options)]) }
   const next =
     saved === undefined || saved === '-'
-      ? [{ what: 'save', command: `${command} --out real.json` }]
+      ? [{ what: 'save', command: `${command} --out real.json` }, explore]
       : [{ what: 'debug', command: commandText('explore', [saved], driverOptions(flags)) }]
   for (const [flag, to] of writes) {
     if (to === undefined) continue
@@ -84,7 +77,13 @@ export async function replayOnNodes(
     io.stdout.write(commandLines(next))
     if (html !== undefined && html !== '-') io.stdout.write(`open ${shellQuote(html)} in a browser\n`)
   }
+  if (!json && drawing === null && result.divergence !== null) io.stdout.write(commandLines([explore]))
   return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[checkVerdicts[result.verdict]]
+}
+
+/** Returns a function that runs a search with a progress line, and stops it on Ctrl-C. */
+export function createSearchRunner(json: boolean, io: Io): SearchRunner {
+  return async (model, options) => (await search(model, { ...options, model: model.name }, json, io)).result
 }
 
 function searchOptionsOf(flags: NodeReplayFlags): GuidedSearchOptions {
@@ -98,12 +97,17 @@ function searchOptionsOf(flags: NodeReplayFlags): GuidedSearchOptions {
 }
 
 function formatResult(result: DriverReplay, drawing: Drawable | null, printing: TextOutputOptions): string {
-  const { driver, verdict, reason, states, constants, warnings } = result
+  const { driver, verdict, reason, states, constants, divergence, warnings } = result
   const { mark, style } = verdictMarks[checkVerdicts[verdict]]
   const bounds = Object.entries(constants).map(([name, value]) => `${name}=${value}`)
-  const detail =
-    drawing === null ? `bounds: ${bounds.join(' ')}` : `${formatCount(states)} states explored; confirmed on a fresh driver process`
-  const lines = [[span(`${mark} ${visible(driver)}`, ['bold', style]), span(`: ${visible(reason)}`)], [span(`  ${detail}`)]]
+  const details = [
+    ...(divergence === null ? [] : [`first difference: ${divergence.message}`]),
+    drawing === null ? `bounds: ${bounds.join(' ')}` : `${formatCount(states)} states explored; confirmed on a fresh driver process`,
+  ]
+  const lines = [
+    [span(`${mark} ${visible(driver)}`, ['bold', style]), span(`: ${visible(reason)}`)],
+    ...details.map((detail) => [span(`  ${visible(detail)}`)]),
+  ]
   const verdictText = renderLines(
     lines.flatMap((line) => wrap(line, { width: printing.width, indent: 2 })),
     printing.colour,

@@ -16,6 +16,7 @@ import {
 } from '../../checker/index.ts'
 import { sortBy } from '../../core/collections.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
+import { plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { noProperty, pathDocument } from '../document/path-document.ts'
 import { diff, type ValueChange } from '../drawing/diff.ts'
@@ -35,7 +36,9 @@ export interface FollowedTrace {
   readonly trace: TraceDocument
   readonly finding: Finding | null
   readonly divergence: StateDivergence | null
-  /** The last state of `trace`, by slot name. */
+  /** All the steps that could be taken, including those after the violation, as a trace of kind `path`. */
+  readonly path: TraceDocument
+  /** The last state of `path`, by slot name. */
   readonly state: Readonly<Record<string, Json>>
 }
 
@@ -81,9 +84,11 @@ export function followTrace(model: Model, trace: TraceDocument, properties: read
   const found = findings.findLast(({ finding }) => finding.property === trace.property) ?? findings[0]
   const { finding = null, length = steps.length } = found ?? {}
   const { strategy, seed } = trace
-  const claim = finding ?? { ...noProperty, message: `follows ${length} steps of a saved trace` }
-  const path = pathDocument(instance, { strategy, seed, ...claim }, sim.record(states[0] as State), steps.slice(0, length))
-  return { trace: path, finding, divergence, state: sim.record(states[length] as State) }
+  const initial = sim.record(states[0] as State)
+  const message = `follows ${plural(steps.length, 'step')} of a saved trace`
+  const path = pathDocument(instance, { strategy, seed, ...noProperty, message }, initial, steps)
+  const taken = finding === null ? path : pathDocument(instance, { strategy, seed, ...finding }, initial, steps.slice(0, length))
+  return { trace: taken, finding, divergence, path, state: sim.record(states.at(-1) as State) }
 }
 
 /** Returns the violations in the last of `states` and in the step that led to it, each with the number of steps so far. */

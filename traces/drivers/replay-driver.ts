@@ -8,6 +8,8 @@ import { findingText } from '../document/replay.ts'
 import { describeDivergence } from './divergence-text.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import { followTrace, type StateDivergence } from './follow-trace.ts'
+import type { Guide } from './guide.ts'
+import { findGuidedDivergence } from './guided-divergence.ts'
 import { DriverSession } from './session.ts'
 
 /** The options of a guided search. `constants` override the budgets that the guide derives from the trace. */
@@ -29,14 +31,24 @@ export interface DriverReplay {
   readonly property: string | null
   /** The confirmed counterexample of the real nodes, or `null`. */
   readonly trace: TraceDocument | null
-  /** The first step at which the real nodes differ from the trace, if one was found. */
-  readonly divergence: StateDivergence | null
+  /** The first step at which the real nodes differ from the trace, if one was found. `message` describes it. */
+  readonly divergence: (StateDivergence & { readonly message: string }) | null
   /** The constants of the cluster. */
   readonly constants: CheckResult['constants']
   /** The number of distinct states explored, and the limit that ended the search, if any. */
   readonly states: number
   readonly limit: Limit | null
   readonly warnings: readonly string[]
+}
+
+/** A replay, and the steps of the real nodes that best explain its result. */
+export interface SessionReplay {
+  readonly result: DriverReplay
+  /**
+   * An unconfirmed trace of the session's model: the counterexample, the steps of a saved trace that are still possible, or the steps up to
+   * the divergence from a guide. `null` if a guided search found neither a violation nor a divergence.
+   */
+  readonly path: TraceDocument | null
 }
 
 /** Runs one search. The command line supplies a version that shows progress. */
@@ -56,7 +68,9 @@ export function replayOnDriver(trace: TraceDocument, options: DriverReplayOption
   const names = ['driver', 'cwd', 'driverTimeoutMs', 'constants', 'properties', 'maxStates', 'timeMs', 'memoryBytes', 'signal'] as const
   requireOptions('replayOnDriver', options, names, badOption)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...search } = options
-  return withDriverProcess(options, (process) => replayInSession(new DriverSession(process, trace.model), trace, search, check))
+  return withDriverProcess(options, async (process) => {
+    return (await replayInSession(new DriverSession(process, trace.model), trace, search, check)).result
+  })
 }
 
 export function replayInSession(
@@ -64,7 +78,7 @@ export function replayInSession(
   trace: TraceDocument,
   options: GuidedSearchOptions,
   runSearch: SearchRunner,
-): Promise<DriverReplay> {
+): Promise<SessionReplay> {
   return trace.model === session.model.name ? repeatTrace(session, trace, options) : searchNearTrace(session, trace, options, runSearch)
 }
 
@@ -73,15 +87,14 @@ async function searchNearTrace(
   trace: TraceDocument,
   options: GuidedSearchOptions,
   runSearch: SearchRunner,
-): Promise<DriverReplay> {
+): Promise<SessionReplay> {
   const { driver, family } = session
   if (trace.file !== undefined)
     throw new UserError('bad-trace', `the trace is of the model in ${trace.file}; only traces of bundled models can guide a node driver`)
   const guide = family.createGuide(trace, driver.greeting)
-  const model = family.createModel(driver, guide, trace.model)
-  const search = { maxStates: defaultGuidedStates, ...options, constants: { ...guide.constants, ...options.constants } }
-  let result = await runSearch(model, search)
-  let states = result.distinct
+  const searched = await searchGuides(session, trace, guide, options, runSearch)
+  const { model, search } = searched
+  let { result, states } = searched
   const warnings: string[] = []
   const [first] = result.violations
   // A weaker invariant often fails on the way to the violation in the trace, and would hide it.
@@ -101,33 +114,73 @@ async function searchNearTrace(
     const end =
       limit === null ? 'the guide allows no others' : limit === 'interrupted' ? 'interrupted' : `the limit on ${limit} was reached`
     const reason = `not reproduced in ${formatCount(states)} states (${end})`
-    return { ...common, verdict: 'not-reproduced', reason, property: null, trace: null, divergence: null }
+    const comparison = { ...options, constants: { ...guide.constants, ...options.constants } }
+    const found = limit === 'interrupted' ? null : await findGuidedDivergence(session, trace, guide, comparison)
+    if (found !== null) await session.confirm(found.path)
+    const divergence = withMessage(found?.divergence ?? null, trace)
+    return { result: { ...common, verdict: 'not-reproduced', reason, property: null, trace: null, divergence }, path: found?.path ?? null }
   }
   const confirmed = await session.confirm({ ...violation.trace, part: violation.part })
-  return { ...common, ...describeViolation(confirmed, findingText(violation), trace), divergence: null }
+  return { result: { ...common, ...describeViolation(confirmed, findingText(violation), trace), divergence: null }, path: confirmed }
 }
 
-async function repeatTrace(session: DriverSession, trace: TraceDocument, options: GuidedSearchOptions): Promise<DriverReplay> {
+/** The last search of a chain of guides. */
+interface GuidedSearch {
+  readonly model: Model
+  readonly search: CheckOptions
+  readonly result: CheckResult
+  /** The number of states of all searches in the chain. */
+  readonly states: number
+}
+
+/** Searches a guide and, for as long as a search is exhausted without a violation, its fallbacks. They share the limits. */
+async function searchGuides(
+  session: DriverSession,
+  trace: TraceDocument,
+  guide: Guide,
+  options: GuidedSearchOptions,
+  runSearch: SearchRunner,
+): Promise<GuidedSearch> {
+  const model = session.family.createModel(session.driver, guide, trace.model)
+  const { maxStates = defaultGuidedStates, timeMs } = options
+  const search = { ...options, maxStates, constants: { ...guide.constants, ...options.constants } }
+  const result = await runSearch(model, search)
+  const { distinct, seconds, limit, violations } = result
+  if (guide.fallback === undefined || limit !== null || violations.length > 0) return { model, search, result, states: distinct }
+  // A limit must be positive. If nothing remains, the fallback stops at once and reports the limit.
+  const remaining = {
+    maxStates: Math.max(1, maxStates - distinct),
+    ...(timeMs !== undefined && { timeMs: Math.max(1, timeMs - 1000 * seconds) }),
+  }
+  const next = await searchGuides(session, trace, guide.fallback, { ...options, ...remaining }, runSearch)
+  return { ...next, states: distinct + next.states }
+}
+
+async function repeatTrace(session: DriverSession, trace: TraceDocument, options: GuidedSearchOptions): Promise<SessionReplay> {
   const { constants = {}, properties, maxStates, timeMs, memoryBytes } = options
   if (Object.keys(constants).length > 0 || (maxStates ?? timeMs ?? memoryBytes) !== undefined)
     throw badOption('a trace of real nodes is repeated step by step, without a search; remove the constants and limits')
-  const { trace: taken, finding, divergence } = followTrace(session.model, trace, properties)
+  const { trace: taken, finding, divergence, path } = followTrace(session.model, trace, properties)
   session.driver.process.verify()
   const common = {
     driver: session.driver.greeting.name,
     constants: taken.constants,
     states: taken.steps.length + 1,
     limit: null,
-    divergence,
+    divergence: withMessage(divergence, trace),
     warnings: [],
   }
-  if (finding !== null) return { ...common, ...describeViolation(await session.confirm(taken), findingText(finding), trace) }
+  if (finding !== null)
+    return { result: { ...common, ...describeViolation(await session.confirm(taken), findingText(finding), trace) }, path }
   const none = { ...common, property: null, trace: null }
   const steps = plural(taken.steps.length, 'step')
   if (divergence === null && (trace.kind === 'path' || trace.kind === 'sometimes'))
-    return { ...none, verdict: 'conforms', reason: `the real nodes repeated all ${steps} of the trace` }
-  const detail = divergence === null ? '' : `: ${describeDivergence(divergence, trace)}`
-  return { ...none, verdict: 'not-reproduced', reason: `not reproduced in ${steps}${detail}` }
+    return { result: { ...none, verdict: 'conforms', reason: `the real nodes repeated all ${steps} of the trace` }, path }
+  return { result: { ...none, verdict: 'not-reproduced', reason: `not reproduced in ${steps}` }, path }
+}
+
+function withMessage(divergence: StateDivergence | null, trace: TraceDocument): DriverReplay['divergence'] {
+  return divergence === null ? null : { ...divergence, message: describeDivergence(divergence, trace) }
 }
 
 function describeViolation(

@@ -1,0 +1,198 @@
+/**
+ * Finds the first step of a model's trace that real nodes cannot imitate.
+ *
+ * One step of a model may correspond to any number of real steps, so the comparison tracks a set of real states. After step k, the set holds
+ * every state that the stages of steps 1 to k reach through the earlier sets, and whose projection (`ProtocolFamily.compare`) equals the
+ * model's. The first step that empties the set is the divergence. The sets are never truncated, because the omitted state could be the one
+ * that matches: at a limit, there is no result.
+ */
+import { Machine } from '../../checker/engine/machine.ts'
+import { Space } from '../../checker/engine/space.ts'
+import { type CheckOptions, isUserError, type Json, type Program, program, simulation, type TraceStep } from '../../checker/index.ts'
+import type { SearchLimits } from '../../checker/search/search.ts'
+import { limits } from '../../checker/strategies/limits.ts'
+import { isOutOfMemory } from '../../core/budget.ts'
+import { sortBy } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { invariant } from '../../core/invariant.ts'
+import { sameJson } from '../../core/json.ts'
+import { modelNamed } from '../../models/by-name.ts'
+import type { TraceDocument } from '../document/format.ts'
+import { noProperty, pathDocument } from '../document/path-document.ts'
+import { replay } from '../document/replay.ts'
+import { diff, type ValueChange } from '../drawing/diff.ts'
+import { storedDrawable } from '../drawing/drawable.ts'
+import { stateRecord } from '../drawing/show-state.ts'
+import type { StateDivergence } from './follow-trace.ts'
+import type { Guide, GuideStage } from './guide.ts'
+import type { JsonObject } from './protocol.ts'
+import type { DriverSession } from './session.ts'
+
+export interface GuidedDivergence {
+  readonly divergence: StateDivergence
+  /** An unconfirmed path of the real nodes that matches the trace before the divergence, and ends in the state that it describes. */
+  readonly path: TraceDocument
+}
+
+/** The comparison only explains a result, so it must not take long. */
+const maxComparedStates = 200_000
+
+/**
+ * Returns `null` if the real nodes match every step, the family has no projections, the trace's states are unknown, or a limit is reached.
+ * @throws UserError `bad-driver` if the driver misbehaves
+ */
+export async function findGuidedDivergence(
+  { family, driver }: Pick<DriverSession, 'family' | 'driver'>,
+  trace: TraceDocument,
+  guide: Guide,
+  options: Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>,
+): Promise<GuidedDivergence | null> {
+  const { compare } = family
+  const modelStates = compare === undefined ? null : await listModelStates(trace)
+  if (compare === undefined || modelStates === null) return null
+  const stages = separateStages(guide.stages)
+  const instance = program(family.createModel(driver, { ...guide, stages }, trace.model), { constants: options.constants ?? {} })
+  const bounds = limits({ ...options, maxStates: Math.min(options.maxStates ?? maxComparedStates, maxComparedStates) })
+  try {
+    const graph = new GuidedGraph(instance, bounds, (nodes) => compare.real(nodes, trace))
+    let matching: readonly RealPath[] = [graph.initial]
+    for (const [step, modelState] of modelStates.entries()) {
+      const expected = compare.model(modelState, trace)
+      const lastStage = stages.findLastIndex((stage) => stage.step <= step)
+      const reached = graph.extend(matching, lastStage)
+      if (reached === null) return null
+      const lastRequired = stages.findLastIndex((stage) => stage.step <= step && stage.isRequired === true)
+      const candidates = reached.filter(({ stage }) => stage > lastRequired)
+      const equal = candidates.filter(({ projection }) => sameJson(projection, expected))
+      if (equal.length === 0) {
+        const closest = selectClosest(candidates, expected)
+        const differences = closest === undefined ? [] : diffProjections(expected, closest.projection)
+        const path = graph.toTrace(closest ?? (matching[0] as RealPath), `follows a trace of ${trace.model} up to its step ${step}`)
+        return { divergence: { step, differences }, path }
+      }
+      matching = equal
+    }
+    return null
+  } catch (error) {
+    if (isOutOfMemory(error)) return null
+    throw error
+  }
+}
+
+/** Returns the states of a bundled model's trace by slot name, or `null` if it does not record them and the model no longer allows it. */
+async function listModelStates(trace: TraceDocument): Promise<readonly JsonObject[] | null> {
+  const stored = storedDrawable(trace)?.execution
+  if (stored !== undefined) return stored.states.map((_, i) => stateRecord(stored, i))
+  const model = await modelNamed(trace.model)
+  if (model === null) return null
+  try {
+    const { states, simulation: sim } = replay(model, trace)
+    return states.map((state) => sim.record(state))
+  } catch (error) {
+    if (isUserError(error) && error.code === 'bad-trace') return null
+    throw error
+  }
+}
+
+/**
+ * Surrounds each stage with stages that match nothing. Otherwise a state that has completed a stage has the same index as one that has
+ * begun the next, which may belong to a later step.
+ */
+function separateStages(stages: readonly GuideStage[]): GuideStage[] {
+  const separator = (step: number): GuideStage => ({ step, match: () => null })
+  return [separator(0), ...stages.flatMap((stage) => [stage, separator(stage.step)])]
+}
+
+/**
+ * Returns the candidate with the fewest differences among those that are furthest in the guide. A state that skipped the step may differ
+ * less, but does not show how the real nodes react to it.
+ */
+function selectClosest(candidates: readonly RealPath[], expected: Json): RealPath | undefined {
+  const furthest = candidates.reduce((max, { stage }) => Math.max(max, stage), 0)
+  const ranked = candidates
+    .filter(({ stage }) => stage === furthest)
+    .map((path) => ({ path, count: diffProjections(expected, path.projection).length }))
+  return sortBy(ranked, ({ count }) => count)[0]?.path
+}
+
+/** A projection is an array by node, or a record whose keys start the paths. */
+function diffProjections(model: Json, real: Json): ValueChange[] {
+  if (Array.isArray(model) && Array.isArray(real) && model.length === real.length)
+    return model.flatMap((node, i) => diff(node, real[i], `node[${i}]`))
+  return diff(model, real, '').map((change) => ({ ...change, path: change.path.replace(/^\./, '') || 'the state' }))
+}
+
+/** A path through the guided model, as a linked list from its last state. */
+interface RealPath {
+  readonly parent: RealPath | null
+  /** The ID of the last state in the `Space`. */
+  readonly id: number
+  readonly stage: number
+  readonly projection: Json
+}
+
+/** The state graph of a guided cluster, expanded on demand. */
+class GuidedGraph {
+  readonly initial: RealPath
+  readonly #program: Program
+  readonly #limits: SearchLimits
+  readonly #project: (nodes: readonly JsonObject[]) => Json
+  readonly #space: Space
+  readonly #initialState: JsonObject
+  readonly #stageSlot: number
+  readonly #nodeSlots: readonly number[]
+  /** By the value IDs of the nodes. */
+  readonly #projections: Map<string, Json> = new Map()
+
+  constructor(instance: Program, bounds: SearchLimits, project: (nodes: readonly JsonObject[]) => Json) {
+    const { slots } = instance.shape
+    const machine = new Machine({ ...instance, properties: new Map(), done: null }, { checkPurity: false, memoize: true })
+    const sim = simulation(instance)
+    const [state = []] = sim.initialStates()
+    this.#program = instance
+    this.#limits = bounds
+    this.#project = project
+    this.#space = new Space(machine, bounds.reserve)
+    this.#initialState = sim.record(state)
+    this.#stageSlot = slots.findIndex(({ name }) => name === 'stage')
+    this.#nodeSlots = slots.flatMap(({ family }, slot) => (family === 'node' ? [slot] : []))
+    this.initial = this.#append(null, this.#space.add(Int32Array.from(state, (value, slot) => machine.values.intern(slot, value))))
+  }
+
+  /** Returns a path to every state that is reachable from `paths` without passing the stage `lastStage`, or `null` at a limit. */
+  extend(paths: readonly RealPath[], lastStage: number): RealPath[] | null {
+    const space = this.#space
+    const reached = [...paths]
+    const seen = new Set(paths.map(({ id }) => id))
+    for (const [i, path] of reached.entries()) {
+      if (space.table.size > this.#limits.maxStates || (i % 256 === 0 && this.#limits.exceeded() !== null)) return null
+      space.load(path.id)
+      const count = space.expand(false)
+      for (const id of space.successors.slice(0, count)) {
+        if (seen.has(id)) continue
+        seen.add(id)
+        const next = this.#append(path, id)
+        if (next.stage <= lastStage) reached.push(next)
+      }
+    }
+    return reached
+  }
+
+  toTrace(last: RealPath, message: string): TraceDocument {
+    const steps: TraceStep[] = []
+    for (let path = last; path.parent !== null; path = path.parent) {
+      const instance = this.#space.machine.actions.instances[this.#space.instanceBetween(path.parent.id, path.id)]
+      invariant(instance !== undefined, 'every transition belongs to an action instance')
+      steps.push({ action: this.#program.actions[instance.action]?.name as string, args: instance.args, process: instance.process })
+    }
+    return pathDocument(this.#program, { strategy: 'bfs', seed: null, ...noProperty, message }, this.#initialState, steps.reverse())
+  }
+
+  #append(parent: RealPath | null, id: number): RealPath {
+    const valueIds = this.#space.peek(id)
+    const read = (slot: number): Json => this.#space.machine.values.valueOf(slot, valueIds[slot] as number)
+    const key = this.#nodeSlots.map((slot) => valueIds[slot]).join()
+    const projection = getOrMake(this.#projections, key, () => this.#project(this.#nodeSlots.map(read) as JsonObject[]))
+    return { parent, id, stage: read(this.#stageSlot) as number, projection }
+  }
+}
