@@ -1,6 +1,7 @@
 /** `counterpoint show`: draws a trace. */
 import { dirname, join } from 'node:path'
-import type { Drawable, Replay, TraceReportOptions } from '../../api/traces.ts'
+import type { Drawable, Replay, TraceDocument, TraceReportOptions } from '../../api/traces.ts'
+import { UserError } from '../../core/errors.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
 import { reportHtml } from '../../reports/html/report.ts'
@@ -12,15 +13,17 @@ import { showReplay } from '../../traces/drawing/show.ts'
 import { exitStatus, textOptionsFor } from '../io.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandLines, commandsAfterShow } from '../output/next-commands.ts'
-import { reproduceCommand, shellQuote } from '../output/reproduce.ts'
+import { commandText, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 import { addConfigOption } from './configuration.ts'
-import { openDrawing } from './trace-file.ts'
+import { rejectOptions } from './driver-options.ts'
+import { openDrawing, readDocument } from './trace-file.ts'
 
 interface Flags {
   readonly model?: string
   readonly width?: number
+  readonly inputs?: number
   readonly html?: string
   readonly mermaid?: string
   readonly itf?: string
@@ -43,11 +46,17 @@ export const defineShow: Command = (command, io, end) => {
     .option('--mermaid <file>', 'export a Mermaid sequence diagram')
     .option('--itf <file>', 'export the states as ITF, the trace format of Apalache and Quint')
     .option('--tlc <file>', 'export the trace of a TLA+ specification for `tlc -loadTrace json`')
+    .option('--inputs <node>', 'print only the inputs of this real node, as JSON lines to pipe into its driver', integerAtLeast(0))
     .addHelpText(
       'after',
-      '\nExamples:\n  counterpoint show trace.json\n  counterpoint show trace.json --width 100 > report.txt\n  counterpoint show trace.json --html report.html',
+      '\nExamples:\n  counterpoint show trace.json\n  counterpoint show trace.json --width 100 > report.txt\n  counterpoint show trace.json --html report.html\n  counterpoint show real.json --inputs 1 | python3 driver.py',
     )
-    .action(async (file: string, { model, width, ...flags }: Flags) => {
+    .action(async (file: string, { model, width, inputs, ...flags }: Flags) => {
+      if (inputs !== undefined) {
+        rejectOptions(command, ['model', 'width', ...Object.keys(exporters)], 'cannot be combined with --inputs')
+        io.stdout.write(formatInputs(readDocument(file, io.cwd), inputs, file))
+        return end(exitStatus.holds)
+      }
       const requested = (['html', 'mermaid', 'itf', 'tlc'] as const).flatMap((form) =>
         flags[form] === undefined ? [] : [{ form, to: flags[form] }],
       )
@@ -69,13 +78,47 @@ export const defineShow: Command = (command, io, end) => {
 }
 
 function suggestNextCommands(replayed: Replay | Drawable, file: string, model: string | undefined, html: string): readonly NextCommand[] {
+  if (replayed.trace.driver !== undefined)
+    return commandsAfterShow({ file, model, html, isAllowed: false, check: null }).toSpliced(
+      1,
+      0,
+      ...suggestDriverCommands(replayed.trace, file),
+    )
   const check = replayed.trace.kind === 'path' ? null : commandOf(replayed, file, model)
   return commandsAfterShow({ file, model, html, isAllowed: !('outdated' in replayed), check })
+}
+
+/** A trace never contains its driver's command, so these commands take it from the shell variable `DRIVER`. */
+function suggestDriverCommands({ steps }: TraceDocument, file: string): readonly NextCommand[] {
+  const node = steps.at(-1)?.process ?? 0
+  return [
+    { what: 'Replay the trace', command: onDriver('replay', file) },
+    { what: 'Explore the trace', command: onDriver('explore', file) },
+    { what: 'Run one node alone', command: `${commandText('show', [file], [['--inputs', node]])} | sh -c "$DRIVER"` },
+  ]
+}
+
+function onDriver(name: string, file: string): string {
+  return `${commandText(name, [file], [])} --driver "$DRIVER"`
+}
+
+/** Returns a real node's inputs, one per line, as its driver received them. */
+function formatInputs({ driver, model }: TraceDocument, node: number, file: string): string {
+  if (driver === undefined)
+    throw new UserError(
+      'bad-option',
+      `--inputs requires a trace of real nodes, but ${file} is of the model ${model}; save one with counterpoint replay --driver CMD --out real.json`,
+    )
+  const inputs = driver.inputs[node]
+  if (inputs === undefined)
+    throw new UserError('bad-option', `--inputs ${node}: ${file} has no such node; choose one from 0 to ${driver.inputs.length - 1}`)
+  return inputs.map((input) => `${JSON.stringify(input)}\n`).join('')
 }
 
 /** Returns a command that finds this trace, or an equivalent one. */
 function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string | undefined): string {
   const { constants, bugs, property, kind, strategy, seed, fairness } = trace
+  if (trace.driver !== undefined) return onDriver('replay', file)
   // A plain path violates and witnesses nothing, so no search would report it.
   if (kind === 'path') return `counterpoint replay ${shellQuote(file)}`
   return reproduceCommand({

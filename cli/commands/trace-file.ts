@@ -33,7 +33,9 @@ export async function openTrace(file: string, cwd: string, override: string | un
 /** Like `openTrace`, but falls back to the drawing data stored in the trace if its model is missing or no longer allows it. */
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
-  const ofRealNodes = trace.driver !== undefined && override === undefined ? storedDrawable(trace) : null
+  if (trace.driver !== undefined && override !== undefined)
+    throw new UserError('bad-option', `${file} is a trace of real nodes, which has no model; remove --model`)
+  const ofRealNodes = trace.driver === undefined ? null : storedDrawable(trace)
   if (ofRealNodes !== null) return { ...ofRealNodes, reads: [['trace', file]] }
   try {
     return await replayDocument(trace, file, cwd, override)
@@ -108,7 +110,16 @@ export function findUnusedName(file: string, cwd: string): string {
   return name
 }
 
-async function loadModelOfTrace(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<LoadedModel> {
+/**
+ * Loads the model that a trace names, or else `override`.
+ * @throws UserError if it cannot be loaded, or the trace is of real nodes
+ */
+export async function loadModelOfTrace(
+  trace: TraceDocument,
+  file: string,
+  cwd: string,
+  override: string | undefined,
+): Promise<LoadedModel> {
   if (trace.driver !== undefined)
     throw new UserError(
       'bad-trace',

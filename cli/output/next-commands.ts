@@ -66,6 +66,8 @@ const labels: Readonly<Record<string, string>> = {
   'Rerun the search': 'reproduce',
   'Replay the trace': 'replay',
   'Save and replay the trace': 'replay',
+  'Explore the trace': 'explore',
+  'Run one node alone': 'one node',
   'Generate this report': 'report',
 }
 
