@@ -109,7 +109,14 @@ export { type ValidateOptions, type Validation, validate, validating } from '../
 
 // In a browser: reports and the explorer
 
-export { type ExplorerOptions, openBrowser, type RunningExplorer, startExplorer } from '../reports/explorer/index.ts'
+export {
+  type DriverExplorerOptions,
+  type ExplorerOptions,
+  exploreDriver,
+  openBrowser,
+  type RunningExplorer,
+  startExplorer,
+} from '../reports/explorer/index.ts'
 export { checkReport, type ReportDocument, reportHtml, type TraceReportOptions, traceReport, verdictReport } from '../reports/html/index.ts'
 
 // Files

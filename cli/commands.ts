@@ -26,7 +26,7 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'explore',
     about: 'Step through a model in a browser: choose each step, and see which actions are disabled and why.',
-    argument: ['<model>', modelArgument],
+    argument: ['<model>', `${modelArgument}; or a saved trace, to open at its end`],
     load: async () => (await import('./commands/explore.ts')).defineExplore,
   },
   {

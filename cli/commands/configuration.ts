@@ -6,14 +6,14 @@ import { dirname, relative } from 'node:path'
 import type { Command as Commander } from 'commander'
 import { UserError } from '../../core/errors.ts'
 
-/** Adds `--config` to a command. `model` states whether the command takes its model as the first argument or from `--model`. */
+/** Adds `--config` to a command. `model` states whether the command takes its model as the first argument or from `--model`, which takes precedence. */
 export function addConfigOption(command: Commander, model: 'argument' | 'option'): Commander {
   return command
     .option('--config <file>', 'TLA+ configuration file (default: the .cfg file next to the specification)')
     .hook('preAction', () => {
       const { config, model: modelName } = command.opts<{ config?: string; model?: string }>()
       if (config === undefined) return
-      if (model === 'argument') command.processedArgs[0] = appendConfiguration(command.processedArgs[0], config)
+      if (model === 'argument' && modelName === undefined) command.processedArgs[0] = appendConfiguration(command.processedArgs[0], config)
       else if (modelName !== undefined) command.setOptionValue('model', appendConfiguration(modelName, config))
       else throw new UserError('bad-option', '--config requires a TLA+ specification; add --model with the .tla file')
     })

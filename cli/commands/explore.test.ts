@@ -3,13 +3,15 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
 import { readTrace } from '../../api/traces.ts'
 import { program } from '../../checker/index.ts'
 import { raft, tokenRing } from '../../models/index.ts'
-import type { TraceResponse } from '../../reports/explorer/api.ts'
+import type { ChoicesResponse, TraceResponse } from '../../reports/explorer/api.ts'
 import { ExplorerSession } from '../../reports/explorer/session.ts'
 import { callApi } from '../../reports/explorer/testing/api-client.ts'
+import { runExplorer } from '../testing/explorer.ts'
 import { runCli } from '../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-explore-'))
@@ -48,6 +50,9 @@ describe('counterpoint explore', () => {
     [['explore', 'raft', '--at', 'step=3'], /^error: --at step=3: not an explorer link; expected a link that ends in #path=/],
     [['explore', 'raft', '--at', "path=0'$(x)"], /^error: --at .*: not an explorer link/],
     [['explore', 'raft', '--out', 'nowhere'], /^error: --out nowhere: folder not found; create it first/],
+    [['explore', 'missing.json'], /^error: missing\.json: file not found/],
+    [['explore', 'missing.json', '--bug', 'none'], /^error: --bug cannot be combined with a trace/],
+    [['explore', 'raft', '--model', 'paxos'], /^error: --model requires a trace/],
     [['explore', 'raft', '--port', '0'], /Expected a whole number of at least 1/],
     [['explore', 'raft', '--port', '65536'], /^error: --port 65536: out of range; choose a port from 1 to 65535/],
   ])('rejects %j with a one-line error', async (argv, said) => {
@@ -138,5 +143,49 @@ describe('counterpoint explore', () => {
     const replayed = await runCli(['replay', 'trace.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 0, stderr: '' })
     expect(replayed.stdout).toContain('the model allows this trace; it was chosen step by step in the explorer')
+  })
+})
+
+describe('counterpoint explore with a trace', () => {
+  const save = (file: string, ...argv: readonly string[]) => runCli(['check', ...argv, '--workers', '1', '--out', file], { cwd: folder })
+  const open = async (...argv: readonly string[]) => {
+    let end: (ChoicesResponse & { readonly steps: number }) | undefined
+    const result = await runExplorer(argv, folder, async (explorer, path) => {
+      end = { ...((await callApi(explorer, 'choices', { path })) as ChoicesResponse), steps: path.length - 1 }
+    })
+    return { ...result, end }
+  }
+
+  it("opens a bundled model's counterexample at its violation, also if it is compressed or has no extension", async () => {
+    await save('vote', 'raft', '--bug', 'vote-not-persisted')
+    writeFileSync(join(folder, 'vote.json.gz'), gzipSync(readFileSync(join(folder, 'vote'))))
+    for (const file of ['vote', 'vote.json.gz']) expect((await open(file)).end?.findings).toMatchObject([{ property: 'electionSafety' }])
+    expect((await open('vote', '--at', 'path=0.1')).stdout).toMatch(/token=[\w-]+#path=0\.1\n$/)
+    expect((await open('vote', '--model', 'paxos')).stderr).toBe('error: vote: the trace belongs to model raft, not paxos\n')
+  })
+
+  it('opens a lasso that stutters although an unfair step is enabled', async () => {
+    writeFileSync(join(folder, 'unfair.ts'), toggle)
+    await save('stutter.json', './unfair.ts')
+    expect((await open('stutter.json')).end?.lasso).toMatchObject({ loop: 0, isStuck: false, violated: [{ property: 'two' }] })
+  })
+
+  it('opens a lasso with a cycle, and as much of it as a changed model allows', async () => {
+    writeFileSync(join(folder, 'fair.ts'), toggle.replace('{ then:', "{ fair: 'weak', then:"))
+    writeFileSync(join(folder, 'once.ts'), toggle.replace('{ then:', '{ when: (s) => s.x === 0, then:'))
+    await save('cycle.json', './fair.ts')
+    expect((await open('cycle.json')).end).toMatchObject({ steps: 2, lasso: { loop: 0, violated: [{ property: 'two' }] } })
+    const { stdout, end } = await open('cycle.json', '--model', './once.ts')
+    expect(stdout).toContain("opened 1 of the trace's 2 steps: step 2, flip(), is not enabled\n")
+    expect(end).toMatchObject({ steps: 1, refused: [{ text: 'flip()' }] })
+  })
+
+  it('opens a trace of a TLA+ specification that starts in any of its initial states', async () => {
+    const definitions = ['Init == x \\in {0, 10}', 'Next == \\E d \\in 1..2 : x < 14 /\\ x\' = x + d', 'Small == x < 13']
+    writeFileSync(join(folder, 'Count.tla'), ['---- MODULE Count ----', 'EXTENDS Naturals', 'VARIABLE x', ...definitions, '===='].join('\n'))
+    writeFileSync(join(folder, 'small.cfg'), 'INIT Init NEXT Next INVARIANT Small')
+    await save('count.json', 'Count.tla', '--config', 'small.cfg')
+    for (const options of [[], ['--model', 'Count.tla', '--config', 'small.cfg']])
+      expect((await open('count.json', ...options)).end).toMatchObject({ steps: 2, findings: [{ property: 'Small' }] })
   })
 })

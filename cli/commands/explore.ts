@@ -1,21 +1,31 @@
 /** `counterpoint explore`: serves an interactive state space explorer to a browser. */
-import { join } from 'node:path'
-import type { TraceDocument } from '../../api/traces.ts'
-import { program } from '../../checker/index.ts'
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { Command as Commander } from 'commander'
+import { type ProgramOptions, program } from '../../checker/index.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
+import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
-import { openBrowser, startExplorer } from '../../reports/explorer/index.ts'
+import { redactText } from '../../core/redact.ts'
+import { visible } from '../../core/text/text.ts'
+import { modelNames } from '../../models/by-name.ts'
+import { exploreProcess } from '../../reports/explorer/driver-explorer.ts'
+import { type ExplorerOptions, openBrowser, type RunningExplorer, startExplorer } from '../../reports/explorer/index.ts'
+import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
+import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
-import { requireWritableFolder } from '../output/files.ts'
-import { commandText, modelOptions, shellQuote } from '../output/reproduce.ts'
+import { requireWritableFolder, saveText } from '../output/files.ts'
+import { commandText, type DriverFlags, driverOptions, modelOptions, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addConfigOption } from './configuration.ts'
-import { findUnusedName, saveTrace } from './trace-file.ts'
+import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
+import { findUnusedName, loadModelOfTrace, readDocument, saveTrace } from './trace-file.ts'
 
-interface Flags {
+interface Flags extends DriverFlags {
+  readonly model?: string
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
   readonly property?: readonly string[]
@@ -26,7 +36,8 @@ interface Flags {
 }
 
 export const defineExplore: Command = (command, io, end) => {
-  addConfigOption(command, 'argument')
+  addConfigOption(command, 'argument').option('--model <model>', 'model name or file of a trace (default: the model named in the trace)')
+  addDriverOptions(command, 'step through real nodes of the protocol instead of the model; the shell command starts a node driver')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
@@ -35,7 +46,11 @@ export const defineExplore: Command = (command, io, end) => {
     .option('--port <n>', 'port on 127.0.0.1 (default: any free port)', parsePort)
     .option('--open', 'open the explorer in the default browser')
     .addHelpText('after', help)
-    .action(async (name: string, flags: Flags) => end(await explore(name, flags, io)))
+    .action(async (name: string, flags: Flags) => {
+      const request = parseRequest(name, flags, command, io)
+      if (flags.driver === undefined) return end(await exploreModel(request, io))
+      end(await withDriver(flags, io, (process) => exploreNodes(request, process, io)))
+    })
 }
 
 const help = `
@@ -46,36 +61,117 @@ Examples:
   counterpoint explore raft
   counterpoint explore transactions --bug lost-update --open
   counterpoint explore ./my-model.ts --set nodes=3 --at 'path=0.2.1'
+  counterpoint explore trace.json
+  counterpoint explore raft --driver 'python3 driver.py' --set restarts=1
 
-Exit status: 0 stopped by Ctrl-C, 2 bad usage or input.`
+Exit status: 0 stopped by Ctrl-C, 2 bad usage or input, or a fault of the driver.`
 
-async function explore(name: string, { set = [], bug = [], property = [], ...flags }: Flags, io: Io): Promise<number> {
-  const hash = flags.at === undefined ? '' : parseLinkFragment(flags.at)
+/** The validated arguments of the command. */
+interface ExploreRequest {
+  /** The model or the path of the trace, as the user wrote it. */
+  readonly name: string
+  readonly trace: TraceDocument | null
+  readonly selection: Required<Pick<ProgramOptions, 'constants' | 'bugs' | 'properties'>>
+  /** The fragment of `--at`, or `null`. */
+  readonly hash: string | null
+  readonly flags: Flags
+}
+
+function parseRequest(name: string, flags: Flags, command: Commander, io: Io): ExploreRequest {
+  const { set = [], bug = [], property = [] } = flags
+  const isTrace = isTraceFile(name, io.cwd)
+  if (flags.driver !== undefined) rejectOptions(command, ['bug', 'model', 'config'], 'cannot be combined with --driver')
+  if (isTrace) rejectOptions(command, ['bug'], 'cannot be combined with a trace, which records its bugs')
+  else rejectOptions(command, ['model'], `requires a trace, but ${name} is a model`)
+  const hash = flags.at === undefined ? null : parseLinkFragment(flags.at)
   if (flags.out !== undefined) requireWritableFolder(flags.out, io.cwd)
-  const { model, file } = await loadModel(name, io.cwd)
-  const constants = parseAssignments(set)
-  const [bugs, properties] = [[...new Set(bug)], [...new Set(property)]]
-  const instance = program(model, { constants, bugs, properties })
-  const command = commandText('explore', [name], modelOptions({ constants, bugs, properties }))
-  const save = (trace: TraceDocument): string => {
-    const name = findUnusedName(join(flags.out ?? '', traceFileName(model.name)), io.cwd)
-    saveTrace(trace, name, io, { model, file })
-    return name
+  const selection = { constants: parseAssignments(set), bugs: [...new Set(bug)], properties: [...new Set(property)] }
+  return { name, trace: isTrace ? readDocument(name, io.cwd) : null, selection, hash, flags }
+}
+
+/** `--out` accepts any file name, so every file that is not a model counts as a trace. */
+function isTraceFile(name: string, cwd: string): boolean {
+  if (/\.([cm]?[jt]s|tla(#.+)?)$/i.test(name) || modelNames.includes(name)) return false
+  return name === '-' || /\.(json|gz)$/i.test(name) || existsSync(resolve(cwd, name))
+}
+
+async function exploreModel(request: ExploreRequest, io: Io): Promise<number> {
+  const { name, trace, selection, flags } = request
+  const loaded = await (trace === null ? loadModel(name, io.cwd) : loadModelOfTrace(trace, name, io.cwd, flags.model))
+  const { model } = loaded
+  if (trace !== null && trace.model !== model.name)
+    throw new UserError('bad-trace', `${name}: the trace belongs to model ${trace.model}, not ${model.name}`)
+  const recorded = trace && {
+    constants: { ...trace.constants, ...selection.constants },
+    bugs: trace.bugs,
+    fairness: trace.fairness ?? true,
   }
-  const explorer = await startExplorer(instance, { save, command, ...(flags.port !== undefined && { port: flags.port }) })
-  io.stderr.write(
-    warningsText(findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set }), { ...textOptionsFor(io), colour: false }),
-  )
-  const url = `${explorer.url}${hash}`
-  io.stdout.write(`exploring ${model.name}; press Ctrl-C to stop\n${url}\n`)
+  const options = explorerOptionsOf(request, io, (found, file) => saveTrace(found, file, io, loaded))
+  const explorer = await startExplorer(program(model, { ...selection, ...recorded }), { ...options, ...(trace !== null && { trace }) })
+  await serveUntilInterrupt(explorer, model.name, request, io)
+  return exitStatus.holds
+}
+
+async function exploreNodes(request: ExploreRequest, process: DriverProcess, io: Io): Promise<number> {
+  const { name, trace, selection, flags } = request
+  const { constants, properties } = selection
+  const options = explorerOptionsOf(request, io, (confirmed, file) => saveText(writeTrace(confirmed), file, io))
+  let hasFailed = false
+  // The server keeps running, so that the page can show the fault and the steps that led to it.
+  const onFault = ({ message }: UserError): void => {
+    hasFailed = true
+    io.stderr.write(
+      `error: ${redactText(message, [flags.driver ?? ''])
+        .split('\n')
+        .map(visible)
+        .join('\n')}\n`,
+    )
+  }
+  const { createSearchRunner } = await import('./replay-nodes.ts')
+  let isInterrupted = false
+  const explorer = await exploreProcess(process, trace ?? name, { ...options, constants, properties, onFault }, async (model, search) => {
+    const result = await createSearchRunner(false, io)(model, search)
+    isInterrupted ||= result.limit === 'interrupted'
+    return result
+  })
+  if (isInterrupted) {
+    await explorer.close()
+    return exitStatus.interrupted
+  }
+  await serveUntilInterrupt(explorer, `real nodes of ${explorer.driver}`, request, io)
+  if (hasFailed) return exitStatus.badInput
+  process.verify()
+  return exitStatus.holds
+}
+
+function explorerOptionsOf(
+  { name, selection, flags }: ExploreRequest,
+  io: Io,
+  write: (trace: TraceDocument, file: string) => void,
+): Pick<ExplorerOptions, 'command' | 'save' | 'port'> {
+  const command = commandText('explore', [name], [['--model', flags.model], ...driverOptions(flags), ...modelOptions(selection)])
+  const save = (trace: TraceDocument): string => {
+    const file = findUnusedName(join(flags.out ?? '', traceFileName(trace.model)), io.cwd)
+    write(trace, file)
+    return file
+  }
+  return { command, save, ...pick(flags, ['port']) }
+}
+
+/** Prints the explorer's URL, waits for Ctrl-C, and closes the explorer. */
+async function serveUntilInterrupt(explorer: RunningExplorer, title: string, { hash, flags }: ExploreRequest, io: Io): Promise<void> {
+  const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
+  io.stderr.write(warningsText(replaced, { ...textOptionsFor(io), colour: false }))
+  const url = hash === null ? explorer.url : `${explorer.url.replace(/#.*/, '')}${hash}`
+  const lines = [...explorer.notes, `exploring ${title}; press Ctrl-C to stop`, url]
+  io.stdout.write(lines.map((line) => `${visible(line)}\n`).join(''))
   if (flags.open === true && !(await openBrowser(url))) io.stderr.write('cannot open a browser on this machine; open the URL manually\n')
   let stopListening = (): void => {}
-  await new Promise<void>((resolve) => {
-    stopListening = io.onInterrupt(resolve)
+  await new Promise<void>((done) => {
+    stopListening = io.onInterrupt(done)
   })
   stopListening()
   await explorer.close()
-  return exitStatus.holds
 }
 
 /** Returns a file name that is safe in every shell and file system. */

@@ -43,7 +43,7 @@ export interface ExplorerRoutes {
   readonly trace: { readonly question: { readonly path: Path; readonly loop?: number }; readonly answer: TraceResponse }
 }
 
-/** An error response: one line with the problem and its fix. */
+/** An error response: one line with the problem and its fix. A driver's fault continues with the exchange and the driver's stderr. */
 export interface ExplorerErrorResponse {
   readonly error: string
 }
@@ -59,6 +59,8 @@ export interface PathResponse {
   readonly view: PathView
   /** A hash of each state along the path. */
   readonly digests: readonly string[]
+  /** The hashes that links contain. They omit internal state, such as the IDs of real nodes' states, which differ between sessions. */
+  readonly linkDigests: readonly string[]
 }
 
 export interface ChoicesResponse {
@@ -83,6 +85,8 @@ export interface LassoPath {
   readonly loop: number
   /** Describes the fairness condition that the cycle violates, or null if it is fair. */
   readonly unfair: string | null
+  /** False if the path stutters in a state that has enabled steps, as the trace that was opened does. */
+  readonly isStuck?: false
   /** The liveness properties that the lasso violates. */
   readonly violated: readonly ViolatedProperty[]
 }
@@ -114,6 +118,8 @@ export interface DisabledAction {
   readonly source: string | null
   /** Describes a further condition that the network adds. Empty if there is none. */
   readonly also: string
+  /** Why a generated guard is false, if its model can say. It replaces `source` and `slots`. */
+  readonly reason?: string
   /** The function's read set, with current values. */
   readonly slots: readonly { readonly name: string; readonly value: string }[]
 }

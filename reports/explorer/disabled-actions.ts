@@ -1,10 +1,11 @@
 /** Explains why actions are disabled in a state, by reporting the guard and its read set. */
-import type { Json, Program, Simulation, State } from '../../checker/index.ts'
+import type { Json, Simulation, State } from '../../checker/index.ts'
 import type { ProgramAction } from '../../checker/language/actions.ts'
 import { generatedInfoOf } from '../../checker/language/actions.ts'
 import { canonicalKey, plain, sameJson } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import { stepText } from '../../traces/document/replay.ts'
+import { explanationOf, listVisibleSlots, withoutInternalArguments } from '../../traces/drawing/internal-state.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import type { DisabledAction } from './api.ts'
 
@@ -29,7 +30,7 @@ export function* disabledActionsAt(sim: Simulation, state: State): Generator<Dis
         const { result, reads } = sim.observe(state, `when of action ${name}`, (s) => when?.(s, ...args) ?? true)
         if (when !== null && result === false) yield describeDisabled(sim, state, when, reads, { action, args, process }, 'when')
         else if (!taken.some((step) => step.action === name && sameJson(step.args.slice(0, args.length), args)))
-          yield { text: stepText({ action: name, args }), process, by: 'then', source: null, also: '', slots: [] }
+          yield { text: textOf(sim, name, args), process, by: 'then', source: null, also: '', slots: [] }
       }
     }
   }
@@ -65,14 +66,22 @@ function describeDisabled(
 ): DisabledAction {
   const wrapped = generatedInfoOf(guard)
   const own = wrapped === undefined ? guard : wrapped.own
+  const explain = explanationOf(guard)
+  const shown = new Map(listVisibleSlots(sim.program, state).map((entry) => [entry.slot, entry]))
   return {
-    text: stepText({ action: action.name, args }),
+    text: textOf(sim, action.name, args),
     process,
     by,
-    source: own === null ? null : sourceOf(own),
+    // The guards of a model with internal state are generated, and refer to that state.
+    source: own === null || sim.program.model.spec.internal !== undefined ? null : sourceOf(own),
     also: wrapped?.also ?? '',
-    slots: reads.map((slot) => ({ name: nameOf(sim.program, slot), value: literal(state[slot] as Json, valueMax) })),
+    ...(explain && { reason: sim.observe(state, `when of action ${action.name}`, (s) => explain(s, ...args)).result }),
+    slots: reads.flatMap((slot) => shown.get(slot) ?? []).map(({ name, value }) => ({ name, value: literal(value, valueMax) })),
   }
+}
+
+function textOf({ program }: Simulation, action: string, args: readonly Json[]): string {
+  return stepText(withoutInternalArguments({ action, args }, program.model.spec.internal))
 }
 
 /** Returns a function's source at run time (with types stripped), or null if it is unavailable. */
@@ -87,8 +96,4 @@ function withoutIndent(text: string): string {
   const lines = text.split('\n')
   const indent = /^ */.exec(lines.at(-1) ?? '')?.[0].length ?? 0
   return lines.map((line, i) => (i === 0 ? line : line.slice(Math.min(indent, /^ */.exec(line)?.[0].length ?? 0)))).join('\n')
-}
-
-function nameOf({ shape }: Program, slot: number): string {
-  return shape.slots[slot]?.name ?? ''
 }

@@ -26,8 +26,13 @@ export function earlierVisits(stops: readonly WalkerNode[]): number[] {
 /**
  * Returns the shortest final cycle that violates a property, or else the shortest final cycle, or null if there is none. Stuttering in a
  * terminal state is returned only if it violates a property.
+ *
+ * @param preferred the loop of a saved lasso with these steps, which is returned if it still violates a property
  */
-export function findLoop(walker: Walker, stops: readonly WalkerNode[]): CheckedLoop | null {
+export function findLoop(walker: Walker, stops: readonly WalkerNode[], preferred?: number): CheckedLoop | null {
+  const isClosed = preferred !== undefined && stops[preferred]?.digest === stops.at(-1)?.digest
+  const saved = isClosed ? checkLoop(walker, stops, preferred) : null
+  if (saved !== null && saved.findings.length > 0) return saved
   const visits = earlierVisits(stops)
   let shortest: CheckedLoop | null = null
   for (const loop of [...visits.slice(0, maxCycles), ...(isStuck(walker, stops) ? [stops.length - 1] : [])]) {
@@ -56,7 +61,8 @@ export function checkLoop(walker: Walker, stops: readonly WalkerNode[], loop: nu
   return { loop, unfair, findings }
 }
 
-function isStuck(walker: Walker, stops: readonly WalkerNode[]): boolean {
+/** Whether no step changes the last state of a path. */
+export function isStuck(walker: Walker, stops: readonly WalkerNode[]): boolean {
   const here = stops.at(-1)
   return here !== undefined && walker.successors(here).every(({ after }) => sameJson(after, here.state))
 }

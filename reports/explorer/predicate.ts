@@ -6,7 +6,9 @@ import { cpuUsage } from 'node:process'
 import { compileFunction, createContext, Script } from 'node:vm'
 import { isUserError, type Json, type Program, type Simulation, type State, UserError } from '../../checker/index.ts'
 import { kindOf } from '../../checker/language/actions.ts'
+import { suggest } from '../../core/names.ts'
 import { clip } from '../../core/text/text.ts'
+import { listVisibleSlots } from '../../traces/drawing/internal-state.ts'
 
 /** Returns the index of the first matching state, or -1. */
 export type Predicate = (states: readonly State[]) => number
@@ -53,18 +55,22 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
     try {
       return sim.observe(state, `the predicate ${label}`, (s) => test(s, sim.program.constants) as unknown).result
     } catch (error) {
+      if (!isUserError(error)) throw error
+      const names = Object.keys(sim.view(state)).filter((name) => !sim.program.model.spec.internal?.slots?.includes(name))
+      // The interpreter's own suggestions include internal slots.
+      const [problem, slot] = /^.*: unknown slot "([^"]*)"/.exec(error.message) ?? []
+      if (slot !== undefined) throw new UserError(error.code, `${problem}${suggest(slot, names)}`)
       // These errors usually come from a misspelled slot, so list the valid names.
-      if (!isUserError(error) || !/ threw: .*(undefined|not defined|not a function)/.test(error.message)) throw error
-      throw new UserError(error.code, `${error.message}; s has ${Object.keys(sim.view(state)).join(', ')}`)
+      if (!/ threw: .*(undefined|not defined|not a function)/.test(error.message)) throw error
+      throw new UserError(error.code, `${error.message}; s has ${names.join(', ')}`)
     }
   }
 }
 
 /** Builds an example predicate from the first cell, or field of a cell, that has a short primitive value. */
-export function examplePredicate({ shape }: Program, state: State): string {
-  for (const [at, { name, slot }] of shape.slots.entries()) {
-    const value = state[at] as Json
-    if (slot.kind !== 'cell' || !/^\w+(\[\d+\])?$/.test(name)) continue
+export function examplePredicate(program: Program, state: State): string {
+  for (const { slot, name, value } of listVisibleSlots(program, state)) {
+    if (program.shape.slots[slot]?.slot.kind !== 'cell' || !/^\w+(\[\d+\])?$/.test(name)) continue
     if (isShortPrimitive(value)) return `s.${name} === ${JSON.stringify(value)}`
     const [field] = Object.entries(value as object).filter(([key, member]) => /^\w+$/.test(key) && isShortPrimitive(member))
     if (field !== undefined && !Array.isArray(value)) return `s.${name}.${field[0]} === ${JSON.stringify(field[1])}`

@@ -18,8 +18,10 @@ export interface ExplorerOptions extends SessionOptions {
 }
 
 export interface RunningExplorer {
-  /** The page's URL, including the access token. */
+  /** The page's URL, including the access token and the path of the trace that was opened. */
   readonly url: string
+  /** Sentences about the trace that was opened, such as the step at which it could no longer be followed. */
+  readonly notes: readonly string[]
   /** Stops the server and aborts running searches. */
   close(): Promise<void>
 }
@@ -34,13 +36,17 @@ export interface RunningExplorer {
  * await explorer.close()
  */
 export async function startExplorer(program: Program, options: ExplorerOptions = {}): Promise<RunningExplorer> {
-  requireOptions('startExplorer', options, { port: true, save: true, command: true, maxStates: true, timeMs: true })
-  const session = new ExplorerSession(program, options)
-  const { document } = session
+  requireOptions('startExplorer', options, { port: true, save: true, trace: true, command: true, maxStates: true, timeMs: true })
+  return serveSession(new ExplorerSession(program, options), options.port)
+}
+
+/** @param requestedPort 0 selects a free port */
+export async function serveSession(session: ExplorerSession, requestedPort = 0): Promise<RunningExplorer> {
+  const { document, opened } = session
   const page = pageHtml(`Explore ${document.model} · Counterpoint`, 'explorer', document, "'self'")
   const token = randomBytes(24).toString('base64url')
   const server = createServer({ requestTimeout: 30_000, headersTimeout: 10_000 })
-  const port = await listen(server, options.port ?? 0)
+  const port = await listen(server, requestedPort)
   const admission: Admission = { port, token }
   server.on('request', (request, response) => {
     const controller = new AbortController()
@@ -53,7 +59,8 @@ export async function startExplorer(program: Program, options: ExplorerOptions =
       () => response.destroy(),
     )
   })
-  return { url: `http://127.0.0.1:${port}/?token=${token}`, close: () => closeServer(server) }
+  const url = `http://127.0.0.1:${port}/?token=${token}${opened === null ? '' : `#path=${opened.path.join('.')}`}`
+  return { url, notes: opened === null || opened.cut === null ? [] : [opened.cut], close: () => closeServer(server) }
 }
 
 interface Reply {
@@ -99,6 +106,7 @@ async function handleApiRequest(
     return await session.handle(name, parseBody(body), signal)
   } catch (error) {
     // Errors are sent with status 200, and the page displays them.
+    if (isUserError(error) && error.code === 'bad-driver') return { error: error.message.split('\n').map(visible).join('\n') }
     if (isUserError(error)) return { error: visible(error.message.replace(/\s*\n\s*/g, ' ')) }
     const message = thrownText(error)
     return { error: visible(`internal error in Counterpoint; please report it: ${message}`) }

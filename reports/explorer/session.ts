@@ -10,6 +10,7 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import { findingText, replay } from '../../traces/document/replay.ts'
 import { selfContained } from '../../traces/drawing/drawable.ts'
 import { executionOf } from '../../traces/drawing/execution.ts'
+import { listVisibleSlots } from '../../traces/drawing/internal-state.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import { modelFacts } from '../html/trace-report.ts'
 import { pathView, stripOf } from '../html/trace-view.ts'
@@ -26,7 +27,8 @@ import type {
 } from './api.ts'
 import { listEnabledSteps } from './choices.ts'
 import { disabledActionsAt } from './disabled-actions.ts'
-import { earlierVisits, findLoop } from './lasso.ts'
+import { earlierVisits, findLoop, isStuck } from './lasso.ts'
+import { locateTrace, type OpenedPath } from './locate-trace.ts'
 import { findNearest } from './nearest.ts'
 import { lassoTrace, pathTrace } from './path-trace.ts'
 import { compilePredicate, examplePredicate, type Predicate } from './predicate.ts'
@@ -38,11 +40,23 @@ export interface SessionOptions {
    * the path of the model's file.
    */
   readonly save?: (trace: TraceDocument) => string
+  /** A trace of the model, at whose end the explorer's URL starts. The program must have the trace's constants and bugs. */
+  readonly trace?: TraceDocument
   /** The command that restarts the explorer. */
   readonly command?: string
   /** Limits for each search. They default to 1,000,000 states and 60 seconds. */
   readonly maxStates?: number
   readonly timeMs?: number
+}
+
+/** The parts of a session that depend on real nodes. */
+export interface RealNodeHooks {
+  /** The driver's name. */
+  readonly name: string
+  /** Repeats a trace on a fresh driver process, and returns it self-contained. */
+  readonly confirm: (trace: TraceDocument) => Promise<TraceDocument>
+  /** Called with every error that a request throws. */
+  readonly onError: (error: unknown) => void
 }
 
 export type ExplorerRouteName = keyof ExplorerRoutes
@@ -61,7 +75,10 @@ const refusedMax = 500
 
 export class ExplorerSession {
   readonly walker: Walker
+  /** The path of the trace in the options, if there is one. */
+  readonly opened: OpenedPath | null
   readonly #options: SessionOptions
+  readonly #nodes: RealNodeHooks | undefined
   readonly #handlers: Handlers = {
     path: ({ path }) => this.#path(path),
     choices: ({ path }) => this.#choices(path),
@@ -71,16 +88,18 @@ export class ExplorerSession {
     trace: ({ path, loop }) => this.#trace(path, loop),
   }
 
-  constructor(program: Program, options: SessionOptions = {}) {
+  constructor(program: Program, options: SessionOptions = {}, nodes?: RealNodeHooks) {
     this.walker = new Walker(program)
     this.#options = options
+    this.#nodes = nodes
+    this.opened = options.trace === undefined ? null : locateTrace(this.walker, options.trace, pathMax)
   }
 
   get document(): ExplorerDocument {
     const { program, initial } = this.walker
     const { model, bugs, constants } = program
     return {
-      model: model.name,
+      model: this.#nodes?.name ?? model.name,
       about: model.about,
       facts: modelFacts(bugs, constants),
       example: examplePredicate(program, initial[0] as State),
@@ -101,11 +120,15 @@ export class ExplorerSession {
    */
   async handle(name: ExplorerRouteName, question: unknown, signal: AbortSignal): Promise<RouteResponse<ExplorerRouteName>> {
     const read = schemas[name].safeParse(question)
-    if (read.success)
-      return (this.#handlers[name] as (question: unknown, signal: AbortSignal) => Promise<RouteResponse<ExplorerRouteName>>)(
-        read.data,
-        signal,
-      )
+    if (read.success) {
+      const handler = this.#handlers[name] as (question: unknown, signal: AbortSignal) => Promise<RouteResponse<ExplorerRouteName>>
+      try {
+        return await handler(read.data, signal)
+      } catch (error) {
+        this.#nodes?.onError(error)
+        throw error
+      }
+    }
     const [issue] = read.error.issues
     const place = issue === undefined || issue.path.length === 0 ? 'the request' : issue.path.join('.')
     throw new UserError('bad-option', `${name}: ${place}: ${(issue?.message ?? 'is invalid').replace(/\s+/g, ' ')}`)
@@ -122,6 +145,9 @@ export class ExplorerSession {
       cut,
       view: { ...pathView(executionOf({ program, states, transitions })), properties, loop: earlierVisits(stops)[0] ?? null },
       digests: stops.map(({ digest }) => digest),
+      linkDigests: stops.map(({ digest, state }) =>
+        program.model.spec.internal === undefined ? digest : digestOf(listVisibleSlots(program, state).map(({ value }) => value)),
+      ),
     }
   }
 
@@ -137,13 +163,14 @@ export class ExplorerSession {
     const findings = this.walker
       .violations(stops)
       .map((finding) => ({ property: finding.property, message: visible(findingText(finding)) }))
-    const looping = findLoop(this.walker, stops)
+    const looping = findLoop(this.walker, stops, sameJson(path, this.opened?.path ?? null) ? this.#options.trace?.loop : undefined)
     const lasso =
       looping === null
         ? null
         : {
             loop: looping.loop,
             unfair: looping.unfair,
+            ...(looping.loop === stops.length - 1 && !isStuck(this.walker, stops) && { isStuck: false as const }),
             violated: looping.findings.map((finding) => ({ property: finding.property, message: visible(findingText(finding)) })),
           }
     return { possible: listEnabledSteps(this.walker, here), refused, refusedMore, findings, lasso }
@@ -192,12 +219,12 @@ export class ExplorerSession {
     }
   }
 
-  #trace(path: Path, loop?: number): TraceResponse {
+  async #trace(path: Path, loop?: number): Promise<TraceResponse> {
     const stops = this.walker.follow(path)
     const trace = loop === undefined ? pathTrace(this.walker, stops) : lassoTrace(this.walker, stops, loop)
     const [what, end] = loop === undefined ? ['a path', 'at its end'] : ['a lasso', 'forever']
     const message = trace.kind === 'path' ? `${what} of the model; nothing is violated ${end}` : `${trace.property} is violated ${end}`
-    const saved = selfContained(replay(this.walker.program.model, trace))
+    const saved = (await this.#nodes?.confirm(trace)) ?? selfContained(replay(this.walker.program.model, trace))
     return { text: writeTrace(saved), file: this.#options.save?.(saved) ?? null, message }
   }
 

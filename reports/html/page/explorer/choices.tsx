@@ -123,7 +123,7 @@ function Guard({ group: { action, by, source, also, instances } }: { readonly gr
           The network {source === null ? 'requires' : 'also requires'} {also}.
         </p>
       )}
-      {source === null && also === '' && by !== 'then' && (
+      {source === null && also === '' && by !== 'then' && instances[0]?.reason === undefined && (
         <p class="faint">The source of this guard is unavailable, because other code generated it.</p>
       )}
       <ul class="effects">
@@ -135,14 +135,14 @@ function Guard({ group: { action, by, source, also, instances } }: { readonly gr
   )
 }
 
-function Instance({ one: { text, slots } }: { readonly one: DisabledAction }): JSX.Element {
+function Instance({ one: { text, slots, reason } }: { readonly one: DisabledAction }): JSX.Element {
   return (
     <li>
       <code>
         <bdi>{text}</bdi>
       </code>
-      {slots.length === 0 ? ' read no slots' : ' read '}
-      {slots.map(({ name, value }) => (
+      {reason !== undefined ? <bdi>: {reason}</bdi> : slots.length === 0 ? ' read no slots' : ' read '}
+      {(reason === undefined ? slots : []).map(({ name, value }) => (
         <code key={name} class="looked">
           <bdi>{name}</bdi>: <bdi>{value}</bdi>
         </code>

@@ -75,7 +75,7 @@ export function useExplorer(): ExplorerState {
   useLayoutEffect(() => {
     // A response for another path has the wrong digests.
     if (drawn === null || drawn.path.join('.') !== path) return
-    const digest = drawn.digests[route.at] ?? ''
+    const digest = drawn.linkDigests[route.at] ?? ''
     if (linkDigest.current !== null && linkDigest.current !== digest)
       say('this link originally led to a different state: the model or its constants have changed')
     linkDigest.current = null
