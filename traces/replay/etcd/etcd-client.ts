@@ -120,6 +120,14 @@ export class EtcdClient {
     return (await this.#call<{ readonly ID: string }>('lease/grant', { TTL: String(seconds) })).ID
   }
 
+  /** Restarts a lease's TTL. Returns false if the lease has expired. */
+  async renewLease(lease: string): Promise<boolean> {
+    // The gateway wraps each message of a streaming call, and reports a failure in the body.
+    const { result, error } = await this.#call<RawKeepAlive>('lease/keepalive', { ID: lease })
+    if (result === undefined) throw new EtcdError(error?.message ?? 'the keep-alive has no result', etcdCodes.unavailable)
+    return Number(result.TTL ?? 0) > 0
+  }
+
   /** Revokes a lease, which deletes its keys just as expiry would. */
   async revokeLease(lease: string): Promise<void> {
     await this.#call('lease/revoke', { ID: lease })
@@ -175,6 +183,11 @@ interface RawStatus {
 interface RawRange {
   readonly header: Header
   readonly kvs?: readonly { readonly value?: string; readonly create_revision: string }[]
+}
+
+interface RawKeepAlive {
+  readonly result?: { readonly TTL?: string }
+  readonly error?: { readonly message?: string }
 }
 
 interface RawTransaction {

@@ -63,6 +63,11 @@ export class EtcdLock implements LockService {
     return isOwn
   }
 
+  async renew(client: string, token: number): Promise<boolean> {
+    const lease = this.#leases.get(token)
+    return lease !== undefined && this.#clientFor(client).renewLease(lease)
+  }
+
   async expire(_client: string, token: number): Promise<void> {
     await this.#endLease('', token)
   }

@@ -4,7 +4,7 @@ import { chubby, raftClients } from '../../../models/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { checkRegister, registerPlan } from '../registers/register-plan.ts'
-import { lateHolders, localReads, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
+import { lateHolders, lateRenewal, localReads, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
 import {
   blockingReadStep,
   electStep,
@@ -77,6 +77,14 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     expect(await run(deposed, 'linearizable')).toMatchObject({ verdict: 'prevented', reason: 'client 0: read at 0: waits for the leader' })
   })
 
+  it('a delayed retry overwrites a later write', { repeats }, async () => {
+    const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
+    expect(await run(registerPlan(retried), 'serializable')).toMatchObject({
+      verdict: 'reproduced',
+      reason: expect.stringContaining('client 0 read 1, but client 0 had already overwritten 1 with 2'),
+    })
+  })
+
   it('a partitioned member serves stale reads or blocks linearizable ones until it rejoins', { repeats }, async () => {
     const steps = (level: EtcdReads) => [
       writeStep('A', 0, 1),
@@ -141,6 +149,15 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
       verdict: 'prevented',
       reason: expect.stringMatching(/use the resource: error FENCED: the lock's create revision is \d+, not \d+$/),
     })
+  })
+
+  it('a client that measures its lease from a delayed renewal holds the lock together with its successor', { repeats }, async () => {
+    expect(await hold(lateRenewal, 'unfenced')).toMatchObject({
+      verdict: 'reproduced',
+      reason: 'mutex violated: client 0 and client 1 hold the lock at once',
+    })
+    const steps = lateRenewal.steps.filter(({ step }) => step.kind !== 'expire')
+    expect(await hold({ ...lateRenewal, steps }, 'unfenced')).toMatchObject({ verdict: 'prevented' })
   })
 
   it('the lock excludes the second client if the lease does not expire', { repeats }, async () => {

@@ -1,6 +1,7 @@
-/** Checks a run of a majority-based lock for two clients that hold a majority at the same time. */
-import { type HistoryEvent, mutex, type Value, verify } from '../../../properties/index.ts'
-import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
+/** Builds the histories of a majority-based lock and of the database that its holder serves. */
+import type { HistoryEvent, Value } from '../../../properties/index.ts'
+import { registerHistory } from '../registers/register-history.ts'
+import type { ReplayedStep } from '../scenario.ts'
 
 /** Builds a mutex history. A client acquires the lock when it holds a majority of grants and releases it when it loses that majority. */
 export function historyOfElection(taken: readonly ReplayedStep[], servers: number): readonly HistoryEvent<Value>[] {
@@ -20,17 +21,7 @@ export function historyOfElection(taken: readonly ReplayedStep[], servers: numbe
   return events.map((event, index) => ({ ...event, index }))
 }
 
-/** Verifies the history against the `mutex` specification. */
-export function checkElection(history: readonly HistoryEvent<Value>[]): HistoryFinding {
-  const { verdict } = verify(history, mutex)
-  const holders = new Set<string>()
-  const together: string[] = []
-  for (const { process, type, f } of history) {
-    if (type !== 'ok') continue
-    if (f === 'acquire') holders.add(String(process))
-    else holders.delete(String(process))
-    if (holders.size > 1) together.push([...holders].join(' and '))
-  }
-  const [first] = together
-  return { violated: verdict === 'violated', text: `mutex ${verdict}: ${first ?? 'no two clients'} hold the lock at once` }
+/** Builds the register history of the database's users. */
+export function historyOfDatabase(taken: readonly ReplayedStep[]): readonly HistoryEvent<Value>[] {
+  return registerHistory(taken.filter(({ planned: { step } }) => step.kind === 'operation' && step.operation !== 'ask'))
 }

@@ -1,5 +1,5 @@
-/** Checks that the resource protected by a leased lock accepted writes in the order in which clients held the lock. */
-import { fencedLock, type HistoryEvent, type Value, verify } from '../../../properties/index.ts'
+/** Checks a leased lock: its holders must not overlap, and its resource must accept their writes in the order in which they held it. */
+import { fencedLock, type HistoryEvent, mutex, type Value, verify } from '../../../properties/index.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 
 /**
@@ -34,4 +34,33 @@ export function checkFencedLock(history: readonly HistoryEvent<Value>[]): Histor
   const done = uses.filter(({ type }) => type === 'ok')
   const order = done.map(({ process, value }) => `${process} as holder ${value}`).join(', then by ')
   return { violated: verdict === 'violated', text: `fenced-lock ${verdict}: the resource was used by ${order || 'no client'}` }
+}
+
+/** Builds a mutex history. A client holds the lock from the delivery of a reply that grants it until the client stops relying on it. */
+export function historyOfHolders(taken: readonly ReplayedStep[]): readonly HistoryEvent<Value>[] {
+  const events: Omit<HistoryEvent<Value>, 'index'>[] = []
+  const add = (process: string, f: string): void => {
+    events.push({ process, type: 'invoke', f, value: null }, { process, type: 'ok', f, value: null })
+  }
+  for (const { planned, outcome } of taken) {
+    const { step } = planned
+    if (step.kind === 'deliver' && outcome.kind === 'ok' && outcome.value === true) add(step.to, 'acquire')
+    if (step.kind === 'timer') add(step.node, 'release')
+  }
+  return events.map((event, index) => ({ ...event, index }))
+}
+
+/** Verifies the history against the `mutex` specification. */
+export function checkMutex(history: readonly HistoryEvent<Value>[]): HistoryFinding {
+  const { verdict } = verify(history, mutex)
+  const holders = new Set<string>()
+  const together: string[] = []
+  for (const { process, type, f } of history) {
+    if (type !== 'ok') continue
+    if (f === 'acquire') holders.add(String(process))
+    else holders.delete(String(process))
+    if (holders.size > 1) together.push([...holders].join(' and '))
+  }
+  const [first] = together
+  return { violated: verdict === 'violated', text: `mutex ${verdict}: ${first ?? 'no two clients'} hold the lock at once` }
 }

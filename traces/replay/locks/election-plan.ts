@@ -4,20 +4,34 @@
  * through explicit steps: a lease expires on a server, or a client discards a grant that is too old by its own clock.
  *
  * The `ask` operation returns whether the server granted the lock. Delivering a reply, or discarding one, returns the number of grants that
- * the client then holds.
+ * the client then holds. The `read` and `write` operations are requests of the database's users to a client that has become the master.
  */
 import { type Envelope, type Json, type State, UserError } from '../../../checker/index.ts'
+import type { RegisterOperation } from '../../../models/parts/clients.ts'
+import type { LevelName } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { checkRegister, formatRead } from '../registers/register-plan.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { checkElection, historyOfElection } from './check-election.ts'
-import { clientName } from './lock-plan.ts'
+import { historyOfDatabase, historyOfElection } from './check-election.ts'
+import { checkMutex } from './check-lock.ts'
+import { clientName, formatGrant } from './lock-plan.ts'
 
 /** The fields of a model replica that correspond to client and server state. */
 interface ModelReplica {
   readonly isUp: boolean
   readonly promise: { readonly to: number | null } | null
   readonly promised: readonly number[]
+  readonly content: number | null
+}
+
+/** The consistency level that corresponds to each property of the database. */
+const levels: Readonly<Record<string, LevelName>> = {
+  linearizable: 'linearizable',
+  readYourWrites: 'read-your-writes',
+  monotonicReads: 'monotonic-reads',
+  monotonicWrites: 'monotonic-writes',
+  writesFollowReads: 'writes-follow-reads',
 }
 
 export const serverName = (id: number): string => `server ${id}`
@@ -25,13 +39,14 @@ export const serverName = (id: number): string => `server ${id}`
 /**
  * Builds the scenario for a `chubby-cell` trace.
  *
- * @throws UserError `bad-option` if the property is not `oneMaster`, or if a candidate crashes
+ * @throws UserError `bad-option` if the property is neither `oneMaster` nor a consistency level, or if a candidate crashes
  */
 export function electionPlan({ trace, states, simulation: sim }: Replay): Scenario {
-  if (trace.kind !== 'path' && trace.property !== 'oneMaster')
+  const level = levels[trace.property]
+  if (trace.kind !== 'path' && trace.property !== 'oneMaster' && level === undefined)
     throw new UserError(
       'bad-option',
-      `only traces of chubby-cell that violate oneMaster can be replayed; this one violates ${trace.property}`,
+      `only traces of chubby-cell that violate oneMaster, ${Object.keys(levels).join(', ')} can be replayed; this one violates ${trace.property}`,
     )
   const { replicas, candidates } = trace.constants as { readonly replicas: number; readonly candidates: number }
   const replicaIn = (state: State | undefined, id: number): ModelReplica =>
@@ -52,8 +67,16 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
       of: i + 1,
       allowed: [{ kind: 'ok', value: true }],
       refusals: [{ kind: 'ok', value: false }],
-      show: (value) => (value === true ? 'granted' : 'denied'),
+      show: formatGrant,
     }
+  }
+  const databaseStep = (args: readonly Json[], i: number): PlannedStep => {
+    const [[master, user], { f, value }] = args as unknown as readonly [readonly [number, number], RegisterOperation]
+    const [actor, node] = [`user ${user}`, clientName(master)]
+    const step: RealStep = { kind: 'operation', actor, node, operation: f, argument: value }
+    if (f === 'write') return simpleStep(step, `${actor}: write ${value} at ${node}`, i + 1)
+    const read = replicaIn(states[i], master).content
+    return { step, text: `${actor}: read at ${node}`, of: i + 1, allowed: [{ kind: 'ok', value: { read } }], show: formatRead }
   }
   /** Returns the steps for the leases and grants that expire in model step `i`. */
   const expirySteps = (i: number): readonly PlannedStep[] =>
@@ -74,6 +97,8 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
       case 'receive':
         if (envelope?.message.kind === 'ask') return [requestStep(envelope.from, id, i)]
         return envelope === undefined ? [] : [replyStep(id, envelope.from, i)]
+      case 'request':
+        return [databaseStep(args, i)]
       case 'crash':
         if (id < candidates)
           throw new UserError(
@@ -91,8 +116,8 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
     name: `${trace.property} of ${trace.model}`,
     nodes: replicas,
     steps: trace.steps.flatMap(({ action, args }, i) => planStep(action, args, i)),
-    history: (taken) => historyOfElection(taken, replicas),
-    judge: checkElection,
+    history: level === undefined ? (taken) => historyOfElection(taken, replicas) : historyOfDatabase,
+    judge: level === undefined ? checkMutex : (history) => checkRegister(history, level),
   }
 }
 

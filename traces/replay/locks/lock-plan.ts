@@ -1,18 +1,21 @@
 /**
  * Translates a trace of the `chubby` model into steps on a leased lock. Clients acquire the lock and write to a resource under it. The end
  * of a session becomes lease expiry. A delay between checking the lease and the request's arrival becomes a client pause. Steps that only
- * maintain sessions are skipped.
+ * maintain sessions are skipped, unless the trace violates `exclusive`: then the holder renews its lease on the server, and the trace
+ * decides when replies arrive and when a client's own clock ends its lease.
  */
-import { type Json, type State, UserError } from '../../../checker/index.ts'
+import { ids, type Json, type State, UserError } from '../../../checker/index.ts'
+import { type ClientView, isSafe, type LeaseSession, type SessionConstants } from '../../../models/chubby/sessions.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { checkFencedLock, historyOfLock } from './check-lock.ts'
+import { checkFencedLock, checkMutex, historyOfHolders, historyOfLock } from './check-lock.ts'
 
 /**
  * The operations of a lock adapter. `acquire` returns the holder's 1-based generation, or null if the lock is held. `use` writes to the
- * resource with the client's latest token. `delete` releases the lock without checking ownership, and is never generated from the model.
+ * resource with the client's latest token. `renew` returns whether the lease was extended. `delete` releases the lock without checking
+ * ownership, and is never generated from the model.
  */
-export type LockOperation = 'acquire' | 'release' | 'delete' | 'use'
+export type LockOperation = 'acquire' | 'renew' | 'release' | 'delete' | 'use'
 
 interface ModelLock {
   readonly holder: number | null
@@ -30,11 +33,15 @@ export const clientName = (id: number): string => `client ${id}`
 /**
  * Builds the scenario for a `chubby` trace.
  *
- * @throws UserError `bad-option` if the property is not `ordered`, or if the trace contains a master failover
+ * @throws UserError `bad-option` if the property is not `ordered` or `exclusive`, or if the trace contains a master failover
  */
 export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
-  if (trace.kind !== 'path' && trace.property !== 'ordered')
-    throw new UserError('bad-option', `only traces of chubby that violate ordered can be replayed; this one violates ${trace.property}`)
+  const isExclusive = trace.property === 'exclusive'
+  if (trace.kind !== 'path' && trace.property !== 'ordered' && !isExclusive)
+    throw new UserError(
+      'bad-option',
+      `only traces of chubby that violate ordered or exclusive can be replayed; this one violates ${trace.property}`,
+    )
   const clients = trace.constants['clients'] as number
   const slot = (state: State | undefined, name: string): unknown => sim.record(state ?? [])[name]
   const lockIn = (state: State | undefined): ModelLock => slot(state, 'lock') as ModelLock
@@ -79,6 +86,30 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
         return []
     }
   }
+  /** Tests whether a client holds the lock by its own clock. */
+  const reliesOnLock = (state: State | undefined, id: number): boolean => {
+    if (state === undefined) return false
+    const client = slot(state, `client[${id}]`) as ClientView & { readonly place: string }
+    return (client.place === 'holding' || client.place === 'acted') && isSafe(client, trace.constants as unknown as SessionConstants)
+  }
+  /** Tests whether the master replies to a KeepAlive of the client in step `of`. */
+  const isExtended = (id: number, of: number): boolean => {
+    const [before, after] = [states[of - 1], states[of]].map((state) => slot(state, `session[${id}]`) as LeaseSession | null)
+    const { action, args } = trace.steps[of - 1] ?? { args: [] }
+    const { from, message } = (args[1] ?? {}) as { readonly from?: number; readonly message?: Message }
+    const isReceived = action === 'receive' && from === id && message?.kind === 'keepAlive'
+    return after?.held === null && (before?.held !== null || isReceived)
+  }
+  /** Returns the steps that maintain the clients' leases in step `of`, or in the initial state if it is 0. */
+  const leaseSteps = (of: number): readonly PlannedStep[] => {
+    if (!isExclusive) return []
+    const { holder } = lockIn(states[of])
+    const changed = ids(clients).filter((id) => reliesOnLock(states[of - 1], id) !== reliesOnLock(states[of], id))
+    return [
+      ...(of > 0 && holder !== null && isExtended(holder, of) ? [operationStep(holder, 'renew', of, [granted], [denied])] : []),
+      ...changed.map((id) => (reliesOnLock(states[of], id) ? replyStep(id, of) : lapseStep(id, of))),
+    ]
+  }
   /** Attaches the expected facts to the last of the real steps for one model step. */
   const withFacts = (steps: readonly PlannedStep[], state: State | undefined): readonly PlannedStep[] =>
     steps.map((one, i) => (i + 1 < steps.length ? one : { ...one, facts: factsOf(lockIn(state), slot(state, 'resource') as number) }))
@@ -87,11 +118,11 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
   return {
     name: `${trace.property} of ${trace.model}`,
     steps: [
-      ...withFacts(held, states[0]),
-      ...trace.steps.flatMap(({ action, args }, i) => withFacts(planStep(action, args, i), states[i + 1])),
+      ...withFacts([...held, ...leaseSteps(0)], states[0]),
+      ...trace.steps.flatMap(({ action, args }, i) => withFacts([...planStep(action, args, i), ...leaseSteps(i + 1)], states[i + 1])),
     ],
-    history: historyOfLock,
-    judge: checkFencedLock,
+    history: isExclusive ? historyOfHolders : historyOfLock,
+    judge: isExclusive ? checkMutex : checkFencedLock,
   }
 }
 
@@ -107,7 +138,7 @@ function operationStep(
   refusals: readonly OutcomePattern[] = [],
 ): PlannedStep {
   const actor = clientName(client)
-  const words = { acquire: 'acquire the lock', release: 'release the lock', use: 'use the resource' }[name]
+  const words = { acquire: 'acquire the lock', renew: 'renew the lease', release: 'release the lock', use: 'use the resource' }[name]
   return {
     step: { kind: 'operation', actor, operation: name, argument: null },
     text: `${actor}: ${words}`,
@@ -115,11 +146,27 @@ function operationStep(
     allowed,
     refusals,
     ...(name === 'acquire' && { show: formatHolder, showsNull: true }),
+    ...(name === 'renew' && { show: formatGrant }),
   }
+}
+
+const granted: OutcomePattern = { kind: 'ok', value: true }
+const denied: OutcomePattern = { kind: 'ok', value: false }
+
+function replyStep(client: number, of: number): PlannedStep {
+  const to = clientName(client)
+  const step = { kind: 'deliver', from: 'lock', to, message: 'reply' } as const
+  return { step, text: `${to}: receive the reply`, of, allowed: [granted], refusals: [denied], show: formatGrant }
+}
+
+function lapseStep(client: number, of: number): PlannedStep {
+  return controlStep({ kind: 'timer', node: clientName(client), timer: 'lease' }, `${clientName(client)}: stops relying on the lock`, of)
 }
 
 function controlStep(real: PlannedStep['step'], text: string, of: number): PlannedStep {
   return { step: real, text, of, allowed: [{ kind: 'ok' }] }
 }
+
+export const formatGrant = (value: unknown): string => (value === true ? 'granted' : 'denied')
 
 const formatHolder = (value: unknown): string => (value === null ? 'already locked' : `holder ${value}`)

@@ -12,6 +12,8 @@ export interface LockService {
   release(client: string, token: number): Promise<boolean>
   /** Releases the lock without checking ownership, if the service supports that. */
   delete?(client: string): Promise<void>
+  /** Extends the client's lease, and returns whether the client still holds the lock. */
+  renew(client: string, token: number): Promise<boolean>
   /** Expires the holder's lease immediately. */
   expire(client: string, token: number): Promise<void>
   /** Writes to the resource. Returns the reason if the write is rejected, otherwise null. */

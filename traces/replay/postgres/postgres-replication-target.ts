@@ -1,8 +1,10 @@
 /** The `postgres-replication` target, which replays traces of the `replication` model on a primary and its standbys. */
 import { UserError } from '../../../checker/index.ts'
+import type { Replay } from '../../document/replay.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { replicationPlan } from '../replication/replication-plan.ts'
+import type { Scenario } from '../scenario.ts'
 import { openInSandbox, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { PostgresReplication } from './postgres-replication.ts'
 import { makeTemplate, postgresPrograms, postgresRemedy } from './postgres-server.ts'
@@ -23,7 +25,7 @@ export const postgresReplicationTarget: Target = {
   models: ['replication'],
   levels: Object.keys(postgresReplicationLevels),
   missing: () => (postgresPrograms() === null ? postgresRemedy : null),
-  plan: replicationPlan,
+  plan: planWithoutRejoining,
   open: (options, _, { trace }) =>
     openInSandbox('postgres-replication', options, async ({ sandbox }) => {
       const { level = asInTheTrace } = options
@@ -39,4 +41,16 @@ export const postgresReplicationTarget: Target = {
       const system = new PostgresReplication(sandbox(), programs, settings, template)
       return { adapter: new ReplicationGroup(system, settings, level), where: `${settings.servers} servers` }
     }),
+}
+
+/** @throws UserError `bad-option` if a server follows a new primary */
+function planWithoutRejoining(replayed: Replay): Scenario {
+  const scenario = replicationPlan(replayed)
+  const demotion = scenario.steps.find(({ step }) => step.kind === 'demote')
+  if (demotion !== undefined)
+    throw new UserError(
+      'bad-option',
+      `in step ${demotion.of}, a server follows a new primary, which may need pg_rewind; postgres-replication does not run it, so use redis-replication`,
+    )
+  return scenario
 }

@@ -108,10 +108,14 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     })
   })
 
-  it('is inconclusive for a trace that demotes a server', async () => {
-    expect(await run('two sides that accept writes, each with a replica', 'synchronous, any 1')).toMatch(
-      /^inconclusive: .* does not support this step: server 2: follow$/,
+  it('replicates the result of a nondeterministic statement', async () => {
+    expect(await run('a statement with a different result on each server')).toBe(
+      "prevented: observer: read each server: observed 1, 1, but the model predicts 1, 1'",
     )
+  })
+
+  it('rejects a trace that demotes a server', () => {
+    expect(() => target.plan(traceNamed('two sides that accept writes, each with a replica'))).toThrow('a server follows a new primary')
   })
 })
 

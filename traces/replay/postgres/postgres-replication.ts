@@ -49,7 +49,7 @@ export class PostgresReplication implements ReplicationSystem {
     this.#version = rows[0]?.server_version.split(' ')[0] ?? ''
     const server = new ReplicatedPostgres(name, postgres, monitor, this.#settings)
     await (follows === null
-      ? monitor.query(`${localCommit}; create table log (n serial primary key, v int not null)`)
+      ? monitor.query(`${localCommit}; create table log (n serial primary key, v int not null, nonce text)`)
       : server.catchUp(follows))
     return server
   }
@@ -107,7 +107,8 @@ class ReplicatedPostgres implements ReplicatedServer {
 
   async write(actor: string, id: number): Promise<OperationResult> {
     this.#lastWrites.set(actor, id)
-    const outcome = await this.#run(actor, `insert into log (v) values (${id})`)
+    const nonce = this.#settings.isNondeterministic ? 'random()::text' : 'null'
+    const outcome = await this.#run(actor, `insert into log (v, nonce) values (${id}, ${nonce})`)
     if (outcome.kind === 'ok' || outcome.kind === 'blocked') this.positions.set(id, await this.#position('pg_current_wal_flush_lsn()'))
     return withoutValue(outcome)
   }
@@ -139,6 +140,11 @@ class ReplicatedPostgres implements ReplicatedServer {
     return rows.map(({ v }) => v)
   }
 
+  async nonce(): Promise<string | null> {
+    const { rows } = await this.#monitor.query<{ nonce: string | null }>('select nonce from log order by n desc limit 1')
+    return rows[0]?.nonce ?? null
+  }
+
   receivedPosition(): Promise<number> {
     return this.#position("coalesce(pg_last_wal_receive_lsn(), '0/0')")
   }
@@ -156,11 +162,10 @@ class ReplicatedPostgres implements ReplicatedServer {
   }
 
   async execute(): Promise<void> {
-    if (!this.#settings.isRelayed) return
     const target = await this.receivedPosition()
     await this.#monitor.query('select pg_wal_replay_resume()')
     await waitOrThrow(`${this.name} to replay the WAL that it received`, async () => (await this.#position(replayLsn)) >= target)
-    await this.#pause()
+    if (this.#settings.isRelayed) await this.#pause()
   }
 
   /** Promotes the standby, which also resumes paused WAL replay. */

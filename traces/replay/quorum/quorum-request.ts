@@ -12,6 +12,8 @@ import { type OptionNames, requireOptions } from '../../../core/history-options.
 export interface QuorumVersion {
   readonly time: number
   readonly value: number
+  /** Set if the version records a deletion. `value` then only identifies it. */
+  readonly isTombstone?: true
 }
 
 /** A server, as seen by coordinators. */
@@ -42,6 +44,13 @@ export interface QuorumOptions {
    * immediately instead of waiting for `ask` calls.
    */
   readonly stamps: 'clock' | 'query' | 'query at once'
+  /** How a new write is compared with the coordinator's local version. It must match the replicas. Defaults to `timestamp, then value`. */
+  readonly conflicts?: 'timestamp, then value' | 'timestamp' | 'arrival'
+  /**
+   * The preference list, whose first N entries own the value. A server that occurs twice among them counts as two replicas. Defaults to
+   * every server once, in order.
+   */
+  readonly preferenceList?: readonly number[]
 }
 
 export const quorumOptionNames: OptionNames<QuorumOptions> = {
@@ -51,11 +60,15 @@ export const quorumOptionNames: OptionNames<QuorumOptions> = {
   quorum: ['strict', 'sloppy'],
   writeBack: ['none', 'after', 'before', 'at once'],
   stamps: ['clock', 'query', 'query at once'],
+  conflicts: ['timestamp, then value', 'timestamp', 'arrival'],
+  preferenceList: true,
 }
 
 export type QuorumAnswer = { readonly is: 'waiting'; readonly for: string } | { readonly is: 'done'; readonly value: number | null }
 
-export type QuorumOperation = { readonly f: 'read' } | { readonly f: 'write'; readonly value: number; readonly clock: number }
+export type QuorumOperation =
+  | { readonly f: 'read' }
+  | { readonly f: 'write'; readonly value: number; readonly clock: number; readonly isDelete?: boolean }
 
 export class QuorumRequest {
   readonly operation: QuorumOperation
@@ -91,13 +104,18 @@ export class QuorumRequest {
     return this.#version
   }
 
+  /** The servers to which the version has been sent, but which have not stored it. */
+  get undelivered(): readonly number[] {
+    return [...this.#targets.keys()].filter((server) => !this.#stored.has(server))
+  }
+
   /** The servers to read from and write to, each mapped to the owner that it stands in for, or null. */
   get places(): Map<number, number | null> {
-    const { N, quorum } = this.#options
-    const reachable = [...this.#replicas.keys()].filter((i) => i === this.coordinator || this.#replicas[i]?.isReachable(this.coordinator))
-    const owners = reachable.filter((i) => i < N)
-    const missing = [...this.#replicas.keys()].filter((i) => i < N && !owners.includes(i))
-    const standIns = quorum === 'sloppy' ? reachable.filter((i) => i >= N).slice(0, missing.length) : []
+    const isReachable = (i: number): boolean => i === this.coordinator || this.#replicas[i]?.isReachable(this.coordinator) === true
+    const owners = this.#owners.filter(isReachable)
+    const missing = this.#owners.filter((i) => !isReachable(i))
+    const others = this.#preferenceList.filter((i) => isReachable(i) && !this.#owners.includes(i))
+    const standIns = this.#options.quorum === 'sloppy' ? others.slice(0, missing.length) : []
     return new Map([
       ...owners.map((i): [number, null] => [i, null]),
       ...standIns.map((i, at): [number, number | null] => [i, missing[at] ?? null]),
@@ -109,7 +127,7 @@ export class QuorumRequest {
     const { operation } = this
     const { stamps } = this.#options
     this.#updateWaiting()
-    if (operation.f === 'write' && stamps === 'clock') await this.#write({ time: operation.clock, value: operation.value })
+    if (operation.f === 'write' && stamps === 'clock') await this.#write(operation, operation.clock)
     if (operation.f === 'write' && stamps === 'query at once')
       for (const server of this.places.keys()) if (this.#version === null) await this.ask(server)
   }
@@ -127,7 +145,7 @@ export class QuorumRequest {
     }
     if (isSame(found, this.#newest)) this.#holders.add(server)
     this.#updateWaiting()
-    if (this.#answered.size >= this.#options.R) await this.#onReadQuorum()
+    if (this.#countVotes(this.#answered) >= this.#options.R) await this.#onReadQuorum()
     return true
   }
 
@@ -162,9 +180,9 @@ export class QuorumRequest {
   async #onReadQuorum(): Promise<void> {
     const { operation } = this
     const { writeBack } = this.#options
-    if (operation.f === 'write') return this.#write({ time: (this.#newest?.time ?? 0) + 1, value: operation.value })
+    if (operation.f === 'write') return this.#write(operation, (this.#newest?.time ?? 0) + 1)
     if (this.#newest === null || writeBack === 'none' || writeBack === 'after') {
-      this.#answer = { is: 'done', value: this.#newest?.value ?? null }
+      this.#answer = { is: 'done', value: visibleValue(this.#newest) }
       if (writeBack === 'after' && this.#newest !== null) await this.#store(this.#newest)
       return
     }
@@ -173,10 +191,14 @@ export class QuorumRequest {
     if (writeBack === 'at once') for (const server of this.places.keys()) if (this.#answer.is === 'waiting') await this.send(server)
   }
 
-  /** Stores `version`, or the local server's version if that is newer. */
-  async #write(version: QuorumVersion): Promise<void> {
+  /** Stores a new version, or the local server's version if the new one does not supersede it. */
+  async #write({ value, isDelete }: Extract<QuorumOperation, { f: 'write' }>, time: number): Promise<void> {
+    const version: QuorumVersion = { time, value, ...(isDelete && { isTombstone: true }) }
     const local = (await this.#replicas[this.coordinator]?.read()) ?? null
-    await this.#store(local !== null && isNewer(local, version) ? local : version)
+    const { conflicts } = this.#options
+    if (local === null || conflicts === 'arrival') return this.#store(version)
+    const isStale = conflicts === 'timestamp' ? local.time >= time : isNewer(local, version)
+    return this.#store(isStale ? local : version)
   }
 
   /** Begins the store phase, writing to the coordinator's local server first. */
@@ -194,15 +216,43 @@ export class QuorumRequest {
   #completeIfStored(): void {
     if (this.#answer.is === 'done' || this.#isAbandoned) return
     this.#updateWaiting()
-    if (this.#stored.size < this.#options.W) return
-    this.#answer = { is: 'done', value: this.operation.f === 'read' ? (this.#version?.value ?? null) : this.operation.value }
+    if (this.#countVotes(this.#stored) < this.#options.W) return
+    const { operation } = this
+    if (operation.f === 'read') this.#answer = { is: 'done', value: visibleValue(this.#version) }
+    else this.#answer = { is: 'done', value: operation.isDelete ? null : operation.value }
   }
 
   #updateWaiting(): void {
     const { R, W } = this.#options
-    const what = this.#version === null ? `${R - this.#answered.size} more to respond` : `${W - this.#stored.size} more to acknowledge`
+    const what =
+      this.#version === null
+        ? `${R - this.#countVotes(this.#answered)} more to respond`
+        : `${W - this.#countVotes(this.#stored)} more to acknowledge`
     this.#answer = { is: 'waiting', for: what }
   }
+
+  /** Returns how many of the N replicas these servers count as. A stand-in counts as one. */
+  #countVotes(servers: ReadonlySet<number>): number {
+    return [...servers].reduce((sum, server) => sum + Math.max(1, this.#owners.filter((owner) => owner === server).length), 0)
+  }
+
+  get #preferenceList(): readonly number[] {
+    return this.#options.preferenceList ?? [...this.#replicas.keys()]
+  }
+
+  get #owners(): readonly number[] {
+    return this.#preferenceList.slice(0, this.#options.N)
+  }
+}
+
+/** Returns the value that a client reads from a version, which is null for a tombstone. */
+export function visibleValue(version: QuorumVersion | null): number | null {
+  return version === null || version.isTombstone ? null : version.value
+}
+
+/** Returns the version that supersedes all others, or null if there is none. */
+export function newestOf(versions: readonly (QuorumVersion | null)[]): QuorumVersion | null {
+  return versions.reduce((newest, version) => (isNewer(version, newest) ? version : newest), null)
 }
 
 /** Tests whether the first version supersedes the second. */

@@ -3,18 +3,31 @@ import { UserError } from '../../../checker/index.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { checkableProperties } from './check-quorum.ts'
 
+/** The bugs that a store without vector clocks can have. */
+const replayableBugs = [
+  'ties-unbroken',
+  'last-message-wins',
+  'no-tombstones',
+  'tombstones-collected-early',
+  'hint-deleted-when-sent',
+  'buffered-writes',
+  'virtual-nodes-counted-twice',
+] as const
+
+export type ReplayableBug = (typeof replayableBugs)[number]
+
 /** @throws UserError `bad-option` if the trace's property, bugs or constants are unsupported */
 export function requireReplayable({ property, kind, constants, bugs }: TraceDocument): void {
   if (kind !== 'path' && !checkableProperties.includes(property))
     throw unsupportedError(`only traces that violate ${checkableProperties.join(', ')} can be replayed; this one violates ${property}`)
-  if (bugs.length > 0)
+  const { versions, keys } = constants
+  if (versions !== 'lww')
     throw unsupportedError(
-      `only traces without bugs can be replayed; ${bugs.join(', ')} changes the nodes, but this target uses Redis servers as nodes`,
+      `these servers store timestamps, not vector clocks, so only traces with versions=lww can be replayed; this one has versions=${versions}`,
     )
-  const supported = { versions: 'lww', keys: 1, tokens: 1, deletes: false } as const
-  for (const [name, value] of Object.entries(supported))
-    if (constants[name] !== value)
-      throw unsupportedError(`only traces with ${name}=${value} can be replayed; this one has ${name}=${constants[name]}`)
+  if (keys !== 1) throw unsupportedError(`only traces with keys=1 can be replayed; this one has keys=${keys}`)
+  const other = bugs.find((bug) => !replayableBugs.some((one) => one === bug))
+  if (other !== undefined) throw unsupportedError(`${other} is a bug of vector clocks, but these servers store timestamps`)
 }
 
 export function unsupportedStepError(action: string): UserError {

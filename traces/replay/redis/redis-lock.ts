@@ -15,6 +15,9 @@ export const leaseMs = 3_600_000
 /** Deletes the lock if the caller owns it. */
 export const releaseScript = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
 
+/** Extends the lock if the caller owns it. */
+export const extendScript = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0"
+
 const acquireScript = "if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return redis.call('incr', KEYS[2]) end return false"
 
 const useScript = `
@@ -55,6 +58,10 @@ export class RedisLock implements LockService {
   async release(client: string): Promise<boolean> {
     const deleted = await this.#onAllServers(client, 'EVAL', releaseScript, 1, this.#config.lock, client)
     return this.#isMajority(deleted, 1)
+  }
+
+  async renew(client: string): Promise<boolean> {
+    return this.#isMajority(await this.#onAllServers(client, 'EVAL', extendScript, 1, this.#config.lock, client, leaseMs), 1)
   }
 
   async delete(client: string): Promise<void> {

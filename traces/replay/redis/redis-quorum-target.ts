@@ -1,9 +1,13 @@
+import { positions, type Ring } from '../../../models/dynamo/ring.ts'
 import type { Replay } from '../../document/replay.ts'
 import { quorumPlan } from '../quorum/quorum-plan.ts'
 import type { QuorumOptions } from '../quorum/quorum-request.ts'
+import type { ReplayableBug } from '../quorum/replayable.ts'
 import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { RedisQuorum, type RedisQuorumOptions } from './redis-quorum.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
+
+const withoutBugs = 'without bugs'
 
 /** For each level, the coordinator options that override those of the trace. */
 const levels: Readonly<Record<string, (as: QuorumOptions) => Partial<QuorumOptions>>> = {
@@ -12,6 +16,18 @@ const levels: Readonly<Record<string, (as: QuorumOptions) => Partial<QuorumOptio
   'write-back': () => ({ writeBack: 'at once' }),
   'timestamps after the newest': () => ({ stamps: 'query at once' }),
   'strict quorum': () => ({ quorum: 'strict' }),
+  [withoutBugs]: () => ({}),
+}
+
+/** The settings that give the store each bug of the model. A tombstone is collected whenever the trace does so, which needs no setting. */
+const bugSettings: Readonly<Record<ReplayableBug, (ring: Ring) => Partial<RedisQuorumOptions>>> = {
+  'ties-unbroken': () => ({ conflicts: 'timestamp' }),
+  'last-message-wins': () => ({ conflicts: 'arrival' }),
+  'no-tombstones': () => ({ omitsTombstones: true }),
+  'tombstones-collected-early': () => ({}),
+  'hint-deleted-when-sent': () => ({ deletesHintsEarly: true }),
+  'buffered-writes': () => ({ isVolatile: true }),
+  'virtual-nodes-counted-twice': (ring) => ({ preferenceList: positions(ring) }),
 }
 
 const [defaultLevel = ''] = Object.keys(levels)
@@ -33,24 +49,30 @@ export const redisQuorumTarget: Target = {
       const { level = defaultLevel } = options
       requirePrivate(options, 'redis-quorum crashes servers, which needs private servers')
       const program = requireInstalled(redisProgram(), redisRemedy)
+      const quorum = quorumOptions(replayed, level, name)
       const servers: RedisServer[] = []
-      while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, durableSettings))
-      return { adapter: new RedisQuorum(servers, quorumOptions(replayed, level, name)), where: `keys ${name}*` }
+      while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, quorum.isVolatile ? [] : durableSettings))
+      return { adapter: new RedisQuorum(servers, quorum), where: `keys ${name}*` }
     }),
 }
 
-/** Derives the coordinator options from the trace's constants, then applies the level's overrides. */
+/** Derives the coordinator options from the trace's constants and bugs, then applies the level's overrides. */
 export function quorumOptions({ trace, states, simulation }: Replay, level: string, key: string): RedisQuorumOptions {
-  const { N, R, W, nodes, quorum, readRepair, stamps } = trace.constants as unknown as Constants
+  const constants = trace.constants as unknown as Constants
+  const { N, R, W, nodes, quorum, readRepair, stamps } = constants
   const first = simulation.record(states[0] ?? [])
   const ahead = Array.from({ length: nodes }, (_, i) => first[`ahead[${i}]`] as number)
   const writeBack = { none: 'none', async: 'after', sync: 'before' } as const
   const traceOptions: QuorumOptions = { N, R, W, quorum, stamps, writeBack: writeBack[readRepair] }
-  return { ...traceOptions, ...levels[level]?.(traceOptions), level, isAsInTrace: level === defaultLevel, key, ahead }
+  const bugs = trace.bugs as readonly ReplayableBug[]
+  const store: Partial<RedisQuorumOptions> =
+    level === withoutBugs
+      ? { guardsTombstones: bugs.includes('tombstones-collected-early') }
+      : Object.assign({}, ...bugs.map((bug) => bugSettings[bug](constants)))
+  return { ...traceOptions, ...store, ...levels[level]?.(traceOptions), level, isAsInTrace: level === defaultLevel, key, ahead }
 }
 
-interface Constants extends Pick<QuorumOptions, 'N' | 'R' | 'W' | 'quorum'> {
-  readonly nodes: number
+interface Constants extends Ring, Pick<QuorumOptions, 'R' | 'W'> {
   readonly readRepair: 'none' | 'async' | 'sync'
   readonly stamps: 'clock' | 'query'
 }

@@ -32,17 +32,19 @@ const scenarios: Readonly<Record<string, readonly [property: string, constants: 
     'freshReads',
     { nodes: 2, N: 1, R: 1, W: 1, quorum: 'sloppy', suspicions: 1, judge: 'freshness' },
   ],
+  'replicas differ after a lost message': ['convergence', { ...two, W: 1, readers: 0, drops: 1, judge: 'convergence' }],
 }
 
 /** The expected result at each level, in the order of the target's `levels`. ✗ means reproduced. */
 const measured: Readonly<Record<string, string>> = {
-  'stale read, R + W <= N': '✗ | waits | ✗ | ✗ | ✗',
-  'new, then old, R + W > N': '✗ | ✗ | newer | ✗ | ✗',
-  'new, then old, by one client': '✗ | ✗ | newer | ✗ | ✗',
-  'later write lost, clocks apart': '✗ | ✗ | ✗ | newer | ✗',
-  'own write not read, clocks apart': '✗ | ✗ | ✗ | newer | ✗',
-  'stale read, disjoint sloppy quorums': '✗ | ✗ | ✗ | ✗ | refused',
-  'stale read, a node suspected of failure': '✗ | ✗ | ✗ | ✗ | refused',
+  'stale read, R + W <= N': '✗ | waits | ✗ | ✗ | ✗ | ✗',
+  'new, then old, R + W > N': '✗ | ✗ | newer | ✗ | ✗ | ✗',
+  'new, then old, by one client': '✗ | ✗ | newer | ✗ | ✗ | ✗',
+  'later write lost, clocks apart': '✗ | ✗ | ✗ | newer | ✗ | ✗',
+  'own write not read, clocks apart': '✗ | ✗ | ✗ | newer | ✗ | ✗',
+  'stale read, disjoint sloppy quorums': '✗ | ✗ | ✗ | ✗ | refused | ✗',
+  'stale read, a node suspected of failure': '✗ | ✗ | ✗ | ✗ | refused | ✗',
+  'replicas differ after a lost message': '✗ | ✗ | ✗ | ✗ | ✗ | ✗',
 }
 
 describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgram() === null ? ` (${redisRemedy})` : ''}`, () => {
@@ -86,6 +88,8 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
     'crashes with sloppy quorums': { ...walked, ...sloppy, crashes: 2, drops: 1 },
     'crashes with strict quorums': { ...walked, crashes: 2, readRepair: 'sync', drops: 1 },
     'suspicions with sloppy quorums': { ...walked, nodes: 3, N: 2, R: 1, W: 2, quorum: 'sloppy', suspicions: 2, readRepair: 'async' },
+    'deletions and repairs': { ...walked, ...two, deletes: true, collection: true, antiEntropy: true, skew: 1 },
+    'lost disks and virtual nodes': { ...walked, tokens: 2, losses: 1, crashes: 1, antiEntropy: true },
   }
 
   it.each(Object.keys(walks))('conform on random walks: %s', async (name) => {
@@ -99,9 +103,10 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
   })
 
   it.each([
-    [{ bugs: ['last-message-wins'] }, 'last-message-wins changes the nodes'],
-    [{ property: 'convergence' }, 'this one violates convergence'],
-    [{ constants: { versions: 'vector', keys: 1, tokens: 1, deletes: false } }, 'this one has versions=vector'],
+    [{ bugs: ['clock-truncated'] }, 'clock-truncated is a bug of vector clocks'],
+    [{ property: 'availability' }, 'this one violates availability'],
+    [{ constants: { versions: 'vector', keys: 1 } }, 'this one has versions=vector'],
+    [{ constants: { versions: 'lww', keys: 2 } }, 'this one has keys=2'],
   ])('reject a trace with %j', (changed, why) => {
     const replayed = walk({}, 1)
     expect(() => quorumPlan({ ...replayed, trace: { ...replayed.trace, ...changed } })).toThrow(why)

@@ -1,27 +1,40 @@
 /** A quorum replica backed by one Redis server. It stores a timestamped value, plus hints for other servers under separate keys. */
-import type { QuorumReplica, QuorumVersion } from '../quorum/quorum-request.ts'
+import { newestOf, type QuorumOptions, type QuorumReplica, type QuorumVersion, visibleValue } from '../quorum/quorum-request.ts'
 import type { RedisConnection } from './redis-server.ts'
 
-/** Stores a version if it is newer: the later timestamp wins, and ties go to the greater value. */
-const storeIfNewerScript = `
+export interface RedisReplicaOptions extends Pick<QuorumOptions, 'conflicts'> {
+  /** The name of the Redis key, which is also the prefix of hint keys. */
+  readonly key: string
+  /** Whether a deletion removes the key instead of storing a tombstone. */
+  readonly omitsTombstones?: boolean
+}
+
+/** Stores a version if it supersedes the stored one. The arguments are its time, its value, the conflict rule and a `StoreAction`. */
+const storeScript = `
 local time = tonumber(redis.call('hget', KEYS[1], 'time') or '0')
 local value = tonumber(redis.call('hget', KEYS[1], 'value') or '0')
-local newTime, newValue = tonumber(ARGV[1]), tonumber(ARGV[2])
-if newTime > time or (newTime == time and newValue > value) then
-  redis.call('hset', KEYS[1], 'time', ARGV[1], 'value', ARGV[2])
+local newTime, newValue, conflicts, action = tonumber(ARGV[1]), tonumber(ARGV[2]), ARGV[3], ARGV[4]
+local winsTie = conflicts == 'timestamp, then value' and newTime == time and newValue > value
+if not (conflicts == 'arrival' or newTime > time or winsTie) then return end
+if action == 'remove' then
+  redis.call('del', KEYS[1])
+else
+  redis.call('hset', KEYS[1], 'time', ARGV[1], 'value', ARGV[2], 'kind', action)
 end`
+
+type StoreAction = 'value' | 'tombstone' | 'remove'
 
 export class RedisReplica implements QuorumReplica {
   readonly #open: () => Promise<RedisConnection>
-  readonly #key: string
+  readonly #options: RedisReplicaOptions
   readonly #isReachable: (coordinator: number) => boolean
   /** The servers for which this replica holds hints. */
   readonly #owners = new Set<number>()
 
   /** @param isReachable Returns true if a coordinator considers this replica healthy. */
-  constructor(open: () => Promise<RedisConnection>, key: string, isReachable: (coordinator: number) => boolean) {
+  constructor(open: () => Promise<RedisConnection>, options: RedisReplicaOptions, isReachable: (coordinator: number) => boolean) {
     this.#open = open
-    this.#key = key
+    this.#options = options
     this.#isReachable = isReachable
   }
 
@@ -30,32 +43,38 @@ export class RedisReplica implements QuorumReplica {
   }
 
   async read(): Promise<QuorumVersion | null> {
-    const found: (QuorumVersion | null)[] = [await this.#get(this.#key)]
-    for (const owner of this.#owners) found.push(await this.#get(this.#keyFor(owner)))
-    return found.reduce((one, other) => (one === null || (other !== null && isLater(other, one)) ? other : one), null)
+    return newestOf(await Promise.all([null, ...this.#owners].map((owner) => this.get(owner))))
   }
 
-  async keep({ time, value }: QuorumVersion, owner: number | null): Promise<void> {
+  async keep({ time, value, isTombstone }: QuorumVersion, owner: number | null): Promise<void> {
     if (owner !== null) this.#owners.add(owner)
-    const key = owner === null ? this.#key : this.#keyFor(owner)
-    await (await this.#open()).commandOrThrow('EVAL', storeIfNewerScript, 1, key, time, value)
+    const { conflicts = 'timestamp, then value', omitsTombstones } = this.#options
+    const action: StoreAction = !isTombstone ? 'value' : omitsTombstones ? 'remove' : 'tombstone'
+    await (await this.#open()).commandOrThrow('EVAL', storeScript, 1, this.#keyFor(owner), time, value, conflicts, action)
   }
 
-  /** Performs a hinted handoff: stores the hint for `owner` on `to`, then deletes it here. */
-  async handOver(owner: number, to: QuorumReplica): Promise<void> {
-    const hint = await this.#get(this.#keyFor(owner))
-    if (hint === null) throw new Error(`no hint is stored for server ${owner}`)
-    await to.keep(hint, null)
+  /** Returns this replica's own version if `owner` is null, and otherwise its hint for that server. */
+  async get(owner: number | null): Promise<QuorumVersion | null> {
+    const fields = await (await this.#open()).commandOrThrow('HMGET', this.#keyFor(owner), 'time', 'value', 'kind')
+    const [time = null, value, kind] = fields as readonly (string | null)[]
+    return time === null ? null : { time: Number(time), value: Number(value), ...(kind === 'tombstone' && { isTombstone: true }) }
+  }
+
+  /** Deletes this replica's own version if `owner` is null, and otherwise its hint for that server. */
+  async remove(owner: number | null): Promise<void> {
     await (await this.#open()).commandOrThrow('DEL', this.#keyFor(owner))
-    this.#owners.delete(owner)
+    if (owner !== null) this.#owners.delete(owner)
   }
 
-  /** Returns this replica's own value (`owner` is null), followed by its hint for each server. Missing values are null. */
+  /** The servers for which this replica holds hints, in ascending order. */
+  get hintOwners(): readonly number[] {
+    return [...this.#owners].sort((a, b) => a - b)
+  }
+
+  /** Returns this replica's own value (`owner` is null), followed by its hint for each server. Missing and deleted values are null. */
   async stored(nodes: number): Promise<readonly { readonly owner: number | null; readonly value: number | null }[]> {
     const owners = [null, ...Array.from({ length: nodes }, (_, id) => id)]
-    return Promise.all(
-      owners.map(async (owner) => ({ owner, value: (await this.#get(owner === null ? this.#key : this.#keyFor(owner)))?.value ?? null })),
-    )
+    return Promise.all(owners.map(async (owner) => ({ owner, value: visibleValue(await this.get(owner)) })))
   }
 
   async clear(): Promise<void> {
@@ -65,23 +84,10 @@ export class RedisReplica implements QuorumReplica {
 
   /** All Redis keys that this replica may have created. */
   get keys(): readonly string[] {
-    return [this.#key, ...[...this.#owners].map((owner) => this.#keyFor(owner))]
+    return [null, ...this.#owners].map((owner) => this.#keyFor(owner))
   }
 
-  async #get(key: string): Promise<QuorumVersion | null> {
-    return versionOf(await (await this.#open()).commandOrThrow('HMGET', key, 'time', 'value'))
+  #keyFor(owner: number | null): string {
+    return owner === null ? this.#options.key : `${this.#options.key}:for:${owner}`
   }
-
-  #keyFor(owner: number): string {
-    return `${this.#key}:for:${owner}`
-  }
-}
-
-function versionOf(fields: unknown): QuorumVersion | null {
-  const [time, value] = fields as readonly (string | null)[]
-  return typeof time === 'string' && typeof value === 'string' ? { time: Number(time), value: Number(value) } : null
-}
-
-function isLater(one: QuorumVersion, other: QuorumVersion): boolean {
-  return one.time > other.time || (one.time === other.time && one.value > other.value)
 }

@@ -28,6 +28,11 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
     ['two sides that accept writes', undefined, /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
     ['a read of a write that has too few acknowledgements', undefined, /the register would need two values at once/],
     ['a write with enough acknowledgements that is lost', undefined, /^reproduced: acknowledged write 1 is lost$/],
+    [
+      'a lost write that a second failover restores',
+      undefined,
+      /write 1 was lost when server \d became the primary, but the later primary/,
+    ],
     ['a replica promoted that lags', 'WAIT 1', /^reproduced: acknowledged write 1 is lost$/],
     ['a wait for acknowledgements that is given up', 'WAIT 1, unchecked', /^reproduced: acknowledged write 1 is lost$/],
     ['a write that is acknowledged by its primary alone', 'asynchronous', /^reproduced: acknowledged write 1 is lost$/],
@@ -75,6 +80,6 @@ describe('the redis-replication target', () => {
     await expect(target.open({}, scenario, replayed)).rejects.toThrow(/does not support mode semi-sync/)
     await expect(target.open({ url: 'redis://127.0.0.1' }, scenario, replayed)).rejects.toThrow(/needs private servers/)
     const { trace, ...rest } = replayed
-    expect(() => target.plan({ ...rest, trace: { ...trace, property: 'noResurrection' } })).toThrow(/this one violates noResurrection/)
+    expect(() => target.plan({ ...rest, trace: { ...trace, property: 'noDivergence' } })).toThrow(/this one violates noDivergence/)
   })
 })

@@ -11,6 +11,11 @@ import { waitOrThrow } from '../servers/wait.ts'
 import { RedisConnection, RedisServer } from './redis-server.ts'
 
 const key = 'log'
+const nonceKey = 'nonce'
+
+/** A write whose result depends on when and where the script runs. */
+const nondeterministicWrite =
+  "redis.call('SET', KEYS[2], table.concat(redis.call('TIME'), '.')) return redis.call('RPUSH', KEYS[1], ARGV[1])"
 
 export class RedisReplication implements ReplicationSystem {
   readonly canDemote = true
@@ -83,7 +88,9 @@ class ReplicatedRedis implements ReplicatedServer {
     const session = await this.#session(actor)
     if (session === null) return notConnected
     const { connection } = session
-    const written = await connection.command('RPUSH', key, id)
+    const written = this.#settings.isNondeterministic
+      ? await connection.command('EVAL', nondeterministicWrite, 2, key, nonceKey, id)
+      : await connection.command('RPUSH', key, id)
     if (written.kind !== 'ok') return written
     this.positions.set(id, Number(await this.#info('master_repl_offset')))
     return this.#waitForAcks(session, null)
@@ -123,6 +130,10 @@ class ReplicatedRedis implements ReplicatedServer {
 
   async log(): Promise<readonly number[]> {
     return ((await this.#monitor.commandOrThrow('LRANGE', key, 0, -1)) as string[]).map(Number)
+  }
+
+  async nonce(): Promise<string | null> {
+    return (await this.#monitor.commandOrThrow('GET', nonceKey)) as string | null
   }
 
   async receivedPosition(): Promise<number> {
@@ -166,6 +177,8 @@ class ReplicatedRedis implements ReplicatedServer {
   }
 
   async crash(): Promise<readonly CompletedOperation[]> {
+    // In the model, a stopped server keeps its disk. Without the snapshot it would rejoin empty, with nothing to discard.
+    if (this.#isUp) await this.#monitor.commandOrThrow('SAVE')
     this.#isUp = false
     await this.#redis.crash()
     return this.#closeSessions()

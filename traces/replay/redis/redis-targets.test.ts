@@ -66,6 +66,15 @@ describe.skipIf(program === null)(`targets of Redis${program === null ? ` (${red
     expect(existsSync(folder)).toBe(false)
   })
 
+  it('redlock rejects --keep', async () => {
+    await expect(run('redlock', twoMasters, { keep: true })).rejects.toThrow('remove --keep')
+  })
+
+  it('redis-transactions rejects a trace in which a lock wait times out', () => {
+    const replayed = traceOf(transactions, 'isolated', ['timeout-aborts-statement-only'])
+    expect(() => targetNamed('redis-transactions').plan(replayed)).toThrow('Redis transactions take no locks')
+  })
+
   describe('with --target', () => {
     let sandbox: ServerSandbox
     let url = ''

@@ -1,4 +1,7 @@
 /** The `redis-transactions` target, which replays traces of the `transactions` model. */
+import { UserError } from '../../../checker/index.ts'
+import type { Replay } from '../../document/replay.ts'
+import type { Scenario } from '../scenario.ts'
 import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
@@ -11,7 +14,7 @@ export const redisTransactionsTarget: Target = {
   levels: transactionLevels,
   acceptsUrl: true,
   missing: () => (redisProgram() === null ? redisRemedy : null),
-  plan: transactionsPlan,
+  plan: planWithoutLocks,
   open: (options) =>
     openInSandbox('redis-transactions', options, async ({ sandbox, name }) => {
       rejectKeepOption('redis-transactions', options)
@@ -24,4 +27,16 @@ export const redisTransactionsTarget: Target = {
         warnings,
       }
     }),
+}
+
+/** @throws UserError `bad-option` if a wait for a lock times out */
+function planWithoutLocks(replayed: Replay): Scenario {
+  const scenario = transactionsPlan(replayed)
+  const timeout = scenario.steps.find(({ step }) => step.kind === 'expire')
+  if (timeout !== undefined)
+    throw new UserError(
+      'bad-option',
+      `in step ${timeout.of}, a wait for a lock times out, but Redis transactions take no locks; use a SQL target`,
+    )
+  return scenario
 }

@@ -1,12 +1,15 @@
 import { electionPlan } from '../locks/election-plan.ts'
-import { openInSandbox, requireInstalled, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 import { Redlock } from './redlock.ts'
+
+const checkedLevel = 'lock checked before each request'
 
 /** The persistence settings for each level, which determine whether locks survive a crash. */
 const settingsByLevel: Readonly<Record<string, readonly string[]>> = {
   'appendonly no': [],
   'appendfsync always': ['--appendonly', 'yes', '--appendfsync', 'always'],
+  [checkedLevel]: [],
 }
 
 const [defaultLevel = ''] = Object.keys(settingsByLevel)
@@ -21,11 +24,12 @@ export const redlockTarget: Target = {
   plan: electionPlan,
   open: (options, { nodes = 5 }) =>
     openInSandbox('redlock', options, async ({ sandbox, name }) => {
+      rejectKeepOption('redlock', options)
       const { level = defaultLevel } = options
       requirePrivate(options, 'redlock crashes servers, which needs private servers')
       const program = requireInstalled(redisProgram(), redisRemedy)
       const servers: RedisServer[] = []
       while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, settingsByLevel[level]))
-      return { adapter: new Redlock(servers, { level, key: name }), where: `key ${name}` }
+      return { adapter: new Redlock(servers, { level, key: name, checksLock: level === checkedLevel }), where: `key ${name}` }
     }),
 }

@@ -95,7 +95,7 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
       return ''
     }
     const other = { ...replayed, trace: { ...replayed.trace, property: 'elected' } }
-    expect(refused(() => electionPlan(other))).toMatch('violate oneMaster can be replayed')
+    expect(refused(() => electionPlan(other))).toMatch('this one violates elected')
     const crash = replayed.trace.steps.find(({ action }) => action === 'crash')
     const crashed = { ...replayed, trace: { ...replayed.trace, constants: { ...replayed.trace.constants, candidates: 3 } } }
     expect(crash).toBeDefined()

@@ -1,22 +1,26 @@
 /**
  * An adapter that runs Redlock one server at a time. A client requests the lock from each server with SET NX PX, and holds it while it has
  * grants from a majority. The scenario controls reply delays, expiry and crashes.
+ *
+ * The lock elects the master of a database, which is a key on server 0. A client loads the key when it gains a majority, serves reads from
+ * that copy and writes through it.
  */
+import type { Json } from '../../../checker/index.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { type Adapter, type Capability, done, type OperationResult, type RealStep, type StepResult } from '../adapter.ts'
 import { serverName } from '../locks/election-plan.ts'
+import type { ReadResult } from '../registers/register-adapter.ts'
 import { RedisClients } from './redis-clients.ts'
-import { leaseMs } from './redis-lock.ts'
+import { extendScript, leaseMs } from './redis-lock.ts'
 import type { RedisServer } from './redis-server.ts'
 
 export interface RedlockOptions {
   readonly level: string
   /** The lock's key on every server. */
   readonly key: string
+  /** Whether a master reads the lock from the servers before it serves a request. */
+  readonly checksLock?: boolean
 }
-
-/** Extends the lock if the caller owns it. */
-const extendScript = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0"
 
 /** A client's view of the servers. */
 interface ClientGrants {
@@ -24,6 +28,8 @@ interface ClientGrants {
   readonly replies: Map<number, boolean>
   /** The servers whose grants the client has received and still considers valid. */
   readonly grants: Set<number>
+  /** The client's copy of the database. Undefined until it first holds a majority. */
+  copy?: Json
 }
 
 export class Redlock implements Adapter {
@@ -53,7 +59,7 @@ export class Redlock implements Adapter {
     return { outcome: await this.#execute(step), completed: [] }
   }
 
-  /** Restarts crashed servers and deletes the lock. */
+  /** Restarts crashed servers and deletes the lock and the database. */
   async reset(): Promise<boolean> {
     for (const server of this.#down) {
       await this.#servers[server]?.restart()
@@ -61,14 +67,15 @@ export class Redlock implements Adapter {
     }
     this.#down.clear()
     this.#grantsByClient.clear()
-    for (const server of this.#servers.keys()) await (await this.#clients.of('monitor', server)).commandOrThrow('DEL', this.#options.key)
+    for (const server of this.#servers.keys())
+      await (await this.#clients.of('monitor', server)).commandOrThrow('DEL', this.#options.key, this.#databaseKey)
     return true
   }
 
   async teardown(): Promise<void> {
     for (const server of this.#servers.keys()) {
       const connection = await this.#clients.of('monitor', server).catch(() => null)
-      await connection?.command('DEL', this.#options.key)
+      await connection?.command('DEL', this.#options.key, this.#databaseKey)
     }
     this.#clients.close()
   }
@@ -76,13 +83,10 @@ export class Redlock implements Adapter {
   async #execute(step: RealStep): Promise<OperationResult> {
     switch (step.kind) {
       case 'operation':
-        return this.#request(step.actor, this.#numberOf(step.node ?? ''))
-      case 'deliver': {
-        const server = this.#numberOf(step.from)
-        const { replies: said, grants: counted } = this.#grantsOf(step.to)
-        if (said.get(server) === true) counted.add(server)
-        return { kind: 'ok', value: counted.size }
-      }
+        if (step.operation === 'ask') return this.#request(step.actor, this.#numberOf(step.node ?? ''))
+        return this.#serve(step.node ?? '', step.operation, step.argument)
+      case 'deliver':
+        return this.#receiveReply(step.to, this.#numberOf(step.from))
       case 'timer': {
         const { grants: counted } = this.#grantsOf(step.node)
         counted.delete(this.#numberOf(step.timer))
@@ -116,6 +120,45 @@ export class Redlock implements Adapter {
     const isGranted = set.value === 'OK' || (await connection.commandOrThrow('EVAL', extendScript, 1, key, client, leaseMs)) === 1
     this.#grantsOf(client).replies.set(server, isGranted)
     return { kind: 'ok', value: isGranted }
+  }
+
+  /** Counts a server's grant, and loads the database if that completes a majority. The outcome's value is the number of grants. */
+  async #receiveReply(client: string, server: number): Promise<OperationResult> {
+    const view = this.#grantsOf(client)
+    const wasMaster = this.#isMajority(view.grants.size)
+    if (view.replies.get(server) === true) view.grants.add(server)
+    if (!wasMaster && this.#isMajority(view.grants.size)) {
+      const stored = await (await this.#clients.of(client)).commandOrThrow('GET', this.#databaseKey)
+      view.copy = stored === null ? null : (JSON.parse(String(stored)) as Json)
+    }
+    return { kind: 'ok', value: view.grants.size }
+  }
+
+  async #serve(master: string, operation: string, value: Json): Promise<OperationResult> {
+    const view = this.#grantsOf(master)
+    if (view.copy === undefined || (this.#options.checksLock && !(await this.#holdsLock(master))))
+      return { kind: 'error', code: 'NOTMASTER', message: `${master} does not hold the lock on a majority of servers`, definite: true }
+    if (operation === 'read') return { kind: 'ok', value: { read: view.copy } satisfies ReadResult }
+    const written = await (await this.#clients.of(master)).command('SET', this.#databaseKey, JSON.stringify(value))
+    if (written.kind !== 'ok') return written
+    view.copy = value
+    return done
+  }
+
+  async #holdsLock(client: string): Promise<boolean> {
+    const running = [...this.#servers.keys()].filter((server) => !this.#down.has(server))
+    const owners = await Promise.all(
+      running.map(async (server) => (await this.#clients.of(client, server)).commandOrThrow('GET', this.#options.key)),
+    )
+    return this.#isMajority(owners.filter((owner) => owner === client).length)
+  }
+
+  #isMajority(servers: number): boolean {
+    return 2 * servers > this.#servers.length
+  }
+
+  get #databaseKey(): string {
+    return `${this.#options.key}:database`
   }
 
   #grantsOf(client: string): ClientGrants {

@@ -2,16 +2,19 @@
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
 import type { OperationResult } from '../adapter.ts'
 import type { ReplayedStep } from '../scenario.ts'
-import type { ReadResult } from './register-adapter.ts'
+import type { ReadResult, Retry } from './register-adapter.ts'
 
 /**
  * Returns an invocation for each operation step, and a completion at the step in which it finished. Operations still blocked at the end are
- * indeterminate.
+ * indeterminate. A retry is not an operation of its own, but its success completes the write that it repeats.
  */
 export function registerHistory(taken: readonly ReplayedStep[]): readonly HistoryEvent<Value>[] {
   const events: Omit<HistoryEvent<Value>, 'index'>[] = []
   const open = new Map<string, { readonly f: string; readonly asked: Value }>()
+  const retries = new Map<string, Retry>()
   const end = (process: string, outcome: OperationResult): void => {
+    const retry = retries.get(process)
+    if (retry !== undefined && outcome.kind === 'ok' && open.get(retry.client)?.asked === retry.value) end(retry.client, outcome)
     const operation = open.get(process)
     if (operation === undefined || outcome.kind === 'blocked') return
     const { f, asked: argument } = operation
@@ -21,7 +24,10 @@ export function registerHistory(taken: readonly ReplayedStep[]): readonly Histor
   }
   for (const { planned, outcome, completed } of taken) {
     const { step } = planned
-    if (step.kind === 'operation') {
+    if (step.kind === 'operation' && step.operation === 'retry') {
+      retries.set(step.actor, step.argument as Retry)
+      end(step.actor, outcome)
+    } else if (step.kind === 'operation') {
       const argument = step.argument as Value
       open.set(step.actor, { f: step.operation, asked: argument })
       events.push({ process: step.actor, type: 'invoke', f: step.operation, value: argument })

@@ -43,10 +43,23 @@ describe('registerPlan', () => {
     expect(steps.at(-1)?.allowed).toEqual([{ kind: 'ok', value: { read: null } }])
   })
 
-  it('rejects unsupported steps and properties that clients cannot observe', () => {
-    expect(() => planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })).toThrow(
-      'action askAgain of raft-clients cannot be replayed on real servers',
+  it('sends a retry when the leader takes it', () => {
+    const { steps } = planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })
+    expect(steps.flatMap(({ step, text }) => (step.kind === 'operation' ? [text] : []))).toEqual([
+      'client 0: write 1 at 0',
+      'client 0: write 2 at 0',
+      'client 0: retry write 1 at 0',
+      'client 0: read at 0',
+    ])
+  })
+
+  it('rejects a read between an election and the first commit of the new leader', () => {
+    expect(() => planOf('linearizable', { bugs: ['read-index-before-own-term'] })).toThrow(
+      'step 10 of the trace cannot be replayed: server 1 answers a read before it has applied the writes of earlier terms',
     )
+  })
+
+  it('rejects properties that clients cannot observe', () => {
     const trace = traceOf('linearizable', { constants: { reads: 'local', isElected: true } })
     const replayed = replay(raftClients, trace)
     expect(() => registerPlan({ ...replayed, trace: { ...trace, property: 'logMatching' } })).toThrow('this one violates logMatching')

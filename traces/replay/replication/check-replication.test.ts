@@ -42,6 +42,18 @@ describe('checkReplication', () => {
     expect(isViolated('onePrimary', ...one, logAt('server 0', 1), logAt('server 1', 2))).toBe(false)
   })
 
+  it('reports a resurrection only if an earlier primary lacked the write', () => {
+    const write = of('a', 'write', ok(), 1)
+    expect(isViolated('noResurrection', write, logAt('server 1'), logAt('server 2', 1))).toBe(true)
+    expect(isViolated('noResurrection', write, logAt('server 1', 1), logAt('server 2', 1))).toBe(false)
+    expect(isViolated('noResurrection', logAt('server 1'), write, logAt('server 2', 1))).toBe(false)
+  })
+
+  it('reports divergence if the last writes of the servers differ', () => {
+    expect(isViolated('convergence', of('observer', 'compare', ok(['1', "1'"])))).toBe(true)
+    expect(isViolated('convergence', of('observer', 'compare', ok(['1', '1'])))).toBe(false)
+  })
+
   it('reports unavailability for a blocked client but not for a lost connection', () => {
     const crash = taken({ kind: 'crash', node: 'server 0' }, ok(), [{ actor: 'a', outcome: lost }])
     expect(isViolated('available', of('a', 'write', blocked, 1))).toBe(true)

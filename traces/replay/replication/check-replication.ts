@@ -3,7 +3,7 @@ import { durable, type HistoryEvent, type LevelName, register, type Value, verif
 import type { OperationResult } from '../adapter.ts'
 import { shortenClientNames } from '../client-names.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
-import { emptyLogValue } from './replicated-server.ts'
+import { emptyLogValue, serverName } from './replicated-server.ts'
 
 const levels: Readonly<Record<string, LevelName>> = {
   linearizable: 'linearizable',
@@ -13,9 +13,19 @@ const levels: Readonly<Record<string, LevelName>> = {
   writesFollowReads: 'writes-follow-reads',
 }
 
-export const checkableProperties: readonly string[] = [...Object.keys(levels), 'durable', 'onePrimary', 'available']
+export const checkableProperties: readonly string[] = [
+  ...Object.keys(levels),
+  'durable',
+  'onePrimary',
+  'available',
+  'convergence',
+  'noResurrection',
+]
 
-/** Builds the client history. A read of a server's log appears as a `log` operation by a process named after that server. */
+/**
+ * Builds the client history. A read of a server's log appears as a `log` operation by a process named after that server, and a comparison
+ * of the servers as a `last` operation by each of them.
+ */
 export function replicationHistory(taken: readonly ReplayedStep[]): readonly HistoryEvent<Value>[] {
   const events: Omit<HistoryEvent<Value>, 'index'>[] = []
   /** The value of each client's pending write. */
@@ -32,6 +42,12 @@ export function replicationHistory(taken: readonly ReplayedStep[]): readonly His
       if (step.operation === 'write') {
         events.push({ process: step.actor, type: 'invoke', f: 'write', value: step.argument as Value })
         waiting.set(step.actor, step.argument as number)
+      }
+      if (step.operation === 'compare' && outcome.kind === 'ok') {
+        for (const [id, value] of (outcome.value as readonly string[]).entries()) {
+          const event = { process: serverName(id), f: 'last' }
+          events.push({ ...event, type: 'invoke', value: null }, { ...event, type: 'ok', value })
+        }
       }
       if (step.operation === 'read' || step.operation === 'log') {
         const answer = outcome.kind === 'ok' && outcome.value !== emptyLogValue ? (outcome.value as Value) : null
@@ -59,6 +75,13 @@ export function checkReplication(history: readonly HistoryEvent<Value>[], proper
     }
     case 'onePrimary':
       return found(findSplitBrain(acknowledged, logs))
+    case 'convergence': {
+      const lasts = history.filter(({ type, f }) => type === 'ok' && f === 'last')
+      if (new Set(lasts.map(({ value }) => value)).size <= 1) return holds
+      return found(`after replication has finished, ${lasts.map(({ process, value }) => `${process} returns ${value}`).join(', ')}`)
+    }
+    case 'noResurrection':
+      return found(findResurrection(history))
     case 'available': {
       const waits = history.find(
         ({ type, process }, i) => type === 'invoke' && !history.slice(i + 1).some((end) => end.process === process),
@@ -89,6 +112,22 @@ function findSplitBrain(
       if (mine !== undefined && its !== undefined)
         return `split brain: ${other.server} acknowledged write ${its} and ${one.server} write ${mine}, but neither has the other's write`
     }
+  }
+  return undefined
+}
+
+/** Looks for a write that one primary lacked and a later primary has. Every `log` operation must be a read at the newest primary. */
+function findResurrection(history: readonly HistoryEvent<Value>[]): string | undefined {
+  const written: number[] = []
+  const lostAt = new Map<number, string>()
+  for (const { type, f, process, value } of history) {
+    if (type === 'invoke' && f === 'write') written.push(value as number)
+    if (type !== 'ok' || f !== 'log') continue
+    const [primary, log] = [String(process), value as readonly number[]]
+    const back = log.find((id) => (lostAt.get(id) ?? primary) !== primary)
+    if (back !== undefined)
+      return `write ${back} was lost when ${lostAt.get(back)} became the primary, but the later primary ${primary} has it`
+    for (const id of written) if (!log.includes(id) && !lostAt.has(id)) lostAt.set(id, primary)
   }
   return undefined
 }

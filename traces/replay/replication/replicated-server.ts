@@ -18,6 +18,8 @@ export interface ReplicationSettings {
   readonly readsAtPrimary: boolean
   /** Whether the old primary is stopped before a replica is promoted. */
   readonly fencesOldPrimary: boolean
+  /** Whether each write also stores a nonce: a value that the server computes, and that differs between executions. */
+  readonly isNondeterministic: boolean
 }
 
 export interface ReplicatedServer {
@@ -38,13 +40,15 @@ export interface ReplicatedServer {
   role(): Promise<'primary' | 'replica'>
   /** Returns the IDs of all applied writes, in order. */
   log(): Promise<readonly number[]>
+  /** Returns the nonce of the last applied write, or null if it has none. */
+  nonce(): Promise<string | null>
   /** Returns the position up to which this replica has received its primary's log. */
   receivedPosition(): Promise<number>
   /** Returns the position that this replica can currently acknowledge. */
   ackPosition(): Promise<number>
   /** Returns the position up to which this primary has received acknowledgements from `replica`. */
   positionAckedBy(replica: ReplicatedServer): Promise<number>
-  /** Applies all received writes, if that is a separate step. */
+  /** Waits until this replica has applied all writes that it has received. */
   execute(): Promise<void>
   promote(): Promise<void>
   /**
@@ -68,6 +72,20 @@ export interface ReplicationSystem {
   readonly canDemote: boolean
   /** Starts a primary if `follows` is null. Otherwise starts a replica of the server on that port and waits until it has caught up. */
   start(name: string, follows: number | null): Promise<ReplicatedServer>
+}
+
+/** The last write that a server has applied, and the result of executing it there. */
+export interface LastWrite {
+  readonly id: number | undefined
+  readonly result: string | number | null
+}
+
+/** Returns a label for each server's last write: its ID, with a prime for each earlier distinct result of the same write, as in `1'`. */
+export function labelLastWrites(writes: readonly LastWrite[]): string[] {
+  return writes.map(({ id, result }) => {
+    const results = [...new Set(writes.filter((other) => other.id === id).map((other) => other.result))]
+    return id === undefined ? emptyLogValue : `${id}${"'".repeat(results.indexOf(result))}`
+  })
 }
 
 /** The result of reading an empty log. */

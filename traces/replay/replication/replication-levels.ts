@@ -23,6 +23,7 @@ export function settingsOf(trace: TraceDocument, level: ReplicationLevel): Repli
     readsWait: false,
     readsAtPrimary: false,
     fencesOldPrimary: false,
+    isNondeterministic: trace.bugs.includes('non-deterministic-statement'),
     ...changed,
   }
 }

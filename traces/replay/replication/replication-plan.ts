@@ -2,16 +2,18 @@
  * Translates a trace of the `replication` model into steps on a real primary and its replicas. Each write appends its ID to a log, and a
  * read returns the last entry. The servers' contents are compared with the model after every step.
  */
-import { type Json, type State, UserError } from '../../../checker/index.ts'
+import { type Json, type State, type TraceStep, UserError } from '../../../checker/index.ts'
 import { programs } from '../../../models/replication/clients.ts'
+import { replication } from '../../../models/replication/replication.ts'
 import { currentPrimary, type ReplicationServer, sourceOf, storedEntries, visibleValue } from '../../../models/replication/server.ts'
 import { isReplicated } from '../../../models/replication/shipping.ts'
 import type { ReplicationConstants } from '../../../models/replication/state.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { correctStates } from '../correct-model.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { checkableProperties, checkReplication, replicationHistory } from './check-replication.ts'
-import { emptyLogValue, roleFactName, serverName, writesFactName } from './replicated-server.ts'
+import { emptyLogValue, labelLastWrites, roleFactName, serverName, writesFactName } from './replicated-server.ts'
 
 /** The fields of the model's state that planning uses. */
 interface ModelState {
@@ -19,15 +21,18 @@ interface ModelState {
   readonly clients: readonly { readonly answers: number; readonly waitsAt: number | null }[]
 }
 
+type ModelStep = Pick<TraceStep, 'action' | 'args'>
+
 /** The error code for a write that stopped waiting with too few acknowledgements. */
 export const tooFewReplicasCode = 'too few replicas'
 
 /**
  * Builds the scenario for a `replication` trace.
  *
- * @throws UserError `bad-option` if the property is not externally observable or the trace uses elections
+ * @throws UserError `bad-option` if the property is not externally observable or a step cannot be executed on real servers
  */
-export function replicationPlan({ trace, states, simulation: sim }: Replay): Scenario {
+export function replicationPlan(replayed: Replay): Scenario {
+  const { trace, states, simulation: sim } = replayed
   const { model, property, steps } = trace
   const constants = trace.constants as unknown as ReplicationConstants
   if (trace.kind !== 'path' && !checkableProperties.includes(property))
@@ -48,35 +53,42 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
   }
   const seen = states.map(modelState)
   const after = (i: number): ModelState => seen[i + 1] as ModelState
+  /** The states in which a system without the trace's bugs may be after each step. */
+  const correct = trace.bugs.length > 0 ? correctStates(replication, replayed).map((all) => all.map(modelState)) : []
   const acknowledged: number[] = []
   /** For each demoted server, the writes copied by its initial sync. The model ships these in later steps. */
   const copied = new Map<number, readonly number[]>()
 
-  const planStep = ({ action, args }: (typeof steps)[number], i: number): PlannedStep => {
+  const planStep = ({ action, args }: (typeof steps)[number], i: number): readonly PlannedStep[] => {
     const [before, then] = [seen[i] as ModelState, after(i)]
     const taken = stepOf(action, args, before, then, constants, clients)
     const isLost = taken.waits === true && seen.slice(i + 2).some((state) => hasGivenUp(state, taken.client ?? 0))
     if (taken.acknowledges !== undefined) acknowledged.push(taken.acknowledges)
     if (action === 'follow')
       copied.set(
-        [args[0]].flat()[0] as number,
+        actingServer(args),
         currentPrimary(then.servers as unknown as Parameters<typeof currentPrimary>[0]).log.map(({ id }) => id),
       )
-    return {
+    const planned: PlannedStep = {
       step: taken.step,
       text: taken.text,
       of: i + 1,
       allowed: isLost ? [...taken.allowed, { kind: 'error' }] : taken.allowed,
-      refusals: refusalsOf(action, then, acknowledged),
+      refusals: refusalsOf({ action, args }, then, acknowledged, correct[i] ?? []),
       show: formatValue,
-      facts: factsIn(then, copied),
+      facts: factsIn(then, copied, correct[i] ?? []),
     }
+    return property === 'noResurrection' ? [planned, ...lostWriteReads({ action, args }, then, i + 1)] : [planned]
   }
-  const all = steps.map(planStep)
+  const all = steps.flatMap(planStep)
+  const last = after(steps.length - 1)
   return {
     name: `${property} of ${model}`,
     nodes: constants.servers,
-    steps: [...all, ...finalLogReads(property, after(steps.length - 1), steps.length, acknowledged)],
+    steps: [
+      ...all,
+      ...(property === 'convergence' ? [comparisonStep(last, steps.length)] : finalLogReads(property, last, steps.length, acknowledged)),
+    ],
     history: replicationHistory,
     judge: (history) => checkReplication(history, property),
   }
@@ -88,8 +100,21 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
   }
 }
 
-/** Returns the expected facts for running servers. A primary holds its applied writes, and a replica all that it has received. */
-function factsIn({ servers }: ModelState, copied: ReadonlyMap<number, readonly number[]>): ExpectedFacts {
+/**
+ * Returns the expected facts for running servers.
+ *
+ * @param correct The corresponding states of the model without bugs.
+ */
+function factsIn(state: ModelState, copied: ReadonlyMap<number, readonly number[]>, correct: readonly ModelState[]): ExpectedFacts {
+  const others = correct.map((other) => factValues(other, copied))
+  const facts = [...factValues(state, copied)].map(([name, allowed]) => {
+    return [name, { allowed, refusals: others.flatMap((other) => other.get(name) ?? []) }] as const
+  })
+  return Object.fromEntries(facts)
+}
+
+/** Returns the possible values of each fact. A primary holds its applied writes, and a replica all that it has received. */
+function factValues({ servers }: ModelState, copied: ReadonlyMap<number, readonly number[]>): ReadonlyMap<string, readonly Json[]> {
   const entries = servers.flatMap((server, i) => {
     const has = (server.role === 'primary' ? server.log : storedEntries(server)).map(({ id }) => id)
     const early = copied.get(i) ?? []
@@ -99,7 +124,7 @@ function factsIn({ servers }: ModelState, copied: ReadonlyMap<number, readonly n
     ]
     return server.isUp ? facts : []
   })
-  return Object.fromEntries(entries.map(([name, allowed]) => [name, { allowed }]))
+  return new Map(entries)
 }
 
 interface TranslatedStep {
@@ -157,8 +182,15 @@ function stepOf(
       const step: RealStep = { kind: 'deliver', from: serverName(source), to: node, message: id }
       return { step, text: `${source} → ${server}: write ${id}`, allowed: holds(storedEntries(serverAfter)) }
     }
-    case 'execute':
+    case 'execute': {
+      const [id, first] = [serverAfter.log.at(-1)?.id, serverBefore.queue[0]?.id]
+      if (id !== first)
+        throw new UserError(
+          'bad-option',
+          `${node} executes write ${id} before write ${first} in this trace, but Redis and PostgreSQL replicas apply their log in order`,
+        )
       return { step: { kind: 'settle', node }, text: `${node}: execute`, allowed: holds(serverAfter.log) }
+    }
     case 'fence':
       return { step: { kind: 'crash', node }, text: `${node}: stop`, allowed: [{ kind: 'ok', value: null }] }
     case 'promote':
@@ -172,9 +204,17 @@ function stepOf(
 
 /**
  * Returns the outcomes with which a stronger system would prevent the violation. An `answer` may fail with too few replicas. A read may
- * return the primary's visible value, its latest write, or the latest acknowledged write.
+ * return the primary's visible value, its latest write, or the latest acknowledged write. A promoted server may have the log
+ * that it has in one of the `correct` states.
  */
-function refusalsOf(action: string, { servers }: ModelState, acknowledged: readonly number[]): readonly OutcomePattern[] {
+function refusalsOf(
+  { action, args }: ModelStep,
+  { servers }: ModelState,
+  acknowledged: readonly number[],
+  correct: readonly ModelState[],
+): readonly OutcomePattern[] {
+  if (action === 'promote')
+    return correct.map((state) => ({ kind: 'ok', value: state.servers[actingServer(args)]?.log.map(({ id }) => id) ?? [] }))
   if (action === 'answer') return [{ kind: 'error', codes: [tooFewReplicasCode] }]
   if (action !== 'read') return []
   const primary = currentPrimary(servers as unknown as Parameters<typeof currentPrimary>[0])
@@ -190,18 +230,47 @@ function finalLogReads(property: string, { servers }: ModelState, of: number, ac
   const newest = Math.max(...servers.map(({ epoch }) => epoch))
   const looked = property === 'onePrimary' ? leaders : property === 'durable' ? leaders.filter((i) => servers[i]?.epoch === newest) : []
   return looked.map((server): PlannedStep => {
-    const node = serverName(server)
     const log = servers[server]?.log.map(({ id }) => id) ?? []
     const complete = [...log, ...acknowledged.filter((id) => !log.includes(id))]
-    return {
-      step: { kind: 'operation', actor: 'observer', node, operation: 'log', argument: null },
-      text: `${node}: read log`,
-      of,
-      allowed: [{ kind: 'ok', value: log }],
-      ...(property === 'durable' && { refusals: [{ kind: 'ok', value: complete }] }),
-      show: formatValue,
-    }
+    return { ...logReadStep(server, log, of), ...(property === 'durable' && { refusals: [{ kind: 'ok', value: complete }] }) }
   })
+}
+
+/** Plans a read of the newest primary's log after a step that can lose a write: a promotion, or a write at a deposed primary. */
+function lostWriteReads({ action, args }: ModelStep, { servers }: ModelState, of: number): readonly PlannedStep[] {
+  const primary = currentPrimary(servers as unknown as Parameters<typeof currentPrimary>[0])
+  const at = servers.indexOf(primary)
+  const mayLose = action === 'promote' || (action === 'write' && actingServer(args) !== at)
+  const log = primary.log.map(({ id }) => id)
+  return mayLose && primary.isUp ? [logReadStep(at, log, of)] : []
+}
+
+function logReadStep(server: number, log: readonly number[], of: number): PlannedStep {
+  const node = serverName(server)
+  return {
+    step: { kind: 'operation', actor: 'observer', node, operation: 'log', argument: null },
+    text: `${node}: read log`,
+    of,
+    allowed: [{ kind: 'ok', value: log }],
+    show: formatValue,
+  }
+}
+
+/** Plans a comparison of the servers' last writes. If they all agree, the system has prevented the violation. */
+function comparisonStep({ servers }: ModelState, of: number): PlannedStep {
+  const labels = labelLastWrites(servers.map(({ log }) => ({ id: log.at(-1)?.id, result: log.at(-1)?.value ?? null })))
+  return {
+    step: { kind: 'operation', actor: 'observer', operation: 'compare', argument: null },
+    text: 'observer: read each server',
+    of,
+    allowed: [{ kind: 'ok', value: labels }],
+    refusals: labels.map((label) => ({ kind: 'ok', value: labels.map(() => label) })),
+    show: (value) => (value as readonly string[]).join(', '),
+  }
+}
+
+function actingServer(args: readonly Json[]): number {
+  return [args[0]].flat()[0] as number
 }
 
 function formatValue(value: unknown): string {

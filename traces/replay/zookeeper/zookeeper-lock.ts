@@ -56,6 +56,11 @@ export class ZookeeperLock implements LockService {
     return isOwn
   }
 
+  /** Any request extends a session. */
+  async renew(client: string, token: number): Promise<boolean> {
+    return (await (await this.#connectionOf(client)).stat(this.#config.lock))?.created === token
+  }
+
   /** Simulates session expiry by taking over the client's session from another connection and closing it. */
   async expire(client: string): Promise<void> {
     const { session } = await this.#connectionOf(client)

@@ -5,7 +5,7 @@ import type { RealStep } from '../adapter.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { checkRegister } from '../registers/register-plan.ts'
-import { actorsOf, lateHolders, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
+import { actorsOf, lateHolders, lateRenewal, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
 import { blockingReadStep, readStep, scenario, writeStep } from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
@@ -76,6 +76,14 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     })
   })
 
+  it('a delayed retry overwrites a later write', { repeats }, async () => {
+    const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
+    expect(await run(zookeeperRegisterPlan(retried), 'as the server has it')).toMatchObject({
+      verdict: 'reproduced',
+      reason: expect.stringContaining('client 0 read 1, but client 0 had already overwritten 1 with 2'),
+    })
+  })
+
   it('a partitioned follower serves no reads', { repeats }, async () => {
     const [, plan] = stale[0] as (typeof stale)[number]
     const steps = [
@@ -116,6 +124,15 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
         /use the resource: error FENCED: the lock was created at zxid \d+, but a holder with zxid \d+ has since used the resource$/,
       ),
     })
+  })
+
+  it('a client that measures its lease from a delayed renewal holds the lock together with its successor', { repeats }, async () => {
+    expect(await hold(lateRenewal, 'unfenced')).toMatchObject({
+      verdict: 'reproduced',
+      reason: 'mutex violated: client 0 and client 1 hold the lock at once',
+    })
+    const steps = lateRenewal.steps.filter(({ step }) => step.kind !== 'expire')
+    expect(await hold({ ...lateRenewal, steps }, 'unfenced')).toMatchObject({ verdict: 'prevented' })
   })
 
   it('the lock excludes the second client if the session does not expire', { repeats }, async () => {

@@ -31,6 +31,9 @@ export const lateHolders: NamedScenarios = [
   ['no lock-delay', lockPlan(traceOf(chubby, 'ordered', { bugs: ['no-lock-delay'] }))],
 ]
 
+/** A scenario in which a delayed renewal makes a client rely on a lease that has expired. */
+export const lateRenewal: Scenario = lockPlan(traceOf(chubby, 'exclusive', { bugs: ['lease-from-receipt'] }))
+
 /** Returns the clients that issue operations in a scenario. */
 export function actorsOf({ steps }: Scenario): readonly string[] {
   return [...new Set(steps.flatMap(({ step }) => (step.kind === 'operation' ? [step.actor] : [])))]

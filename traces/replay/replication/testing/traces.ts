@@ -18,6 +18,8 @@ const traces: Readonly<Record<string, readonly [constants: Readonly<Record<strin
   'a wait for acknowledgements that is given up': [{}, 'semi-sync-timeout'],
   'a write that is acknowledged by its primary alone': [{}, 'acknowledged-before-replicated'],
   'a replica promoted that lags': [{}, 'promotes-the-last'],
+  'a lost write that a second failover restores': [{ mode: 'async', hears: 1, failovers: 2, clients: 'w', promise: 'noResurrection' }],
+  'a statement with a different result on each server': [{}, 'non-deterministic-statement'],
   'a write seen at a replica first': [{ ...pair, mode: 'sync', reads: 'any-replica', ...oneReader, promise: 'monotonicReads' }],
   'a client that waits for a replica that is down': [{ ...pair, mode: 'sync', clients: 'w', promise: 'available' }],
 }
