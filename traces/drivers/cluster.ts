@@ -83,6 +83,8 @@ export interface ClusterSpec<C extends ConstantDecls, State, Memory, Extra exten
    * all messages are delivered and all `disk` timers fired. Answers are discarded.
    */
   readonly setup?: (c: Constants<C>) => readonly (readonly [node: number, input: NodeInput])[]
+  /** Throws a `UserError` if `setup` has not had its effect, so that a search would be vacuous. */
+  readonly requireSetup?: (nodes: readonly NodeCell<State, Memory>[], c: Constants<C>) => void
   /** Further slots, such as a monitor of the client history. */
   readonly slots: (c: Constants<C>) => Extra
   /** The slots of `slots` that drawings omit. */
@@ -228,6 +230,7 @@ class RealNodes {
       give(node, input)
       settle()
     }
+    this.#spec.requireSetup?.(all, c)
     return { cells: all, inFlight }
   }
 

@@ -16,9 +16,10 @@ export interface ProtocolFamily {
   readonly createModel: (driver: NodeDriver, guide: Guide | null, model: string) => Model
   /**
    * Converts a counterexample of one of `models` to a guide.
+   * @param driver lets the family probe the library's behaviour, to choose smaller budgets
    * @throws UserError `bad-trace` if a step has no counterpart on this driver
    */
-  readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting) => Guide
+  readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting, driver?: NodeDriver) => Guide
   /**
    * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a guided
    * replay finds nothing, they identify the step at which the real nodes behaved differently.
