@@ -8,6 +8,7 @@ import type { Layout } from '../checker/language/state.ts'
 import type { Symmetry } from '../checker/language/symmetry.ts'
 import { memoize } from '../core/collections.ts'
 import { badModel, UserError } from '../core/errors.ts'
+import { sameJson } from '../core/json.ts'
 import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
 import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
@@ -19,6 +20,7 @@ import type { Subaction } from './subactions.ts'
 import { type ConfiguredValue, constantIn, type TlcConfiguration } from './syntax/configuration.ts'
 import type { Module } from './syntax/tree.ts'
 import { itfOf } from './values/itf.ts'
+import { parseValueText } from './values/stored.ts'
 import { tlcOf } from './values/tlc.ts'
 import { type Operand, textOf } from './values/value.ts'
 
@@ -55,6 +57,10 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
       action: ({ action, args }) => describeAction(findSubaction(at(c).actions.get(action) as readonly Subaction[], args[0]).written),
       alias: configuration.alias === null ? null : aliasAt(at(c), configuration.alias),
       joined: (states) => at(c).storage.joined(states as readonly Cells[]),
+      inputs: {
+        constants: () => constantsInItf(withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>)),
+        args: (before, { action, args }) => argumentsInItf(at(c).actions.get(action) as readonly Subaction[], before as Cells, args),
+      },
     }),
     initially: (s, c) => at(c).storage.initialStatesAreProduct || at(c).storage.isInitial(s as Cells),
     actions: (on, c) => {
@@ -153,6 +159,19 @@ function withConstants(configuration: TlcConfiguration, c: Readonly<Record<strin
       }
     }),
   }
+}
+
+/** Returns the values that a configuration assigns to constants, in ITF. */
+function constantsInItf({ constants }: TlcConfiguration): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(constants.flatMap(({ name, value }) => (isOverridable(value) ? [[name, itfOf(value.value)]] : [])))
+}
+
+/** Returns the arguments of a step in ITF. In `args`, a subaction's key precedes the outcome, and `actionOf` may omit either. */
+function argumentsInItf(subactions: readonly Subaction[], before: Cells, args: readonly Json[]): readonly unknown[] {
+  const hasOutcome = subactions.some(({ isChoice }) => isChoice)
+  const [key = []] = hasOutcome ? args.slice(0, -1) : args
+  const subaction = subactions.find((one) => sameJson(subactionKey(one), key)) as Subaction
+  return subaction.inputsOf(before, hasOutcome ? (args.at(-1) as readonly string[]) : []).map((text) => itfOf(parseValueText(text)))
 }
 
 /** Describes an action in the JSON format of TLC's traces. */

@@ -21,6 +21,8 @@ export interface Subaction {
   /** Returns one label per successor, made of the choices that lead to it. `take` applies the successor with a given label. */
   outcomes(s: Cells): string[][]
   take(s: Cells, outcome: readonly string[]): void
+  /** Returns the `inputs` of the alternative that produces an outcome, followed by the values that it chose, in TLA+ syntax. */
+  inputsOf(s: Cells, outcome: readonly string[]): readonly string[]
   /** Returns the message of a failing `Assert`, or true if none fails. */
   checkAsserts(s: Cells): true | string
 }
@@ -29,6 +31,8 @@ export interface Subaction {
 interface CachedSuccessors {
   readonly reads: StoreReads
   readonly outcomes: string[][]
+  /** For each alternative, the number of outcomes that it and the earlier ones produced. */
+  readonly ends: readonly number[]
   readonly changes: ReadonlyMap<string, TlaMachine['next']>
 }
 
@@ -94,9 +98,12 @@ function compileSubaction(
       changes.set(keyOf(outcome), [...machine.next])
       return false
     }
-    for (const go of searches) go()
+    const ends = searches.map((go) => {
+      go()
+      return outcomes.length
+    })
     if (!isChoice && outcomes.length > 1) throw failure(alternatives[0]?.body.place, hiddenChoice)
-    last = { reads: state.reads, outcomes, changes }
+    last = { reads: state.reads, outcomes, ends, changes }
     return last
   }
   return {
@@ -110,6 +117,12 @@ function compileSubaction(
       } catch (error) {
         throw error instanceof FailedAssert ? failure(undefined, `${error.message}; ${beyondAssert}`) : error
       }
+    },
+    inputsOf: (s, outcome) => {
+      const { outcomes, ends } = computeSuccessors(s)
+      const index = outcomes.findIndex((other) => keyOf(other) === keyOf(outcome))
+      const { inputs } = alternatives[ends.findIndex((count) => index < count)] as Alternative
+      return [...inputs, ...outcome.filter((choice) => !choice.startsWith('#'))]
     },
     checkAsserts: (s) => {
       try {

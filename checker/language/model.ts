@@ -80,6 +80,12 @@ export interface TlcFormat {
   readonly alias: { readonly name: string; readonly of: (now: StateObject, next: StateObject) => string } | null
   /** Returns the groups of slots that a trace with these states shows as single variables. */
   readonly joined?: (states: readonly StateObject[]) => readonly JoinedSlots[]
+  /** The values that an implementation of the specification needs, encoded in ITF instead of as TLA+ text. */
+  readonly inputs?: {
+    readonly constants: () => Readonly<Record<string, unknown>>
+    /** Returns the arguments of a step's operator, followed by the values that the step chooses. */
+    readonly args: (before: StateObject, step: StepTaken) => readonly unknown[]
+  }
 }
 
 /** A TLA+ function that is stored in several slots, with its value in each state of a trace. */

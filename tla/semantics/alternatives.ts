@@ -17,8 +17,19 @@ export interface Alternative extends Formula {
   readonly args: readonly string[]
   /** The operator's constant arguments, by parameter name. */
   readonly parameters: readonly (readonly [name: string, value: TlaValue])[]
+  /**
+   * The constants that select this disjunct, in TLA+ syntax: the operator's arguments, then the values of the quantifiers expanded inside
+   * it. If the operator may depend on an outer quantifier in another way, that quantifier's value replaces the operator's arguments.
+   */
+  readonly inputs: readonly string[]
   /** Conditions that must hold before the body is evaluated. */
   readonly guards: readonly Formula[]
+}
+
+/** What a disjunct inherits from the expressions that enclose it. */
+interface EnclosingPath extends Pick<Alternative, 'name' | 'args'>, Partial<Pick<Alternative, 'parameters' | 'inputs' | 'guards'>> {
+  /** Set if an operator called from here may read a quantified name without receiving it as an argument, as a LET definition can. */
+  readonly mayCapture?: boolean
 }
 
 /** A quantifier with more combinations than this is not expanded, and is enumerated in each state. */
@@ -29,11 +40,8 @@ const elementsMax = 1024
  *
  * @param path the name, arguments and guards inherited from the enclosing expressions
  */
-export function alternativesOf(
-  compiler: Compiler,
-  { body: e, scope, fresh }: Formula,
-  path: Pick<Alternative, 'name' | 'args'> & Partial<Pick<Alternative, 'parameters' | 'guards'>>,
-): Alternative[] {
+export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Formula, path: EnclosingPath): Alternative[] {
+  const { inputs = [] } = path
   const go = (body: Expression, at = scope, more: readonly number[] = [], further: Partial<typeof path> = {}): Alternative[] =>
     alternativesOf(compiler, { body, scope: at, fresh: [...fresh, ...more] }, { ...path, ...further })
   if (e.kind === 'or') return e.parts.flatMap((part) => go(part))
@@ -48,13 +56,15 @@ export function alternativesOf(
     }
     const constant = tryEvaluate(() => constantBounds(compiler, quantified, outer))
     if (constant !== null)
-      return constant.flatMap(({ inner, texts }) => go(around(quantified.body), inner, [], { args: [...path.args, ...texts] }))
+      return constant.flatMap(({ inner, texts }) =>
+        go(around(quantified.body), inner, [], { args: [...path.args, ...texts], inputs: [...inputs, ...texts] }),
+      )
     const expanded = tryEvaluate(() => expandQuantifier(compiler, quantified, quantified.body, outer))
     if (expanded !== null && expanded.each.length <= candidatesMax) {
       const { within, body } = expanded
       const found = expanded.each.flatMap(({ inner, text }) => {
         const guards = [...(path.guards ?? []), ...(e.kind === 'and' ? [] : [{ body: within, scope: inner, fresh: [] }])]
-        return go(around(within, body), inner, [], { args: [...path.args, text], guards })
+        return go(around(within, body), inner, [], { args: [...path.args, text], inputs: [...inputs, text], guards })
       })
       // Elements outside the expected range indicate a bug in the specification, but their steps must still be explored.
       if (expanded.others === null) return found
@@ -68,18 +78,22 @@ export function alternativesOf(
   }
   if (e.kind === 'let') {
     const inner = compiler.define(e.definitions, scope)
-    return go(e.body, inner.scope, inner.fresh)
+    return go(e.body, inner.scope, inner.fresh, { mayCapture: path.mayCapture || inputs.length > 0 })
   }
   if (e.kind === 'name' && e.name !== '=' && e.name !== '\\in') {
     const { binding } = compiler.resolve(e, scope)
     if (binding.kind === 'operator' && !binding.isRecursive) {
       const inner = bindArguments(compiler, binding, e.args, scope, e.place)
+      const parameters = binding.parameters.flatMap(({ name, arity }, i) => {
+        const value = arity > 0 ? null : tryEvaluate(() => constantOf(compiler, e.args[i] as Expression, scope))
+        return value === null ? [] : [[name, value] as const]
+      })
+      const mayCapture = path.mayCapture || parameters.length < e.args.length || e.path.some(({ args }) => args.length > 0)
       return go(binding.body, inner.scope, inner.fresh, {
         name: binding.name,
-        parameters: binding.parameters.flatMap(({ name, arity }, i) => {
-          const value = arity > 0 ? null : tryEvaluate(() => constantOf(compiler, e.args[i] as Expression, scope))
-          return value === null ? [] : [[name, value] as const]
-        }),
+        parameters,
+        inputs: mayCapture ? inputs : parameters.map(([, value]) => textOf(value)),
+        mayCapture,
       })
     }
     if (binding.kind === 'expression') return go(binding.body, binding.scope)
@@ -87,8 +101,8 @@ export function alternativesOf(
   return [leaf({ body: e, scope, fresh }, path)]
 }
 
-function leaf(formula: Formula, { name, args, guards = [], parameters = [] }: Parameters<typeof alternativesOf>[2]): Alternative {
-  return { name, args, guards, parameters, ...formula }
+function leaf(formula: Formula, { name, args, guards = [], parameters = [], inputs = [] }: EnclosingPath): Alternative {
+  return { name, args, guards, parameters, inputs, ...formula }
 }
 
 /** Prepares conjuncts to move inside a quantifier without capturing its bound names. */
