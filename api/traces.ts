@@ -81,6 +81,15 @@ export { clocks as maelstromClocks } from '../maelstrom/program.ts'
 export { showMaelstrom } from '../maelstrom/show-maelstrom.ts'
 export type { RealVerdict, RecordedRow, RecordedRun } from '../traces/document/recorded-run.ts'
 export { checkDriver, type DriverCheckOptions } from '../traces/drivers/check-driver.ts'
+export type { ComparedVariables } from '../traces/drivers/implementation/driver-adapter.ts'
+export {
+  type DriverFuzzOptions,
+  type DriverFuzzResult,
+  fuzzDriver,
+  type ImplementationReplay,
+  type ImplementationReplayOptions,
+  replayOnImplementation,
+} from '../traces/drivers/implementation/run-implementation.ts'
 export { type DriverReplay, type DriverReplayOptions, replayOnDriver } from '../traces/drivers/replay-driver.ts'
 export type { DriverCheckResult } from '../traces/drivers/session.ts'
 export { type Divergence, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../traces/fuzz/fuzz.ts'

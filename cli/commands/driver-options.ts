@@ -2,6 +2,7 @@
 import type { Command as Commander } from 'commander'
 import { badOption } from '../../core/errors.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import type { DriverKind } from '../../traces/drivers/implementation/driver-kind.ts'
 import type { Io } from '../io.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
 import { parseDuration, validatedText } from '../quantities.ts'
@@ -18,16 +19,24 @@ export function addDriverOptions(command: Commander, about: string): Commander {
     })
 }
 
-/** Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends. */
+/**
+ * Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends.
+ * @param kind the kind of driver that the command accepts
+ */
 export async function withDriver<T>(
   { driver = '', driverTimeout }: DriverFlags,
   io: Io,
   use: (process: DriverProcess) => Promise<T>,
+  kind: DriverKind | 'any' = 'node',
 ): Promise<T> {
   const { withDriverProcess } = await import('../../traces/drivers/driver-process.ts')
+  const { requireDriverKind } = await import('../../traces/drivers/implementation/driver-kind.ts')
   return withDriverProcess(
     { driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) },
-    use,
+    (process) => {
+      if (kind !== 'any') requireDriverKind(process, kind)
+      return use(process)
+    },
   )
 }
 

@@ -97,6 +97,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
         diverged: HastyLeaseLock: release(2): observed state null, but the model
         predicts state 1
       replay on an implementation: counterpoint replay FOLDER/walk.json --on TARGET
+      or on a driver: counterpoint replay FOLDER/walk.json --driver COMMAND
       ",
       ]
     `)
@@ -141,7 +142,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
   })
 
   it.each([
-    [[lease], 'no implementation given; add --on TARGET or --on ./my-lock.ts'],
+    [[lease], 'no implementation given; add --on TARGET, --on ./my-lock.ts or --driver COMMAND'],
     [[lease, '--on', 'oracle'], 'unknown target "oracle"; expected one of postgres'],
     [[lease, '--on', './none.ts'], './none.ts: file not found; give the path of an implementation file'],
     [

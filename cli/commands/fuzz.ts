@@ -1,22 +1,24 @@
 /** `counterpoint fuzz`: runs random walks of a model on an implementation, and compares the outcome of every step with the model. */
 
-import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
+import { type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import { fuzzProcess } from '../../traces/drivers/implementation/run-implementation.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { loadModel, looksLikeFile } from '../loading/load-model.ts'
 import { type OutputFile, redirectForOutputs, validateOutputs } from '../output/files.ts'
-import { type CommandOption, commandText } from '../output/reproduce.ts'
+import { type CommandOption, commandText, type DriverFlags } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addConfigOption } from './configuration.ts'
+import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import { loadTarget } from './load-target.ts'
 import { targetOptions } from './replay-on.ts'
 import { saveTrace } from './trace-file.ts'
 
-interface Flags {
+interface Flags extends DriverFlags {
   readonly on?: string
   readonly level?: string
   readonly target?: string
@@ -39,6 +41,7 @@ export const defineFuzz: Command = (command, io, end) => {
     )
     .option('--level <level>', "target configuration, such as the isolation level 'repeatable read'")
     .option('--target <url>', 'URL of a running server; the run modifies only objects that it creates (default: start a private server)')
+  addDriverOptions(command, 'shell command that starts an implementation driver, in any language')
     .optionsGroup('Random walks:')
     .option('--set <name=value>', 'override a constant of the model (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug of the model, with constants that expose it (repeatable)', collect)
@@ -46,10 +49,13 @@ export const defineFuzz: Command = (command, io, end) => {
     .option('--steps <n>', 'maximum number of steps per walk (default: 30)', integerAtLeast(1))
     .option('--seed <n>', 'seed of the first walk, incremented for each later walk (default: 1)', integerAtLeast(0))
     .optionsGroup('Output:')
-    .option('--out <file>', 'save the minimized diverging walk for `replay --on`')
+    .option('--out <file>', 'save the minimized diverging walk for `replay`')
     .option('--json', 'print the result as a single JSON document')
     .addHelpText('after', help)
-    .action(async (name: string, flags: Flags) => end(await runFuzz(name, flags, io)))
+    .action(async (name: string, flags: Flags) => {
+      if (flags.driver !== undefined) rejectOptions(command, ['on', 'level', 'target'], 'cannot be combined with --driver')
+      end(await runFuzz(name, flags, io))
+    })
 }
 
 const help = `
@@ -57,6 +63,7 @@ Examples:
   counterpoint fuzz grow-only-counter --on yjs --runs 200
   counterpoint fuzz ./lease-model.ts --on ./lease-lock.ts --seed 7 --out diverged.json
   counterpoint replay diverged.json --on ./lease-lock.ts
+  counterpoint fuzz Queue.tla --driver 'python3 driver.py'
 
 Exit status: 0 no divergence, 1 diverged, 2 bad usage or input, 3 inconclusive,
 130 interrupted.`
@@ -65,21 +72,28 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, json = false } = flags
   const writes: readonly OutputFile[] = [['--out', out]]
   const io = redirectForOutputs(baseIo, writes, json)
-  if (on === undefined) throw new UserError('bad-option', 'no implementation given; add --on TARGET or --on ./my-lock.ts')
+  if (on === undefined && flags.driver === undefined)
+    throw new UserError('bad-option', 'no implementation given; add --on TARGET, --on ./my-lock.ts or --driver COMMAND')
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }) }
-  const [loaded, target] = [await loadModel(name, io.cwd), await loadTarget(on, options, io.cwd)]
+  const loaded = await loadModel(name, io.cwd)
+  const target = on === undefined ? null : await loadTarget(on, options, io.cwd)
   validateOutputs(
     writes,
     [
       ['model', loaded.file],
-      ['implementation', looksLikeFile(on) ? on : null],
+      ['implementation', on !== undefined && looksLikeFile(on) ? on : null],
     ],
     io.cwd,
   )
   const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], runs, steps, seed }
-  const result = await withProgress(io, json && !io.stderr.isTTY, ({ signal, showProgress: say }) =>
-    fuzz(loaded.model, target, { ...options, ...walkOptions, signal, onWalk: (walks) => say(progressText(walks, runs)) }),
-  )
+  const runWalks = (run: (options: FuzzOptions) => Promise<FuzzResult>): Promise<FuzzResult> =>
+    withProgress(io, json && !io.stderr.isTTY, ({ signal, showProgress }) =>
+      run({ ...options, ...walkOptions, signal, onWalk: (walks) => showProgress(progressText(walks, runs)) }),
+    )
+  const result =
+    target === null
+      ? await withDriver(flags, io, (process) => runWalks((all) => fuzzProcess(loaded.model, process, all)), 'implementation')
+      : await runWalks((all) => fuzz(loaded.model, target, all))
   const { divergence } = result
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)

@@ -1,12 +1,19 @@
 /** Resolves `--on` to a built-in target, or to the default export of a user's file. */
 
-import { isTarget, type Target, type TargetOptions, targetNamed } from '../../api/traces.ts'
+import { existsSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { isTarget, type Target, type TargetOptions, targetNamed, targets } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { type ExportKind, loadDefaultExport, looksLikeFile } from '../loading/load-model.ts'
 
 /** @throws UserError if the target is unknown or not installed, or does not support the level */
 export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target> {
+  if (isOtherProgram(name, cwd))
+    throw new UserError(
+      'bad-option',
+      `--on ${name}: not a built-in target or a JavaScript or TypeScript file; for a program in another language, give the command that starts it with --driver (docs/reference/drivers.md)`,
+    )
   const target = looksLikeFile(name) ? await loadDefaultExport(name, cwd, targetKind) : targetNamed(name, options)
   // Check the platform first: on an unsupported one, advice to install the server would not help.
   if (!looksLikeFile(name) && !target.isInProcess && options.url === undefined)
@@ -18,6 +25,13 @@ export async function loadTarget(name: string, options: TargetOptions, cwd: stri
   if (missing === null) return target
   const remedy = target.acceptsUrl ? ', or connect to a server with --target' : ''
   throw new UserError('bad-option', `--on ${target.name}: not installed; ${missing}${remedy}`)
+}
+
+/** Tests whether `--on` names a file in another language, such as `driver.py` or a binary, or a command with arguments. */
+function isOtherProgram(name: string, cwd: string): boolean {
+  if (targets.some((target) => target.name === name)) return false
+  const isFile = existsSync(resolve(cwd, name)) && statSync(resolve(cwd, name)).isFile()
+  return /\.[cm]?[jt]s$/.test(name) ? !isFile && /^\w+ /.test(name) : isFile || /\s|\.[a-z]+$/.test(name)
 }
 
 const targetKind: ExportKind<Target> = { is: isTarget, noun: 'implementation', factory: 'implementation' }

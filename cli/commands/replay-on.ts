@@ -1,4 +1,4 @@
-/** `counterpoint replay --on`: executes the steps of a trace on a real system. */
+/** `counterpoint replay --on`, or with an implementation driver: executes the steps of a trace on a real system. */
 import { dirname, resolve } from 'node:path'
 import {
   ReadyTarget,
@@ -21,19 +21,21 @@ import { countBy } from '../../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { redactUrl } from '../../core/redact.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
-import { replayWalk } from '../../traces/fuzz/walked-target.ts'
+import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
+import { replayWalk, withMappingNote } from '../../traces/fuzz/walked-target.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/load-model.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
-import { type CommandOption, commandText, shellQuote } from '../output/reproduce.ts'
+import { type CommandOption, commandText, type DriverFlags, driverOptions, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { loadTarget } from './load-target.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 
-export interface TargetFlags {
+export interface TargetFlags extends DriverFlags {
   readonly model?: string
   readonly on?: string
   readonly level?: string
@@ -59,10 +61,12 @@ export interface TargetReplayRequest {
   readonly replayed: OpenedTrace
   readonly flags: TargetFlags
   readonly json: boolean
+  /** An implementation driver, which replaces `--on`. */
+  readonly process?: DriverProcess
 }
 
 export async function replayOnTarget(
-  { file, replayed, flags, json }: TargetReplayRequest,
+  { file, replayed, flags, json, process }: TargetReplayRequest,
   printing: TextOutputOptions,
   baseIo: Io,
 ): Promise<number> {
@@ -70,7 +74,8 @@ export async function replayOnTarget(
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
-  const target = await loadTarget(on, options, io.cwd)
+  const driver = process === undefined ? null : new DriverTarget(process, replayed.program.model)
+  const target = driver ?? (await loadTarget(on, options, io.cwd))
   if (!target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
@@ -78,7 +83,7 @@ export async function replayOnTarget(
     )
   validateOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
   const interrupted = handleInterrupts(io, silentProgress(), 'after this step')
-  const ready = new ReadyTarget(target, options, `--on ${target.name}`)
+  const ready = new ReadyTarget(target, options, driver === null ? `--on ${target.name}` : target.name)
   try {
     const scenario = scenarioOf(target, replayed)
     const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1 }, interrupted.signal)
@@ -89,7 +94,8 @@ export async function replayOnTarget(
     // A walk may take a different branch than the trace, so its remaining steps are omitted.
     const recorded = recordedRun(run, replayed.trace.kind === 'path' ? { steps: [] } : scenario)
     const kept = keep ? ready.where : null
-    const { warnings } = ready
+    const { warnings: driverWarnings = [], ...compared } = driver?.conclude() ?? {}
+    const warnings = [...ready.warnings, ...driverWarnings]
     const notes = [
       ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
       ...saveOutputs({ file, replayed, flags, json }, run, recorded, warnings, io),
@@ -97,7 +103,7 @@ export async function replayOnTarget(
     ]
     io.stdout.write(
       json
-        ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), kept, warnings }, null, 2)}\n`
+        ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...compared, kept, warnings }, null, 2)}\n`
         : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
     )
     if (interrupted.signal.aborted) return exitStatus.interrupted
@@ -123,10 +129,10 @@ async function runReplays({ target, ready, scenario, replayed, count }: ReplayPl
     try {
       const { adapter, begin } = await ready.ready(scenario, replayed)
       const run =
-        replayed.trace.kind === 'path'
+        replayed.trace.kind === 'path' || target instanceof DriverTarget
           ? await replayWalk(target, { adapter, begin }, replayed, signal)
           : await replayOn(adapter, scenario, { signal, begin })
-      runs.push(run)
+      runs.push(withMappingNote(run))
       // The cause, such as a server that has died, would also affect the remaining runs.
       if (run.verdict === 'inconclusive') break
     } catch (error) {
@@ -204,10 +210,7 @@ function saveOutputs(
 }
 
 /** Returns the options that select the target, for a printed command. The password is redacted. */
-export function targetOptions({ on, level, target }: TargetFlags): readonly CommandOption[] {
-  return [
-    ['--on', on],
-    ['--level', level],
-    ['--target', target && redactUrl(target)],
-  ]
+export function targetOptions(flags: TargetFlags): readonly CommandOption[] {
+  const { on, level, target } = flags
+  return [...driverOptions(flags), ['--on', on], ['--level', level], ['--target', target && redactUrl(target)]]
 }

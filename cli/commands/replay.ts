@@ -1,11 +1,14 @@
 /** `counterpoint replay`: re-executes a trace in its model, and reports whether its violation or witness still occurs. */
 
+import type { Command as Commander } from 'commander'
 import { findingText, type Replay, targets } from '../../api/traces.ts'
 import type { Verdict } from '../../checker/index.ts'
-import { UserError } from '../../core/errors.ts'
+import { badOption, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
-import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import { findDriverKind } from '../../traces/drivers/implementation/driver-kind.ts'
+import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { shellQuote } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
@@ -46,12 +49,7 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--memory <size>', 'maximum memory of the process, such as 4g', validatedText(parseBytes))
     .addHelpText('after', help)
     .action(async (file: string, flags: Flags) => {
-      if (flags.driver !== undefined) {
-        rejectOptions(command, ['on', 'model', 'level', 'target', 'runs', 'keep'], 'cannot be combined with a node driver')
-        const trace = readDocument(file, io.cwd)
-        const { replayOnNodes } = await import('./replay-nodes.ts')
-        return end(await withDriver(flags, io, (process) => replayOnNodes({ file, trace, process }, flags, io)))
-      }
+      if (flags.driver !== undefined) return end(await replayWithDriver(command, file, flags, io))
       rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
       const replayed = await openTrace(file, io.cwd, flags.model)
       const printing = textOptionsFor(io)
@@ -60,7 +58,10 @@ export const defineReplay: Command = (command, io, end) => {
         (name) => flags[name] !== undefined,
       )
       if (targetOnlyFlag !== undefined)
-        throw new UserError('bad-option', `--${targetOnlyFlag} requires a real system; select one with --on, or remove --${targetOnlyFlag}`)
+        throw new UserError(
+          'bad-option',
+          `--${targetOnlyFlag} requires a real system; select one with --on or --driver, or remove --${targetOnlyFlag}`,
+        )
       io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, printing))
       end(exitStatus[verdictOf(replayed)])
     })
@@ -75,8 +76,34 @@ Examples:
 
 Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
 input, such as a trace that the model does not allow, 3 a witness no longer holds.
-On a real system: 0 prevented, 1 reproduced, 3 diverged from the model, or inconclusive.
+On a real system or an implementation driver: 0 prevented or conforms, 1 reproduced,
+3 diverged from the model, or inconclusive.
 On a node driver: 1 reproduced, 3 not reproduced.`
+
+/** Starts the driver, and replays the trace in the way that its first line selects. */
+function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
+  rejectOptions(command, ['on', 'level', 'target', 'keep'], 'cannot be combined with --driver')
+  const trace = readDocument(file, io.cwd)
+  const replayOnProcess = async (process: DriverProcess): Promise<number> => {
+    if (findDriverKind(process) === 'node') {
+      if (trace.file !== undefined)
+        throw badOption(
+          `${file} is a trace of the model in ${trace.file}, but a node driver ("driver": 1) accepts only traces of bundled models; replay it with an implementation driver ("implementation": 1), or test the nodes with counterpoint check MODEL --driver CMD`,
+        )
+      rejectOptions(command, ['model', 'runs'], 'cannot be combined with a node driver')
+      const { replayOnNodes } = await import('./replay-nodes.ts')
+      return replayOnNodes({ file, trace, process }, flags, io)
+    }
+    if (trace.driver !== undefined)
+      throw badOption(
+        `${file} was found on real nodes of ${trace.driver.name}, but the driver is an implementation driver; give that node driver`,
+      )
+    rejectOptions(command, [...guidedSearchOptions, 'out'], 'cannot be combined with an implementation driver')
+    const replayed = await openTrace(file, io.cwd, flags.model)
+    return replayOnTarget({ file, replayed, flags, json: flags.json === true, process }, textOptionsFor(io), io)
+  }
+  return withDriver(flags, io, replayOnProcess, 'any')
+}
 
 /** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */
 function verdictOf({ trace, finding }: Replay): Verdict {
@@ -121,7 +148,8 @@ function formatReplay(replayed: Replay, file: string, { width, colour }: TextOut
       width,
       indent: 2,
     })
-    return `${renderLines(message, colour)}replay on an implementation: counterpoint replay ${shellQuote(file)} --on TARGET\n`
+    const replay = `counterpoint replay ${shellQuote(file)}`
+    return `${renderLines(message, colour)}replay on an implementation: ${replay} --on TARGET\nor on a driver: ${replay} --driver COMMAND\n`
   }
   const verdictSpans =
     trace.kind === 'path'

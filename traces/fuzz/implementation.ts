@@ -8,9 +8,10 @@ import type { TraceDocument } from '../document/format.ts'
 import { type Replay, stepText } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
 import { correctStates } from '../replay/correct-model.ts'
-import type { HistoryFinding, PlannedStep, Scenario } from '../replay/scenario.ts'
+import type { HistoryFinding, Scenario } from '../replay/scenario.ts'
 import { openInProcess, type Target } from '../replay/target.ts'
 import { CallAdapter, type CalledSystem, toPlainJson } from './call-adapter.ts'
+import type { CallStep } from './call-step.ts'
 
 /** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
 export interface StepSeen<State> {
@@ -164,7 +165,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   let differs = trace.bugs.length === 0
   return {
     name: `${trace.property} of ${trace.model}`,
-    steps: transitions.map(({ action, args, process }, i): PlannedStep => {
+    steps: transitions.map(({ action, args, process }, i): CallStep => {
       const resolvedAction = actions.get(action)
       if (resolvedAction === undefined)
         throw new UserError(
@@ -194,11 +195,12 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         allowed: [{ kind: 'ok', value }],
         refusals: refusals.map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
+        hasCall: spec.actions[action] !== null,
       }
     }),
     history: () => [],
     // A witness trace has no violation to confirm.
-    judge: trace.kind === 'sometimes' ? null : () => assessMatchingRun(trace, differs),
+    judge: trace.kind === 'sometimes' ? null : () => assessMatchingRun(trace, differs, 'expose more state in "see"'),
   }
 }
 
@@ -206,11 +208,12 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
  * Decides whether a run that matched the trace at every step demonstrates the violation.
  *
  * @param differs Whether any step's expected outcome differs from that of the model without bugs.
+ * @param remedy What to do if none does.
  */
-function assessMatchingRun({ loop, bugs, property, message }: TraceDocument, differs: boolean): HistoryFinding {
+export function assessMatchingRun({ loop, bugs, property, message }: TraceDocument, differs: boolean, remedy: string): HistoryFinding {
   const open = (text: string): HistoryFinding => ({ violated: false, isOpen: true, text: `every step matched the model, but ${text}` })
   if (loop !== undefined) return open('a finite run cannot confirm that the loop repeats forever')
-  if (!differs) return open(`the observations would be the same without ${bugs.join(' and ')}; expose more state in "see"`)
+  if (!differs) return open(`the observations would be the same without ${bugs.join(' and ')}; ${remedy}`)
   return { violated: true, text: `${property}: ${message}` }
 }
 

@@ -102,6 +102,6 @@ export function lastStateOf({ states }: StatePath): State {
   return states.at(-1) as State
 }
 
-function appendStep({ states, transitions }: StatePath, transition: Transition): StatePath {
+export function appendStep({ states, transitions }: StatePath, transition: Transition): StatePath {
   return { states: [...states, transition.after], transitions: [...transitions, transition] }
 }

@@ -1,5 +1,6 @@
 /** Aggregates statistics over fuzzing walks. */
 import type { Program } from '../../checker/index.ts'
+import { isEffective } from './call-step.ts'
 import type { WalkResult } from './take-walk.ts'
 
 export interface FuzzCounts {
@@ -32,6 +33,7 @@ export class Tally {
   readonly #notComparable = new Map<string, number>()
   #steps = 0
   #branches = 0
+  #hasEffectiveStep = false
 
   constructor({ actions }: Program) {
     this.#actions = new Map(actions.map(({ name }) => [name, 0]))
@@ -42,9 +44,15 @@ export class Tally {
     this.#walks[verdict] += 1
     this.#steps += path.transitions.length
     this.#branches += branches
+    this.#hasEffectiveStep ||= walk.steps.some(isEffective)
     for (const { action } of path.transitions) increment(this.#actions, action)
     if (verdict === 'prevented') increment(this.#prevented, refusalOf(walk))
     if (verdict === 'not-comparable') increment(this.#notComparable, reason)
+  }
+
+  /** False if every step so far was mapped to no call, or was a rejected call. */
+  get hasEffectiveStep(): boolean {
+    return this.#hasEffectiveStep
   }
 
   get counts(): FuzzCounts {

@@ -1,0 +1,26 @@
+/** Tells the two kinds of driver apart by their first line. */
+import { badOption } from '../../../core/errors.ts'
+import type { DriverProcess } from '../driver-process.ts'
+import { hasField } from '../protocol.ts'
+
+export type DriverKind = 'node' | 'implementation'
+
+/** @throws UserError `bad-driver` if the first line declares neither kind */
+export function findDriverKind(process: DriverProcess): DriverKind {
+  if (hasField(process.greeting, 'implementation')) return 'implementation'
+  if (hasField(process.greeting, 'driver')) return 'node'
+  return process.fail({
+    problem: 'sent an invalid first line: it has neither "driver": 1 nor "implementation": 1',
+    remedy: 'print the first line of the protocol (docs/reference/drivers.md) to stdout, and logs to stderr',
+  })
+}
+
+/** @throws UserError if the driver is of the other kind, naming the commands that accept it */
+export function requireDriverKind(process: DriverProcess, kind: DriverKind): void {
+  if (findDriverKind(process) === kind) return
+  throw badOption(
+    kind === 'node'
+      ? 'the driver is an implementation driver ("implementation": 1), but this needs a node driver; use counterpoint fuzz MODEL --driver CMD, or counterpoint replay with a trace of the model'
+      : 'the driver is a node driver ("driver": 1), but this needs an implementation driver; use counterpoint check MODEL --driver CMD, adding --strategy random for random walks',
+  )
+}

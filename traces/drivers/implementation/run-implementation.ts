@@ -1,0 +1,73 @@
+/** Fuzzing and replay on an implementation in any language, through a driver. */
+import type { Model } from '../../../checker/index.ts'
+import { badOption } from '../../../core/errors.ts'
+import { requireOptions } from '../../../core/options.ts'
+import type { TraceDocument } from '../../document/format.ts'
+import { replay } from '../../document/replay.ts'
+import { type FuzzOptions, type FuzzResult, fuzz } from '../../fuzz/fuzz.ts'
+import { replayWalk, withMappingNote } from '../../fuzz/walked-target.ts'
+import type { RealRun } from '../../replay/replayer.ts'
+import { scenarioOf } from '../../replay/target.ts'
+import { type DriverCommand, type DriverProcess, withDriverProcess } from '../driver-process.ts'
+import type { ComparedVariables } from './driver-adapter.ts'
+import { DriverTarget } from './driver-target.ts'
+
+type WalkOptions = Omit<FuzzOptions, 'level' | 'url'>
+
+export interface DriverFuzzOptions extends DriverCommand, WalkOptions {}
+
+export interface DriverFuzzResult extends FuzzResult {
+  readonly variables: ComparedVariables
+}
+
+export interface ImplementationReplayOptions extends DriverCommand, Pick<FuzzOptions, 'signal'> {}
+
+export interface ImplementationReplay extends RealRun {
+  readonly variables: ComparedVariables
+  readonly warnings: readonly string[]
+}
+
+const commandOptions = ['driver', 'cwd', 'driverTimeoutMs'] as const
+
+/**
+ * Like `fuzz`, for an implementation behind a driver.
+ * @throws UserError `bad-driver` if the driver misbehaves
+ * @example
+ * const result = await fuzzDriver(loadTla('Queue.tla'), { driver: 'python3 driver.py', runs: 200 })
+ * expect(result.verdict, showFuzz(result)).toBe('conforms')
+ */
+export async function fuzzDriver(model: Model, options: DriverFuzzOptions): Promise<DriverFuzzResult> {
+  requireOptions('fuzzDriver', options, [...commandOptions, 'constants', 'bugs', 'runs', 'steps', 'seed', 'signal', 'onWalk'], badOption)
+  const { driver: _, cwd: __, driverTimeoutMs: ___, ...walkOptions } = options
+  return withDriverProcess(options, (process) => fuzzProcess(model, process, walkOptions))
+}
+
+/** @param process remains the caller's to close */
+export async function fuzzProcess(model: Model, process: DriverProcess, options: WalkOptions): Promise<DriverFuzzResult> {
+  const target = new DriverTarget(process, model)
+  const result = await fuzz(model, target, options)
+  const { variables, warnings } = target.conclude()
+  return { ...result, variables, warnings: [...result.warnings, ...warnings] }
+}
+
+/**
+ * Executes a trace of a model on an implementation behind a driver, and compares the state after each step.
+ * @throws UserError `bad-driver` if the driver misbehaves, `bad-trace` if the model does not allow the trace
+ * @example
+ * const [{ trace }] = check(queue, { bugs: ['loses-job'] }).violations
+ * const { verdict, reason } = await replayOnImplementation(queue, trace, { driver: 'python3 driver.py' })
+ */
+export async function replayOnImplementation(
+  model: Model,
+  trace: TraceDocument,
+  options: ImplementationReplayOptions,
+): Promise<ImplementationReplay> {
+  requireOptions('replayOnImplementation', options, [...commandOptions, 'signal'], badOption)
+  const replayed = replay(model, trace)
+  return withDriverProcess(options, async (process) => {
+    const target = new DriverTarget(process, model)
+    const { adapter } = await target.open({}, scenarioOf(target, replayed), replayed)
+    const run = await replayWalk(target, { adapter, begin: () => adapter.setup() }, replayed, options.signal)
+    return { ...withMappingNote(run), ...target.conclude() }
+  })
+}

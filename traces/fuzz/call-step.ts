@@ -1,0 +1,50 @@
+/** The planned steps of a user's implementation, on which each model step is one call or none. */
+import type { Json } from '../../checker/index.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { findLastStepMismatch, type StepMismatch } from '../replay/replayer.ts'
+import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
+
+export interface CallStep extends PlannedStep {
+  /** False if the user mapped the step's action to no call. */
+  readonly hasCall: boolean
+  /** Compares an observed value with the model, if the two can match without being equal. It replaces `allowed` and `refusals`. */
+  readonly compare?: (observed: Json) => StepMismatch | null
+}
+
+export function isCallStep(planned: PlannedStep | undefined): planned is CallStep {
+  return planned !== undefined && 'hasCall' in planned
+}
+
+/** Returns an executed step as the execution of `planned`, which must make the same request. */
+export function assessStep(taken: ReplayedStep, planned: PlannedStep): ReplayedStep {
+  const mismatch = compareValue({ ...taken, planned })
+  return { ...taken, planned, isAllowed: mismatch === undefined ? isAllowed(taken.outcome, planned.allowed) : mismatch === null }
+}
+
+/** Like `findLastStepMismatch`, but uses the step's `compare` if it has one. */
+export function findLastMismatch(steps: readonly ReplayedStep[]): StepMismatch | null {
+  const last = steps.at(-1)
+  const mismatch = last === undefined ? undefined : compareValue(last)
+  return mismatch === undefined ? findLastStepMismatch(steps) : mismatch
+}
+
+/** Returns `undefined` if the step has no `compare`, or no value to apply it to. */
+function compareValue({ planned, outcome }: ReplayedStep): StepMismatch | null | undefined {
+  return isCallStep(planned) && outcome.kind === 'ok' ? planned.compare?.(outcome.value) : undefined
+}
+
+/** Tests whether an executed step tested the system: it belongs to the model, and was neither mapped to no call nor a rejected call. */
+export function isEffective({ planned, outcome }: ReplayedStep): boolean {
+  return !isCallStep(planned) || (planned.of > 0 && planned.hasCall && outcome.kind === 'ok')
+}
+
+/**
+ * Extends the reason for a mismatch with the number of executed steps that made no call. The implementation never saw those steps, so the
+ * mismatch may be due to the mapping.
+ */
+export function noteStepsWithoutCall(reason: string, steps: readonly ReplayedStep[]): string {
+  const modelSteps = steps.map(({ planned }) => planned).filter(({ of }) => of > 0)
+  const count = modelSteps.filter((planned) => isCallStep(planned) && !planned.hasCall).length
+  if (count === 0) return reason
+  return `${reason}; ${formatCount(count)} of ${plural(modelSteps.length, 'step')} ${count === 1 ? 'was' : 'were'} mapped to no call`
+}
