@@ -13,7 +13,7 @@ import { type OpenTarget, openInProcess, type Target, type TargetOptions } from 
 import type { DriverProcess } from '../driver-process.ts'
 import type { JsonObject } from '../protocol.ts'
 import { type ComparedVariables, createDriverStep, DriverAdapter } from './driver-adapter.ts'
-import { describeDifference, formatJson, type ModelValue, matches } from './model-value.ts'
+import { describeDifference, type ExpectedValue, formatJson, matches } from './expected-value.ts'
 import { encodeArguments, encodeConstants, encodeVariables, isPartOf, type ModelVariables, readVariables } from './model-view.ts'
 import type { ImplementationInput } from './protocol.ts'
 
@@ -142,7 +142,7 @@ export class DriverTarget implements Target {
       show: (value) => {
         const state = value as JsonObject
         const isUnchanged = (name: string): boolean =>
-          [before, after].every((variables) => matches(variables.get(name) as ModelValue, state[name] as Json))
+          [before, after].every((variables) => matches(variables.get(name) as ExpectedValue, state[name] as Json))
         const shown = this.adapter.variables.compared.filter((name) => !isUnchanged(name))
         return shown.map((name) => `${name}=${formatJson(state[name] as Json)}`).join(' ') || (before === after ? 'ok' : 'unchanged')
       },
@@ -151,7 +151,7 @@ export class DriverTarget implements Target {
 
   #describeDifference(expected: ModelVariables, observed: JsonObject): string | null {
     for (const name of this.adapter.variables.compared) {
-      const difference = describeDifference(expected.get(name) as ModelValue, observed[name] as Json, name)
+      const difference = describeDifference(expected.get(name) as ExpectedValue, observed[name] as Json, name)
       if (difference !== null) return difference
     }
     return null

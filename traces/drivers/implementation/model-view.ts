@@ -2,20 +2,20 @@
 import type { Json, Simulation, State, Transition } from '../../../checker/index.ts'
 import { collectionOrders } from '../../../checker/language/symmetry.ts'
 import type { JsonObject } from '../protocol.ts'
-import { decodeItf, encodeJson, exactValue, type ModelValue } from './model-value.ts'
+import { decodeItf, type ExpectedValue, encodeJson, exactValue } from './expected-value.ts'
 
 /** The variables of a state, by name. */
-export type ModelVariables = ReadonlyMap<string, ModelValue>
+export type ModelVariables = ReadonlyMap<string, ExpectedValue>
 
 /** A variable is a TLA+ variable, a slot, or a family of slots. Each part of a network is a variable of its own, such as `net.inbox`. */
 export function readVariables({ program, view }: Simulation, state: State): ModelVariables {
   if (program.tlc !== null && program.itf !== null)
     return new Map(Object.entries(program.itf(view(state))).map(([name, value]) => [name, decodeItf(value)]))
-  const variables = new Map<string, ModelValue>()
+  const variables = new Map<string, ExpectedValue>()
   for (const [i, { family, index, slot }] of program.shape.slots.entries()) {
     const json = state[i] as Json
     const isUnordered = slot.kind === 'accumulator' && collectionOrders[slot.type.name] === 'unordered' && Array.isArray(json)
-    const value: ModelValue = isUnordered ? { kind: 'unordered', elements: json.map(exactValue) } : exactValue(json)
+    const value: ExpectedValue = isUnordered ? { kind: 'unordered', elements: json.map(exactValue) } : exactValue(json)
     const members = variables.get(family)
     variables.set(
       family,

@@ -4,28 +4,28 @@ import { clip } from '../../../core/text/text.ts'
 import type { JsonObject } from '../protocol.ts'
 
 /** A value with the structure that decides which JSON values match it. */
-export type ModelValue =
+export type ExpectedValue =
   /** Matches only equal JSON. */
   | { readonly kind: 'exact'; readonly json: Json }
   /** A family of slots. */
-  | { readonly kind: 'list'; readonly elements: readonly ModelValue[] }
+  | { readonly kind: 'list'; readonly elements: readonly ExpectedValue[] }
   /** A set or bag, which matches an array in any order. */
-  | { readonly kind: 'unordered'; readonly elements: readonly ModelValue[] }
+  | { readonly kind: 'unordered'; readonly elements: readonly ExpectedValue[] }
   | TlaFunction
 
 /** A TLA+ function, record or sequence. It matches an object, or an array if its domain is 1..n or 0..n. */
 interface TlaFunction {
   readonly kind: 'function'
   /** In the order of the domain. */
-  readonly entries: readonly (readonly [key: ModelValue, value: ModelValue])[]
+  readonly entries: readonly (readonly [key: ExpectedValue, value: ExpectedValue])[]
 }
 
-export function exactValue(json: Json): ModelValue {
+export function exactValue(json: Json): ExpectedValue {
   return { kind: 'exact', json }
 }
 
 /** Decodes a TLA+ value from the Informal Trace Format, which unlike TLC's JSON format distinguishes sets from sequences. */
-export function decodeItf(itf: unknown): ModelValue {
+export function decodeItf(itf: unknown): ExpectedValue {
   if (typeof itf !== 'object' || itf === null) return exactValue(itf as Json)
   if (Array.isArray(itf)) return { kind: 'function', entries: itf.map((element, i) => [exactValue(i + 1), decodeItf(element)]) }
   if ('#bigint' in itf) return exactValue(Number(itf['#bigint']))
@@ -35,14 +35,14 @@ export function decodeItf(itf: unknown): ModelValue {
 }
 
 /** Returns the form in which a value is sent to a driver. */
-export function encodeJson(value: ModelValue): Json {
+export function encodeJson(value: ExpectedValue): Json {
   if (value.kind === 'exact') return value.json
   if (value.kind !== 'function') return value.elements.map(encodeJson)
   if (isIndexedFrom(1, value)) return value.entries.map(([, element]) => encodeJson(element))
   return Object.fromEntries(value.entries.map(([key, element]) => [encodeKey(key), encodeJson(element)]))
 }
 
-function encodeKey(key: ModelValue): string {
+function encodeKey(key: ExpectedValue): string {
   const json = encodeJson(key)
   return typeof json === 'string' ? json : JSON.stringify(json)
 }
@@ -55,7 +55,7 @@ function isIndexedFrom(first: number, { entries }: TlaFunction): boolean {
  * Describes the first difference between an observed value and the model's, or returns null if they match.
  * @param path the name of the value. Paths below it index the observed JSON, so arrays count from 0.
  */
-export function describeDifference(expected: ModelValue, observed: Json, path: string): string | null {
+export function describeDifference(expected: ExpectedValue, observed: Json, path: string): string | null {
   const whole = (): string => `${path} is ${formatJson(observed)}, but the model predicts ${formatJson(encodeJson(expected))}`
   if (expected.kind === 'exact') {
     const { json } = expected
@@ -77,7 +77,7 @@ export function describeDifference(expected: ModelValue, observed: Json, path: s
     : describeUnordered(expected.elements, observed, path)
 }
 
-function describeElements(expected: readonly ModelValue[], observed: readonly Json[], path: string, whole: () => string): string | null {
+function describeElements(expected: readonly ExpectedValue[], observed: readonly Json[], path: string, whole: () => string): string | null {
   if (expected.length !== observed.length) return `${whole()} (length ${observed.length} instead of ${expected.length})`
   for (const [i, element] of expected.entries()) {
     const difference = describeDifference(element, observed[i] as Json, `${path}[${i}]`)
@@ -86,7 +86,7 @@ function describeElements(expected: readonly ModelValue[], observed: readonly Js
   return null
 }
 
-function describeUnordered(expected: readonly ModelValue[], observed: readonly Json[], path: string): string | null {
+function describeUnordered(expected: readonly ExpectedValue[], observed: readonly Json[], path: string): string | null {
   const surplus = observed.map((json) => ({ json, key: canonicalKey(json) }))
   const missing = expected.filter((element) => {
     // Comparing keys is much faster, and fails only if the element contains a set or function in another form.
@@ -127,7 +127,7 @@ function parseKey(text: string): Json {
   }
 }
 
-export function matches(expected: ModelValue, observed: Json): boolean {
+export function matches(expected: ExpectedValue, observed: Json): boolean {
   return describeDifference(expected, observed, '') === null
 }
 

@@ -13,7 +13,7 @@ import {
   simulation,
 } from '../../../checker/index.ts'
 import { specification } from '../../../tla/testing/specification.ts'
-import { describeDifference, encodeJson, type ModelValue } from './model-value.ts'
+import { describeDifference, type ExpectedValue, encodeJson } from './expected-value.ts'
 import { encodeArguments, encodeConstants, encodeVariables, readVariables } from './model-view.ts'
 
 const start = (model: Model, constants = {}) => {
@@ -22,11 +22,11 @@ const start = (model: Model, constants = {}) => {
 }
 
 describe('a TLA+ value', () => {
-  const evaluate = (text: string): ModelValue => {
+  const evaluate = (text: string): ExpectedValue => {
     const { sim, state } = start(
       specification(`CONSTANT a VARIABLE x Init == x = ${text} Next == x' = x`, 'INIT Init NEXT Next CONSTANT a = a'),
     )
-    return readVariables(sim, state).get('x') as ModelValue
+    return readVariables(sim, state).get('x') as ExpectedValue
   }
 
   it.each<[string, Json, ...Json[]]>([
@@ -131,6 +131,6 @@ describe('the variables of a TypeScript model', () => {
     ['line', [2, 1], 'line[0] is 2, but the model predicts 1'],
     ['node', [{ log: [1, 2] }, { log: [2, 1] }], 'node[1].log[0] is 2, but the model predicts 1'],
   ])('compare %s with %j', (name, observed, difference) => {
-    expect(describeDifference(variables.get(name) as ModelValue, observed, name)).toBe(difference)
+    expect(describeDifference(variables.get(name) as ExpectedValue, observed, name)).toBe(difference)
   })
 })
