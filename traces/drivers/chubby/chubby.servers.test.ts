@@ -1,0 +1,83 @@
+import { describe, expect, it } from 'vitest'
+import { type CheckOptions, check, type Model, type Trace } from '../../../checker/index.ts'
+import { chubby, chubbyCache, chubbyCell } from '../../../models/index.ts'
+import { checkDriver } from '../check-driver.ts'
+import { replayOnDriver } from '../replay-driver.ts'
+import { cases, lockService } from './testing/known-bugs.ts'
+
+const models: Readonly<Record<string, Model>> = { chubby, 'chubby-cache': chubbyCache, 'chubby-cell': chubbyCell }
+const missing = lockService.missing()
+const driver = lockService.build('')
+
+function counterexample(model: string, options: CheckOptions): Trace {
+  return check(models[model] as Model, options).violations[0]?.trace as Trace
+}
+
+/** Returns the command of a driver that answers every input with the same state. */
+function idleDriver(requests: readonly string[], state: object): string {
+  const greeting = JSON.stringify({ driver: 1, name: 'idle', network: 'fifo', requests })
+  return `echo '${greeting}'; while read line; do echo '${JSON.stringify({ state, key: 0 })}'; done`
+}
+
+describe.skipIf(missing !== null)(`the example lock service${missing === null ? '' : ` (needs ${missing})`}`, { timeout: 300_000 }, () => {
+  it.each(cases)('reproduces $bug of $model only if its switch is on', async ({ model, bug, switches, expect: expected }) => {
+    const trace = counterexample(model, { bugs: [bug] })
+    const planted = await replayOnDriver(trace, { driver: `${driver} ${switches.join(' ')}` })
+    expect({ violates: planted.property }).toEqual(expected)
+    // Three guides allow far more states. Their search ends some way beyond the depth at which it found the bug.
+    const correct = await replayOnDriver(trace, { driver, maxStates: planted.states + 2000 })
+    expect(correct.verdict).toBe('not-reproduced')
+  })
+
+  it.each([
+    ['chubby', {}],
+    ['chubby', { prompt: true, ticks: 1, failovers: 1 }],
+    ['chubby-cache', {}],
+    ['chubby-cache', { prompt: true, ticks: 1, failovers: 1, events: true }],
+    ['chubby-cell', {}],
+    ['chubby-cell', { prompt: true, lease: 1, ticks: 1, restarts: 1 }],
+  ])('is exhausted without a violation as %s with %j', async (model, constants) => {
+    expect(await checkDriver(model, { driver, constants })).toMatchObject({ verdict: 'holds', limit: null, driver: { trustsKeys: true } })
+  })
+
+  it('shows a planted bug without a guide', async () => {
+    const { violations } = await checkDriver('chubby-cache', { driver: `${driver} late-fill` })
+    expect(violations.map(({ property }) => property)).toEqual(['linearizable'])
+  })
+
+  it('elects two masters only if clocks drift further than it assumes', async () => {
+    const constants = { ticks: 1, drifts: 1 }
+    const { violations } = await checkDriver('chubby-cell', { driver, constants })
+    expect(violations.map(({ property }) => property)).toEqual(['oneMaster'])
+    expect(await checkDriver('chubby-cell', { driver, constants: { ...constants, maxDrift: 1 } })).toMatchObject({ verdict: 'holds' })
+  })
+})
+
+describe('the Chubby families', () => {
+  it('reject a driver that lacks a request of the workload', async () => {
+    await expect(checkDriver('chubby', { driver: idleDriver(['acquire'], {}) })).rejects.toThrow('does not declare the request "release"')
+    const cell = checkDriver('chubby-cell', { driver: idleDriver([], { isMaster: false }), constants: { reads: 1 } })
+    await expect(cell).rejects.toThrow('does not declare the request "read"')
+  })
+
+  it('reject a client that does not report events if they are checked', async () => {
+    const result = checkDriver('chubby-cache', { driver: idleDriver(['read', 'write'], {}), constants: { events: true } })
+    await expect(result).rejects.toThrow('state.notified')
+  })
+
+  it.each([
+    ['chubby', 'used'],
+    ['chubby-cache', 'answered'],
+    ['chubby-cell', 'elected'],
+  ])('do not pass a %s driver that does nothing', async (model, property) => {
+    const idle = idleDriver(['acquire', 'release', 'use', 'read', 'write'], { holdsLock: false, holder: null, served: [], isMaster: false })
+    const { verdict, properties } = await checkDriver(model, { driver: idle })
+    expect([verdict, properties[property]?.verdict]).toEqual(['violated', 'violated'])
+  })
+
+  it('reject a counterexample to a property that real nodes cannot show', async () => {
+    const trace = counterexample('chubby', { constants: { clients: 1, lease: 4, grace: 1, driftEvery: 3 } })
+    const result = replayOnDriver(trace, { driver: idleDriver(['acquire', 'release', 'use'], {}) })
+    await expect(result).rejects.toThrow('cannot check conservative')
+  })
+})
