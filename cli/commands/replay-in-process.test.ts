@@ -13,7 +13,7 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
   const replay = (file: string, ...args: readonly string[]) => runCli(['replay', file, ...args], { cwd: folder })
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'counterpoint-replay-on-'))
-    for (const bug of ['votes-counted-not-voters', 'vote-not-persisted'])
+    for (const bug of ['votes-counted-not-voters', 'vote-not-persisted', 'truncate-committed'])
       await runCli(['check', 'raft', '--bug', bug, '--out', `${bug}.json`], { cwd: folder })
     await runCli(['check', 'grow-only-counter', '--bug', 'one-entry', '--out', 'one-entry.json'], { cwd: folder })
   })
@@ -22,7 +22,13 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
   it('exits with 1 if the trace is reproduced, 0 if it is prevented, and 3 if it diverges', async () => {
     expect(await replay('votes-counted-not-voters.json', '--on', 'liferaft')).toMatchObject({ status: 1, stderr: '' })
     expect(await replay('votes-counted-not-voters.json', '--on', 'coaty-raft')).toMatchObject({ status: 0, stderr: '' })
-    expect(await replay('vote-not-persisted.json', '--on', 'liferaft')).toMatchObject({ status: 3, stderr: '' })
+    expect(await replay('truncate-committed.json', '--on', 'liferaft')).toMatchObject({ status: 3, stderr: '' })
+  })
+
+  it('exits with 1 if a violation follows a harmless difference', async () => {
+    const { status, stdout } = await replay('vote-not-persisted.json', '--on', 'liferaft')
+    expect(status).toBe(1)
+    expect(stdout.replace(/\s+/g, ' ')).toContain('both led term 1; the run first differed from the model at step 4')
   })
 
   it('prints the steps as JSON and saves the observed history', async () => {

@@ -1,7 +1,6 @@
 /**
- * The modules of `@coaty/consensus.raft` that are the algorithm. They load the package's own controller, and with it a native SQLite,
- * which npm may not have been allowed to build and which nothing here uses: while they load, an empty module stands in for the adapter
- * of that database.
+ * Loads the modules of `@coaty/consensus.raft` that implement the algorithm. They import the package's controller, which imports a native
+ * SQLite binding. Replay does not use the binding and npm may not have built it, so an empty module replaces it during loading.
  */
 import { createRequire } from 'node:module'
 
@@ -15,7 +14,7 @@ export function hasCoaty(): boolean {
   }
 }
 
-/** The parts that we use, and their types as far as we use them. */
+/** The subset of the package's API that replay uses. */
 export interface CoatyModules {
   readonly version: string
   readonly RawNode: { NewRawNode(config: object): RawNode }
@@ -25,9 +24,9 @@ export interface CoatyModules {
   readonly MessageType: Readonly<Record<string, number>>
 }
 
-/** @throws Error where it is not installed */
-export function coatyModules(): CoatyModules {
-  return withoutDatabase(() => {
+/** @throws Error if the package is not installed */
+export function loadCoatyModules(): CoatyModules {
+  return loadWithoutSqlite(() => {
     const { RawNode } = require('@coaty/consensus.raft/ported/rawnode.js') as Pick<CoatyModules, 'RawNode'>
     const { RaftConfig, StateType } = require('@coaty/consensus.raft/ported/raft.js') as Pick<CoatyModules, 'RaftConfig' | 'StateType'>
     const { MemoryStorage } = require('@coaty/consensus.raft/ported/storage.js') as Pick<CoatyModules, 'MemoryStorage'>
@@ -37,9 +36,9 @@ export function coatyModules(): CoatyModules {
   })
 }
 
-function withoutDatabase<T>(load: () => T): T {
-  const own = createRequire(require.resolve('@coaty/consensus.raft'))
-  const adapter = own.resolve('@coaty/core/db/adapter-sqlite-node')
+function loadWithoutSqlite<T>(load: () => T): T {
+  const requireFromPackage = createRequire(require.resolve('@coaty/consensus.raft'))
+  const adapter = requireFromPackage.resolve('@coaty/core/db/adapter-sqlite-node')
   if (adapter in require.cache) return load()
   const empty = { id: adapter, filename: adapter, loaded: true, exports: {}, children: [], paths: [] }
   require.cache[adapter] = empty as unknown as NodeJS.Module
@@ -53,7 +52,7 @@ function withoutDatabase<T>(load: () => T): T {
 export interface CoatyEntry {
   readonly term: number
   readonly index: number
-  /** What a client asked for; null where a new leader has made the entry. */
+  /** The client's command, or null for a new leader's no-op entry. */
   readonly data: unknown
 }
 
@@ -69,7 +68,7 @@ interface HardState {
   isEmptyHardState(): boolean
 }
 
-/** A disk, as the package has it for those who have none. */
+/** The package's in-memory storage. */
 export interface CoatyStorage {
   readonly snapshot: { readonly metadata: { readonly confState: { voters: readonly string[] } } }
   readonly ents: readonly CoatyEntry[]
@@ -77,7 +76,7 @@ export interface CoatyStorage {
   Append(entries: readonly CoatyEntry[]): void
 }
 
-/** What must be on disk before the messages may leave. */
+/** A batch of output. Its state and entries must be persisted before its messages are sent. */
 interface Ready {
   readonly hardState: HardState
   readonly entries: readonly CoatyEntry[]

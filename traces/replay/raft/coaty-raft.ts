@@ -1,23 +1,23 @@
 /**
- * `@coaty/consensus.raft`, a port of etcd's Raft: a state machine that is stepped, and tells each time what must be on disk before its
- * messages may leave. Time, disk and network are its user's anyway.
+ * The library `@coaty/consensus.raft`, a port of etcd's Raft. A node is a passive state machine: its caller provides time, storage and
+ * the network, and must persist each `Ready` batch before it sends that batch's messages.
  */
 import { withVersion } from '../versions.ts'
-import { type CoatyModules, type CoatyStorage, coatyModules, type RaftMessage, type RawNode } from './coaty-modules.ts'
-import type { ObservedNode, Packet, RaftLibrary, RaftNode } from './library.ts'
+import { type CoatyModules, type CoatyStorage, loadCoatyModules, type RaftMessage, type RawNode } from './coaty-modules.ts'
+import { addressOf, type Command, type ObservedNode, type Packet, parseAddress, type RaftLibrary, type RaftNode } from './raft-library.ts'
 
 export const coatyRemedy = 'run: npm install @coaty/consensus.raft'
 
 export function coatyRaft(): RaftLibrary {
-  const modules = coatyModules()
+  const modules = loadCoatyModules()
   return {
     name: withVersion('@coaty/consensus.raft', modules.version),
-    makeDisk: (servers) => {
+    createStorage: (servers) => {
       const storage = modules.MemoryStorage.NewMemoryStorage()
-      storage.snapshot.metadata.confState.voters = Array.from({ length: servers }, (_, server) => nameOf(server))
+      storage.snapshot.metadata.confState.voters = Array.from({ length: servers }, (_, server) => addressOf(server))
       return storage
     },
-    start: (self, _, disk, send) => new CoatyNode(self, modules, disk as CoatyStorage, send),
+    start: (self, _, storage, send) => new CoatyNode(self, modules, storage as CoatyStorage, send),
   }
 }
 
@@ -35,47 +35,48 @@ class CoatyNode implements RaftNode {
     this.#storage = storage
     this.#send = send
     const sizes = { maxSizePerMsg: 2 ** 20, maxInflightMsgs: 256 }
-    this.#node = RawNode.NewRawNode(new RaftConfig({ id: nameOf(self), electionTick: 10, heartbeatTick: 1, storage, ...sizes }))
+    this.#node = RawNode.NewRawNode(new RaftConfig({ id: addressOf(self), electionTick: 10, heartbeatTick: 1, storage, ...sizes }))
   }
 
-  async electionTimeout(): Promise<void> {
+  async fireElectionTimer(): Promise<void> {
     this.#node.campaign()
-    this.#write()
+    this.#flush()
   }
 
-  async heartbeatTimeout(): Promise<void> {
+  async fireHeartbeatTimer(): Promise<void> {
     this.#node.tick()
-    this.#write()
+    this.#flush()
   }
 
-  async request(): Promise<void> {
-    const refused = this.#node.propose({ request: this.#self })
-    if (refused !== null) throw refused
-    this.#write()
+  async propose(request: number): Promise<void> {
+    const error = this.#node.propose({ request } satisfies Command)
+    if (error !== null) throw error
+    this.#flush()
   }
 
-  begin({ content }: Packet): () => Promise<void> {
+  receive({ content }: Packet): () => Promise<void> {
     this.#node.step(content as RaftMessage)
-    return async () => this.#write()
+    return async () => this.#flush()
   }
 
-  async see(): Promise<ObservedNode> {
+  async observe(): Promise<ObservedNode> {
     const { state, term, vote, raftLog } = this.#node.raft
     const entries = this.#storage.ents.filter(({ data }) => data !== null)
     const role = this.#modules.StateType[state]?.replace('State', '').toLowerCase()
     return {
       role: role === 'leader' || role === 'candidate' ? role : 'follower',
       term,
-      votedFor: vote === '' ? null : numberOf(vote),
+      votedFor: vote === '' ? null : parseAddress(vote),
       log: entries.map((entry) => entry.term),
       committed: entries.filter(({ index }) => index <= raftLog.committed).length,
+      requests: entries.map(({ data }) => (data as Command).request),
     }
   }
 
   async crash(): Promise<void> {}
 
-  /** What it says must be kept is written, and only then what it says may go out is sent. */
-  #write(): void {
+  /** Persists each pending batch, then sends its messages. */
+  #flush(): void {
     while (this.#node.hasReady()) {
       const ready = this.#node.ready()
       if (!ready.hardState.isEmptyHardState()) this.#storage.SetHardState(ready.hardState)
@@ -96,7 +97,7 @@ class CoatyNode implements RaftNode {
     const { to, type, term, reject, entries } = message
     this.#send({
       from: this.#self,
-      to: numberOf(to),
+      to: parseAddress(to),
       kind: kinds.get(type) ?? 'other',
       term,
       granted: type === MsgVoteResp || type === MsgAppResp ? !reject : null,
@@ -105,6 +106,3 @@ class CoatyNode implements RaftNode {
     })
   }
 }
-
-const nameOf = (server: number): string => `node-${server}`
-const numberOf = (name: string): number => Number(name.slice('node-'.length))

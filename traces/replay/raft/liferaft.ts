@@ -1,12 +1,12 @@
 /**
- * `@markwylde/liferaft`: a node is told of messages by an event, and answers through a callback; the next step of an election is a public
- * method; its log is in an abstract-leveldown store, here one in memory that outlives the node. The term and the vote it keeps nowhere.
+ * The library `@markwylde/liferaft`. A node receives messages as `data` events and responds through a callback. Its log is in an
+ * abstract-leveldown store, here an in-memory one that outlives the node. The library does not persist its term or its vote.
  */
 import { createRequire } from 'node:module'
 import { withVersion } from '../versions.ts'
-import type { ObservedNode, Packet, RaftLibrary, RaftNode } from './library.ts'
+import { addressOf, type Command, type ObservedNode, type Packet, parseAddress, type RaftLibrary, type RaftNode } from './raft-library.ts'
 
-/** Users have the packages only if they want to replay on them: they are loaded when they are asked for. */
+/** The packages are optional, so they are loaded on demand. */
 const require = createRequire(import.meta.url)
 
 export const liferaftRemedy = 'run: npm install @markwylde/liferaft memdown'
@@ -26,15 +26,15 @@ export function liferaft(): RaftLibrary {
   const { version } = require('@markwylde/liferaft/package.json') as { readonly version: string }
   return {
     name: withVersion('@markwylde/liferaft', version),
-    makeDisk: () => memdown(),
-    start: (self, servers, disk, send) => new LiferaftNode(self, servers, { raft, log, disk, send }),
+    createStorage: () => memdown(),
+    start: (self, servers, storage, send) => new LiferaftNode(self, servers, { raft, log, storage, send }),
   }
 }
 
-interface Parts {
+interface NodeDependencies {
   readonly raft: RaftClass
   readonly log: LogClass
-  readonly disk: unknown
+  readonly storage: unknown
   readonly send: (packet: Packet) => void
 }
 
@@ -42,140 +42,151 @@ class LiferaftNode implements RaftNode {
   readonly #self: number
   readonly #raft: Raft
   readonly #send: (packet: Packet) => void
-  readonly #disk: Disk
+  readonly #io: LogActivity
 
-  constructor(self: number, servers: number, { raft: RaftOfPackage, log: LogOfPackage, disk, send }: Parts) {
+  constructor(self: number, servers: number, { raft: Liferaft, log: BaseLog, storage, send }: NodeDependencies) {
     this.#self = self
     this.#send = send
-    const held: Disk = { isHeld: false, release: [], closed: Promise.resolve(), busy: new Set() }
-    this.#disk = held
-    const busy = <T>(promise: Promise<T>): Promise<T> => {
-      held.busy.add(promise)
-      const done = (): void => void held.busy.delete(promise)
-      promise.then(done, done)
-      return promise
+    const io: LogActivity = { holdsReads: false, heldReads: [], closed: Promise.resolve(), writes: new Set() }
+    this.#io = io
+    /** The library does not await these writes, so a rejection would end the process. `receive` reports it instead. */
+    const trackWrite = (write: Promise<unknown>): Promise<unknown> => {
+      io.writes.add(write)
+      return write.catch(() => {})
     }
-    /** The package's log, of which a read may be made to wait, and which knows what it has not finished. */
-    class Log extends LogOfPackage {
+    /** The package's log, extended to suspend reads and to track writes. */
+    class Log extends BaseLog {
       override async getLastInfo(): Promise<unknown> {
-        if (held.isHeld) await new Promise<void>((resolve) => held.release.push(resolve))
+        if (io.holdsReads) await new Promise<void>((resolve) => io.heldReads.push(resolve))
         return super.getLastInfo()
       }
 
       override commit(index: number): Promise<unknown> {
-        return busy(super.commit(index))
+        return trackWrite(super.commit(index))
       }
 
       override removeEntriesAfter(index: number): Promise<unknown> {
-        return busy(super.removeEntriesAfter(index))
+        return trackWrite(super.removeEntriesAfter(index))
       }
 
       override end(): Promise<void> {
-        held.closed = super.end()
-        return held.closed
+        io.closed = super.end()
+        return io.closed
       }
     }
-    this.#raft = new RaftOfPackage(nameOf(self), { ...never, Log, adapter: () => disk })
-    // It tells of every message with an old term.
+    this.#raft = new Liferaft(addressOf(self), { ...disabledTimers, Log, adapter: () => storage })
+    // The library emits an error for every message with a stale term.
     this.#raft.on('error', () => {})
-    for (let other = 0; other < servers; other++) if (other !== self) this.#raft.join(nameOf(other), (packet) => this.#emit(other, packet))
+    for (let other = 0; other < servers; other++)
+      if (other !== self) this.#raft.join(addressOf(other), (packet) => this.#emit(other, packet))
   }
 
-  async electionTimeout(): Promise<void> {
+  async fireElectionTimer(): Promise<void> {
     await this.#raft.promote()
   }
 
-  async heartbeatTimeout(): Promise<void> {
-    const { states, FOLLOWER } = this.#raft.constructor
-    if (states[this.#raft.state] === 'LEADER') this.#raft.message(FOLLOWER, await this.#raft.packet('append'))
+  async fireHeartbeatTimer(): Promise<void> {
+    this.#raft.message(this.#raft.constructor.FOLLOWER, await this.#raft.packet('append'))
   }
 
-  async request(): Promise<void> {
-    await this.#raft.command({ request: this.#self })
+  async propose(request: number): Promise<void> {
+    await this.#raft.command({ request } satisfies Command)
   }
 
-  begin({ from, content }: Packet): () => Promise<void> {
+  receive({ from, content }: Packet): () => Promise<void> {
     const [handle] = this.#raft.listeners('data')
-    const answers: Promise<void>[] = []
-    const answer = (packet: unknown): void => {
-      answers.push(Promise.resolve(packet).then((one) => (one === undefined ? undefined : this.#emit(from, one as RealPacket))))
+    const responses: Promise<void>[] = []
+    const respond = (packet: unknown): void => {
+      responses.push(Promise.resolve(packet).then((one) => (one === undefined ? undefined : this.#emit(from, one as LiferaftPacket))))
     }
-    const disk = this.#disk
-    // It asks its disk before anything else that takes time, so that whatever it asks for is asked for by now.
-    disk.isHeld = true
-    const handled = Promise.resolve(handle?.call(this.#raft, content, answer))
-    disk.isHeld = false
-    const release = disk.release.splice(0)
-    // Where it fails before it is let go on, it is told then.
+    const io = this.#io
+    // The handler's first asynchronous call is a read of the log, so it has issued that read by the time it returns.
+    io.holdsReads = true
+    const handled = Promise.resolve(handle?.call(this.#raft, content, respond))
+    io.holdsReads = false
+    const heldReads = io.heldReads.splice(0)
+    // An early failure is reported when the handling resumes.
     handled.catch(() => {})
     return async () => {
-      for (const letGo of release) letGo()
-      await handled
-      await Promise.all(answers)
-      while (disk.busy.size > 0) await Promise.all(disk.busy)
+      for (const release of heldReads) release()
+      try {
+        await handled
+        await Promise.all(responses)
+      } finally {
+        await this.#awaitWrites()
+      }
     }
   }
 
-  async see(): Promise<ObservedNode> {
+  async observe(): Promise<ObservedNode> {
     const { state, term, votes, constructor: raft, log } = this.#raft
     const role = raft.states[state]?.toLowerCase()
     const entries = await log.getEntriesAfter(0)
     return {
       role: role === 'leader' || role === 'candidate' ? role : 'follower',
       term,
-      votedFor: votes.for === null ? null : numberOf(votes.for),
+      votedFor: votes.for === null ? null : parseAddress(votes.for),
       log: entries.map((entry) => entry.term),
       committed: log.committedIndex,
+      requests: entries.map(({ command }) => command.request),
     }
   }
 
   async crash(): Promise<void> {
     this.#raft.end()
-    await this.#disk.closed
+    await this.#io.closed
   }
 
-  #emit(to: number, packet: RealPacket): void {
+  /** Waits for every pending write, then throws if any of them failed. */
+  async #awaitWrites(): Promise<void> {
+    const { writes } = this.#io
+    const failures: unknown[] = []
+    // Iteration also visits the writes that begin in the meantime.
+    for (const write of writes) await write.catch((error: unknown) => failures.push(error))
+    writes.clear()
+    if (failures.length > 0) throw failures[0]
+  }
+
+  #emit(to: number, packet: LiferaftPacket): void {
     const content = structuredClone(packet)
     const { type, term, data } = content
     this.#send({
       from: this.#self,
       to,
-      kind: kinds[type] ?? 'other',
+      kind: packetKinds[type] ?? 'other',
       term,
-      granted: type === 'voted' ? (data as { granted: boolean }).granted : (answers[type] ?? null),
+      granted: type === 'voted' ? (data as { granted: boolean }).granted : (responseResults[type] ?? null),
       entries: type === 'append' && Array.isArray(data) ? data.length : 0,
       content,
     })
   }
 }
 
-/** What is under way between a node and its log. */
-interface Disk {
-  isHeld: boolean
-  /** Lets the reads that are held go on. */
-  release: (() => void)[]
+/** The pending operations of a node's log. */
+interface LogActivity {
+  holdsReads: boolean
+  /** The functions that resume the suspended reads. */
+  readonly heldReads: (() => void)[]
   closed: Promise<void>
-  readonly busy: Set<Promise<unknown>>
+  /** The writes that `receive` has not awaited yet. */
+  readonly writes: Set<Promise<unknown>>
 }
 
-const kinds: Readonly<Record<string, Packet['kind']>> = {
+const packetKinds: Readonly<Record<string, Packet['kind']>> = {
   vote: 'requestVote',
   voted: 'requestVoteResult',
   append: 'appendEntries',
   'append ack': 'appendEntriesResult',
   'append fail': 'appendEntriesResult',
-  error: 'refusal',
+  error: 'rejection',
 }
 
-const answers: Readonly<Record<string, boolean>> = { 'append ack': true, 'append fail': false, error: false }
+const responseResults: Readonly<Record<string, boolean>> = { 'append ack': true, 'append fail': false, error: false }
 
-/** Timers strike by steps, and not by themselves. */
-const never = { 'election min': '5 days', 'election max': '6 days', heartbeat: '5 days' }
+/** Only steps fire timers, so the library's own timeouts exceed the length of any run. */
+const disabledTimers = { 'election min': '5 days', 'election max': '6 days', heartbeat: '5 days' }
 
-const nameOf = (server: number): string => `node-${server}`
-const numberOf = (name: string): number => Number(name.slice('node-'.length))
-
-interface RealPacket {
+interface LiferaftPacket {
   readonly type: string
   readonly term: number
   readonly data?: unknown
@@ -184,7 +195,7 @@ interface RealPacket {
 interface LiferaftLog {
   readonly committedIndex: number
   getLastInfo(): Promise<unknown>
-  getEntriesAfter(index: number): Promise<readonly { readonly term: number }[]>
+  getEntriesAfter(index: number): Promise<readonly { readonly term: number; readonly command: Command }[]>
   removeEntriesAfter(index: number): Promise<unknown>
   commit(index: number): Promise<unknown>
   end(): Promise<void>
@@ -199,11 +210,11 @@ interface Raft {
   readonly votes: { readonly for: string | null }
   readonly log: LiferaftLog
   on(event: 'error', listener: (error: Error) => void): void
-  listeners(event: 'data'): readonly ((packet: unknown, answer: (packet: unknown) => void) => unknown)[]
-  join(name: string, write: (packet: RealPacket) => void): void
+  listeners(event: 'data'): readonly ((packet: unknown, respond: (packet: unknown) => void) => unknown)[]
+  join(name: string, write: (packet: LiferaftPacket) => void): void
   promote(): Promise<unknown>
-  packet(type: string): Promise<RealPacket>
-  message(to: unknown, packet: RealPacket): void
+  packet(type: string): Promise<LiferaftPacket>
+  message(to: unknown, packet: LiferaftPacket): void
   command(command: unknown): Promise<void>
   end(): void
 }

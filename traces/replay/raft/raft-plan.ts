@@ -1,19 +1,21 @@
 /**
- * A trace of the model of Raft as a plan for a cluster of real nodes. After each step, what can be seen of the node that takes it is held
- * against the model's state; where it is instead what the model without its bugs would come to, the node has prevented the mistake.
+ * Translates a trace of the `raft` model into steps on a cluster of real nodes. After each step, the state of the node that took it is
+ * compared with the model. If it matches the model without the trace's bugs instead, the library has prevented the bug.
  */
 import { type Envelope, type Json, type State, UserError } from '../../../checker/index.ts'
 import { raft } from '../../../models/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { attemptEveryStep } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
-import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
-import { judgedProperties, judgeRaft, seenOfServers } from './judge-raft.ts'
-import { factsOf, type ObservedNode, serverName } from './library.ts'
+import type { Continuation, ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
+import { checkRaft, raftHistory, safetyProperties } from './check-raft.ts'
+import type { RaftStepValue } from './raft-cluster.ts'
+import { type NodeState, serverName, toFacts } from './raft-library.ts'
 
-/** The part of a server's state in the model that can be seen. */
+/** The fields of a model server that planning uses. */
 interface ModelServer {
-  readonly role: { readonly is: ObservedNode['role']; readonly nextIndex?: readonly number[] }
+  readonly role: { readonly is: NodeState['role']; readonly nextIndex?: readonly number[] }
   readonly currentTerm: number
   readonly votedFor: number | null
   readonly deciding?: readonly number[]
@@ -21,13 +23,18 @@ interface ModelServer {
   readonly commitIndex: number
 }
 
-/** @throws UserError `bad-option` for a trace whose property cannot be judged from outside */
+/**
+ * Builds the scenario for a `raft` trace. A path or a witness has no violation, so only its conformance is checked.
+ *
+ * @throws UserError `bad-option` if the violated property is not observable, or if a step cannot be taken on real nodes
+ */
 export function raftPlan(replayed: Replay): Scenario {
   const { trace, states, simulation: sim } = replayed
-  if (trace.kind !== 'path' && !judgedProperties.includes(trace.property))
+  const hasViolation = trace.kind !== 'path' && trace.kind !== 'sometimes'
+  if (hasViolation && !safetyProperties.includes(trace.property))
     throw new UserError(
       'bad-option',
-      `only traces of raft that violate ${judgedProperties.join(' or ')} can be replayed; this one violates ${trace.property}`,
+      `only traces of raft that violate ${safetyProperties.join(', ')} can be replayed; this one violates ${trace.property}`,
     )
   const { model, constants, steps } = trace
   const servers = constants['servers'] as number
@@ -35,37 +42,39 @@ export function raftPlan(replayed: Replay): Scenario {
   const serverIn = (state: State | undefined, server: number): ModelServer =>
     sim.record(state ?? [])[`server[${server}]`] as unknown as ModelServer
 
-  const planned = (action: string, args: readonly Json[], i: number): PlannedStep => {
+  const planStep = (action: string, args: readonly Json[], i: number): PlannedStep => {
     const [before, after] = [states[i] ?? [], states[i + 1]]
     const server = actorOf(action, args)
     const expected = server === null ? null : serverIn(after, server)
-    const { step, text } = stepOf(action, args, expected, (id) => serverIn(before, id))
+    const { step, text } = translateStep(action, args, expected, (id) => serverIn(before, id))
     return {
       step,
       text,
       of: i + 1,
-      allowed: server === null || expected === null ? [{ kind: 'ok', value: null }] : patterns(server, expected),
-      facts: factsAfter(Array.from({ length: servers }, (_, id) => serverIn(after, id))),
-      ...(server !== null && { refusals: (correct[i] ?? []).flatMap((state) => patterns(server, serverIn(state, server))) }),
-      show: shown,
+      allowed: server === null || expected === null ? [{ kind: 'ok', value: null }] : outcomesOf(server, expected),
+      facts: expectedFacts(Array.from({ length: servers }, (_, id) => serverIn(after, id))),
+      ...(server !== null && { refusals: (correct[i] ?? []).flatMap((state) => outcomesOf(server, serverIn(state, server))) }),
+      show: formatState,
     }
   }
+  const check: Continuation['check'] = (history) => checkRaft(history, trace.property)
   return {
     name: `${trace.property} of ${model}`,
     nodes: servers,
-    steps: steps.map(({ action, args }, i) => planned(action, args, i)),
-    history: seenOfServers,
-    judge: (history) => judgeRaft(history, trace.property),
+    steps: steps.map(({ action, args }, i) => planStep(action, args, i)),
+    history: (taken) => raftHistory(taken, servers),
+    judge: hasViolation ? check : null,
+    continuation: { next: attemptEveryStep, check },
   }
 }
 
-/** The server whose state a step changes. */
+/** Returns the server that takes a step, or null for a step of the network. */
 function actorOf(action: string, args: readonly Json[]): number | null {
   if (action === 'drop' || action === 'duplicate') return null
   return [args[0]].flat()[0] as number
 }
 
-function stepOf(
+function translateStep(
   action: string,
   args: readonly Json[],
   after: ModelServer | null,
@@ -83,55 +92,64 @@ function stepOf(
     case 'replicate':
     case 'retry': {
       const to = (args[0] as readonly number[])[1] as number
-      // A library sends entries when a client asks for them; what is committed since it tells with its heartbeats.
+      // A library sends entries as soon as they are proposed, but sends a later commit index only with a heartbeat.
       const { role, log } = serverIn(self)
-      const isToldLater = (role.nextIndex?.[to] ?? 1) > log.length
-      const step: RealStep = isToldLater ? { kind: 'timer', node, timer: 'heartbeat' } : { kind: 'settle', node }
+      const needsHeartbeat = (role.nextIndex?.[to] ?? 1) > log.length
+      const step: RealStep = needsHeartbeat ? { kind: 'timer', node, timer: 'heartbeat' } : { kind: 'settle', node }
       return { step, text: `${node}: replicate to ${to}` }
     }
     case 'noteVote': {
       const candidate = args[1] as number
       const message = { kind: 'requestVote', term: serverIn(self).currentTerm }
-      return { step: { kind: 'finish', from: serverName(candidate), to: node, message }, text: `${node}: its disk answers` }
+      return { step: { kind: 'finish', from: serverName(candidate), to: node, message }, text: `${node}: record vote` }
     }
     case 'receive':
     case 'drop':
     case 'duplicate': {
       const { from, message } = args[1] as unknown as Envelope<{ readonly kind: string; readonly term: number }>
-      const isBegun = action === 'receive' && message.kind === 'requestVote' && after?.deciding?.includes(from) === true
-      const kind = isBegun ? 'begin' : action === 'receive' ? 'deliver' : action
+      const isSuspended = action === 'receive' && message.kind === 'requestVote' && after?.deciding?.includes(from) === true
+      const kind = isSuspended ? 'begin' : action === 'receive' ? 'deliver' : action
       const arrow = { begin: '→', deliver: '→', drop: '↛', duplicate: '⇉' }[kind]
       return {
         step: { kind, from: serverName(from), to: node, message: message as unknown as Json },
-        text: `${from} ${arrow} ${self}: ${message.kind}${isBegun ? '…' : ''}`,
+        text: `${from} ${arrow} ${self}: ${message.kind}${isSuspended ? '…' : ''}`,
       }
     }
     default:
-      throw new UserError('bad-option', `a step of raft that cannot be taken on real nodes: ${action}`)
+      throw new UserError('bad-option', `action ${action} of raft cannot be replayed on real nodes`)
   }
 }
 
-function patterns(server: number, state: ModelServer): readonly OutcomePattern[] {
-  return seenIn(state).map((seen) => ({ kind: 'ok', value: { server: serverName(server), ...seen } }))
+function outcomesOf(server: number, state: ModelServer): readonly OutcomePattern[] {
+  return observableStates(state).map((observable) => ({ kind: 'ok', value: { server: serverName(server), ...observable } }))
 }
 
-/** A vote that is being decided may be noted already: that is for the node to say when it is done. */
-function seenIn({ role, currentTerm: term, votedFor, deciding = [], log, commitIndex: committed }: ModelServer): readonly ObservedNode[] {
+/** Returns the states that a real node may report. While it decides on a vote, it may or may not have recorded that vote. */
+function observableStates({
+  role,
+  currentTerm: term,
+  votedFor,
+  deciding = [],
+  log,
+  commitIndex: committed,
+}: ModelServer): readonly NodeState[] {
   return [votedFor, ...deciding].map((vote) => ({ role: role.is, term, votedFor: vote, log: log.map((entry) => entry.term), committed }))
 }
 
-function factsAfter(states: readonly ModelServer[]): ExpectedFacts {
-  const facts = states.flatMap((state, server) => seenIn(state).flatMap((seen) => Object.entries(factsOf(server, seen))))
+function expectedFacts(states: readonly ModelServer[]): ExpectedFacts {
+  const facts = states.flatMap((state, server) =>
+    observableStates(state).flatMap((observable) => Object.entries(toFacts(server, observable))),
+  )
   const names = new Set(facts.map(([name]) => name))
   return Object.fromEntries([...names].map((name) => [name, { allowed: facts.flatMap(([of, value]) => (of === name ? [value] : [])) }]))
 }
 
-function shown(value: unknown): string {
-  const { role, term, votedFor, log, committed, others } = value as ObservedNode & {
-    readonly others?: Readonly<Record<string, ObservedNode>>
-  }
-  if (role === undefined) return `also ${Object.keys(others ?? {}).join(', ')}`
+/** Formats a state as `leader 2, vote 0, log 1|2`: the role and term, the vote, and the terms of the committed and uncommitted entries. */
+function formatState(value: unknown): string {
+  const { role, term, votedFor, log = [], committed, others } = value as RaftStepValue
+  const changed = others === undefined ? [] : [`also ${Object.keys(others).join(', ')}`]
+  if (role === undefined) return changed.join('')
   const vote = votedFor === null ? 'no vote' : `vote ${votedFor}`
   const entries = log.length === 0 ? '' : `, log ${log.slice(0, committed).join(' ')}|${log.slice(committed).join(' ')}`
-  return `${role} ${term}, ${vote}${entries}${others === undefined ? '' : `; also ${Object.keys(others).join(', ')}`}`
+  return [`${role} ${term}, ${vote}${entries}`, ...changed].join('; ')
 }

@@ -1,4 +1,4 @@
-/** Two libraries that implement Raft, in this process. */
+/** The replay targets for in-process Raft libraries. */
 import { openInProcess, type Target } from '../target.ts'
 import { hasCoaty } from './coaty-modules.ts'
 import { coatyRaft, coatyRemedy } from './coaty-raft.ts'
