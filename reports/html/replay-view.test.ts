@@ -30,6 +30,7 @@ describe('the summary of a replay', () => {
       [row(1, 'ok'), row(1, '2', false), row(2, null)],
     ],
     ['two lead', 'Reproduced: all 2 steps were taken', 'reproduced', 'two lead', null, [row(1, 'ok'), row(2, 'ok')]],
+    ['blocked', 'Prevented: 2 of 3 steps were taken', 'prevented', 'blocked', null, [row(1, 'ok'), row(3, 'ok'), row(2, null)]],
     ['no server', 'Inconclusive: 0 of 1 steps were taken', 'inconclusive', 'no server', null, [row(1, null)]],
   ])('gives the outcome and the number of steps taken: %s', (headline, rule, verdict, reason, at, rows) => {
     const { title, opening: first } = headerOf({ verdict, reason, at, rows })

@@ -16,8 +16,10 @@ export function replayHeader(header: ReportHeader, opening: ReportSummary, run: 
   const { target, verdict, reason, rows, at } = run
   const differing = rows.find(({ isAllowed }) => !isAllowed)
   const isOutcome = differing !== undefined && reason === `${differing.text}: ${differing.real}`
-  const all = rows.at(-1)?.of ?? 0
-  const taken = rows.findLast(({ real }) => real !== null)?.of ?? 0
+  // Rows are in execution order, and a step may have several rows or none.
+  const all = rows.reduce((last, { of }) => Math.max(last, of), 0)
+  const executed = new Set(rows.flatMap(({ of, real }) => (of > 0 && real !== null ? [of] : [])))
+  const taken = rows.some(({ real }) => real === null) ? executed.size : all
   const steps = taken === all ? `all ${formatCount(all)} steps were taken` : `${formatCount(taken)} of ${formatCount(all)} steps were taken`
   return {
     ...header,
