@@ -26,9 +26,9 @@ function withSession<T>(switches: readonly string[], use: (session: DriverSessio
   })
 }
 
-function locate(switches: readonly string[], options = {}, constants = {}) {
+function locate(switches: readonly string[], options = {}, constants = {}, real = compare.real) {
   return withSession(switches, ({ family, driver }, guide) =>
-    findGuidedDivergence({ family: { ...family, compare }, driver }, trace, guide, {
+    findGuidedDivergence({ family: { ...family, compare: { ...compare, real } }, driver }, trace, guide, {
       ...options,
       constants: { ...guide.constants, ...constants },
     }),
@@ -44,6 +44,10 @@ describe('findGuidedDivergence', () => {
 
   it('finds nothing if the driver matches every step', async () => {
     expect(await locate(['forgets-vote'])).toBeNull()
+  })
+
+  it('ignores fields that the real nodes do not report', async () => {
+    expect(await locate([], {}, {}, () => ids(3).map(() => ({})))).toBeNull()
   })
 
   it('reports a required step that cannot be taken', async () => {

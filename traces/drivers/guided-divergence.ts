@@ -63,7 +63,7 @@ export async function findGuidedDivergence(
       if (reached === null) return null
       const lastRequired = stages.findLastIndex((stage) => stage.step <= step && stage.isRequired === true)
       const candidates = reached.filter(({ stage }) => stage > lastRequired)
-      const equal = candidates.filter(({ projection }) => sameJson(projection, expected))
+      const equal = candidates.filter(({ projection }) => sameJson(projection, omitUnreported(expected, projection)))
       if (equal.length === 0) {
         const closest = selectClosest(candidates, expected)
         const differences = closest === undefined ? [] : diffProjections(expected, closest.projection)
@@ -116,10 +116,20 @@ function selectClosest(candidates: readonly RealPath[], expected: Json): RealPat
 }
 
 /** A projection is an array by node, or a record whose keys start the paths. */
-function diffProjections(model: Json, real: Json): ValueChange[] {
+function diffProjections(expected: Json, real: Json): ValueChange[] {
+  const model = omitUnreported(expected, real)
   if (Array.isArray(model) && Array.isArray(real) && model.length === real.length)
     return model.flatMap((node, i) => diff(node, real[i], `node[${i}]`))
   return diff(model, real, '').map((change) => ({ ...change, path: change.path.replace(/^\./, '') || 'the state' }))
+}
+
+/** Returns an array by node without the fields that the real nodes lack. A driver may omit optional fields, such as Raft's `vote`. */
+function omitUnreported(model: Json, real: Json): Json {
+  if (!Array.isArray(model) || !Array.isArray(real)) return model
+  const isRecord = (value: Json | undefined): value is JsonObject => typeof value === 'object' && value !== null && !Array.isArray(value)
+  return model.map((node, i) =>
+    isRecord(node) && isRecord(real[i]) ? Object.fromEntries(Object.entries(node).filter(([field]) => Object.hasOwn(real[i], field))) : node,
+  )
 }
 
 /** A path through the guided model, as a linked list from its last state. */

@@ -91,7 +91,7 @@ async function searchNearTrace(
   const { driver, family } = session
   if (trace.file !== undefined)
     throw new UserError('bad-trace', `the trace is of the model in ${trace.file}; only traces of bundled models can guide a node driver`)
-  const guide = family.createGuide(trace, driver.greeting)
+  const guide = family.createGuide(trace, driver.greeting, driver)
   const searched = await searchGuides(session, trace, guide, options, runSearch)
   const { model, search } = searched
   let { result, states } = searched

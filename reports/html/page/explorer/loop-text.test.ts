@@ -25,4 +25,8 @@ describe('the description of a loop', () => {
   it('distinguishes a terminal state from a cycle', () => {
     expect(describeLoop({ loop: 2, unfair: null, violated }, 2)).toMatch(/^no step is enabled; .* violates first, second$/)
   })
+
+  it('does not call a state terminal if a saved lasso only stutters in it', () => {
+    expect(describeLoop({ loop: 2, unfair: null, violated, isStuck: false }, 2)).toMatch(/^no fair action can change the state; /)
+  })
 })
