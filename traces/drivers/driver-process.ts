@@ -150,7 +150,9 @@ export class DriverProcess {
   #request(request: PipeRequest): PipeResponse {
     Atomics.store(this.#signal, 0, 0)
     this.#port.postMessage(request)
-    Atomics.wait(this.#signal, 0, 0, threadGraceMs + (request.kind === 'exchange' ? request.count * request.timeoutMs : 0))
+    const timeoutMs = threadGraceMs + (request.kind === 'exchange' ? request.count * request.timeoutMs : 0)
+    // The notification of the previous response may arrive only now, so a wake-up does not imply that the signal is set.
+    while (Atomics.wait(this.#signal, 0, 0, timeoutMs) === 'ok');
     const received = receiveMessageOnPort(this.#port)
     invariant(received !== undefined, "the thread that reads the driver's output did not respond")
     return received.message as PipeResponse
