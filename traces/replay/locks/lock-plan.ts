@@ -7,6 +7,7 @@
 import { ids, type Json, type State, UserError } from '../../../checker/index.ts'
 import { type ClientView, isSafe, type LeaseSession, type SessionConstants } from '../../../models/chubby/sessions.ts'
 import type { Replay } from '../../document/replay.ts'
+import { stopAtRefusalOrNull } from '../continuation.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { checkFencedLock, checkMutex, historyOfHolders, historyOfLock } from './check-lock.ts'
 
@@ -123,6 +124,8 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
     ],
     history: isExclusive ? historyOfHolders : historyOfLock,
     judge: isExclusive ? checkMutex : checkFencedLock,
+    // For `exclusive`, the model decides when a client's lease ends, which is valid only if the run follows the trace.
+    ...(!isExclusive && { continuation: { next: stopAtRefusalOrNull, check: checkFencedLock } }),
   }
 }
 

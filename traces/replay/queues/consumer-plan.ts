@@ -4,6 +4,7 @@
  */
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
+import { stopAtRefusalOrNull } from '../continuation.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
 import { checkQueue, consumerStep, effectsFact, historyOfQueue, sendStep } from './check-queue.ts'
 
@@ -65,5 +66,7 @@ export function consumerPlan({ trace, states, simulation: sim }: Replay): Scenar
     steps: property === 'all' ? [...steps, { ...consumerStep(consumer, 'receive', null), of: trace.steps.length }] : steps,
     history: historyOfQueue,
     judge: (history) => checkQueue(history, property === 'all' ? 'all' : 'once'),
+    // A message that seems lost may just be pending, unless the run follows the trace.
+    ...(property !== 'all' && { continuation: { next: stopAtRefusalOrNull, check: (history) => checkQueue(history, 'once') } }),
   }
 }

@@ -1,6 +1,7 @@
 /** Translates a trace of the `sqs` model into operations on a queue that redelivers messages after a visibility timeout. */
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
+import { stopAtRefusalOrNull } from '../continuation.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
 import { checkQueue, consumerStep, effectsFact, historyOfQueue, type QueueGuarantee, sendStep } from './check-queue.ts'
 
@@ -61,5 +62,7 @@ export function sqsPlan({ trace, states, simulation: sim }: Replay): Scenario {
     steps: guarantee === 'all' ? [...steps, { ...consumerStep('another worker', 'receive', null), of: steps.length }] : steps,
     history: historyOfQueue,
     judge: (history) => checkQueue(history, guarantee),
+    // A message that seems lost may just be pending, unless the run follows the trace.
+    ...(guarantee !== 'all' && { continuation: { next: stopAtRefusalOrNull, check: (history) => checkQueue(history, guarantee) } }),
   }
 }

@@ -8,8 +8,10 @@ import type { DynamoClient, KeyOperation } from '../../../models/dynamo/clients.
 import { type Node, type Put, read } from '../../../models/dynamo/node.ts'
 import { type KeyVersions, merge, valueOf } from '../../../models/dynamo/versions.ts'
 import { links } from '../../../models/parts/links.ts'
+import type { HistoryEvent, Value } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { stopAtRefusal } from '../continuation.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { checkQuorum, type Ended, historyOfQuorum, type ReplicaValues } from './check-quorum.ts'
 import { requireReplayable, unsupportedStepError } from './replayable.ts'
@@ -59,12 +61,20 @@ export function quorumPlan(replayed: Replay): Scenario {
     const planner = new QuorumStepPlanner(replayed, i)
     return planner.steps(step).map((planned) => ({ ...planned, facts: planner.facts(nodes) }))
   })
+  // Durability is checked as linearizability, which a client's stale read would also violate.
+  const isRelevant = ({ f, process }: HistoryEvent<Value>): boolean =>
+    trace.property !== 'durability' || f === 'write' || process === 'auditor'
   return {
     name: `${trace.property} of ${trace.model}`,
     nodes,
     steps: [...steps, ...new QuorumStepPlanner(replayed, states.length - 1).finalSteps(nodes)],
     history: historyOfQuorum,
     judge: (history) => checkQuorum(history, trace.property),
+    // These two properties apply once all repairs are over, which is known only if the run follows the trace.
+    ...(trace.property !== 'convergence' &&
+      trace.property !== 'noResurrection' && {
+        continuation: { next: stopAtRefusal, check: (history) => checkQuorum(history.filter(isRelevant), trace.property) },
+      }),
   }
 }
 

@@ -12,6 +12,7 @@ import { type HistoryEvent, type LevelName, register, type Value, verify } from 
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { shortenClientNames } from '../client-names.ts'
+import { stopAtRefusal } from '../continuation.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage, type Retry } from './register-adapter.ts'
 import { registerHistory } from './register-history.ts'
@@ -48,6 +49,7 @@ export function registerPlan(replayed: Replay): Scenario {
     steps: new RegisterPlanner(replayed).plan(),
     history: registerHistory,
     judge: (history) => checkRegister(history, level),
+    continuation: { next: stopAtRefusal, check: (history) => checkRegister(history, level) },
   }
 }
 

@@ -6,6 +6,7 @@ import type { Json, State } from '../../../checker/index.ts'
 import { growOnlyCounter, lastWriterWinsRegister } from '../../../models/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { stopAtRefusal } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
 import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { checkReplicas, replicaHistory } from './check-replicas.ts'
@@ -62,6 +63,10 @@ export function replicasPlan(replayed: Replay): Scenario {
     steps: [...steps, ...reads],
     history: replicaHistory,
     judge: (history) => checkReplicas(history, kind, trace.property),
+    // The other properties apply once all updates have propagated, which is known only if the run follows the trace.
+    ...(trace.property === 'noInventedCount' && {
+      continuation: { next: stopAtRefusal, check: (history) => checkReplicas(history, kind, trace.property) },
+    }),
   }
 }
 

@@ -10,8 +10,9 @@ import { isReplicated } from '../../../models/replication/shipping.ts'
 import type { ReplicationConstants } from '../../../models/replication/state.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { latestOutcomes, stopAtRefusal } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
-import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
+import type { ExpectedFacts, OutcomePattern, PlannedStep, ReplayedStep, Scenario } from '../scenario.ts'
 import { checkableProperties, checkReplication, replicationHistory } from './check-replication.ts'
 import { emptyLogValue, labelLastWrites, roleFactName, serverName, writesFactName } from './replicated-server.ts'
 
@@ -91,6 +92,11 @@ export function replicationPlan(replayed: Replay): Scenario {
     ],
     history: replicationHistory,
     judge: (history) => checkReplication(history, property),
+    // These two properties apply once the system is idle, which is known only if the run follows the trace.
+    ...(property !== 'available' &&
+      property !== 'convergence' && {
+        continuation: { next: nextAfterDifference, check: (history) => checkReplication(history, property) },
+      }),
   }
 
   /** Tests whether a client has stopped waiting without an answer, because its server was stopped or demoted. */
@@ -98,6 +104,18 @@ export function replicationPlan(replayed: Replay): Scenario {
     const state = states[client]
     return state?.waitsAt === null && !steps.some(({ action, args }) => action === 'answer' && [args[0]].flat()[1] === client)
   }
+}
+
+/** Skips the steps in which a client awaits or abandons a write that has already returned. */
+function nextAfterDifference(remaining: readonly PlannedStep[], taken: readonly ReplayedStep[]): PlannedStep | undefined {
+  const isObsolete = ({ step, of }: PlannedStep): boolean => {
+    if (step.kind !== 'operation' || (step.operation !== 'answer' && step.operation !== 'giveUp')) return false
+    return latestOutcomes(taken.filter(({ planned }) => planned.of < of)).get(step.actor)?.kind !== 'blocked'
+  }
+  return stopAtRefusal(
+    remaining.filter((planned) => !isObsolete(planned)),
+    taken,
+  )
 }
 
 /**

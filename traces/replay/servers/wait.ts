@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
 import { ServerError } from './server-sandbox.ts'
-import { privateTimeoutMs } from './timeout.ts'
+import { waitLimitMs } from './wait-limit.ts'
 
-/** Polls until `isTrue` returns true. Returns false after `privateTimeoutMs`. */
+/** Polls until `isTrue` returns true. Returns false after `waitLimitMs()`. */
 export async function pollUntil(isTrue: () => boolean | Promise<boolean>): Promise<boolean> {
-  const end = clock.wall() + privateTimeoutMs
+  const end = clock.wall() + waitLimitMs()
   while (!(await isTrue())) {
     if (clock.wall() > end) return false
     await sleep(2)
@@ -21,7 +21,7 @@ export async function pollUntil(isTrue: () => boolean | Promise<boolean>): Promi
  * @throws ServerError on timeout
  */
 export async function waitOrThrow(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  if (!(await pollUntil(isTrue))) throw new ServerError(`timed out after ${privateTimeoutMs / 1000} s waiting for ${what}`)
+  if (!(await pollUntil(isTrue))) throw new ServerError(`timed out after ${waitLimitMs() / 1000} s waiting for ${what}`)
 }
 
 /** Like `waitOrThrow`, but treats errors as false, because some cluster members may not be responding yet. */

@@ -38,9 +38,9 @@ async function survey(
   return Object.fromEntries(rows)
 }
 
-/** Tests whether any of the scenarios is reproduced. */
+/** Tests whether any of the scenarios is reproduced exactly. A run that leaves its trace may show another anomaly than the one measured. */
 async function isReproduced(database: RunningDatabase, level: string, scenarios: readonly Scenario[]): Promise<boolean> {
-  for (const plan of scenarios) if ((await runOf(database, level, plan)).verdict === 'reproduced') return true
+  for (const { continuation: _, ...plan } of scenarios) if ((await runOf(database, level, plan)).verdict === 'reproduced') return true
   return false
 }
 
@@ -118,6 +118,19 @@ for (const database of postgresDatabases) {
       const levels = ['read committed', 'repeatable read', 'serializable']
       expect(await outcomes(running(), levels, readOnlyAnomaly)).toEqual(['reproduced', 'reproduced', '40001'])
       expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'different read', 'different read'])
+    })
+
+    it('reproduce a lost update whose second write first has to wait, unless the level forbids it', async () => {
+      const [trace] = tracesOf({ control: 'mvcc-read-committed', workload: 'lost-update', judge: 'serializable' }, 'isolated') as [Scenario]
+      // With the commits last, the second write waits for the first writer's lock.
+      const isCommit = ({ step }: Scenario['steps'][number]): boolean => step.kind === 'operation' && step.operation === 'commit'
+      const steps = [...trace.steps.filter((one) => !isCommit(one)), ...trace.steps.filter(isCommit).reverse()]
+      const plan = { ...trace, steps: steps.map(({ facts: _, ...one }) => one) }
+      expect(await runOf(running(), 'read committed', plan)).toMatchObject({
+        verdict: 'reproduced',
+        reason: expect.stringMatching(/^serializable violated: lost-update.*first differed from the model.*waits for T/),
+      })
+      expect(await runOf(running(), 'repeatable read', plan)).toMatchObject({ verdict: 'prevented' })
     })
   })
 }

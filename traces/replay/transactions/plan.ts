@@ -2,12 +2,14 @@
  * Translates a trace of the `transactions` model into database operations, in trace order, with one connection per transaction. The
  * expected result of a read is the value written by the version that the model read.
  */
-import { type State, UserError } from '../../../checker/index.ts'
+import { type Json, type State, UserError } from '../../../checker/index.ts'
 import { transactions } from '../../../models/index.ts'
+import { type ControlName, guaranteedLevels } from '../../../models/transactions/controls/controls.ts'
 import { type HistoryEvent, type IsolationLevel, judgeIsolation, tableOf, transactionsOf, type Value } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
+import { runReadyClients } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
-import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
+import type { Continuation, HistoryFinding, OutcomePattern, PlannedStep, ReplayedStep, Scenario } from '../scenario.ts'
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
 import { transactionHistory } from './history.ts'
@@ -48,7 +50,33 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
     history: transactionHistory,
     judge: (history) => checkIsolationLevel(history, level),
   }
-  return trace.property === 'noWaitCircle' ? deadlockPlan(replayed, scenario) : scenario
+  if (trace.property === 'noWaitCircle') return deadlockPlan(replayed, scenario)
+  // The history includes a timed-out write in its transaction. That is wrong if the server has rolled the whole transaction back.
+  if (limited.length > 0) return scenario
+  return { ...scenario, continuation: { next: runReadyClients, check: exactCheck(replayed, scenario, level) } }
+}
+
+/**
+ * Returns the check for a run that has left the trace. `level` may be stronger than the trace's property, which is harmless only while the
+ * run has the trace's own history. Another history must violate the model's exact level, or else have all the anomalies of the trace.
+ */
+function exactCheck({ trace: { constants, property } }: Replay, { steps }: Scenario, level: IsolationLevel): Continuation['check'] {
+  const { judge, control } = constants
+  const exact = judge === 'promise' ? guaranteedLevels[control as ControlName] : level
+  if (property === 'isolated' && exact !== null) return (history) => checkIsolationLevel(history, exact)
+  return (history) => {
+    const expected = findAnomalies(transactionHistory(steps.map(predictStep)), level).names
+    const { names } = findAnomalies(history, level)
+    if (expected.length > 0 && expected.every((name) => names.includes(name))) return checkIsolationLevel(history, level)
+    return { violated: false, text: `the history does not show ${property}` }
+  }
+}
+
+/** Returns a step as the model predicts it. Applies only to steps that are expected to succeed. */
+function predictStep(planned: PlannedStep): ReplayedStep {
+  const [expected] = planned.allowed
+  const value = (expected?.kind === 'ok' ? (expected.value ?? null) : null) as Json
+  return { planned, outcome: { kind: 'ok', value }, completed: [], isAllowed: true, facts: {} }
 }
 
 const begin: SqlRequest = { is: 'begin', key: null }
@@ -84,9 +112,12 @@ function levelOf({ trace: { constants, property } }: Replay): IsolationLevel {
   return judge === 'read-committed' || judge === 'snapshot-isolation' ? judge : 'serializable'
 }
 
-function checkIsolationLevel(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
+function findAnomalies(history: readonly HistoryEvent<Value>[], level: IsolationLevel): { verdict: string; names: readonly string[] } {
   const { levels, anomalies } = judgeIsolation(tableOf(transactionsOf(history)), { levels: [level], anomalies: true })
-  const verdict = levels[0]?.verdict ?? 'unknown'
-  const names = [...new Set(anomalies.map(({ name }) => name))]
+  return { verdict: levels[0]?.verdict ?? 'unknown', names: [...new Set(anomalies.map(({ name }) => name))] }
+}
+
+function checkIsolationLevel(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
+  const { verdict, names } = findAnomalies(history, level)
   return { violated: verdict === 'violated', text: `${level} ${verdict}${names.length > 0 ? `: ${names.join(', ')}` : ''}` }
 }
