@@ -1,18 +1,18 @@
 /** Schedules for the rest of a replay, after the real system has first differed from the model. */
 import type { OperationResult } from './adapter.ts'
-import { type Continuation, isAllowedCompletion, type ReplayedStep } from './scenario.ts'
+import { isAllowedCompletion, type ReplayContinuation, type ReplayedStep } from './scenario.ts'
 
 /** Attempts every step. Suitable if a step that cannot be taken fails at once and has no effect. */
-export const attemptEveryStep: Continuation['next'] = (remaining) => remaining[0]
+export const attemptEveryStep: ReplayContinuation['next'] = (remaining) => remaining[0]
 
 /**
  * Takes the steps in order until the system rejects or blocks one against the model's prediction. The steps that follow would act on, or
  * wait for, something that did not happen.
  */
-export const stopAtRefusal: Continuation['next'] = (remaining, taken) => (taken.some(isRefused) ? undefined : remaining[0])
+export const stopAtRefusal: ReplayContinuation['next'] = (remaining, taken) => (taken.some(isRefused) ? undefined : remaining[0])
 
 /** Like `stopAtRefusal`, for systems that also refuse by returning null, such as a lock that is held or a queue that is empty. */
-export const stopAtRefusalOrNull: Continuation['next'] = (remaining, taken) =>
+export const stopAtRefusalOrNull: ReplayContinuation['next'] = (remaining, taken) =>
   taken.some(({ outcome, isAllowed }) => !isAllowed && outcome.kind === 'ok' && outcome.value === null)
     ? undefined
     : stopAtRefusal(remaining, taken)
@@ -21,7 +21,7 @@ export const stopAtRefusalOrNull: Continuation['next'] = (remaining, taken) =>
  * For scenarios that consist of the operations of independent clients. The operations of a blocked client are postponed until it resumes,
  * and a client stops at its first error.
  */
-export const runReadyClients: Continuation['next'] = (remaining, taken) => {
+export const runReadyClients: ReplayContinuation['next'] = (remaining, taken) => {
   const latest = latestOutcomes(taken)
   return remaining.find(({ step }) => step.kind === 'operation' && (latest.get(step.actor)?.kind ?? 'ok') === 'ok')
 }

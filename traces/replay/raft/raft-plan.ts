@@ -8,7 +8,7 @@ import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { attemptEveryStep } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
-import type { Continuation, ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
+import type { ExpectedFacts, OutcomePattern, PlannedStep, ReplayContinuation, Scenario } from '../scenario.ts'
 import { checkRaft, raftHistory, safetyProperties } from './check-raft.ts'
 import type { RaftStepValue } from './raft-cluster.ts'
 import { type NodeState, serverName, toFacts } from './raft-library.ts'
@@ -57,7 +57,7 @@ export function raftPlan(replayed: Replay): Scenario {
       show: formatState,
     }
   }
-  const check: Continuation['check'] = (history) => checkRaft(history, trace.property)
+  const check: ReplayContinuation['check'] = (history) => checkRaft(history, trace.property)
   return {
     name: `${trace.property} of ${model}`,
     nodes: servers,

@@ -9,7 +9,7 @@ import { type HistoryEvent, type IsolationLevel, judgeIsolation, tableOf, transa
 import type { Replay } from '../../document/replay.ts'
 import { runReadyClients } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
-import type { Continuation, HistoryFinding, OutcomePattern, PlannedStep, ReplayedStep, Scenario } from '../scenario.ts'
+import type { HistoryFinding, OutcomePattern, PlannedStep, ReplayContinuation, ReplayedStep, Scenario } from '../scenario.ts'
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
 import { transactionHistory } from './history.ts'
@@ -60,7 +60,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
  * Returns the check for a run that has left the trace. `level` may be stronger than the trace's property, which is harmless only while the
  * run has the trace's own history. Another history must violate the model's exact level, or else have all the anomalies of the trace.
  */
-function exactCheck({ trace: { constants, property } }: Replay, { steps }: Scenario, level: IsolationLevel): Continuation['check'] {
+function exactCheck({ trace: { constants, property } }: Replay, { steps }: Scenario, level: IsolationLevel): ReplayContinuation['check'] {
   const { judge, control } = constants
   const exact = judge === 'promise' ? guaranteedLevels[control as ControlName] : level
   if (property === 'isolated' && exact !== null) return (history) => checkIsolationLevel(history, exact)
