@@ -10,17 +10,17 @@ import { addWrite, type ClientWrite, describeObsolete, findMissing } from './wri
 const script = fileURLToPath(new URL('testing/minimal-driver.mjs', import.meta.url))
 const minimal = (...switches: string[]): string => [`'${process.execPath}'`, `'${script}'`, ...switches].join(' ')
 const traceOf = (options: CheckOptions): Trace => check(dynamo, options).violations[0]?.trace as Trace
-const two = { nodes: 2, N: 2, R: 2, W: 1, writes: 1 }
+const small = { writes: 1, crashes: 0 }
 
 describe('a store without optional features', () => {
-  it.each([[[]], [['fifo']], [['no-key']]])('satisfies the default properties with the switches %j', async (switches) => {
-    const { verdict, properties } = await checkDriver('dynamo', { driver: minimal(...switches), constants: two })
+  it.each([[[], { writes: 1 }], [['fifo'], small], [['no-key'], { ...small, nodes: 1, N: 1, R: 1 }]])('satisfies the default properties with the switches %j', async (switches, constants) => {
+    const { verdict, properties } = await checkDriver('dynamo', { driver: minimal(...switches), constants })
     expect(verdict).toBe('holds')
     expect(Object.keys(properties)).toEqual(['durability', 'noResurrection', 'convergence', 'freshReads', 'allAnswered', 'noFailure'])
   })
 
   it('is expected to converge after a lost message only if judge asks for it', async () => {
-    const constants = { ...two, readers: 0, drops: 1, W: 2 }
+    const constants = { ...small, readers: 0, drops: 1, W: 2 }
     const auto = await checkDriver('dynamo', { driver: minimal(), constants })
     const asked = await checkDriver('dynamo', { driver: minimal(), constants: { ...constants, judge: 'convergence' } })
     expect([auto.verdict, 'convergence' in auto.properties]).toEqual(['holds', false])
@@ -28,13 +28,13 @@ describe('a store without optional features', () => {
   })
 
   it('violates freshReads if it reads fewer than R replicas', async () => {
-    const { violations } = await checkDriver('dynamo', { driver: minimal('reads-one'), constants: two })
+    const { violations } = await checkDriver('dynamo', { driver: minimal('reads-one'), constants: small })
     expect(violations).toMatchObject([{ property: 'freshReads' }])
   })
 
   it('does not pass by refusing every request', async () => {
-    const { verdict, violations } = await checkDriver('dynamo', { driver: minimal('refuses'), constants: two })
-    expect([verdict, violations.length]).not.toEqual(['holds', 0])
+    const { verdict, properties } = await checkDriver('dynamo', { driver: minimal('refuses'), constants: small })
+    expect([verdict, properties['allAnswered']?.trace]).toEqual(['violated', null])
   })
 
   it.each([
@@ -42,14 +42,14 @@ describe('a store without optional features', () => {
     ['bare-answer', /answered read 11 with \[/],
     ['siblings', /declare the request "update"/],
   ])('is rejected with the fault %s', async (fault, message) => {
-    await expect(checkDriver('dynamo', { driver: minimal(fault), constants: two })).rejects.toThrow(message)
+    await expect(checkDriver('dynamo', { driver: minimal(fault), constants: small })).rejects.toThrow(message)
   })
 
   it.each([
     [{ deletes: true }, /deletes=true needs the request "delete"/],
     [{ versions: 'vector' }, /versions=vector needs the request "update"/],
     [{ losses: 1 }, /losses=1 needs the request "wipe"/],
-    [{ nodes: 2 }, /N must not exceed nodes/],
+    [{ N: 3 }, /N must not exceed nodes/],
   ])('cannot be checked with %j', async (constants, message) => {
     await expect(checkDriver('dynamo', { driver: minimal(), constants })).rejects.toThrow(message)
   })

@@ -33,19 +33,20 @@ describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? 
   })
 
   it.each([
-    { ...two, crashes: 1 },
-    { ...two, writers: 2, writes: 1, deletes: false, skew: 1, losses: 1 },
-    { ...two, W: 1, readers: 0, drops: 1, syncs: 1, collections: 2 },
-    { ...two, versions: 'vector', context: true, readers: 0, writers: 2, writes: 1, deletes: false, duplicates: 1 },
-    { ...sloppy, versions: 'vector', context: true, readers: 0, suspicions: 1 },
+    {},
+    { nodes: 3, N: 3, W: 2, writes: 1, deletes: false },
+    { ...two, writers: 2, writes: 1, deletes: false, skew: 1, crashes: 0, losses: 1 },
+    { ...two, W: 1, readers: 0, crashes: 0, drops: 1, syncs: 1, collections: 2 },
+    { ...two, versions: 'vector', context: true, readers: 0, writers: 2, writes: 1, deletes: false, crashes: 0, duplicates: 1 },
+    { ...sloppy, versions: 'vector', context: true, readers: 0, crashes: 0, suspicions: 1 },
     { ...two, R: 2, writes: 1, deletes: false, reads: 2, readRepair: 'sync', stamps: 'query', judge: 'linearizability' },
   ])('violates nothing in any execution with %j', async (constants) => {
     const { verdict, violations } = await checkDriver('dynamo', { driver, constants })
     expect([verdict, violations]).toEqual(['holds', []])
   })
 
-  it('shows a bug without a guide', async () => {
-    const { violations } = await checkDriver('dynamo', { driver: `${driver} no-tombstones`, constants: { ...two, W: 1, readers: 0 } })
-    expect(violations).toMatchObject([{ property: 'noResurrection' }])
+  it.each(['no-tombstones', 'buffered-writes'])('shows %s with the default constants and no guide', async (bug) => {
+    const { violations } = await checkDriver('dynamo', { driver: `${driver} ${bug}` })
+    expect(violations).toMatchObject([{ kind: 'always' }])
   })
 })

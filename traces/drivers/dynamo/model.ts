@@ -66,7 +66,7 @@ export function createDynamoModel(driver: NodeDriver, guide: Guide | null): Mode
     stateSchema: () => stateSchema,
     remember,
     slots: createSlots,
-    internalSlots: ['time', 'ahead', 'writes', 'floor', 'staleRead', 'hadFault', 'ops', 'sessions', 'siblings'],
+    internalSlots: ['time', 'ahead', 'writes', 'floor', 'staleRead', 'hadFault', 'hadLoss', 'ops', 'sessions', 'siblings'],
     actions: (send, c) => ({ ...createClientActions(send, c), ...createNodeActions(send, c) }),
     onAnswer: (s, node, answer, c) => handleAnswer(driver, s, node, answer, c),
     properties: (on, c) => ({
@@ -86,7 +86,6 @@ export function createDynamoModel(driver: NodeDriver, guide: Guide | null): Mode
   })
 }
 
-// The return type is the layout.
 function createSlots(c: DynamoConstants) {
   const clients = c.writers + c.readers
   return {
@@ -101,6 +100,7 @@ function createSlots(c: DynamoConstants) {
     staleRead: cell<string | null>(null),
     /** Whether a crash, a lost disk or a suspicion may have kept a write from a replica for good. Always false with anti-entropy. */
     hadFault: cell(false),
+    hadLoss: cell(false),
     ops: monitor(history(register)),
     sessions: monitor(sessions(register)),
     siblings: monitor(siblingSessions),
@@ -171,7 +171,13 @@ function createNodeActions(send: SendInput<DynamoLayout>, c: DynamoConstants): R
   }
   return {
     restart: { budget: 'crashes', then: (s, node) => crash(s, node, { do: 'restart' }) },
-    wipe: { budget: 'losses', then: (s, node, _, count) => crash(s, node, { do: 'request', f: 'wipe', value: count }) },
+    wipe: {
+ budget: 'losses',
+ then: (s, node, _, count) => {
+ s.hadLoss = true
+ crash(s, node, { do: 'request', f: 'wipe', value: count })
+ },
+ },
     suspect: {
       budget: 'suspicions',
       over: (s, node) => listTrusted(s, node, c.nodes),
@@ -187,11 +193,13 @@ function createNodeActions(send: SendInput<DynamoLayout>, c: DynamoConstants): R
       then: (s, node, value: number) => send(s, node, { do: 'request', f: 'sync', value }),
     },
     handoff: { budget: 'handoffs', timer: 'handoff' },
-    // Stores assume that the grace period of a tombstone outlasts every message, request and hint, but not that these arrive.
+    // Stores assume that the grace period of a tombstone outlasts every message, request and hint, but not that these arrive. No
+    // store can collect safely after a disk loss, which silently revokes a replica's acknowledgement of the tombstone.
     collect: {
       budget: 'collections',
       timer: 'collect',
       when: (s) =>
+        !s.hadLoss &&
         s.net.size === 0 &&
         s.client.every(({ coordinator }) => coordinator === null) &&
         s.node.every(({ [bookkeeping]: { timers, memory } }) => memory.suspects.length === 0 && !timers.includes('handoff')),

@@ -5,12 +5,14 @@ import type { JsonObject, NodeGreeting } from '../protocol.ts'
 
 export const dynamoRequests: readonly string[] = ['read', 'write', 'update', 'delete', 'sync', 'suspect', 'trust', 'wipe']
 
+// Real requests and replies interleave in far more ways than those of the model, so the default cluster is smaller. With three replicas,
+// the same workload can take a million states.
 const declarations = {
-  nodes: { default: 3, min: 1, max: 6, about: 'nodes on the ring' },
+  nodes: { default: 2, min: 1, max: 6, about: 'nodes on the ring' },
   tokens: { default: 1, min: 1, max: 3, about: 'ring positions (virtual nodes) per node' },
-  N: { default: 3, min: 1, max: 5, about: 'replicas of the key' },
+  N: { default: 2, min: 1, max: 5, about: 'replicas of the key' },
   R: { default: 2, min: 1, max: 5, about: 'replicas that must reply to a read' },
-  W: { default: 2, min: 1, max: 5, about: 'replicas that must store a write' },
+  W: { default: 1, min: 1, max: 5, about: 'replicas that must store a write' },
   quorum: { default: 'strict', oneOf: ['strict', 'sloppy'], about: 'whether other nodes stand in for suspected replicas' },
   versions: { default: 'lww', oneOf: ['lww', 'vector'], about: 'last writer wins, or vector clocks that keep siblings' },
   stamps: { default: 'clock', oneOf: ['clock', 'query'], about: 'whether a write first queries R nodes for the newest timestamp' },
@@ -24,12 +26,12 @@ const declarations = {
   deletes: { default: false, about: 'whether the last write of the first writer is a deletion' },
   readers: { default: 1, max: 3, about: 'clients that only read' },
   reads: { default: 1, min: 1, max: 3, about: 'reads per reader' },
-  crashes: { default: 0, about: 'crashes, each followed by a restart' },
+  crashes: { default: 1, about: 'crashes, each followed by a restart' },
   losses: { default: 0, about: 'disks that may be lost' },
   suspicions: { default: 0, about: 'times that a node suspects another of having failed' },
   handoffs: { default: 1, about: 'firings of the timer handoff' },
   syncs: { default: 0, about: 'anti-entropy exchanges that may overlap with requests and faults' },
-  collections: { default: 0, about: 'firings of the timer collect' },
+  collections: { default: 1, about: 'firings of the timer collect' },
   drops: { default: 0, about: 'messages that may be lost' },
   judge: {
     default: 'auto',
