@@ -13,7 +13,11 @@ const traceOf = (options: CheckOptions): Trace => check(dynamo, options).violati
 const small = { writes: 1, crashes: 0 }
 
 describe('a store without optional features', () => {
-  it.each([[[], { writes: 1 }], [['fifo'], small], [['no-key'], { ...small, nodes: 1, N: 1, R: 1 }]])('satisfies the default properties with the switches %j', async (switches, constants) => {
+  it.each([
+    [[], { writes: 1 }],
+    [['fifo'], small],
+    [['no-key'], { ...small, nodes: 1, N: 1, R: 1 }],
+  ])('satisfies the default properties with the switches %j', async (switches, constants) => {
     const { verdict, properties } = await checkDriver('dynamo', { driver: minimal(...switches), constants })
     expect(verdict).toBe('holds')
     expect(Object.keys(properties)).toEqual(['durability', 'noResurrection', 'convergence', 'freshReads', 'allAnswered', 'noFailure'])

@@ -32,7 +32,11 @@ export function createDynamoGuide(trace: TraceDocument, greeting: NodeGreeting):
   const { requests } = greeting
   if (c.judge === 'availability') throw unsupported('a Dynamo driver cannot check availability')
   keyOfTrace(trace)
-  const versions = requests.includes(c.versions === 'lww' ? 'write' : 'update') ? c.versions : requests.includes('update') ? 'vector' : 'lww'
+  const versions = requests.includes(c.versions === 'lww' ? 'write' : 'update')
+    ? c.versions
+    : requests.includes('update')
+      ? 'vector'
+      : 'lww'
   const hasTimestamps = versions === 'lww' && c.versions === 'lww'
   const events = trace.steps.map((_, index) => expectEvent(trace, index, hasTimestamps))
   const count = (action: string): number => events.filter((event) => event?.action === action).length
@@ -87,7 +91,8 @@ export function createDynamoGuide(trace: TraceDocument, greeting: NodeGreeting):
  */
 export function keyOfTrace({ steps }: TraceDocument): number {
   const [key = 0, other] = new Set(steps.flatMap((step) => (step.action === 'ask' ? [requestOf(step).operation.key] : [])))
-  if (other !== undefined) throw new UserError('bad-trace', 'the trace uses two keys, but a Dynamo driver stores one; find a trace with keys=1')
+  if (other !== undefined)
+    throw new UserError('bad-trace', 'the trace uses two keys, but a Dynamo driver stores one; find a trace with keys=1')
   return key
 }
 
@@ -110,7 +115,11 @@ function expectEvent({ steps, initial }: TraceDocument, index: number, hasTimest
       if (action === 'read') return { action, nodes: [coordinator, ...listAnswerers(steps, index)], acceptsValue: isOfClient }
       const writes = steps.slice(0, index + 1).filter((other) => other.action === 'ask' && requestOf(other).operation.f === 'write')
       const time = writes.length + Number(initial[`ahead[${coordinator}]`])
-      return { action, nodes: [coordinator], acceptsValue: (value: ClientStep) => isOfClient(value) && (!hasTimestamps || value.time === time) }
+      return {
+        action,
+        nodes: [coordinator],
+        acceptsValue: (value: ClientStep) => isOfClient(value) && (!hasTimestamps || value.time === time),
+      }
     }
     case 'crash':
       return { action: 'restart', nodes: [node] }

@@ -1,6 +1,16 @@
 /** A cluster of real Dynamo nodes that stores one key. Nodes 0 to N - 1 are its replicas. */
 import { z } from 'zod'
-import { cell, cells, ids, type Json, type Judgement, type Model, monitor, type StateDraft, type StateView } from '../../../checker/index.ts'
+import {
+  cell,
+  cells,
+  ids,
+  type Json,
+  type Judgement,
+  type Model,
+  monitor,
+  type StateDraft,
+  type StateView,
+} from '../../../checker/index.ts'
 import type { PropertyBuilder, PropertyRecord } from '../../../checker/language/properties.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { type KeyOperation, programOf } from '../../../models/dynamo/clients.ts'
@@ -155,7 +165,9 @@ function createClientActions(send: SendInput<DynamoLayout>, c: DynamoConstants):
 
   const nodes = ids(c.quorum === 'sloppy' ? c.nodes : c.N)
   const actions = ['read', 'write', ...(c.deletes ? ['delete'] : [])]
-  return Object.fromEntries(actions.map((name) => [name, { nodes, over: (s: View, node: number) => listSteps(s, node, name), then: begin }]))
+  return Object.fromEntries(
+    actions.map((name) => [name, { nodes, over: (s: View, node: number) => listSteps(s, node, name), then: begin }]),
+  )
 }
 
 function createNodeActions(send: SendInput<DynamoLayout>, c: DynamoConstants): Record<string, ClusterAction<DynamoLayout>> {
@@ -172,12 +184,12 @@ function createNodeActions(send: SendInput<DynamoLayout>, c: DynamoConstants): R
   return {
     restart: { budget: 'crashes', then: (s, node) => crash(s, node, { do: 'restart' }) },
     wipe: {
- budget: 'losses',
- then: (s, node, _, count) => {
- s.hadLoss = true
- crash(s, node, { do: 'request', f: 'wipe', value: count })
- },
- },
+      budget: 'losses',
+      then: (s, node, _, count) => {
+        s.hadLoss = true
+        crash(s, node, { do: 'request', f: 'wipe', value: count })
+      },
+    },
     suspect: {
       budget: 'suspicions',
       over: (s, node) => listTrusted(s, node, c.nodes),
@@ -242,7 +254,12 @@ function endRequest(s: Draft, client: number, outcome: NodeAnswer['outcome'], re
   setFloor(s, client, [])
 }
 
-function describeStaleRead(writes: readonly ClientWrite[], floor: readonly number[], values: readonly number[], c: DynamoConstants): string | null {
+function describeStaleRead(
+  writes: readonly ClientWrite[],
+  floor: readonly number[],
+  values: readonly number[],
+  c: DynamoConstants,
+): string | null {
   const obsolete = describeObsolete(writes, floor, values)
   if (obsolete !== undefined) return `a read returned ${obsolete} before the read began`
   const missing = findMissing(writes, floor, values, c)

@@ -51,7 +51,8 @@ export function repair(driver: NodeDriver, start: readonly RepairedNode[], c: Dy
       }
       const { id, timers, sent, state } = output
       const { values } =
-        stateSchema.safeParse(state).data ?? driver.reject(id, 'reported an invalid dynamo state', 'report "values" as an array of integers')
+        stateSchema.safeParse(state).data ??
+        driver.reject(id, 'reported an invalid dynamo state', 'report "values" as an array of integers')
       nodes[node] = { id, timers, values, suspects: [] }
       for (const { to, message } of sent) queue.push([to, { do: 'receive', from: node, message }])
       if (timers.includes('disk')) queue.push([node, { do: 'timer', name: 'disk' }])
@@ -62,8 +63,7 @@ export function repair(driver: NodeDriver, start: readonly RepairedNode[], c: Dy
   for (const [node, { suspects }] of start.entries()) for (const value of suspects) run(node, { do: 'request', f: 'trust', value })
   for (const _ of ids(2 * c.nodes)) {
     const before = listValues()
-    for (const node of ids(c.nodes))
-      for (const name of at(node).timers) if (name !== 'collect') run(node, { do: 'timer', name })
+    for (const node of ids(c.nodes)) for (const name of at(node).timers) if (name !== 'collect') run(node, { do: 'timer', name })
     if (c.antiEntropy) for (const [node, value] of links(c.N)) run(node, { do: 'request', f: 'sync', value })
     const after = listValues()
     if (sameJson(before, after) && after.slice(0, c.N).every((values) => sameJson(values, after[0] ?? []))) break

@@ -52,7 +52,10 @@ export function declareConstants({ requests }: NodeGreeting): typeof declaration
     deletes: requests.includes('delete'),
     antiEntropy: requests.includes('sync'),
   }
-  const changed = Object.entries(defaults).map(([name, value]) => [name, { ...declarations[name as keyof typeof defaults], default: value }])
+  const changed = Object.entries(defaults).map(([name, value]) => [
+    name,
+    { ...declarations[name as keyof typeof defaults], default: value },
+  ])
   return { ...declarations, ...Object.fromEntries(changed) }
 }
 
@@ -62,8 +65,14 @@ export function validateConstants(c: DynamoConstants, { name, requests }: NodeGr
   const conflicts: readonly (readonly [boolean, string])[] = [
     [c.N > c.nodes, `N=${c.N} and nodes=${c.nodes}; N must not exceed nodes`],
     [c.R > c.N || c.W > c.N, `R=${c.R}, W=${c.W} and N=${c.N}; R and W must not exceed N`],
-    [hasSiblings && c.judge === 'linearizability', 'versions=vector and judge=linearizability, but a register has no siblings; use judge=freshness'],
-    [hasSiblings && c.judge === 'sessions' && c.deletes, 'versions=vector and judge=sessions, but reads do not show tombstones; set deletes=false'],
+    [
+      hasSiblings && c.judge === 'linearizability',
+      'versions=vector and judge=linearizability, but a register has no siblings; use judge=freshness',
+    ],
+    [
+      hasSiblings && c.judge === 'sessions' && c.deletes,
+      'versions=vector and judge=sessions, but reads do not show tombstones; set deletes=false',
+    ],
     [hasSiblings && (c.skew > 0 || c.stamps === 'query'), 'versions=vector, which uses no timestamps; remove skew and stamps'],
     [c.blind && !c.context, 'blind=true, which has no effect without context=true'],
   ]

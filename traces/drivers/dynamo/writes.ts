@@ -60,10 +60,15 @@ export function findMissing(
 }
 
 /** Describes one of `values` that one of the `acknowledged` writes has replaced, or returns `undefined`. */
-export function describeObsolete(writes: readonly ClientWrite[], acknowledged: readonly number[], values: readonly number[]): string | undefined {
+export function describeObsolete(
+  writes: readonly ClientWrite[],
+  acknowledged: readonly number[],
+  values: readonly number[],
+): string | undefined {
   for (const { value, isDelete, replaces } of writes) {
     const obsolete = acknowledged.includes(value) ? values.find((other) => replaces.includes(other)) : undefined
-    if (obsolete !== undefined) return `value ${obsolete}, which ${isDelete ? 'an acknowledged deletion' : `acknowledged write ${value}`} had replaced`
+    if (obsolete !== undefined)
+      return `value ${obsolete}, which ${isDelete ? 'an acknowledged deletion' : `acknowledged write ${value}`} had replaced`
   }
   return undefined
 }
