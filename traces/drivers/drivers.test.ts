@@ -15,14 +15,17 @@ import { countStates } from './testing/election-reference.mjs'
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-drivers-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
-const small = { servers: 2, elections: 2 }
+const small = { servers: 2, elections: 2, restarts: 0 }
 const forgottenVote = check(raft, { bugs: ['vote-not-persisted'] }).violations[0]?.trace as Trace
 
 describe('checkDriver', () => {
-  it.each([small, { servers: 3, elections: 1 }])('explores as many states as a brute-force search with %j', async (constants) => {
-    const result = await checkDriver('raft', { driver: electionDriver(), constants })
-    expect([result.verdict, result.distinct]).toEqual(['holds', countStates(constants)])
-  })
+  it.each([small, { servers: 3, elections: 1, restarts: 0 }])(
+    'explores as many states as a brute-force search with %j',
+    async (constants) => {
+      const result = await checkDriver('raft', { driver: electionDriver(), constants })
+      expect([result.verdict, result.distinct]).toEqual(['holds', countStates(constants)])
+    },
+  )
 
   it('states its bounds, and that it trusts keys only if they merged states', async () => {
     const keyed = await checkDriver('raft', { driver: electionDriver(), constants: small })
