@@ -79,7 +79,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
 
   it('a delayed retry overwrites a later write', { repeats }, async () => {
     const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
-    expect(await run(registerPlan(retried), 'serializable')).toMatchObject({
+    expect(await run(registerPlan(retried), 'linearizable')).toMatchObject({
       verdict: 'reproduced',
       reason: expect.stringContaining('client 0 read 1, but client 0 had already overwritten 1 with 2'),
     })

@@ -81,7 +81,7 @@ class RegisterPlanner {
     this.#partitionSilentServers(0)
     for (const [at, { action, args }] of this.#trace.steps.entries()) {
       this.#planAction(action, args, at + 1)
-      this.#planReads(actingServer(args), at + 1)
+      this.#planReads(actingServer(args), action === 'receive', at + 1)
     }
     return this.#planned
   }
@@ -134,7 +134,7 @@ class RegisterPlanner {
           `server ${candidate} is elected without a write that server ${i} has, but real servers exchange their entries during an election`,
         )
       this.#caughtUpTo.set(i, lastWrite)
-      for (const to of connected) if (this.#held.has(`${i} ${to}`)) this.#planLink(i, to, 'pass', of)
+      for (const to of connected) this.#release(i, to, of)
     }
     this.#leader = candidate
     this.#add(of, { kind: 'timer', node: String(candidate), timer: 'election' }, `${candidate}: is elected`)
@@ -206,7 +206,8 @@ class RegisterPlanner {
     return [registerAt(log, lastApplied, this.#deduplicates), ...later.map((index) => registerAt(leaderLog, index, this.#deduplicates))]
   }
 
-  #planReads(node: number, of: number): void {
+  /** @param isConfirmed Whether the model answers after a round trip to a majority, for which a real leader needs open links. */
+  #planReads(node: number, isConfirmed: boolean, of: number): void {
     const { clients, writers, writes } = this.#trace.constants as Readonly<Record<'clients' | 'writers' | 'writes', number>>
     for (const reader of ids(clients)) {
       const [before, after] = [this.#client(of - 1, reader), this.#client(of, reader)]
@@ -217,6 +218,10 @@ class RegisterPlanner {
           of,
           `server ${node} answers a read before it has applied the writes of earlier terms, but an election on real servers cannot be stopped before that`,
         )
+      for (const i of isConfirmed ? this.#servers : []) {
+        this.#release(node, i, of)
+        this.#release(i, node, of)
+      }
       const step: RealStep = { kind: 'operation', actor: clientName(reader), node: String(node), operation: 'read', argument: null }
       const allowed: OutcomePattern = { kind: 'ok', value: { read: registerAt(log, lastApplied, this.#deduplicates) } }
       this.#planned.push({ step, text: `${clientName(reader)}: read at ${node}`, of, allowed: [allowed], show: formatRead })
@@ -231,6 +236,11 @@ class RegisterPlanner {
       this.#cut.add(i)
       this.#add(of, { kind: 'link', from: String(i), to: allOtherServers, mode: 'cut' }, `${i}: is partitioned`)
     }
+  }
+
+  /** Opens a held link, unless one of its servers is partitioned. */
+  #release(from: number, to: number, of: number): void {
+    if (this.#held.has(`${from} ${to}`) && !this.#cut.has(from) && !this.#cut.has(to)) this.#planLink(from, to, 'pass', of)
   }
 
   #planLink(from: number, to: number, mode: 'hold' | 'pass', of: number): void {
