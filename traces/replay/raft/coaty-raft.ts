@@ -4,7 +4,15 @@
  */
 import { withVersion } from '../versions.ts'
 import { type CoatyModules, type CoatyStorage, loadCoatyModules, type RaftMessage, type RawNode } from './coaty-modules.ts'
-import { addressOf, type Command, type ObservedNode, type Packet, parseAddress, type RaftLibrary, type RaftNode } from './raft-library.ts'
+import {
+  addressOf,
+  type EntryCommand,
+  type ObservedNode,
+  type Packet,
+  parseAddress,
+  type RaftLibrary,
+  type RaftNode,
+} from './raft-library.ts'
 
 export const coatyRemedy = 'run: npm install @coaty/consensus.raft'
 
@@ -49,7 +57,7 @@ class CoatyNode implements RaftNode {
   }
 
   async propose(request: number): Promise<void> {
-    const error = this.#node.propose({ request } satisfies Command)
+    const error = this.#node.propose({ request } satisfies EntryCommand)
     if (error !== null) throw error
     this.#flush()
   }
@@ -69,7 +77,7 @@ class CoatyNode implements RaftNode {
       votedFor: vote === '' ? null : parseAddress(vote),
       log: entries.map((entry) => entry.term),
       committed: entries.filter(({ index }) => index <= raftLog.committed).length,
-      requests: entries.map(({ data }) => (data as Command).request),
+      requests: entries.map(({ data }) => (data as EntryCommand).request),
     }
   }
 

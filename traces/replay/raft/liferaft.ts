@@ -4,7 +4,15 @@
  */
 import { createRequire } from 'node:module'
 import { withVersion } from '../versions.ts'
-import { addressOf, type Command, type ObservedNode, type Packet, parseAddress, type RaftLibrary, type RaftNode } from './raft-library.ts'
+import {
+  addressOf,
+  type EntryCommand,
+  type ObservedNode,
+  type Packet,
+  parseAddress,
+  type RaftLibrary,
+  type RaftNode,
+} from './raft-library.ts'
 
 /** The packages are optional, so they are loaded on demand. */
 const require = createRequire(import.meta.url)
@@ -90,7 +98,7 @@ class LiferaftNode implements RaftNode {
   }
 
   async propose(request: number): Promise<void> {
-    await this.#raft.command({ request } satisfies Command)
+    await this.#raft.command({ request } satisfies EntryCommand)
   }
 
   receive({ from, content }: Packet): () => Promise<void> {
@@ -195,7 +203,7 @@ interface LiferaftPacket {
 interface LiferaftLog {
   readonly committedIndex: number
   getLastInfo(): Promise<unknown>
-  getEntriesAfter(index: number): Promise<readonly { readonly term: number; readonly command: Command }[]>
+  getEntriesAfter(index: number): Promise<readonly { readonly term: number; readonly command: EntryCommand }[]>
   removeEntriesAfter(index: number): Promise<unknown>
   commit(index: number): Promise<unknown>
   end(): Promise<void>

@@ -65,7 +65,7 @@ export const addressOf = (server: number): string => `node-${server}`
 export const parseAddress = (address: string): number => Number(address.slice('node-'.length))
 
 /** The command in a client entry. */
-export interface Command {
+export interface EntryCommand {
   readonly request: number
 }
 
