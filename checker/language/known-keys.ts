@@ -46,6 +46,9 @@ export function requireKnownKeys(model: Model): void {
   const of = `of model ${model.name}`
   requireOptions(`model ${model.name}`, spec, [...dataKeys, ...functionKeys], badModel)
   for (const name of functionKeys) requireFunction(spec[name], `\`${name}\` ${of}`)
+  requireOptions(`\`internal\` ${of}`, spec.internal ?? {}, ['slots', 'fields'], badModel)
+  for (const [key, names] of Object.entries(spec.internal ?? {}))
+    if (!Array.isArray(names)) throw badModel(`\`internal.${key}\` ${of} is ${kindOf(names)}; it must be a list of names`)
   for (const [name, constant] of Object.entries(constants)) {
     if (typeof constant === 'object')
       requireOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about'], badModel)
