@@ -1,9 +1,17 @@
 /** Checks real nodes without a guide. */
 import { type CheckOptions, check } from '../../checker/index.ts'
+import { checkOptionNames } from '../../checker/language/options.ts'
+import { badOption } from '../../core/errors.ts'
+import { requireOptions } from '../../core/options.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import { type DriverCheckResult, DriverSession } from './session.ts'
 
-export interface DriverCheckOptions extends DriverCommand, Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
+const unsupported = ['bugs', 'journal', 'walked', 'symmetry'] as const
+const optionNames = ['driver', 'cwd', 'driverTimeoutMs', ...checkOptionNames.filter((name) => !unsupported.some((other) => other === name))]
+
+export interface DriverCheckOptions
+  extends DriverCommand,
+    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
 
 /**
  * Explores every execution of a cluster of real nodes within the budgets in `constants`.
@@ -14,6 +22,7 @@ export interface DriverCheckOptions extends DriverCommand, Omit<CheckOptions, 'b
  * expect(result.verdict).toBe('holds')
  */
 export function checkDriver(model: string, options: DriverCheckOptions): Promise<DriverCheckResult> {
+  requireOptions('checkDriver', options, optionNames, badOption)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...checkOptions } = options
   return withDriverProcess(options, (process) => {
     const session = new DriverSession(process, model)
