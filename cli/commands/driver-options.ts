@@ -2,7 +2,6 @@
 import type { Command as Commander } from 'commander'
 import { badOption } from '../../core/errors.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
-import type { DriverKind } from '../../traces/drivers/implementation/driver-kind.ts'
 import type { Io } from '../io.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
 import { parseDuration, validatedText } from '../quantities.ts'
@@ -19,25 +18,10 @@ export function addDriverOptions(command: Commander, about: string): Commander {
     })
 }
 
-/**
- * Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends.
- * @param kind the kind of driver that the command accepts
- */
-export async function withDriver<T>(
-  { driver = '', driverTimeout }: DriverFlags,
-  io: Io,
-  use: (process: DriverProcess) => Promise<T>,
-  kind: DriverKind | 'any' = 'node',
-): Promise<T> {
+/** Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends. */
+export async function withDriver<T>({ driver = '', driverTimeout }: DriverFlags, io: Io, use: (process: DriverProcess) => Promise<T>): Promise<T> {
   const { withDriverProcess } = await import('../../traces/drivers/driver-process.ts')
-  const { requireDriverKind } = await import('../../traces/drivers/implementation/driver-kind.ts')
-  return withDriverProcess(
-    { driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) },
-    (process) => {
-      if (kind !== 'any') requireDriverKind(process, kind)
-      return use(process)
-    },
-  )
+  return withDriverProcess({ driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) }, use)
 }
 
 /** Throws if the user gave one of these options. `names` are attribute names, such as `maxStates`. */

@@ -92,7 +92,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     )
   const result =
     target === null
-      ? await withDriver(flags, io, (process) => runWalks((all) => fuzzProcess(loaded.model, process, all)), 'implementation')
+      ? await withDriver(flags, io, (process) => runWalks((all) => fuzzProcess(loaded.model, process, all)))
       : await runWalks((all) => fuzz(loaded.model, target, all))
   const { divergence } = result
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)

@@ -7,7 +7,7 @@ import { badOption, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
-import { findDriverKind } from '../../traces/drivers/implementation/driver-kind.ts'
+import { findDriverKind } from '../../traces/drivers/driver-kind.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { shellQuote } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
@@ -102,7 +102,7 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
     const replayed = await openTrace(file, io.cwd, flags.model)
     return replayOnTarget({ file, replayed, flags, json: flags.json === true, process }, textOptionsFor(io), io)
   }
-  return withDriver(flags, io, replayOnProcess, 'any')
+  return withDriver(flags, io, replayOnProcess)
 }
 
 /** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */

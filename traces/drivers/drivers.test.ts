@@ -35,6 +35,12 @@ describe('checkDriver', () => {
     expect(keyless.distinct).toBeGreaterThan(keyed.distinct)
   })
 
+  it('is inconclusive if the driver never reports a message', async () => {
+    const result = await checkDriver('raft', { driver: electionDriver('omits-sent'), constants: small })
+    expect([result.verdict, result.properties['electionSafety']?.verdict]).toEqual(['inconclusive', 'inconclusive'])
+    expect(result.reason).toContain('exchanged no message')
+  })
+
   it('is inconclusive at a limit', async () => {
     expect(await checkDriver('raft', { driver: electionDriver(), maxStates: 20 })).toMatchObject({
       verdict: 'inconclusive',

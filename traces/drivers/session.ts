@@ -1,11 +1,12 @@
 /** A running node driver with the model of its cluster. Every trace that leaves a session has been confirmed on a fresh process. */
-import type { CheckResult, Model, Trace } from '../../checker/index.ts'
+import { type CheckResult, type Model, program, type Trace } from '../../checker/index.ts'
 import { memoize } from '../../core/collections.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { replay } from '../document/replay.ts'
 import { selfContained } from '../drawing/drawable.ts'
 import { bookkeeping, type NodeCell } from './cluster.ts'
 import { describeDivergence } from './divergence-text.ts'
+import { requireDriverKind } from './driver-kind.ts'
 import { DriverProcess } from './driver-process.ts'
 import { familyOf } from './families.ts'
 import type { ProtocolFamily } from './family.ts'
@@ -35,6 +36,7 @@ export class DriverSession {
    * @throws UserError if the model has no protocol family, or the process is not a node driver for it
    */
   constructor(process: DriverProcess, modelName: string) {
+    requireDriverKind(process, 'node')
     this.family = familyOf(modelName)
     this.driver = new NodeDriver(process, { usesKeys: true })
     this.model = this.family.createModel(this.driver, null, modelName)
@@ -65,7 +67,8 @@ export class DriverSession {
   }
 
   /** Confirms the traces of a check, and adds the assumptions on which a passing verdict rests. */
-  async confirmResult(result: CheckResult): Promise<DriverCheckResult> {
+  async confirmResult(found: CheckResult): Promise<DriverCheckResult> {
+    const result = this.#rejectVacuousPass(found)
     const { process, greeting, calls, hasMerged } = this.driver
     process.verify()
     const confirm = memoize((trace: Trace, part: string | null) => this.confirm({ ...trace, part }))
@@ -78,9 +81,20 @@ export class DriverSession {
     return { ...result, violations, properties, warnings, driver: { name: greeting.name, calls, trustsKeys: hasMerged } }
   }
 
-  #describeAssumptions({ constants }: CheckResult): string[] {
+  /** A driver that forgets to report its timers or messages satisfies every property, so such a search is inconclusive. */
+  #rejectVacuousPass(result: CheckResult): CheckResult {
+    if (result.verdict !== 'holds' || result.actions['receive']?.enabled !== 0) return result
+    if (program(this.model, { constants: result.constants }).roles[0]?.count === 1) return result
+    const reason = 'the nodes exchanged no message, so the protocol never ran; check the budgets, and "timers" and "sent" in the replies'
+    const properties = Object.entries(result.properties).map(([name, property]) => [name, { ...property, verdict: 'inconclusive' }])
+    return { ...result, verdict: 'inconclusive', reason, properties: Object.fromEntries(properties) }
+  }
+
+  #describeAssumptions({ constants, actions }: CheckResult): string[] {
+    // Most drivers have no `disk` or further timers.
+    const unused = Object.keys(actions).filter((name) => actions[name]?.enabled === 0 && !['disk', 'timer', 'receive'].includes(name))
     const bounds = Object.entries(constants).map(([name, value]) => `${name}=${value}`)
     const keys = "The search trusts the driver's state keys: a key that omits hidden state can hide a violation."
-    return [`The verdict covers only these bounds: ${bounds.join(', ')}.`, ...(this.driver.hasMerged ? [keys] : [])]
+    return [`The verdict covers only these bounds: ${bounds.join(', ')}.`, ...(unused.length > 0 ? [`These actions were never enabled, and so are untested: ${unused.join(', ')}.`] : []), ...(this.driver.hasMerged ? [keys] : [])]
   }
 }

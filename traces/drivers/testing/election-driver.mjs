@@ -42,6 +42,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const reply = {
     state: { role, term, vote, log: [], committed: 0 },
     sent: has('shuffles') && Math.random() < 0.5 ? sent.toReversed() : sent,
+    ...(has('omits-sent') && { sent: [] }),
     timers: role === 'leader' ? [] : ['election'],
     ...(!has('no-key') && { key: has('incomplete-key') ? '' : voters.join() }),
   }

@@ -1,9 +1,9 @@
-/** Tells the two kinds of driver apart by their first line. */
-import { badOption } from '../../../core/errors.ts'
-import type { DriverProcess } from '../driver-process.ts'
-import { hasField } from '../protocol.ts'
+/** Distinguishes the two kinds of driver by their first line. */
+import { badOption } from '../../core/errors.ts'
+import type { DriverProcess } from './driver-process.ts'
+import { hasField } from './protocol.ts'
 
-export type DriverKind = 'node' | 'implementation'
+type DriverKind = 'node' | 'implementation'
 
 /** @throws UserError `bad-driver` if the first line declares neither kind */
 export function findDriverKind(process: DriverProcess): DriverKind {
