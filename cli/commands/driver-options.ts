@@ -19,9 +19,16 @@ export function addDriverOptions(command: Commander, about: string): Commander {
 }
 
 /** Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends. */
-export async function withDriver<T>({ driver = '', driverTimeout }: DriverFlags, io: Io, use: (process: DriverProcess) => Promise<T>): Promise<T> {
+export async function withDriver<T>(
+  { driver = '', driverTimeout }: DriverFlags,
+  io: Io,
+  use: (process: DriverProcess) => Promise<T>,
+): Promise<T> {
   const { withDriverProcess } = await import('../../traces/drivers/driver-process.ts')
-  return withDriverProcess({ driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) }, use)
+  return withDriverProcess(
+    { driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) },
+    use,
+  )
 }
 
 /** Throws if the user gave one of these options. `names` are attribute names, such as `maxStates`. */

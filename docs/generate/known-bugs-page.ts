@@ -53,7 +53,16 @@ export const replays: readonly KnownBugReplay[] = [
   ),
   ...libraryCases
     .filter(({ verdict }) => verdict === 'reproduced')
-    .map(({ model, bug, target }): KnownBugReplay => ({ model, bug, system: `\`${target}\``, origin: 'unmodified', options: () => ['--on', target], reason: null })),
+    .map(
+      ({ model, bug, target }): KnownBugReplay => ({
+        model,
+        bug,
+        system: `\`${target}\``,
+        origin: 'unmodified',
+        options: () => ['--on', target],
+        reason: null,
+      }),
+    ),
 ]
 
 /** From the strongest evidence to the weakest. */
@@ -97,7 +106,15 @@ Each bug counts once, in the first column that applies:
 
 ${renderTable(
   ['protocol', 'bugs', 'third party', 'planted', 'our example', 'not reproduced'],
-  [...protocols.map((name) => count(name, rows.filter(({ model }) => protocolOf(model) === name))), count('all', rows)],
+  [
+    ...protocols.map((name) =>
+      count(
+        name,
+        rows.filter(({ model }) => protocolOf(model) === name),
+      ),
+    ),
+    count('all', rows),
+  ],
 )}
 
 ## Reproduced

@@ -9,9 +9,7 @@ import { type DriverCheckResult, DriverSession } from './session.ts'
 const unsupported = ['bugs', 'journal', 'walked', 'symmetry'] as const
 const optionNames = ['driver', 'cwd', 'driverTimeoutMs', ...checkOptionNames.filter((name) => !unsupported.some((other) => other === name))]
 
-export interface DriverCheckOptions
-  extends DriverCommand,
-    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
+export interface DriverCheckOptions extends DriverCommand, Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
 
 /**
  * Explores every execution of a cluster of real nodes within the budgets in `constants`.

@@ -95,6 +95,10 @@ export class DriverSession {
     const unused = Object.keys(actions).filter((name) => actions[name]?.enabled === 0 && !['disk', 'timer', 'receive'].includes(name))
     const bounds = Object.entries(constants).map(([name, value]) => `${name}=${value}`)
     const keys = "The search trusts the driver's state keys: a key that omits hidden state can hide a violation."
-    return [`The verdict covers only these bounds: ${bounds.join(', ')}.`, ...(unused.length > 0 ? [`These actions were never enabled, and so are untested: ${unused.join(', ')}.`] : []), ...(this.driver.hasMerged ? [keys] : [])]
+    return [
+      `The verdict covers only these bounds: ${bounds.join(', ')}.`,
+      ...(unused.length > 0 ? [`These actions were never enabled, and so are untested: ${unused.join(', ')}.`] : []),
+      ...(this.driver.hasMerged ? [keys] : []),
+    ]
   }
 }

@@ -2,9 +2,9 @@
 import type { Json } from '../../../core/json.ts'
 import { suggest } from '../../../core/names.ts'
 import type { Adapter, Capability, OperationResult, RealStep, StepResult } from '../../replay/adapter.ts'
+import { requireDriverKind } from '../driver-kind.ts'
 import type { DriverProcess } from '../driver-process.ts'
 import type { JsonObject } from '../protocol.ts'
-import { requireDriverKind } from '../driver-kind.ts'
 import {
   type ImplementationGreeting,
   type ImplementationInput,
