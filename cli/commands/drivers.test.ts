@@ -63,7 +63,9 @@ describe('check --driver', () => {
   it("prints a driver's fault on several lines, and exits with 2", async () => {
     const { status, stderr } = await run('check', 'raft', '--driver', electionDriver('logs-before'), ...small)
     expect(status).toBe(2)
-    expect(stderr).toMatch(/^error: driver .* not JSON.*\nlast exchange:\n(?: {2}.*\n)* {2}← INFO got a message\nstderr:\n {2}election driver/)
+    expect(stderr).toMatch(
+      /^error: driver .* not JSON.*\nlast exchange:\n(?: {2}.*\n)* {2}← INFO got a message\nstderr:\n {2}election driver/,
+    )
   })
 })
 

@@ -181,8 +181,11 @@ describe('counterpoint explore with a trace', () => {
   })
 
   it('opens a trace of a TLA+ specification that starts in any of its initial states', async () => {
-    const definitions = ['Init == x \\in {0, 10}', 'Next == \\E d \\in 1..2 : x < 14 /\\ x\' = x + d', 'Small == x < 13']
-    writeFileSync(join(folder, 'Count.tla'), ['---- MODULE Count ----', 'EXTENDS Naturals', 'VARIABLE x', ...definitions, '===='].join('\n'))
+    const definitions = ['Init == x \\in {0, 10}', "Next == \\E d \\in 1..2 : x < 14 /\\ x' = x + d", 'Small == x < 13']
+    writeFileSync(
+      join(folder, 'Count.tla'),
+      ['---- MODULE Count ----', 'EXTENDS Naturals', 'VARIABLE x', ...definitions, '===='].join('\n'),
+    )
     writeFileSync(join(folder, 'small.cfg'), 'INIT Init NEXT Next INVARIANT Small')
     await save('count.json', 'Count.tla', '--config', 'small.cfg')
     for (const options of [[], ['--model', 'Count.tla', '--config', 'small.cfg']])

@@ -86,7 +86,7 @@ export interface LassoPath {
   /** Describes the fairness condition that the cycle violates, or null if it is fair. */
   readonly unfair: string | null
   /** False if the path stutters in a state that has enabled steps, as the trace that was opened does. */
-  readonly isStuck?: false
+  readonly isStuck?: boolean
   /** The liveness properties that the lasso violates. */
   readonly violated: readonly ViolatedProperty[]
 }

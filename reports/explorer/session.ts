@@ -170,7 +170,7 @@ export class ExplorerSession {
         : {
             loop: looping.loop,
             unfair: looping.unfair,
-            ...(looping.loop === stops.length - 1 && !isStuck(this.walker, stops) && { isStuck: false as const }),
+            ...(looping.loop === stops.length - 1 && !isStuck(this.walker, stops) && { isStuck: false }),
             violated: looping.findings.map((finding) => ({ property: finding.property, message: visible(findingText(finding)) })),
           }
     return { possible: listEnabledSteps(this.walker, here), refused, refusedMore, findings, lasso }

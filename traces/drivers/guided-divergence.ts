@@ -128,7 +128,9 @@ function omitUnreported(model: Json, real: Json): Json {
   if (!Array.isArray(model) || !Array.isArray(real)) return model
   const isRecord = (value: Json | undefined): value is JsonObject => typeof value === 'object' && value !== null && !Array.isArray(value)
   return model.map((node, i) =>
-    isRecord(node) && isRecord(real[i]) ? Object.fromEntries(Object.entries(node).filter(([field]) => Object.hasOwn(real[i], field))) : node,
+    isRecord(node) && isRecord(real[i])
+      ? Object.fromEntries(Object.entries(node).filter(([field]) => Object.hasOwn(real[i], field)))
+      : node,
   )
 }
 
