@@ -27,7 +27,7 @@ export const clockConstants = {
 } as const
 
 export const sessionConstants = {
-  grace: { default: 0, about: 'ticks that a client waits for the master after its lease expires' },
+  grace: { default: 1, about: 'ticks that a client waits for the master after its lease expires' },
   failovers: { default: 0, about: 'restarts of the master' },
   deaths: { default: 0, about: 'clients that stop forever' },
 } as const

@@ -35,11 +35,12 @@ export const lockFamily: ProtocolFamily = {
   createModel: createLockModel,
   createGuide: createLockGuide,
   compare: {
-    model: (state) => ({ holder: (state['lock'] as { readonly holder: Json }).holder, servedHolder: state['resource'] as Json }),
+    model: (state) => ({ grants: (state['lock'] as { readonly generation: number }).generation, servedGrant: state['resource'] as Json }),
     real: (nodes) => {
       const [master, { served = [] }] = nodes.slice(-2) as unknown as [LockCell, LockCell]
-      // The model's sequencers number the holders from 1. A real service may number them differently.
-      return { holder: master.holder ?? null, servedHolder: master[bookkeeping].memory.holders.indexOf(served.at(-1) ?? -1) + 1 }
+      const { holders } = master[bookkeeping].memory
+      // The model's sequencers number the grants from 1. A real service may number them differently.
+      return { grants: holders.length, servedGrant: holders.indexOf(served.at(-1) ?? -1) + 1 }
     },
   },
 }

@@ -60,8 +60,6 @@ class Client:
         self._flush()
         if self.host.now >= self.expires + self.host.config["grace"]:
             self._close()
-        elif self.host.now == self.expires:
-            self._keep_alive()  # The previous one may have been lost.
 
     def on_extended(self, _master, epoch, sent_at, duration, held, invalidations):
         if self.closed or epoch < self.epoch:
