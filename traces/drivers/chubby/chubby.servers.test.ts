@@ -24,9 +24,10 @@ describe.skipIf(missing !== null)(`the example lock service${missing === null ? 
     const trace = counterexample(model, { bugs: [bug] })
     const planted = await replayOnDriver(trace, { driver: `${driver} ${switches.join(' ')}` })
     expect({ violates: planted.property }).toEqual(expected)
-    // Three guides allow far more states. Their search ends some way beyond the depth at which it found the bug.
-    const correct = await replayOnDriver(trace, { driver, maxStates: planted.states + 2000 })
+    // The limit cuts short only the guide of the cell's lease-from-receipt, and only after more states than its bug needs.
+    const correct = await replayOnDriver(trace, { driver, maxStates: 15_000 })
     expect(correct.verdict).toBe('not-reproduced')
+    expect(planted.states).toBeLessThan(15_000)
   })
 
   it.each([
