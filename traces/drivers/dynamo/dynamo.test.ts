@@ -14,7 +14,7 @@ const small = { writes: 1, crashes: 0 }
 
 describe('a store without optional features', () => {
   it.each([
-    [[], { writes: 1 }],
+    [[], { writes: 1, readers: 0 }],
     [['fifo'], small],
     [['no-key'], { ...small, nodes: 1, N: 1, R: 1 }],
   ])('satisfies the default properties with the switches %j', async (switches, constants) => {

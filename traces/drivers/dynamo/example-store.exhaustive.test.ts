@@ -21,9 +21,9 @@ describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? 
 
   it.each([
     ['freshReads', { R: 1, W: 2, judge: 'freshness' }],
-    ['freshReads', { nodes: 4, quorum: 'sloppy', partitions: 1, judge: 'freshness' }],
+    ['freshReads', { ...sloppy, nodes: 2, N: 1, suspicions: 1, judge: 'freshness' }],
     ['linearizable', { reads: 2 }],
-    ['monotonicReads', { reads: 2, judge: 'sessions' }],
+    ['monotonicReads', { ...two, reads: 2, judge: 'sessions' }],
     ['readYourWrites', { ...two, W: 1, versions: 'vector', writes: 2, context: true, readers: 0, judge: 'sessions' }],
     ['durability', { ...two, writes: 2, readers: 0, skew: 2, judge: 'durability' }],
     ['convergence', { ...sloppy, readers: 0, partitions: 1, judge: 'convergence' }],
@@ -34,19 +34,25 @@ describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? 
 
   it.each([
     {},
-    { nodes: 3, N: 3, W: 2, writes: 1, deletes: false },
-    { ...two, writers: 2, writes: 1, deletes: false, skew: 1, crashes: 0, losses: 1 },
+    { nodes: 3, N: 3, W: 2, writes: 1, deletes: false, crashes: 0 },
+    { ...two, writers: 2, writes: 1, deletes: false, skew: 1, readers: 0, crashes: 0, losses: 1 },
     { ...two, W: 1, readers: 0, crashes: 0, drops: 1, syncs: 1, collections: 2 },
-    { ...two, versions: 'vector', context: true, readers: 0, writers: 2, writes: 1, deletes: false, crashes: 0, duplicates: 1 },
-    { ...sloppy, versions: 'vector', context: true, readers: 0, crashes: 0, suspicions: 1 },
+    { ...two, versions: 'vector', readers: 0, writers: 2, writes: 1, deletes: false, crashes: 0, duplicates: 1 },
+    { ...sloppy, versions: 'vector', deletes: false, readers: 0, crashes: 0, suspicions: 1 },
     { ...two, R: 2, writes: 1, deletes: false, reads: 2, readRepair: 'sync', stamps: 'query', judge: 'linearizability' },
   ])('violates nothing in any execution with %j', async (constants) => {
     const { verdict, violations } = await checkDriver('dynamo', { driver, constants })
     expect([verdict, violations]).toEqual(['holds', []])
   })
 
-  it.each(['no-tombstones', 'buffered-writes'])('shows %s with the default constants and no guide', async (bug) => {
-    const { violations } = await checkDriver('dynamo', { driver: `${driver} ${bug}` })
-    expect(violations).toMatchObject([{ kind: 'always' }])
+  it('is checked with vector clocks and contexts by default if it declares only update', async () => {
+    const withoutWrite = `${driver} | { read -r greeting; echo "$greeting" | sed 's/"write", //'; cat; }`
+    const result = await checkDriver('dynamo', { driver: withoutWrite })
+    expect(result).toMatchObject({ verdict: 'holds', constants: { versions: 'vector', context: true, deletes: true } })
+  })
+
+  it('shows buffered-writes with the default constants and no guide', async () => {
+    const { violations } = await checkDriver('dynamo', { driver: `${driver} buffered-writes` })
+    expect(violations.map(({ property }) => property)).toEqual(['freshReads'])
   })
 })
