@@ -11,11 +11,10 @@ import { median } from './statistics.ts'
 import { formatCount, printTable } from './table.ts'
 
 const { smoke } = parseArgs({ options: { smoke: { type: 'boolean', default: false } } }).values
-const maxStates = smoke ? 2000 : 2_000_000
-const replication = { servers: 3, elections: 2, heartbeats: 1, writes: 1, reads: 0, restarts: 0 }
+const maxStates = smoke ? 2000 : 3_000_000
 const workloads = {
-  'elections and replication': { constants: replication, maxStates },
-  'with a restart': { constants: { ...replication, restarts: 1 }, maxStates },
+  'elections and a restart (the defaults)': { maxStates },
+  'elections and replication': { constants: { heartbeats: 1, writes: 1, restarts: 0 }, maxStates },
 }
 
 const missing = etcdRaft.missing()

@@ -67,11 +67,12 @@ export class DriverProcess {
 
   /**
    * Sends each input as one line, and returns one reply per input.
+   * @param unanswered inputs to send first, to which the driver does not reply
    * @throws UserError `bad-driver` if the driver hangs, exits or prints anything else
    */
-  send(inputs: readonly Json[]): Json[] {
-    const lines = inputs.map((input) => JSON.stringify(input))
-    return this.#exchange(lines, lines.length, this.#timeoutMs)
+  send(inputs: readonly Json[], unanswered: readonly Json[] = []): Json[] {
+    const lines = [...unanswered, ...inputs].map((input) => JSON.stringify(input))
+    return this.#exchange(lines, inputs.length, this.#timeoutMs)
   }
 
   /**
@@ -107,10 +108,13 @@ export class DriverProcess {
     await this.#stopped?.released
   }
 
-  #exchange(inputs: readonly string[], count: number, timeoutMs: number): Json[] {
+  /** Sends lines, and reads the replies to the last `count` of them. */
+  #exchange(sent: readonly string[], count: number, timeoutMs: number): Json[] {
     if (this.#failure !== null) throw this.#failure
     if (this.#stopped !== null) throw badOption('the driver has been closed; start it again')
-    const text = inputs.map((input) => `${input}\n`).join('')
+    const text = sent.map((input) => `${input}\n`).join('')
+    const inputs = sent.slice(-count)
+    for (const input of sent.slice(0, -count)) this.#record('→', input)
     const { lines = [], problem } = this.#request({ kind: 'exchange', text, count, timeoutMs: Math.min(timeoutMs, maxTimerMs) })
     const replies = lines.map((line, i) => {
       this.#record('→', inputs[i])

@@ -35,6 +35,22 @@ describe('checkDriver', () => {
     expect(keyless.distinct).toBeGreaterThan(keyed.distinct)
   })
 
+  it('explores the same states if the driver skips its replies during a restore', async () => {
+    const constants = { ...small, elections: 3 }
+    const quiet = await checkDriver('raft', { driver: electionDriver('quiet', 'no-key'), constants })
+    const full = await checkDriver('raft', { driver: electionDriver('no-key'), constants })
+    expect(quiet.driver.calls).toBeGreaterThan(200)
+    expect([quiet.verdict, quiet.distinct]).toEqual(['holds', full.distinct])
+  })
+
+  it('does not claim a property whose fields the driver omits', async () => {
+    const all = await checkDriver('raft', { driver: electionDriver(), constants: small })
+    expect([all.verdict, all.unchecked]).toEqual(['holds', ['matchGrows', 'nextBeyondMatch', 'preVoteKeepsTerms']])
+    expect(all.warnings.join()).not.toContain('misspelt')
+    const only = await checkDriver('raft', { driver: electionDriver(), constants: small, properties: ['matchGrows'] })
+    expect(only.verdict).toBe('inconclusive')
+  })
+
   it('is inconclusive if the driver never reports a message', async () => {
     const result = await checkDriver('raft', { driver: electionDriver('omits-sent'), constants: small })
     expect([result.verdict, result.properties['electionSafety']?.verdict]).toEqual(['inconclusive', 'inconclusive'])

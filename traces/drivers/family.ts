@@ -20,6 +20,8 @@ export interface ProtocolFamily {
    * @throws UserError `bad-trace` if a step has no counterpart on this driver
    */
   readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting, driver?: NodeDriver) => Guide
+  /** Returns the properties that a finished search could not check, because the driver never reported what they are about. */
+  readonly listUnobservable?: (driver: NodeDriver) => readonly string[]
   /**
    * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a guided
    * replay finds nothing, they identify the step at which the real nodes behaved differently.

@@ -4,14 +4,13 @@
  * A deterministic node is a function of its input history, so one process can play every node in every state: to restore a state, it is
  * restarted and sent that history again. Replies are cached, so each pair of state and input reaches the driver once.
  *
- * Two assumptions are checked on the way. Determinism: every reply during a restore must equal the recorded one. Keys: histories that end
+ * Two assumptions are checked on the way. Determinism: the replies during a restore must equal the recorded ones. Keys: histories that end
  * with equal `state`, `timers`, `key` and pending requests are merged into one node state, so a sample of inputs is also sent after a
  * second history of the same state, and must get the same reply.
  */
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { canonicalKey, type Json, plain } from '../../core/json.ts'
-import { diff } from '../drawing/diff.ts'
+import { canonicalKey, type Json, plain, sameJson } from '../../core/json.ts'
 import { literal } from '../drawing/literal.ts'
 import type { ExchangeLine } from './driver-error.ts'
 import type { DriverProcess } from './driver-process.ts'
@@ -54,8 +53,10 @@ interface NodeState {
   readonly outputs: Map<string, NodeOutput>
 }
 
-/** Every one of the first `eager` calls that can be audited is, and every `interval`th after that. */
-const audits = { eager: 200, interval: 20 }
+/** Selects the calls that get an expensive check: the first 200, and every 20th after that. */
+function isSampled(call: number): boolean {
+  return call < 200 || call % 20 === 0
+}
 
 export class NodeDriver {
   readonly process: DriverProcess
@@ -91,7 +92,7 @@ export class NodeDriver {
       const { history, alternative } = state
       const next = this.#run(history, input)
       this.calls++
-      if (alternative !== null && this.#isAuditDue()) this.#audit(next, alternative)
+      if (alternative !== null && isSampled(this.#auditable++)) this.#audit(next, alternative)
       return { ...next.reply, id: this.#intern(next) }
     })
   }
@@ -99,6 +100,11 @@ export class NodeDriver {
   /** Returns inputs that bring a new process to node state `id`. */
   inputsOf(id: number): NodeInput[] {
     return listHistory(this.#states[id]?.history ?? null).map(({ input }) => input)
+  }
+
+  /** Whether any reply so far satisfies a predicate. */
+  hasReplied(predicate: (reply: NodeReply) => boolean): boolean {
+    return this.#states.some(({ outputs }) => [...outputs.values()].some((output) => !('failed' in output) && predicate(output)))
   }
 
   /** Reports a reply that is well-formed but invalid for the protocol family, with the exchange that leads to node state `id`. */
@@ -109,8 +115,11 @@ export class NodeDriver {
   /** Restores `history` unless the process is there already, and sends one more input. */
   #run(history: InputHistory | null, input: NodeInput): InputHistory {
     const restored = history === this.#current ? [] : listHistory(history)
-    const replies = this.process.send([...restored.map((entry) => entry.input), input] as Json[])
-    for (const [i, expected] of restored.entries()) this.#requireSameReply(expected, replies[i] as Json)
+    const isQuiet = this.greeting.quiet === true && !isSampled(this.calls)
+    const [skipped, compared] = isQuiet ? [restored, []] : [[], restored]
+    const quietInputs = skipped.map((entry) => ({ ...entry.input, quiet: true }))
+    const replies = this.process.send([...compared.map((entry) => entry.input), input] as Json[], quietInputs as Json[])
+    for (const [i, expected] of compared.entries()) this.#requireSameReply(expected, replies[i] as Json)
     this.#current = this.#extend(history, input, replies.at(-1) as Json)
     return this.#current
   }
@@ -125,10 +134,6 @@ export class NodeDriver {
       remedy: 'freeze clocks, seed random generators, avoid threads and unordered iteration, and reset everything on "start"',
       exchanges: { 'first run': exchangeOf(expected), 'second run': exchangeOf(repeated).slice(-2) },
     })
-  }
-
-  #isAuditDue(): boolean {
-    return ++this.#auditable <= audits.eager || this.#auditable % audits.interval === 0
   }
 
   #audit(expected: InputHistory, alternative: InputHistory): void {
@@ -184,13 +189,18 @@ function normalize(reply: NodeReply, { network }: NodeGreeting): NodeReply {
   return plain(sorted) as unknown as NodeReply
 }
 
-/** Describes the first difference between two replies, or returns `null` if they are equal. */
-function describeDifference(one: NodeReply | NodeFailure, other: NodeReply | NodeFailure): string | null {
-  const changes = diff(one as unknown as Json, other as unknown as Json, 'reply')
-  const change = changes.find(({ path }) => path !== 'reply.key') ?? changes[0]
-  if (change === undefined) return null
-  const [before, after] = [change.before, change.after].map((value) => (value === undefined ? 'absent' : literal(value, 60)))
-  return `${change.path} was ${before}, then ${after}`
+/** Describes the first difference between two values, or returns `null` if they are equal. A reply's key is compared last. */
+function describeDifference(one: unknown, other: unknown, path = 'reply'): string | null {
+  if (sameJson(one ?? null, other ?? null) && (one === undefined) === (other === undefined)) return null
+  if (typeof one === 'object' && typeof other === 'object' && one !== null && other !== null) {
+    for (const key of sortBy(Object.keys({ ...one, ...other }), (name) => name === 'key')) {
+      const inner = Array.isArray(one) ? `${path}[${key}]` : `${path}.${key}`
+      const difference = describeDifference(Reflect.get(one, key), Reflect.get(other, key), inner)
+      if (difference !== null) return difference
+    }
+  }
+  const [before, after] = [one, other].map((value) => (value === undefined ? 'absent' : literal(value as Json, 60)))
+  return `${path} was ${before}, then ${after}`
 }
 
 /** Returns the entries of a history, starting with `start`. */

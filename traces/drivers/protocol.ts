@@ -1,6 +1,7 @@
 /** Version 1 of the protocol between Counterpoint and a node driver. `docs/reference/drivers.md` is its specification. */
 import { z } from 'zod'
 import type { Json } from '../../core/json.ts'
+import { clip } from '../../core/text/text.ts'
 
 export type JsonObject = { readonly [key: string]: Json }
 
@@ -12,6 +13,8 @@ export interface NodeGreeting {
   readonly network: 'fifo' | 'unordered'
   /** The values of `f` that the driver accepts in a `request`. */
   readonly requests: readonly string[]
+  /** Whether the driver skips its reply to an input that has `"quiet": true`, which makes restoring a node cheaper. */
+  readonly quiet?: boolean
 }
 
 export type NodeInput =
@@ -66,6 +69,7 @@ export const greetingSchema: z.ZodType<NodeGreeting> = z.strictObject({
   name: z.string().min(1),
   network: z.enum(['fifo', 'unordered']),
   requests: optionalList(z.string()),
+  quiet: z.boolean().exactOptional(),
 })
 
 export const replySchema: z.ZodType<NodeReply> = z.strictObject({
@@ -76,7 +80,10 @@ export const replySchema: z.ZodType<NodeReply> = z.strictObject({
   key: json.exactOptional(),
 })
 
-export const failureSchema: z.ZodType<NodeFailure> = z.object({ failed: z.string() })
+// A stack trace becomes one line, like every other violation message.
+export const failureSchema: z.ZodType<NodeFailure> = z.object({
+  failed: z.string().transform((text) => clip(text.trim().replace(/\s*\n\s*/g, ' | '), 600)),
+})
 
 /** Whether a value is a JSON object with a non-null field of this name. */
 export function hasField(value: Json, name: string): value is JsonObject {

@@ -68,7 +68,7 @@ export class DriverSession {
 
   /** Confirms the traces of a check, and adds the assumptions on which a passing verdict rests. */
   async confirmResult(found: CheckResult): Promise<DriverCheckResult> {
-    const result = this.#rejectVacuousPass(found)
+    const result = this.#rejectVacuousPass(this.#withoutUnobservable(withoutModelAdvice(found)))
     const { process, greeting, calls, hasMerged } = this.driver
     process.verify()
     const confirm = memoize((trace: Trace, part: string | null) => this.confirm({ ...trace, part }))
@@ -79,6 +79,19 @@ export class DriverSession {
       if (property.trace !== null) properties[name] = { ...property, trace: await confirm(property.trace, property.part) }
     const warnings = [...result.warnings, ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : [])]
     return { ...result, violations, properties, warnings, driver: { name: greeting.name, calls, trustsKeys: hasMerged } }
+  }
+
+  /** Lists a property as unchecked, not as holding, if the driver does not report the state that it needs. */
+  #withoutUnobservable(result: CheckResult): CheckResult {
+    const unobservable = (this.family.listUnobservable?.(this.driver) ?? []).filter((name) => result.properties[name]?.trace === null)
+    const checked = Object.entries(result.properties).filter(([name]) => !unobservable.includes(name))
+    const reason = `the driver does not report what ${unobservable.join(' and ')} would check`
+    return {
+      ...result,
+      properties: Object.fromEntries(checked),
+      unchecked: [...result.unchecked, ...unobservable],
+      ...(checked.length === 0 && { verdict: 'inconclusive', reason }),
+    }
   }
 
   /** A driver that forgets to report its timers or messages satisfies every property, so such a search is inconclusive. */
@@ -101,4 +114,10 @@ export class DriverSession {
       ...(this.driver.hasMerged ? [keys] : []),
     ]
   }
+}
+
+/** Removes hints that are meant for the author of a model. A cluster's model reads optional fields, and its budgets bound it. */
+function withoutModelAdvice(result: CheckResult): CheckResult {
+  const warnings = result.warnings.filter((warning) => !result.misspelt.some((field) => warning.includes(field)))
+  return { ...result, warnings, misspelt: [], growing: [] }
 }

@@ -24,7 +24,8 @@ func nodeNumber(id uint64) int { return int(id) - 1 }
 
 type input struct {
 	Do      string
-	Node    int // start
+	Quiet   bool // the reply is not needed
+	Node    int  // start
 	Nodes   int
 	Config  struct{ Members []int }
 	Message message // receive
@@ -93,6 +94,7 @@ func main() {
 		"driver":   1,
 		"name":     "etcd/raft",
 		"network":  "unordered",
+		"quiet":    true,
 		"requests": []string{"write", "retry", "read", "members", "transfer"},
 	}))
 	var d driver
@@ -103,13 +105,16 @@ func main() {
 			return
 		}
 		must(err)
-		must(stdout.Encode(d.handle(in)))
+		if result := d.handle(in); result != nil {
+			must(stdout.Encode(result))
+		}
 	}
 }
 
 type driver struct{ node *node }
 
-// handle applies one input and returns the reply, which is a failure after a panic.
+// handle applies one input and returns the reply, which is a failure after a
+// panic, and nil for a quiet input.
 func (d *driver) handle(in input) (result any) {
 	defer func() {
 		if failure := recover(); failure != nil {
@@ -131,6 +136,9 @@ func (d *driver) handle(in input) (result any) {
 		request(d.node, in)
 	}
 	messages, answers := d.node.flush()
+	if in.Quiet {
+		return nil
+	}
 	return reply{describe(d.node), encode(messages), answers, d.node.timers(), digest(d.node)}
 }
 

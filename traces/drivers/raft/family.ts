@@ -1,6 +1,7 @@
 import type { Json } from '../../../checker/index.ts'
 import type { Server } from '../../../models/raft/server.ts'
 import type { ProtocolFamily } from '../family.ts'
+import type { NodeDriver } from '../node-driver.ts'
 import type { JsonObject } from '../protocol.ts'
 import { raftModelNames } from './constants.ts'
 import { createRaftGuide } from './guide.ts'
@@ -12,8 +13,19 @@ export const raftFamily: ProtocolFamily = {
   models: raftModelNames,
   createModel: createRaftModel,
   createGuide: createRaftGuide,
+  listUnobservable,
   // Logs and commit indexes are left out, because no-op entries make them differ in correct libraries.
   compare: { model: projectServers, real: (nodes) => nodes.map(projectNode) },
+}
+
+function listUnobservable(driver: NodeDriver): string[] {
+  const reports = (field: string): boolean => driver.hasReplied(({ state }) => Array.isArray(state[field]))
+  const usesPreVote = driver.hasReplied(({ sent }) => sent.some(({ message }) => message.kind === 'preVote'))
+  return [
+    ...(reports('match') ? [] : ['matchGrows']),
+    ...(reports('match') && reports('next') ? [] : ['nextBeyondMatch']),
+    ...(usesPreVote ? [] : ['preVoteKeepsTerms']),
+  ]
 }
 
 function projectServers(state: Readonly<Record<string, Json>>): Json {

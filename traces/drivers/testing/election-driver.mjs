@@ -31,13 +31,20 @@ const faults = {
 
 if (has('spawns-child')) spawn('sleep', ['1000'], { stdio: 'ignore' })
 console.error('election driver started')
-print({ driver: has('version-2') ? 2 : 1, name: 'election', network: has('fifo') ? 'fifo' : 'unordered', requests: [] })
+print({
+  driver: has('version-2') ? 2 : 1,
+  name: 'election',
+  network: has('fifo') ? 'fifo' : 'unordered',
+  requests: [],
+  quiet: has('quiet'),
+})
 
 let current
 for await (const line of createInterface({ input: process.stdin })) {
   const input = JSON.parse(line)
   const { node, sent } = stepNode(input.do === 'start' ? createNode(input.node, input.nodes) : current, input, switches)
   current = node
+  if (input.quiet) continue
   const { role, term, vote, voters } = node
   const reply = {
     state: { role, term, vote, log: [], committed: 0 },
