@@ -8,7 +8,7 @@ import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 
-const libraries = ['io', 'checker', 'properties', 'models', 'tla', 'traces', 'histories', 'maelstrom', 'reports']
+const libraries = ['io', 'checker', 'properties', 'models', 'tla', 'traces', 'races', 'histories', 'maelstrom', 'reports']
 
 /** The layer table: the folders that each top-level folder may import, besides `core/`. It applies to type imports too. */
 const layers: Readonly<Record<string, readonly string[]>> = {
@@ -19,9 +19,10 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   models: ['checker', 'properties'],
   tla: ['io', 'checker'],
   traces: ['io', 'checker', 'properties', 'models'],
-  histories: ['io', 'properties'],
+  races: [],
+  histories: ['io', 'properties', 'races'],
   maelstrom: ['io', 'checker', 'properties', 'histories'],
-  reports: ['checker', 'properties', 'traces', 'histories'],
+  reports: ['checker', 'properties', 'traces', 'races', 'histories'],
   api: libraries,
   cli: [...libraries, 'api'],
 }

@@ -41,7 +41,7 @@ step('the package contains only the build, sources, manual, examples and licence
   const files = listFiles(installed)
   const unexpected = files.filter(
     (file) =>
-      !/^(?:dist|core|io|checker|properties|models|tla|traces|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(
+      !/^(?:dist|core|io|checker|properties|models|tla|traces|races|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(
         file,
       ),
   )

@@ -14,6 +14,7 @@ export const sourceFolders: readonly string[] = [
   'tla',
   'traces',
   'histories',
+  'races',
   'maelstrom',
   'reports',
   'api',

@@ -1,0 +1,21 @@
+/** `counterpoint/races`: finds race conditions in unmodified application code. */
+import { searchForRaces } from '../races/check-races.ts'
+import type { AnyRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
+import { listCallerFiles } from '../races/scheduler/call-sites.ts'
+
+export { controlled } from '../races/adapters/controlled.ts'
+export type { RaceCalls, RaceOptions, RaceResults, RaceSearchResult } from '../races/options.ts'
+export { RaceError } from '../races/report.ts'
+
+/**
+ * Runs the calls concurrently under many schedules of their queries, commands, requests and timers. Resolves if none shows a race.
+ * @throws RaceError with the failing schedule and its `replay` string
+ * @example
+ * await checkRaces({
+ *   setup: async () => { await resetTables(); return createApp() },
+ *   calls: { restock: (app) => app.adjust('mug', 5), sell: (app) => app.adjust('mug', -1) },
+ * })
+ */
+export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptions<App, Calls>): Promise<RaceSearchResult> {
+  return searchForRaces(options as unknown as AnyRaceOptions, listCallerFiles(checkRaces, 1))
+}

@@ -1,0 +1,39 @@
+/** The interface between a race search and a client library. */
+import type { Patches } from '../scheduler/patches.ts'
+import type { Run } from '../scheduler/run.ts'
+
+export interface AdapterEnvironment {
+  /** The search restores these when it ends. */
+  readonly patches: Patches
+  /**
+   * Calls `patch` once for each copy of a CommonJS module that the project uses, now or when it is first seen after a `setup`.
+   * @param entry the module's file within its package, such as `lib/client.js`, if it is not the main one
+   */
+  onModule<T>(name: string, patch: (exports: T) => void, entry?: string): void
+  /** The longest pause of a call: a key that a call gave a time to live of at most this may expire early. 0 disables early expiry. */
+  readonly maxPauseMs: number
+}
+
+/** The state of an adapter during one search. Its methods are called outside any call, one at a time. */
+export interface AdapterSession {
+  /**
+   * Called after `setup` and before the calls start.
+   * @param variesIds whether to advance ID generators, such as sequences, by an extra amount. The oracle recognizes generated IDs by that.
+   */
+  beginRun?(run: Run, variesIds: boolean): Promise<void>
+  /** Called when the calls have ended, however they did, and before `check`. It must end their open transactions and blocked statements. */
+  endRun?(run: Run): Promise<void>
+  /**
+   * Returns the stored data that the calls can have changed, by names such as `table users` and `key rate:ann`. A `Set` stands for
+   * unordered rows or members, and `expiredValue` for a key that is absent because it expired early.
+   */
+  snapshot?(run: Run): Promise<Readonly<Record<string, unknown>>>
+  /** Closes the adapter's own connections. */
+  close?(): Promise<void>
+}
+
+/** Patches a client library, so that its requests become operations of the current call (`currentCall`, `scheduleOperation`). */
+export type RaceAdapter = (environment: AdapterEnvironment) => AdapterSession
+
+/** In a snapshot, matches any value and also an absent one. */
+export const expiredValue = '<expired>'

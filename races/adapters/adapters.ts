@@ -1,0 +1,3 @@
+import type { RaceAdapter } from './adapter.ts'
+
+export const raceAdapters: readonly RaceAdapter[] = []

@@ -1,0 +1,54 @@
+/** Finds the project's own copies of client libraries. Patching Counterpoint's copy would control nothing. */
+import { createRequire } from 'node:module'
+import { dirname, join, sep } from 'node:path'
+
+interface ModuleRequest {
+  readonly name: string
+  readonly entry: string | undefined
+  readonly patch: (exports: never) => void
+  /** The package directories that have been patched. */
+  readonly patched: Set<string>
+}
+
+export class ProjectModules {
+  readonly #requires: readonly NodeJS.Require[]
+  readonly #requests: ModuleRequest[] = []
+  #cacheSize = -1
+
+  /** @param origins files from which to resolve packages, such as the test file */
+  constructor(origins: readonly string[]) {
+    this.#requires = origins.map((origin) => createRequire(origin))
+  }
+
+  add(name: string, patch: (exports: never) => void, entry?: string): void {
+    this.#requests.push({ name, entry, patch, patched: new Set() })
+    this.#cacheSize = -1
+  }
+
+  /** Patches the copies that have appeared since the last call. */
+  refresh(): void {
+    const [require] = this.#requires as [NodeJS.Require]
+    const loaded = Object.keys(require.cache)
+    if (loaded.length === this.#cacheSize) return
+    for (const { name, entry, patch, patched } of this.#requests) {
+      // The module cache has nested copies too. Some test runners hide it, so also resolve the name as the test file would.
+      const marker = `${sep}node_modules${sep}${name.replace('/', sep)}${sep}`
+      for (const file of [...loaded, ...this.#requires.flatMap((one) => tryResolve(one, name))]) {
+        const at = file.lastIndexOf(marker)
+        const folder = file.slice(0, at + marker.length)
+        if (at < 0 || patched.has(folder)) continue
+        patched.add(folder)
+        patch((entry === undefined ? createRequire(join(dirname(folder), 'index.js'))(name) : require(join(folder, entry))) as never)
+      }
+    }
+    this.#cacheSize = Object.keys(require.cache).length
+  }
+}
+
+function tryResolve(require: NodeJS.Require, name: string): string[] {
+  try {
+    return [require.resolve(name)]
+  } catch {
+    return []
+  }
+}

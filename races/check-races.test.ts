@@ -1,0 +1,174 @@
+import { readFile } from 'node:fs/promises'
+import { createServer, Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { describe, expect, it } from 'vitest'
+import { checkRaces, controlled, RaceError } from '../api/races.ts'
+
+function createCounter() {
+  const store = { count: 0 }
+  const get = controlled(async () => store.count, 'get')
+  const set = controlled(async (value: number) => void Object.assign(store, { count: value }), 'set')
+  const atomic = controlled(async () => ++store.count, 'increment')
+  const racy = async () => {
+    const next = (await get()) + 1
+    await set(next)
+    return next
+  }
+  return { store, get, racy, atomic }
+}
+type Counter = ReturnType<typeof createCounter>
+const twice = (call: (counter: Counter) => unknown) => ({ setup: createCounter, calls: { first: call, second: call } })
+const raceOf = async (search: Promise<unknown>) => {
+  const error = await search.catch((thrown) => thrown)
+  expect(error).toBeInstanceOf(RaceError)
+  return error as RaceError
+}
+
+describe('checkRaces', () => {
+  it('reports a lost update with its schedule, source lines and serial outcomes', async () => {
+    const { message, replay } = await raceOf(checkRaces(twice((counter) => counter.racy())))
+    expect(message).toContain('this schedule: first = 1, second = 1')
+    expect(message).toContain('first, then second: first = 1, second = 2')
+    expect(message).toMatch(/second +get\(\) → 0 +at races\/check-races\.test\.ts:\d+/)
+    expect(message).toContain(`replay: '${replay}'`)
+  })
+
+  it('repeats a failure from its replay string, and accepts the string after a fix', async () => {
+    const found = await raceOf(checkRaces(twice((counter) => counter.racy())))
+    const again = await raceOf(checkRaces({ ...twice((counter) => counter.racy()), replay: found.replay }))
+    expect([again.message, again.schedules]).toEqual([found.message, 1])
+    const fixed = await checkRaces({ ...twice((counter) => counter.atomic()), replay: found.replay })
+    expect(fixed).toMatchObject({ schedules: 1, exhausted: false, notes: [expect.stringContaining('does not fit')] })
+  })
+
+  it('exhausts a correct program', async () => {
+    expect(await checkRaces(twice((counter) => counter.atomic()))).toMatchObject({ exhausted: true, uncontrolled: [] })
+  })
+
+  it('reports an incomplete search, and rejects it on request', async () => {
+    const options = { ...twice((counter) => counter.atomic()), schedules: 2 }
+    expect(await checkRaces(options)).toMatchObject({ schedules: 2, exhausted: false })
+    await expect(checkRaces({ ...options, requireExhaustive: true })).rejects.toThrow('not exhaustive')
+  })
+
+  it.each([
+    ['throws', (counter: Counter) => expect(counter.store.count).toBe(2)],
+    ['returns false', (counter: Counter) => counter.store.count === 2],
+  ])('fails if check %s', async (_, check) => {
+    expect((await raceOf(checkRaces({ ...twice((counter) => counter.racy()), check }))).message).toContain('check failed')
+  })
+
+  it('treats an error that only concurrency causes as a race, unless check reads it', async () => {
+    const exclusive = async ({ store, get }: Counter) => {
+      if (store.count++ > 0) throw new Error('busy')
+      await get()
+      store.count = 0
+    }
+    expect((await raceOf(checkRaces({ ...twice(exclusive), check: () => {} }))).message).toContain('throws "busy"')
+    const check = (_: Counter, results: object) => Object.values(results).includes(undefined)
+    expect((await checkRaces({ ...twice(exclusive), check })).exhausted).toBe(true)
+  })
+
+  it('reports calls that wait for each other', async () => {
+    const setup = () => {
+      const tails = [Promise.resolve(), Promise.resolve()]
+      const lock = (i: number) =>
+        new Promise<() => void>((granted) => {
+          const previous = tails[i]
+          tails[i] = new Promise((release) => void previous?.then(() => granted(release)))
+        })
+      const work = controlled(async () => 1)
+      return async (a: number, b: number) => {
+        const outer = await lock(a)
+        await work()
+        ;(await lock(b))()
+        outer()
+        return 1
+      }
+    }
+    const { message } = await raceOf(checkRaces({ setup, calls: { up: (run) => run(0, 1), down: (run) => run(1, 0) } }))
+    expect(message).toContain('deadlock: up and down cannot finish')
+  })
+
+  it.each([
+    ['no scheduling point', twice(({ store }) => ++store.count), 'nothing was explored'],
+    ['calls that always throw', twice(() => Promise.reject(new Error('typo'))), 'every call fails: first throws typo'],
+    ['no observable outcome', twice(async ({ get }) => void (await get())), 'return and store nothing'],
+    ['a check that always fails', { ...twice(({ get }) => get()), check: () => false }, 'fails without concurrency'],
+    ['an unknown option', { ...twice(({ get }) => get()), chek: () => {} }, 'did you mean "check"'],
+    ['a malformed replay string', { ...twice(({ get }) => get()), replay: 'A B' }, 'not a replay string'],
+  ])('rejects a test with %s', async (_, options, expected) => {
+    await expect(checkRaces(options)).rejects.toThrow(expected)
+  })
+
+  it('rejects a setup that does not reset the state', async () => {
+    const counter = createCounter()
+    await expect(checkRaces({ ...twice(({ atomic }) => atomic()), setup: () => counter })).rejects.toThrow('make setup reset all state')
+  })
+
+  it('runs overlapping searches one after another', async () => {
+    const [racy, atomic] = await Promise.allSettled([checkRaces(twice((c) => c.racy())), checkRaces(twice((c) => c.atomic()))])
+    expect([racy.status, atomic.status]).toEqual(['rejected', 'fulfilled'])
+  })
+})
+
+describe('virtual time', () => {
+  it.each([
+    ['setTimeout', () => new Promise((resolve) => setTimeout(resolve, 3_000_000))],
+    ['timers/promises', () => sleep(3_000_000)],
+  ])('finds a race across a long %s without waiting', async (_, wait) => {
+    const increment = async ({ store }: Counter) => {
+      const [next, began] = [store.count + 1, Date.now()]
+      await wait()
+      store.count = next
+      return [next, Date.now() - began]
+    }
+    expect((await raceOf(checkRaces(twice(increment)))).message).toContain('this schedule: first = [ 1, 3000000 ], second = [ 1, 3000000 ]')
+  })
+
+  it('lets a timeout overtake an operation only within the latency', async () => {
+    const withTimeout = (ms: number) => twice(({ get }) => Promise.race([get(), sleep(ms, 'timeout')]))
+    expect((await raceOf(checkRaces(withTimeout(500)))).message).toContain("'timeout'")
+    expect((await checkRaces(withTimeout(5000))).notes.join()).toContain('raise latency')
+  })
+
+  it('schedules a timer that setup started, and leaves neither it nor a patch behind', async () => {
+    const globals = () => [setTimeout, clearTimeout, setInterval, Date, Date.now, performance.now, AbortSignal.timeout, Socket.prototype.write]
+    const before = globals()
+    let ticks = 0
+    const setup = () => {
+      const counter = createCounter()
+      setInterval(() => Object.assign(counter.store, { count: 0 }) && ticks++, 5)
+      return counter
+    }
+    expect((await raceOf(checkRaces({ ...twice(({ atomic }) => atomic()), setup }))).message).toMatch(/background +timer of 5 ms fires/)
+    const seen = ticks
+    await sleep(30)
+    expect([ticks, ...globals()]).toEqual([seen, ...before])
+  })
+})
+
+describe('I/O that is not controlled', () => {
+  it('is named if it reads a file, and makes the search inexhaustive', async () => {
+    const result = await checkRaces(twice(async ({ atomic }) => (await readFile(import.meta.filename)) && atomic()))
+    expect(result).toMatchObject({ exhausted: false, uncontrolled: ['file system calls'] })
+  })
+
+  it('is named if it uses a socket, unless the function is marked', async () => {
+    const server = createServer((socket) => socket.pipe(socket)).listen(0, '127.0.0.1')
+    await new Promise((resolve) => server.once('listening', resolve))
+    const { port } = server.address() as { port: number }
+    const socket = new Socket().connect(port, '127.0.0.1')
+    await new Promise((resolve) => socket.once('connect', resolve))
+    const echo = () => new Promise((resolve) => socket.once('data', resolve).write('x'))
+    try {
+      const unmarked = await checkRaces({ ...twice(async ({ atomic }) => (await echo()) && atomic()), schedules: 3 })
+      expect(unmarked).toMatchObject({ exhausted: false, uncontrolled: [`a socket to 127.0.0.1:${port}`] })
+      const marked = await checkRaces(twice(async ({ atomic }) => (await controlled(echo)()) && atomic()))
+      expect(marked).toMatchObject({ exhausted: true, uncontrolled: [] })
+    } finally {
+      socket.destroy()
+      server.close()
+    }
+  })
+})

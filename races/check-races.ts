@@ -1,0 +1,143 @@
+/** Searches the schedules of concurrent calls for a race. */
+import { join } from 'node:path'
+import { badOption } from '../core/errors.ts'
+import { plural } from '../core/text/quantities.ts'
+import { type ExecutionSettings, type RaceExecution, RaceExecutor, raceDefaults } from './executor.ts'
+import { type AnyRaceOptions, type RaceSearchResult, validateRaceOptions } from './options.ts'
+import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
+import { RaceError } from './report.ts'
+import { rawContext } from './scheduler/context.ts'
+import { elapsedMs } from './scheduler/real-time.ts'
+import { withSchedulerRuntime } from './scheduler/runtime.ts'
+import type { SchedulingStrategy } from './scheduler/types.ts'
+import { ReplayStrategy } from './search/replay-string.ts'
+import { searchSchedules } from './search/search.ts'
+
+/** The budget for finding a schedule with fewer preemptions than the first failing one. */
+const maxSimplifyingSchedules = 100
+
+/** The end of the latest search. Searches run one at a time, since they patch the same clients. */
+let queue: Promise<unknown> = Promise.resolve()
+
+/** @param callerFiles the files of the calling frames, from which the project's packages are resolved */
+export async function searchForRaces(options: AnyRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult> {
+  validateRaceOptions(options)
+  if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup') throw badOption('checkRaces cannot run inside another search')
+  if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
+  const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
+  const result = queue.then(() =>
+    withSchedulerRuntime(async () => {
+      const executor = new RaceExecutor(options, origins)
+      try {
+        executor.open()
+        return await new RaceSearch(options, executor).run()
+      } finally {
+        await executor.close()
+      }
+    }),
+  )
+  queue = result.catch(() => {})
+  return result
+}
+
+interface FailedExecution {
+  readonly execution: RaceExecution
+  readonly problem: RaceProblem
+}
+
+class RaceSearch {
+  readonly #options: AnyRaceOptions
+  readonly #executor: RaceExecutor
+  readonly #oracle: SerialOracle
+  readonly #notes: Set<string> = new Set()
+  readonly #uncontrolled: Set<string> = new Set()
+  #hasSchedulingPoint = false
+  /** The latest execution of a concurrent schedule. */
+  #last: RaceExecution | undefined
+
+  constructor(options: AnyRaceOptions, executor: RaceExecutor) {
+    this.#options = options
+    this.#executor = executor
+    this.#oracle = new SerialOracle(options, executor)
+  }
+
+  async run(): Promise<RaceSearchResult> {
+    const { calls, replay, schedules: maxSchedules = raceDefaults.schedules, seconds = Number.POSITIVE_INFINITY, separate } = this.#options
+    // The first run opens connections and loads modules, which later runs do not.
+    const positions = Object.keys(calls).map((_, i) => i)
+    await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
+    await this.#oracle.runSerialOrders()
+    if (replay !== undefined) return this.#runReplay(replay)
+
+    const deadline = elapsedMs() + 1000 * seconds
+    const isOutOfTime = (): boolean => elapsedMs() > deadline
+    const attempt = (strategy: SchedulingStrategy): Promise<FailedExecution | null> => this.#attemptAndConfirm(strategy)
+    const { schedules, diverged, isExhausted, failure } = await searchSchedules(attempt, { isReduced: true, maxSchedules, isOutOfTime })
+    if (failure !== null) {
+      // The reduction keeps one of several equivalent schedules, which need not be the simplest.
+      const options = { isReduced: false, maxSchedules: maxSimplifyingSchedules, maxCost: Math.min(failure.cost, 100) - 1, isOutOfTime }
+      const simpler = failure.cost > 2 && failure.value.problem.kind !== 'stuck' ? (await searchSchedules(attempt, options)).failure : null
+      throw await this.#explain((simpler ?? failure).value, schedules)
+    }
+    // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
+    const together = separate ? null : await this.#attemptAndConfirm(new ReplayStrategy(''), { startsTogether: true })
+    if (together !== null) throw await this.#explain(together, schedules + 1)
+    if (diverged > 0) this.#notes.add(`${plural(diverged, 'schedule')} did not repeat, so something is nondeterministic or not reset by setup.`)
+    else if (!isExhausted) this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise schedules to cover the rest.`)
+    return this.#conclude(schedules, isExhausted)
+  }
+
+  async #runReplay(replay: string): Promise<RaceSearchResult> {
+    const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
+    if (failure !== null) throw await this.#explain(failure, 1)
+    if (this.#last?.replay !== replay) this.#notes.add('The replay string does not fit this code, so a similar schedule was run.')
+    return this.#conclude(1, false)
+  }
+
+  #conclude(schedules: number, isExhausted: boolean): RaceSearchResult {
+    const uncontrolled = [...this.#uncontrolled]
+    const ignored = uncontrolled.length === 0 ? [] : [`The order of this I/O was not controlled: ${uncontrolled.join(', ')}.`]
+    if (!this.#hasSchedulingPoint)
+      throw new Error(
+        ['checkRaces: nothing was explored, because the calls reached no query, command, fetch or timer; wrap what they await in controlled().', ...ignored].join(' '),
+      )
+    const notes = [...this.#notes, ...ignored, ...this.#oracle.notes]
+    const exhausted = isExhausted && uncontrolled.length === 0
+    if (this.#options.requireExhaustive && !exhausted)
+      throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
+    return { schedules, exhausted, uncontrolled, notes }
+  }
+
+  async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<FailedExecution | null> {
+    const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
+    const { notes, uncontrolled, trace } = execution.run
+    for (const note of notes) this.#notes.add(note)
+    for (const io of uncontrolled) this.#uncontrolled.add(io)
+    this.#hasSchedulingPoint ||= trace.some(({ kind, call }) => kind !== 'start' && call >= 0)
+    this.#last = execution
+    const problem = this.#oracle.findProblem(execution)
+    return problem === null ? null : { execution, problem }
+  }
+
+  /** An outcome may depend on the wall clock, as a rate limiter's window does. A mismatch counts only against fresh serial runs. */
+  async #attemptAndConfirm(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<FailedExecution | null> {
+    const failure = await this.#attempt(strategy, settings)
+    if (failure?.problem.kind !== 'outcome') return failure
+    await this.#oracle.runSerialOrders()
+    return this.#oracle.findProblem(failure.execution) === null ? null : failure
+  }
+
+  /** Replays a failure to record its source locations, and builds the error. */
+  async #explain(found: FailedExecution, schedules: number): Promise<RaceError> {
+    const { replay } = found.execution
+    const again = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+'), locates: true })
+    const { execution, problem } = again ?? found
+    const notes = [
+      ...(again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled.'] : []),
+      ...(replay.includes('!') ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.'] : []),
+      ...this.#oracle.notes,
+    ]
+    const outcome = this.#oracle.outcomeOf(execution)
+    return new RaceError({ problem, log: execution.run.log, outcome, serial: this.#oracle.serialOutcomes, replay, schedules, notes })
+  }
+}

@@ -1,0 +1,101 @@
+/** The options and the result of `checkRaces`. */
+import { badOption } from '../core/errors.ts'
+import { type OptionNames, requireOptions } from '../core/options.ts'
+import { replayPattern } from './search/replay-string.ts'
+
+export type RaceCalls<App> = Readonly<Record<string, (app: App) => unknown>>
+
+/** By call, its return value, or the error that it threw. */
+export type RaceResults<Calls extends RaceCalls<never>> = { readonly [Name in keyof Calls]: Awaited<ReturnType<Calls[Name]>> | Error }
+
+export interface RaceOptions<App, Calls extends RaceCalls<App>> {
+  /** Resets all state and returns the application. It runs before every schedule, so keep it quick, and create pools outside it. */
+  readonly setup: () => App | Promise<App>
+  /** The calls that run concurrently, by name. */
+  readonly calls: Calls & RaceCalls<App>
+  /**
+   * Throws, or returns `false`, if the outcome of a schedule is wrong. By default, the results and the stored data must equal those of
+   * some serial order. An error that no serial order throws is a race, unless `check` reads that call's result.
+   */
+  readonly check?: (app: App, results: RaceResults<Calls>) => unknown
+  /** Returns the data to compare with the serial orders, in place of all tables and keys. */
+  readonly observe?: (app: App) => unknown
+  /** Releases what `setup` created. It runs after every schedule. */
+  readonly teardown?: (app: App) => unknown
+  /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. */
+  readonly replay?: string
+  /** The maximum number of schedules; 1,000 by default. */
+  readonly schedules?: number
+  /** Also stops the search after this much real time. The result then depends on the machine's speed. */
+  readonly seconds?: number
+  /** Rejects unless every schedule was covered and all I/O was controlled. */
+  readonly requireExhaustive?: boolean
+  /** The virtual milliseconds by which a timer may overtake other steps; 1,000 by default. */
+  readonly latency?: number
+  /** A key to which a call gives a time to live of up to this many milliseconds may expire at any moment; 30,000 by default. */
+  readonly maxPause?: number
+  /** Declares that the calls share only servers, and no memory, pool or connection. It makes searches much smaller, and is trusted. */
+  readonly separate?: boolean
+}
+
+export interface RaceSearchResult {
+  /** The number of concurrent schedules that were run. */
+  readonly schedules: number
+  /** Whether they cover every schedule within `latency` and `maxPause`. It is false if any I/O was not controlled. */
+  readonly exhausted: boolean
+  /** The I/O whose order was not varied, such as `a socket to 127.0.0.1:27017`. */
+  readonly uncontrolled: readonly string[]
+  /** What the search assumed or left out, as sentences. */
+  readonly notes: readonly string[]
+}
+
+export type AnyRaceOptions = RaceOptions<unknown, RaceCalls<unknown>>
+
+/** The serial oracle runs every order of the calls, and a replay string has one letter per call. */
+const maxCalls = { withoutCheck: 5, withCheck: 26 }
+
+const optionNames: OptionNames<AnyRaceOptions> = {
+  setup: true,
+  calls: true,
+  check: true,
+  observe: true,
+  teardown: true,
+  replay: true,
+  schedules: true,
+  seconds: true,
+  requireExhaustive: true,
+  latency: true,
+  maxPause: true,
+  separate: true,
+}
+
+/** @throws UserError `bad-option` */
+export function validateRaceOptions(options: AnyRaceOptions): void {
+  const fail = (problem: string): never => {
+    throw badOption(`checkRaces: ${problem}`)
+  }
+  requireOptions('checkRaces', options ?? {}, optionNames, badOption)
+  const { setup, calls, check, observe, replay, schedules = 1 } = options ?? {}
+  if (typeof setup !== 'function') fail('setup must be a function that resets all state and returns the application')
+  for (const name of ['check', 'observe', 'teardown'] as const)
+    if (options[name] !== undefined && typeof options[name] !== 'function') fail(`${name} must be a function`)
+  const entries = Object.entries(calls ?? {})
+  if (entries.length === 0) fail('calls is empty; name the functions that run concurrently, as in { a: (app) => app.sell(), b: ... }')
+  for (const [name, call] of entries) if (typeof call !== 'function') fail(`calls.${name} must be a function, as in (app) => app.sell()`)
+  const limit = check === undefined ? maxCalls.withoutCheck : maxCalls.withCheck
+  if (entries.length > limit)
+    fail(`${entries.length} calls are more than the ${limit} that are supported ${check ? 'with' : 'without'} check; most races need two or three`)
+  if (check !== undefined && observe !== undefined) fail('observe is for the comparison with serial orders, which check replaces; remove one')
+  if (replay !== undefined && (typeof replay !== 'string' || replay === '' || !replayPattern.test(replay)))
+    fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
+  if (replay !== undefined && options.requireExhaustive)
+    fail('replay runs one schedule, which cannot be exhaustive; remove requireExhaustive')
+  if (!(schedules >= 1) || (!Number.isInteger(schedules) && schedules !== Number.POSITIVE_INFINITY))
+    fail(`schedules must be a positive integer or Infinity, not ${schedules}`)
+  for (const name of ['seconds', 'latency', 'maxPause'] as const) {
+    const value = options[name]
+    if (value !== undefined && !(typeof value === 'number' && value >= 0)) fail(`${name} must be a number of at least 0, not ${value}`)
+  }
+  for (const name of ['requireExhaustive', 'separate'] as const)
+    if (typeof (options[name] ?? false) !== 'boolean') fail(`${name} must be true or false`)
+}

@@ -1,0 +1,68 @@
+/** Finds the code that called a patched function. */
+import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
+import { relative, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { rawContext } from './context.ts'
+
+/** Database clients, pools and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
+const infrastructure =
+  /^node:|node_modules[\\/](pg|pg-pool|tarn|knex|ioredis|mysql2|undici|generic-pool|sequelize-pool|@redis|postgres|avvio|fastify|light-my-request)[\\/]/
+
+/** Returns the files of the frames that called `callee`, innermost first. It skips source maps, which are slow. */
+export function listCallerFiles(callee: (...args: never[]) => unknown, limit: number): string[] {
+  const { prepareStackTrace, stackTraceLimit } = Error
+  const holder: { stack?: string[] } = {}
+  Error.stackTraceLimit = limit
+  Error.prepareStackTrace = (_, sites) => sites.flatMap((site) => site.getFileName() ?? [])
+  try {
+    Error.captureStackTrace(holder, callee)
+    return holder.stack ?? []
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit })
+  }
+}
+
+export function isInfrastructure(file: string): boolean {
+  return infrastructure.test(file)
+}
+
+const ownFolder = fileURLToPath(new URL('..', import.meta.url))
+
+/**
+ * Tracks the application's source location. A query builder sends its statement several awaits after the application's call, when that
+ * call is no longer on the stack, so each asynchronous resource inherits the location at which it, or else its creator, was created.
+ */
+export class SourceLocator {
+  readonly #locations: WeakMap<object, string> = new WeakMap()
+  readonly #hook: AsyncHook = createHook({
+    init: (_id, _type, _trigger, resource) => {
+      const location = rawContext() === undefined ? undefined : this.locate()
+      if (location !== undefined) this.#locations.set(resource, location)
+    },
+  }).enable()
+
+  /** Returns a location such as `src/stock.ts:12`, relative to the working directory. */
+  locate(): string | undefined {
+    const { stackTraceLimit } = Error
+    Error.stackTraceLimit = 60
+    const { stack = '' } = new Error()
+    Error.stackTraceLimit = stackTraceLimit
+    for (const frame of stack.split('\n')) {
+      const [, source, line] = /^\s+at (?:async )?(?:.*? \()?((?:file:\/\/|\/|[A-Z]:\\).*?)(?:\?.*)?:(\d+):\d+\)?$/.exec(frame) ?? []
+      const file = source?.startsWith('file:') ? fileURLToPath(source) : source
+      if (file !== undefined && isApplicationFile(file)) return `${relative(process.cwd(), file)}:${line}`
+    }
+    return this.#locations.get(executionAsyncResource())
+  }
+
+  close(): void {
+    this.#hook.disable()
+  }
+}
+
+function isApplicationFile(file: string): boolean {
+  if (file.includes(`${sep}node_modules${sep}`)) return false
+  // With source maps, the frames of the build point to the sources.
+  const isOwn = [ownFolder, ownFolder.replace(/dist[\\/](races[\\/])$/, '$1')].some((folder) => file.startsWith(folder))
+  return !isOwn || /\.test\.|[\\/]testing[\\/]/.test(file)
+}

@@ -1,0 +1,91 @@
+/** Turns an asynchronous request into steps of a run. This is the interface on which all adapters are built. */
+import { thrownText } from '../../core/errors.ts'
+import { runInContext, runOutside } from './context.ts'
+import type { Footprint } from './footprint.ts'
+import type { LockMonitor, RunCall, ServerOperation } from './run.ts'
+import type { RaceLogEntry } from './types.ts'
+
+export interface OperationSpec<T> {
+  /** Returns the request as the report shows it. Called when the operation is sent. */
+  readonly text: () => string
+  /** Called before every choice at which the operation is enabled, so it may depend on the current state, such as an open transaction. */
+  readonly footprint: () => Footprint
+  /** Performs the request. It runs outside the call, so its timers and I/O are real. */
+  readonly send: (control: OperationControl) => Promise<T>
+  /** Returns the result as the report shows it, or an empty string. */
+  readonly describe: (result: T) => string
+  /** Operations on one connection are sent one at a time, and their replies keep their order. */
+  readonly connection?: object
+  /** Required if the operation can wait for a lock. Without it, the run waits until the operation finishes. */
+  readonly locks?: LockMonitor
+  /**
+   * Whether `send` is application code, which may wait for other calls or for timers. It then runs inside the call, and the run
+   * continues without it unless it starts real I/O.
+   */
+  readonly isInProcess?: boolean
+}
+
+export interface OperationControl {
+  /** The object that `LockMonitor.areAllBlocked` receives for this operation. */
+  readonly operation: ServerOperation
+  /** Splits the operation: resolves in a further step, before which other steps can run. The connection stays occupied. */
+  pause(text: string, footprint: () => Footprint): Promise<void>
+}
+
+/**
+ * Schedules an operation of a call as two steps: the server performs it, and the call receives the result. With only one step, a late
+ * reply could never overwrite a newer value in an in-memory cache.
+ */
+export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Promise<T> {
+  const { run } = call
+  const { connection, locks, isInProcess = false } = spec
+  const location = run.settings.locate?.()
+  return new Promise((resolve, reject) => {
+    const { id } = run.addStep(call, { kind: 'send', connection, footprint: spec.footprint, fire: () => void perform() })
+
+    async function perform(): Promise<void> {
+      const operation = { call, connection, locks, entry: run.record(call, spec.text(), location) }
+      const first = operation.entry
+      let pauses = 0
+      let isPending = true
+      /** Returns the log entry that takes the operation's next result. */
+      const resume = (): RaceLogEntry => {
+        run.inFlight.delete(operation)
+        if (operation.entry.isBlocked) operation.entry = run.record(call, 'stops waiting')
+        return operation.entry
+      }
+      const pause: OperationControl['pause'] = (text, footprint) =>
+        new Promise((proceed) => {
+          resume()
+          const fire = (): void => {
+            operation.entry = run.record(call, text, location)
+            run.inFlight.add(operation)
+            proceed()
+          }
+          run.addStep(call, { id: `${id}.${++pauses}`, kind: 'send', connection, isContinuation: true, footprint, fire })
+        })
+      const send = async (): Promise<T> => spec.send({ operation, pause })
+      const onRealIo = (): void => {
+        if (isPending) run.inFlight.add(operation)
+      }
+
+      if (connection !== undefined) run.busyConnections.add(connection)
+      if (!isInProcess) run.inFlight.add(operation)
+      const [deliver, result] = await (isInProcess ? runInContext({ call, onRealIo }, send) : runOutside(send)).then(
+        (value) => [() => resolve(value), spec.describe(value)] as const,
+        (error: unknown) => [() => reject(error), `error: ${thrownText(error)}`] as const,
+      )
+      isPending = false
+      if (connection !== undefined) run.busyConnections.delete(connection)
+      const entry = resume()
+      if (result !== '') entry.result = result
+      // The run has given up on this call. Let its cleanup code run.
+      if (run.phase !== 'running') return deliver()
+      const fire = (): void => {
+        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate) run.log.push({ call: call.name, text: 'gets the reply', replyTo: first })
+        deliver()
+      }
+      run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, footprint: () => run.memoryOf(call), fire })
+    }
+  })
+}

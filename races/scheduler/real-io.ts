@@ -1,0 +1,96 @@
+/**
+ * Notices the real I/O of a call that no adapter schedules. The run waits for it where its end can be observed, so that it cannot disturb
+ * a schedule, and names it in the result, because its order was not varied.
+ */
+import { createHook } from 'node:async_hooks'
+import { Socket } from 'node:net'
+import { isInfrastructure, listCallerFiles } from './call-sites.ts'
+import { currentContext } from './context.ts'
+import type { Patches } from './patches.ts'
+
+/** The members by which Node's request objects show that their callback is still to come. */
+interface AsyncRequest {
+  readonly ondone?: unknown
+  readonly oncomplete?: unknown
+  readonly promise?: unknown
+  readonly _destroyed?: boolean
+  readonly _idleTimeout?: number
+  readonly _repeat?: number | null
+  hasRef?(): boolean
+}
+
+/** A real timer that is longer than this is assumed to be a timeout that will be cancelled, and is not waited for. */
+const maxAwaitedTimerMs = 1000
+
+export function watchRealIo(patches: Patches): void {
+  /** By async ID, a function that marks a request as finished. */
+  const unfinished = new Map<number, () => void>()
+
+  function init(id: number, type: string, _trigger: number, request: AsyncRequest): void {
+    const context = type === 'PROMISE' || type === 'TickObject' ? undefined : currentContext()
+    if (context === undefined) return
+    const { run } = context.call
+    const hold = (what: string, isPending: () => boolean): void => {
+      unfinished.set(id, () => run.wake())
+      run.on('end', () => unfinished.delete(id))
+      run.holdWhile(() => unfinished.has(id) && isPending(), what)
+    }
+    const report = (what: string): void => {
+      if (context.onRealIo === undefined) run.uncontrolled.add(what)
+    }
+    // A synchronous file or crypto call creates a request too, but gives it no callback.
+    const hasCallback = (): boolean => Boolean(request.ondone ?? request.oncomplete ?? request.promise)
+    if (type === 'Immediate') hold('setImmediate', () => request._destroyed === false)
+    else if (/^(FSREQ|FILEHANDLECLOSEREQ)/.test(type))
+      hold('a file system call', () => {
+        if (hasCallback()) report('file system calls')
+        return hasCallback()
+      })
+    else if (/REQUEST$/.test(type) && !type.startsWith('HTTP')) hold('a cryptographic function', hasCallback)
+    else if (type === 'Timeout') {
+      // The first frames are Node's, up to its `setTimeout` or whichever of its functions needs a timer.
+      const files = listCallerFiles(init, 8)
+      const caller = files.find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file))
+      if (caller === undefined || isInfrastructure(caller) || caller.includes('virtual-clock')) return
+      report('a timer function that was saved before the search began')
+      hold('a real timer', () => !request._destroyed && !request._repeat && (request._idleTimeout ?? 0) <= maxAwaitedTimerMs)
+      run.mayAwaitUnknownIo = true
+    } else if (Object.hasOwn(unobservableIo, type)) reportUnobservable(unobservableIo[type] as string)
+  }
+
+  const finish = (id: number): void => {
+    unfinished.get(id)?.()
+    unfinished.delete(id)
+  }
+  const hook = createHook({ init, after: finish }).enable()
+  patches.onRestore(() => hook.disable())
+
+  // A write to an open socket usually completes at once, and creates no asynchronous resource.
+  patches.replace(Socket.prototype, 'write', (original) => {
+    return function write(this: Socket, ...args: unknown[]): boolean {
+      if (currentContext() !== undefined && this.remotePort !== undefined) reportUnobservable(`a socket to ${this.remoteAddress}:${this.remotePort}`)
+      return Reflect.apply(original, this, args)
+    }
+  })
+}
+
+/** Descriptions of the I/O whose end cannot be observed, by the type of its asynchronous resource. */
+const unobservableIo: Readonly<Record<string, string>> = {
+  TCPCONNECTWRAP: 'a new TCP connection',
+  PIPECONNECTWRAP: 'a new Unix socket connection',
+  GETADDRINFOREQWRAP: 'a DNS lookup',
+  QUERYWRAP: 'a DNS lookup',
+  UDPSENDWRAP: 'a UDP socket',
+  PROCESSWRAP: 'a child process',
+  WORKER: 'a worker thread',
+}
+
+function reportUnobservable(what: string): void {
+  const context = currentContext()
+  if (context === undefined) return
+  if (context.onRealIo !== undefined) context.onRealIo()
+  else {
+    context.call.run.uncontrolled.add(what)
+    context.call.run.mayAwaitUnknownIo = true
+  }
+}

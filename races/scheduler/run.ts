@@ -1,0 +1,358 @@
+/**
+ * One execution of concurrent calls. Every start, operation, reply and timer is held back as a pending step, and a strategy releases one
+ * step at a time. Before the next choice, the run waits until JavaScript is idle and every operation at a server has either finished or
+ * is blocked on a lock, so the same choices produce the same execution.
+ *
+ * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
+ */
+import { sortBy } from '../../core/collections.ts'
+import { runInContext } from './context.ts'
+import { type Footprint, sharedMemory } from './footprint.ts'
+import { elapsedMs, nextTurn, realDateNow, realTimers } from './real-time.ts'
+import type { ExpiryQuestion, RaceLogEntry, RaceStepKind, SchedulingStrategy, StepChoice } from './types.ts'
+
+export interface RunSettings {
+  /** The virtual milliseconds by which a step may be late, and so the furthest that a timer can overtake it. */
+  readonly latencyMs: number
+  /** Whether the calls share nothing but servers. Replies then need no steps of their own. */
+  readonly areCallsSeparate: boolean
+  /**
+   * Whether a call starts only when the others have finished or cannot continue. Timers then fire, however long they are, while a call is
+   * unfinished, and wait otherwise.
+   */
+  readonly isSerial?: boolean
+  readonly maxSteps: number
+  /** The real time for which unfinished calls may have no step before they count as stuck, if no real I/O is known to be pending. */
+  readonly idleTimeoutMs: number
+  /** Returns the application's current source location. It is slow, so only the run for a report has it. */
+  readonly locate?: () => string | undefined
+}
+
+export interface RunCall {
+  readonly run: Run
+  readonly name: string
+  /** The position among the calls; -1 for the background. */
+  readonly index: number
+  /** The number of steps created so far, which numbers the next one. */
+  stepCount: number
+  /** Set when the call has returned or thrown. */
+  outcome?: { readonly isError: boolean; readonly value: unknown }
+}
+
+export interface StepSpec {
+  readonly kind: RaceStepKind
+  readonly footprint: () => Footprint
+  readonly fire: () => void
+  /** Overrides the ID, for a step whose creation order depends on the schedule. */
+  readonly id?: string
+  /** Steps of one kind on the same connection keep their order. */
+  readonly connection?: object | undefined
+  /** Whether the step continues an operation that already occupies its connection. */
+  readonly isContinuation?: boolean
+  /** The virtual time at which a timer fires. */
+  readonly dueMs?: number
+  /** Returns whether the run may end while this timer is pending. */
+  readonly isOptional?: () => boolean
+}
+
+export interface PendingStep extends StepSpec {
+  readonly id: string
+  readonly call: RunCall
+  /** The virtual time, and the index of the last executed step, when this step was created. */
+  readonly sinceMs: number
+  readonly cause: number
+}
+
+/** An operation that a server is executing. */
+export interface ServerOperation {
+  readonly call: RunCall
+  readonly connection?: object | undefined
+  readonly locks?: LockMonitor | undefined
+  readonly entry: RaceLogEntry
+}
+
+/** Asks a server which of its operations wait for locks. */
+export interface LockMonitor {
+  /**
+   * Resolves to true if all of these operations are blocked, and only a further step can release them. If they form a deadlock, the
+   * monitor aborts one and resolves to false.
+   */
+  areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean>
+}
+
+/** The real time for which the run waits for a server, a connection or other real I/O. */
+const ioTimeoutMs = 30_000
+/** The virtual time after which a serial run starts the next call although the last one is still polling. */
+const maxSerialWaitMs = 3_600_000
+/** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
+const pollMs = { first: 1, max: 50 }
+
+export class Run {
+  readonly settings: RunSettings
+  /** `aborted` means that some call never finished. */
+  phase: 'setup' | 'running' | 'finished' | 'aborted' = 'setup'
+  readonly calls: RunCall[] = []
+  /** The owner of work that `setup` started, or that has lost its context. */
+  readonly background: RunCall = { run: this, name: 'background', index: -1, stepCount: 0 }
+  /** The executed steps. */
+  readonly trace: StepChoice[] = []
+  readonly log: RaceLogEntry[] = []
+  /** Remarks on what the search did not vary, as sentences. */
+  readonly notes: Set<string> = new Set()
+  /** The real I/O whose order the run did not control, as noun phrases. */
+  readonly uncontrolled: Set<string> = new Set()
+  /** The operations at servers. Between steps, all of them are blocked. */
+  readonly inFlight: Set<ServerOperation> = new Set()
+  /** The connections that an operation occupies. */
+  readonly busyConnections: Set<object> = new Set()
+  /** The virtual time since the start of the calls, and the real `Date.now()` at that start. */
+  nowMs = 0
+  epochMs = 0
+  /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
+  mayAwaitUnknownIo = false
+  #strategy: SchedulingStrategy | null = null
+  #pending: PendingStep[] = []
+  #executed: PendingStep[] = []
+  readonly #holds: Map<{ readonly isPending: () => boolean }, string> = new Map()
+  readonly #listeners: { start: (() => void)[]; end: (() => void)[] } = { start: [], end: [] }
+  #wake: () => void = () => {}
+
+  constructor(settings: RunSettings) {
+    this.settings = settings
+  }
+
+  /** Registers a listener for the start of the calls, or for the end of the run, however it ends. */
+  on(event: 'start' | 'end', listener: () => void): void {
+    this.#listeners[event].push(listener)
+  }
+
+  addStep(call: RunCall, spec: StepSpec): PendingStep {
+    const id = spec.id ?? `${call.index}.${call.stepCount++}`
+    const step = { ...spec, id, call, sinceMs: this.nowMs, cause: this.trace.length - 1 }
+    this.#pending.push(step)
+    this.wake()
+    return step
+  }
+
+  removeStep(step: PendingStep): void {
+    this.#pending = this.#pending.filter((other) => other !== step)
+  }
+
+  record(call: RunCall, text: string, location?: string): RaceLogEntry {
+    const entry = { call: call.name, text, ...(location !== undefined && { location }) }
+    this.log.push(entry)
+    return entry
+  }
+
+  /** Asks the strategy whether a key expires early. Call it only while performing an operation whose footprint writes the key. */
+  decide(question: ExpiryQuestion): boolean {
+    return this.#strategy?.decide?.(question) ?? false
+  }
+
+  /**
+   * Delays the next step until a promise settles. Use it for work that cannot depend on another call, such as opening a connection.
+   * @param what a noun phrase for the timeout error
+   */
+  holdUntil<T>(promise: Promise<T>, what: string): Promise<T> {
+    let isPending = true
+    this.holdWhile(() => isPending, what)
+    const release = (): void => {
+      isPending = false
+      this.wake()
+    }
+    promise.then(release, release)
+    return promise
+  }
+
+  /** Delays the next step until `isPending` first returns false. It is polled. */
+  holdWhile(isPending: () => boolean, what: string): void {
+    this.#holds.set({ isPending }, what)
+  }
+
+  /** Makes the run look again at its operations and holds, if it is waiting for them. */
+  wake(): void {
+    this.#wake()
+  }
+
+  /**
+   * Runs the calls until all have finished or none can continue.
+   * @param startsTogether whether all calls start in the same tick, as with `Promise.all`, instead of in steps of their own
+   * @throws Error if the calls exceed `maxSteps`, or real I/O does not finish
+   */
+  async execute(
+    bodies: readonly (readonly [name: string, body: () => unknown])[],
+    strategy: SchedulingStrategy,
+    startsTogether = false,
+  ): Promise<void> {
+    this.#strategy = strategy
+    this.epochMs = realDateNow()
+    this.phase = 'running'
+    for (const listener of this.#listeners.start) listener()
+    for (const [name, body] of bodies) {
+      const call: RunCall = { run: this, name, index: this.calls.length, stepCount: 0 }
+      this.calls.push(call)
+      if (startsTogether) this.#start(call, body)
+      else this.addStep(call, { kind: 'start', footprint: () => this.memoryOf(call), fire: () => this.#start(call, body) })
+    }
+    try {
+      await this.#loop(strategy)
+    } finally {
+      this.end()
+    }
+  }
+
+  /** Ends the run and discards its pending steps. May be called repeatedly, and before `execute`. */
+  end(): void {
+    if (this.phase === 'finished' || this.phase === 'aborted') return
+    this.phase = this.calls.every(({ outcome }) => outcome !== undefined) ? 'finished' : 'aborted'
+    this.#pending = []
+    for (const listener of this.#listeners.end) listener()
+  }
+
+  /** Returns the footprint of running a call's own code. */
+  memoryOf({ index }: RunCall): Footprint {
+    return this.settings.areCallsSeparate ? { reads: [], writes: [`call/${index}/`] } : sharedMemory
+  }
+
+  #start(call: RunCall, body: () => unknown): void {
+    this.record(call, 'starts')
+    const finish = (isError: boolean) => (value: unknown) => {
+      call.outcome = { isError, value }
+      this.wake()
+    }
+    runInContext({ call }, async () => body()).then(finish(false), finish(true))
+  }
+
+  async #loop(strategy: SchedulingStrategy): Promise<void> {
+    const { areCallsSeparate, latencyMs, maxSteps } = this.settings
+    let [idleSince, finishedAtMs]: (number | undefined)[] = []
+    for (;;) {
+      await this.#settle()
+      const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
+      if (reply !== undefined) {
+        this.removeStep(reply)
+        reply.fire()
+        continue
+      }
+      if (this.calls.every(({ outcome }) => outcome !== undefined)) {
+        // Work that the calls left behind still runs, except for timers that are optional or far away, such as uncancelled timeouts.
+        finishedAtMs ??= this.nowMs
+        const horizonMs = finishedAtMs + latencyMs
+        if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) return
+      }
+      const enabled = this.#listEnabled()
+      if (enabled.length === 0) {
+        idleSince ??= elapsedMs()
+        if (elapsedMs() - idleSince >= (this.mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs)) return
+        await this.#sleep(pollMs.max)
+        continue
+      }
+      if (idleSince !== undefined && this.uncontrolled.size === 0) this.uncontrolled.add('an unknown event that a call waited for')
+      idleSince = undefined
+      if (this.trace.length === maxSteps) throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
+      const choices = enabled.map((step) => this.#describe(step))
+      const isTimerNear = this.#pending.some(({ dueMs }) => dueMs !== undefined && dueMs - this.nowMs <= latencyMs)
+      const index = strategy.choose(choices, isTimerNear)
+      const step = enabled[index] as PendingStep
+      this.trace.push(choices[index] as StepChoice)
+      this.#executed.push(step)
+      this.removeStep(step)
+      this.nowMs = step.dueMs ?? this.nowMs
+      step.fire()
+    }
+  }
+
+  /** A connection keeps its order. Only the earliest timer can fire, and only if that makes no other step later than `latencyMs`. */
+  #listEnabled(): PendingStep[] {
+    const steps = this.#pending.filter(({ kind }) => kind !== 'timer')
+    const isReady = (step: PendingStep, i: number): boolean =>
+      step.connection === undefined ||
+      step.isContinuation === true ||
+      (!steps.slice(0, i).some((other) => this.#shareQueue(step, other)) && !(step.kind === 'send' && this.busyConnections.has(step.connection)))
+    const last = this.trace.at(-1)?.call
+    const ready = sortBy(sortSteps(steps.filter(isReady)), ({ call }) => call.index !== last)
+    const [timer] = sortBy(
+      this.#pending.filter(({ kind }) => kind === 'timer'),
+      ({ dueMs }) => dueMs,
+    )
+    if (timer === undefined) return ready
+    const { latencyMs, isSerial } = this.settings
+    if (isSerial) return this.#isCallWaitingFor(timer) || ready.length === 0 ? [...ready, timer] : ready
+    if (ready.every(({ sinceMs }) => (timer.dueMs as number) - sinceMs <= latencyMs)) return [...ready, timer]
+    this.notes.add(`No step was delayed by more than ${latencyMs} ms, so longer timers never fired first; raise latency to try that.`)
+    return ready
+  }
+
+  /** Whether a call is unfinished, and `timer` is close enough that it may be waiting for it rather than for a call that has not started. */
+  #isCallWaitingFor(timer: PendingStep): boolean {
+    const starts = this.#pending.filter(({ kind }) => kind === 'start').length
+    const unfinished = this.calls.filter(({ outcome }) => outcome === undefined).length
+    return unfinished > starts && (timer.dueMs as number) <= maxSerialWaitMs
+  }
+
+  #shareQueue(a: PendingStep, b: PendingStep): boolean {
+    if (a.connection === undefined || a.connection !== b.connection || a.kind !== b.kind) return false
+    return !this.settings.areCallsSeparate || a.call === b.call
+  }
+
+  #describe(step: PendingStep): StepChoice {
+    const { id, kind, call, cause } = step
+    const { reads, writes } = step.footprint()
+    const predecessor = step.connection === undefined ? -1 : this.#executed.findLastIndex((other) => this.#shareQueue(step, other))
+    return {
+      id,
+      kind,
+      call: call.index,
+      isDetached: call.index < 0 || call.outcome !== undefined,
+      causes: [cause, predecessor].filter((index) => index >= 0),
+      reads,
+      writes: this.settings.areCallsSeparate ? [...writes, ...this.memoryOf(call).writes] : writes,
+    }
+  }
+
+  /** Waits until JavaScript is idle, nothing holds the run, and every operation at a server has finished or is blocked. */
+  async #settle(): Promise<void> {
+    const began = elapsedMs()
+    for (let delayMs = pollMs.first; elapsedMs() - began < ioTimeoutMs; ) {
+      await nextTurn()
+      for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
+      const operations = [...this.inFlight]
+      if (this.#holds.size === 0 && operations.length === 0) return
+      // Operations that were blocked before the last step are probably still blocked, so there is no point in waiting for them.
+      const areKnownBlocked = delayMs === pollMs.first && this.#holds.size === 0 && operations.every(({ entry }) => entry.isBlocked)
+      if (!areKnownBlocked && (await this.#sleep(delayMs)) === 'woken') continue
+      delayMs = Math.min(2 * delayMs, pollMs.max)
+      if (this.#holds.size > 0 || !(await areAllBlocked(operations))) continue
+      await nextTurn()
+      if (this.#holds.size > 0 || this.inFlight.size !== operations.length || !operations.every((one) => this.inFlight.has(one))) continue
+      for (const { entry } of operations) entry.isBlocked = true
+      return
+    }
+    const waiting = [...this.#holds.values(), ...[...this.inFlight].map(({ entry }) => entry.text)]
+    throw new Error(`no response within ${ioTimeoutMs / 1000} s to: ${waiting.join('; ')}`)
+  }
+
+  #sleep(ms: number): Promise<'woken' | 'timeout'> {
+    return new Promise((resolve) => {
+      const timer = realTimers.setTimeout(resolve, ms, 'timeout')
+      this.#wake = () => {
+        realTimers.clearTimeout(timer)
+        resolve('woken')
+      }
+    })
+  }
+}
+
+async function areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
+  for (const monitor of new Set(operations.map(({ locks }) => locks)))
+    if (!(await monitor?.areAllBlocked(operations.filter(({ locks }) => locks === monitor)))) return false
+  return true
+}
+
+const collator = new Intl.Collator('en', { numeric: true })
+
+/** Sorts steps by call and then by age, with background work last. The order of their creation may depend on real time. */
+function sortSteps(steps: PendingStep[]): PendingStep[] {
+  const rank = ({ call }: PendingStep): number => (call.index < 0 ? Number.MAX_SAFE_INTEGER : call.index)
+  return steps.sort((a, b) => rank(a) - rank(b) || collator.compare(a.id, b.id))
+}

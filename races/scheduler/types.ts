@@ -1,0 +1,52 @@
+/** The data that a run shares with its scheduling strategy, its adapters and its report. */
+import type { Footprint } from './footprint.ts'
+
+/** `send` performs an operation at its server, and `reply` passes the result to the application. */
+export type RaceStepKind = 'start' | 'send' | 'reply' | 'timer'
+
+/** An enabled step, as a strategy sees it. */
+export interface StepChoice extends Footprint {
+  /** Identifies the step among all runs that share the steps on which it depends. */
+  readonly id: string
+  readonly kind: RaceStepKind
+  /** The index of the call; -1 for background work that belongs to no call. */
+  readonly call: number
+  /** Whether the call has already returned, so that this is work that it left behind. */
+  readonly isDetached: boolean
+  /** The indexes of the earlier steps of the run that had to precede this one. */
+  readonly causes: readonly number[]
+}
+
+/** Whether a key with a time to live expires now, before it is due. */
+export interface ExpiryQuestion {
+  /** The key's original time to live. */
+  readonly ttlMs: number
+  /** Whether the current call has already accessed the key, so that the key would expire in the middle of the call. */
+  readonly isWithinCall: boolean
+}
+
+/** Resolves the nondeterminism of one run. */
+export interface SchedulingStrategy {
+  /**
+   * Returns the index of the next step. The steps of the call that ran last come first, and a timer comes last.
+   * @param isTimerNear whether a pending timer could overtake other steps. A timer that is cancelled later leaves no trace of that.
+   */
+  choose(steps: readonly StepChoice[], isTimerNear: boolean): number
+  /** Decides a question within the step that was chosen last. By default, no key expires early. */
+  decide?(question: ExpiryQuestion): boolean
+}
+
+/** One line of a run's report. */
+export interface RaceLogEntry {
+  /** The name of the call. */
+  readonly call: string
+  readonly text: string
+  /** The operation's result, once it is known. */
+  result?: string
+  /** Whether the server reported that the operation waits for a lock. */
+  isBlocked?: boolean
+  /** If this line is a late reply, the line of its operation. */
+  readonly replyTo?: RaceLogEntry
+  /** The application's source location, such as `src/stock.ts:12`. */
+  readonly location?: string
+}

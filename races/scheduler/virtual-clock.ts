@@ -1,0 +1,196 @@
+/** Virtual timers and clocks for the code of a run. Any other code, such as the test runner's, still gets the real ones. */
+import { syncBuiltinESMExports } from 'node:module'
+import timers from 'node:timers'
+import timerPromises from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { isInfrastructure, listCallerFiles } from './call-sites.ts'
+import { type CallContext, currentContext, rawContext, runInContext, runOutside } from './context.ts'
+import { everything } from './footprint.ts'
+import type { Patches } from './patches.ts'
+import { realTimers } from './real-time.ts'
+import type { PendingStep } from './run.ts'
+
+/** Node replaces a delay outside this range with 1. */
+const maxDelayMs = 2 ** 31 - 1
+
+/** The timers that were converted to numbers, by ID. IDs are negative, so that they cannot collide with Node's. */
+const timersById = new Map<number, VirtualTimer>()
+let lastTimerId = 0
+
+/**
+ * A timer of the application, with the methods of `NodeJS.Timeout`. During `setup` it runs in real time, so that `setup` can wait for it.
+ * If it is still pending when the calls start, it becomes a step of the background. It never fires after its run.
+ */
+class VirtualTimer {
+  readonly #context: CallContext
+  readonly #callback: () => void
+  readonly #delayMs: number
+  readonly #repeats: boolean
+  readonly #location: string | undefined
+  #step: PendingStep | undefined
+  #real: NodeJS.Timeout | undefined
+  #hasRef = true
+  #isCancelled = false
+  #id: number | undefined
+
+  constructor(context: CallContext, callback: () => void, delay: unknown, repeats: boolean) {
+    const { run } = context.call
+    this.#context = context
+    this.#callback = callback
+    this.#delayMs = Number(delay) >= 1 && Number(delay) <= maxDelayMs ? Math.trunc(Number(delay)) : 1
+    this.#repeats = repeats
+    this.#location = run.settings.locate?.()
+    if (run.phase === 'setup') run.on('start', () => this.#real && this.refresh())
+    run.on('end', () => this.close())
+    this.refresh()
+  }
+
+  refresh(): this {
+    const { call } = this.#context
+    const { run } = call
+    this.#unschedule()
+    if (this.#isCancelled) return this
+    if (run.phase === 'setup') this.#real = runOutside(() => realTimers.setTimeout(() => this.#fire(), this.#delayMs))
+    else if (run.phase === 'running')
+      this.#step = run.addStep(call, {
+        kind: 'timer',
+        dueMs: run.nowMs + this.#delayMs,
+        isOptional: () => this.#repeats || !this.#hasRef || call === run.background,
+        footprint: () => everything,
+        fire: () => {
+          run.record(call, `timer of ${this.#delayMs} ms fires, at ${run.nowMs} ms`, this.#location)
+          this.#fire()
+        },
+      })
+    return this
+  }
+
+  close(): this {
+    this.#isCancelled = true
+    this.#unschedule()
+    if (this.#id !== undefined) timersById.delete(this.#id)
+    return this
+  }
+
+  ref(): this {
+    this.#hasRef = true
+    return this
+  }
+
+  unref(): this {
+    this.#hasRef = false
+    return this
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef
+  }
+
+  [Symbol.toPrimitive](): number {
+    this.#id ??= --lastTimerId
+    if (!this.#isCancelled) timersById.set(this.#id, this)
+    return this.#id
+  }
+
+  #unschedule(): void {
+    realTimers.clearTimeout(this.#real)
+    if (this.#step !== undefined) this.#context.call.run.removeStep(this.#step)
+    this.#real = this.#step = undefined
+  }
+
+  #fire(): void {
+    if (this.#repeats) this.refresh()
+    else this.#unschedule()
+    runInContext(this.#context, this.#callback)
+  }
+}
+
+/** Returns the context if a timer that `setter` creates now should be virtual. */
+function findTimerContext(setter: (...args: never[]) => unknown): CallContext | undefined {
+  const context = rawContext()
+  if (context === undefined || context.call.run.phase === 'finished') return undefined
+  // A wrapper such as `util.promisify` or `AbortSignal.timeout` is a frame of Node, so look past those.
+  const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:'))
+  return caller !== undefined && isInfrastructure(caller) ? undefined : context
+}
+
+export function installVirtualClock(patches: Patches): void {
+  // Registered first so that it runs last, after the modules' properties have been restored.
+  patches.onRestore(syncBuiltinESMExports)
+  patchPromiseTimers(patches)
+  for (const target of [globalThis, timers] as (typeof timers)[]) {
+    patches.replace(target, 'setTimeout', (original) => wrapSetter(original, false))
+    patches.replace(target, 'setInterval', (original) => wrapSetter(original as typeof setTimeout, true))
+    for (const name of ['clearTimeout', 'clearInterval'] as const)
+      patches.replace(target, name, (original) => (handle: unknown) => {
+        const timer = handle instanceof VirtualTimer ? handle : typeof handle === 'object' ? undefined : timersById.get(Number(handle))
+        if (timer === undefined) original(handle as NodeJS.Timeout)
+        else timer.close()
+      })
+  }
+  patchClocks(patches)
+  syncBuiltinESMExports()
+}
+
+function wrapSetter(original: typeof setTimeout, repeats: boolean): typeof setTimeout {
+  function setTimer(callback: (...args: unknown[]) => void, delay?: number, ...args: unknown[]): unknown {
+    const context = typeof callback === 'function' ? findTimerContext(setTimer) : undefined
+    if (context === undefined) return original(callback, delay, ...args)
+    return new VirtualTimer(context, () => callback(...args), delay, repeats)
+  }
+  const promisified: typeof timerPromises.setTimeout = (...args) => timerPromises.setTimeout(...args)
+  return Object.assign(setTimer, repeats ? {} : { [promisify.custom]: promisified }) as unknown as typeof setTimeout
+}
+
+function patchPromiseTimers(patches: Patches): void {
+  patches.replace(timerPromises, 'setTimeout', (original) => {
+    function sleep<T>(delay?: number, value?: T, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<T> {
+      const context = findTimerContext(sleep)
+      const { signal } = options
+      if (context === undefined || signal?.aborted) return original(delay, value as T, options)
+      return new Promise((resolve) => {
+        const onAbort = (): void => {
+          timer.close()
+          // The real function now rejects at once, with Node's own AbortError.
+          resolve(original(delay, value as T, options))
+        }
+        const onTimeout = (): void => {
+          signal?.removeEventListener('abort', onAbort)
+          resolve(value as T)
+        }
+        const timer = new VirtualTimer(context, onTimeout, delay, false)
+        signal?.addEventListener('abort', onAbort, { once: true })
+      })
+    }
+    return sleep
+  })
+  patches.replace(AbortSignal, 'timeout', (original) => {
+    function timeout(delay: number): AbortSignal {
+      const context = findTimerContext(timeout)
+      if (context === undefined) return original.call(AbortSignal, delay)
+      const controller = new AbortController()
+      const abort = (): void => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'))
+      new VirtualTimer(context, abort, delay, false).unref()
+      return controller.signal
+    }
+    return timeout
+  })
+}
+
+function patchClocks(patches: Patches): void {
+  const RealDate = Date
+  patches.replace(RealDate, 'now', (original) => () => {
+    const run = currentContext()?.call.run
+    return run === undefined ? original() : run.epochMs + run.nowMs
+  })
+  patches.replace(performance, 'now', (original) => () => {
+    const run = currentContext()?.call.run
+    return run === undefined ? original.call(performance) : run.epochMs - performance.timeOrigin + run.nowMs
+  })
+  // A proxy keeps `instanceof Date` true for dates from before, during and after the search.
+  patches.replace(
+    globalThis,
+    'Date',
+    () => new Proxy(RealDate, { construct: (target, args, as) => Reflect.construct(target, args.length === 0 ? [RealDate.now()] : args, as) }),
+  )
+}

@@ -1,0 +1,48 @@
+/**
+ * Encodes the choices of a run as a string. Each step is the letter of its call, or `_` for the background, followed by its index among
+ * that call's enabled steps unless that is 0. `!` lets a key expire early, and `.` does not. A leading `+` starts all calls in one tick.
+ */
+import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+
+export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*$/
+
+function letterOf({ call }: StepChoice): string {
+  return call < 0 ? '_' : String.fromCharCode('a'.charCodeAt(0) + call)
+}
+
+/** Wraps a strategy, and appends each of its choices to `tokens`. */
+export function recordChoices(strategy: SchedulingStrategy, tokens: string[]): SchedulingStrategy {
+  return {
+    choose: (steps, isTimerNear) => {
+      const choice = strategy.choose(steps, isTimerNear)
+      const letter = letterOf(steps[choice] as StepChoice)
+      tokens.push(`${letter}${steps.slice(0, choice).filter((step) => letterOf(step) === letter).length || ''}`)
+      return choice
+    },
+    decide: (question) => {
+      const answer = strategy.decide?.(question) ?? false
+      tokens.push(answer ? '!' : '.')
+      return answer
+    },
+  }
+}
+
+/** Makes the choices of a replay string. If a choice is impossible or the string has ended, it takes the first step. */
+export class ReplayStrategy implements SchedulingStrategy {
+  readonly #tokens: string[]
+
+  constructor(replay: string) {
+    this.#tokens = replay.match(/[a-z_]\d*|[!.]/g) ?? []
+  }
+
+  choose(steps: readonly StepChoice[]): number {
+    while (this.#tokens[0] === '!' || this.#tokens[0] === '.') this.#tokens.shift()
+    const token = this.#tokens.shift() ?? ''
+    const step = steps.filter((one) => letterOf(one) === token[0])[Number(token.slice(1))]
+    return step === undefined ? 0 : steps.indexOf(step)
+  }
+
+  decide(): boolean {
+    return (this.#tokens[0] === '!' || this.#tokens[0] === '.') && this.#tokens.shift() === '!'
+  }
+}
