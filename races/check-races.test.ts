@@ -133,7 +133,16 @@ describe('virtual time', () => {
   })
 
   it('schedules a timer that setup started, and leaves neither it nor a patch behind', async () => {
-    const globals = () => [setTimeout, clearTimeout, setInterval, Date, Date.now, performance.now, AbortSignal.timeout, Socket.prototype.write]
+    const globals = () => [
+      setTimeout,
+      clearTimeout,
+      setInterval,
+      Date,
+      Date.now,
+      performance.now,
+      AbortSignal.timeout,
+      Socket.prototype.write,
+    ]
     const before = globals()
     let ticks = 0
     const setup = () => {

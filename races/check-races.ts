@@ -22,7 +22,8 @@ let queue: Promise<unknown> = Promise.resolve()
 /** @param callerFiles the files of the calling frames, from which the project's packages are resolved */
 export async function searchForRaces(options: AnyRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult> {
   validateRaceOptions(options)
-  if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup') throw badOption('checkRaces cannot run inside another search')
+  if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
+    throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
   const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
   const result = queue.then(() =>
@@ -82,7 +83,8 @@ class RaceSearch {
     // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
     const together = separate ? null : await this.#attemptAndConfirm(new ReplayStrategy(''), { startsTogether: true })
     if (together !== null) throw await this.#explain(together, schedules + 1)
-    if (diverged > 0) this.#notes.add(`${plural(diverged, 'schedule')} did not repeat, so something is nondeterministic or not reset by setup.`)
+    if (diverged > 0)
+      this.#notes.add(`${plural(diverged, 'schedule')} did not repeat, so something is nondeterministic or not reset by setup.`)
     else if (!isExhausted) this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise schedules to cover the rest.`)
     return this.#conclude(schedules, isExhausted)
   }
@@ -99,7 +101,10 @@ class RaceSearch {
     const ignored = uncontrolled.length === 0 ? [] : [`The order of this I/O was not controlled: ${uncontrolled.join(', ')}.`]
     if (!this.#hasSchedulingPoint)
       throw new Error(
-        ['checkRaces: nothing was explored, because the calls reached no query, command, fetch or timer; wrap what they await in controlled().', ...ignored].join(' '),
+        [
+          'checkRaces: nothing was explored, because the calls reached no query, command, fetch or timer; wrap what they await in controlled().',
+          ...ignored,
+        ].join(' '),
       )
     const notes = [...this.#notes, ...ignored, ...this.#oracle.notes]
     const exhausted = isExhausted && uncontrolled.length === 0
@@ -134,7 +139,9 @@ class RaceSearch {
     const { execution, problem } = again ?? found
     const notes = [
       ...(again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled.'] : []),
-      ...(replay.includes('!') ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.'] : []),
+      ...(replay.includes('!')
+        ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
+        : []),
       ...this.#oracle.notes,
     ]
     const outcome = this.#oracle.outcomeOf(execution)

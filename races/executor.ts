@@ -8,6 +8,7 @@ import { SourceLocator } from './scheduler/call-sites.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
 import { Patches } from './scheduler/patches.ts'
 import { Run } from './scheduler/run.ts'
+import { executeRun } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { recordChoices } from './search/replay-string.ts'
 
@@ -75,12 +76,28 @@ export class RaceExecutor {
   /** @throws whatever `setup`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
     const { setup, calls, teardown, latency = raceDefaults.latency, separate = false } = this.#options
-    const { isSerial = false, startsTogether = false, variesIds = false, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
+    const {
+      isSerial = false,
+      startsTogether = false,
+      variesIds = false,
+      locates = false,
+      expiryLimitMs = Number.POSITIVE_INFINITY,
+    } = settings
     const locator = locates ? new SourceLocator() : null
-    const run = new Run({ latencyMs: latency, areCallsSeparate: separate, isSerial, maxSteps, idleTimeoutMs, ...(locator && { locate: () => locator.locate() }) })
+    const run = new Run({
+      latencyMs: latency,
+      areCallsSeparate: separate,
+      isSerial,
+      maxSteps,
+      idleTimeoutMs,
+      ...(locator && { locate: () => locator.locate() }),
+    })
     const tokens = startsTogether ? ['+'] : []
     const recording = recordChoices(strategy, tokens)
-    const limited: SchedulingStrategy = { ...recording, decide: (question) => question.ttlMs < expiryLimitMs && recording.decide?.(question) === true }
+    const limited: SchedulingStrategy = {
+      ...recording,
+      decide: (question) => question.ttlMs < expiryLimitMs && recording.decide?.(question) === true,
+    }
     try {
       const app = await runInContext({ call: run.background }, async () => setup())
       try {
@@ -89,7 +106,7 @@ export class RaceExecutor {
           await this.#forEachSession((session) => session.beginRun?.(run, variesIds))
           setAdoptingRun(run)
           const bodies = Object.entries(calls).map(([name, call]) => [name, () => call(app)] as const)
-          await runOutside(() => run.execute(bodies, limited, startsTogether))
+          await executeRun(run, bodies, limited, startsTogether)
         } finally {
           setAdoptingRun(null)
           run.end()

@@ -84,8 +84,11 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
   for (const [name, call] of entries) if (typeof call !== 'function') fail(`calls.${name} must be a function, as in (app) => app.sell()`)
   const limit = check === undefined ? maxCalls.withoutCheck : maxCalls.withCheck
   if (entries.length > limit)
-    fail(`${entries.length} calls are more than the ${limit} that are supported ${check ? 'with' : 'without'} check; most races need two or three`)
-  if (check !== undefined && observe !== undefined) fail('observe is for the comparison with serial orders, which check replaces; remove one')
+    fail(
+      `${entries.length} calls are more than the ${limit} that are supported ${check ? 'with' : 'without'} check; most races need two or three`,
+    )
+  if (check !== undefined && observe !== undefined)
+    fail('observe is for the comparison with serial orders, which check replaces; remove one')
   if (replay !== undefined && (typeof replay !== 'string' || replay === '' || !replayPattern.test(replay)))
     fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
   if (replay !== undefined && options.requireExhaustive)

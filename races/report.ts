@@ -43,7 +43,9 @@ function formatReport(report: RaceReport): string {
     .with({ kind: 'outcome' }, () => 'no serial order has this outcome')
     .exhaustive()
   const outcomes = problem.kind === 'outcome' ? formatOutcomes(report) : []
-  return [`Race: ${headline}`, ...outcomes, '', ...formatLog(log), '', `replay: '${replay}'`, ...notes.map((note) => `note: ${note}`)].join('\n')
+  return [`Race: ${headline}`, ...outcomes, '', ...formatLog(log), '', `replay: '${replay}'`, ...notes.map((note) => `note: ${note}`)].join(
+    '\n',
+  )
 }
 
 function formatOutcomes({ outcome, serial }: RaceReport): string[] {
@@ -51,7 +53,10 @@ function formatOutcomes({ outcome, serial }: RaceReport): string[] {
   const names = [...new Set([...Object.keys(outcome), ...differing])].filter((name) => differing.includes(name))
   const line = (label: string, values: RaceOutcome): string =>
     visible(`  ${label}: ${names.map((name) => `${name} = ${formatValue(values[name])}`).join(', ')}`)
-  return [line('this schedule', outcome), ...new Set(serial.filter(({ hasExpiry }) => !hasExpiry).map((other) => line(other.order.join(', then '), other.outcome)))]
+  return [
+    line('this schedule', outcome),
+    ...new Set(serial.filter(({ hasExpiry }) => !hasExpiry).map((other) => line(other.order.join(', then '), other.outcome))),
+  ]
 }
 
 function formatLog(log: readonly RaceLogEntry[]): string[] {

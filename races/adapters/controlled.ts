@@ -1,7 +1,7 @@
+import { formatValue } from '../format-value.ts'
 import { currentCall } from '../scheduler/context.ts'
 import { everything } from '../scheduler/footprint.ts'
 import { scheduleOperation } from '../scheduler/operation.ts'
-import { formatValue } from '../format-value.ts'
 
 /**
  * Makes an asynchronous function a scheduling point: during a search, other calls can run before it starts and before its caller gets

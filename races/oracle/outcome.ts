@@ -16,7 +16,10 @@ const minGeneratedLength = 7
 
 /** Returns the outcome of a run as JSON, with IDs and times as they were. Unless `hasValues` is set, it contains only errors. */
 export function captureOutcome({ run, state }: RaceExecution, hasValues: boolean): RaceOutcome {
-  const results = run.calls.map(({ name, outcome }) => [name, outcome?.isError ? `throws ${thrownText(outcome.value)}` : hasValues && outcome?.value])
+  const results = run.calls.map(({ name, outcome }) => [
+    name,
+    outcome?.isError ? `throws ${thrownText(outcome.value)}` : hasValues && outcome?.value,
+  ])
   const replacer = (_: string, value: unknown): unknown => {
     if (value instanceof Error) return `error: ${value.message}`
     if (value instanceof Map || value instanceof Set) return { [unordered]: [...value] }
@@ -36,7 +39,10 @@ export class OutcomeNormalizer {
   learn(first: RaceOutcome, second: RaceOutcome): void {
     const [some, others] = [first, second].map((outcome) => listLeaves(outcome, '')) as [Leaf[], Leaf[]]
     for (const path of new Set([...some, ...others].map((leaf) => leaf.path))) {
-      const [a, b] = [some, others].map((leaves) => leaves.flatMap((leaf) => (leaf.path === path ? [leaf.text] : [])).sort()) as [string[], string[]]
+      const [a, b] = [some, others].map((leaves) => leaves.flatMap((leaf) => (leaf.path === path ? [leaf.text] : [])).sort()) as [
+        string[],
+        string[],
+      ]
       if (String(a) === String(b)) continue
       if (a.length !== b.length || a.some((text) => text.length < minGeneratedLength && !b.includes(text)))
         throw new Error(
@@ -55,7 +61,11 @@ export class OutcomeNormalizer {
         return isTime(value) ? '<time>' : value !== null && this.generated.has(path) ? rename(String(value)) : value
       const rows = (value as RaceOutcome)[unordered] as Json[] | undefined
       if (rows !== undefined)
-        return visit(sortBy(rows, (row) => JSON.stringify(visit(row, path, (id) => numbers.get(id) ?? '?'))), path, rename)
+        return visit(
+          sortBy(rows, (row) => JSON.stringify(visit(row, path, (id) => numbers.get(id) ?? '?'))),
+          path,
+          rename,
+        )
       const entries = path === '' ? Object.entries(value) : sortBy(Object.entries(value), ([key]) => key)
       return Object.fromEntries(entries.map(([key, member]) => [key, visit(member, joinPath(path, key), rename)]))
     }

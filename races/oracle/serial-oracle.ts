@@ -52,7 +52,9 @@ export class SerialOracle {
     const limit = formatShortDuration(this.expiryLimitMs / 1000)
     return [
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
-      ...(Number.isFinite(this.expiryLimitMs) ? [`Keys that live ${limit} or more never expired early, because check fails if one expires between calls.`] : []),
+      ...(Number.isFinite(this.expiryLimitMs)
+        ? [`Keys that live ${limit} or more never expired early, because check fails if one expires between calls.`]
+        : []),
     ]
   }
 
@@ -71,7 +73,9 @@ export class SerialOracle {
       const { stuck, checkFailure, run } = plain.execution
       const failure = stuck.length > 0 ? `${stuck.join(' and ')} did not finish` : checkFailure?.message
       if (failure !== undefined)
-        throw new Error(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, { cause: checkFailure?.cause })
+        throw new Error(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, {
+          cause: checkFailure?.cause,
+        })
       haveAllThrown &&= run.calls.every(({ outcome }) => outcome?.isError)
       const outcome = this.#capture(plain.execution)
       if (count++ < maxRepeatedOrders && check === undefined)
@@ -79,7 +83,8 @@ export class SerialOracle {
       found.push({ order, hasExpiry: false, outcome }, ...(await this.#runWithExpiries(order, plain.ttls)))
     }
     const { outcome } = found[0] as SerialOutcome
-    if (haveAllThrown) throw new Error(`checkRaces: nothing was checked, because every call fails: ${names[0]} ${outcome[names[0] as string]}`)
+    if (haveAllThrown)
+      throw new Error(`checkRaces: nothing was checked, because every call fails: ${names[0]} ${outcome[names[0] as string]}`)
     if (check === undefined && found.every((serial) => Object.values(serial.outcome).every((value) => value === null)))
       throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
     this.#serial = [...this.#serial, ...found.map((serial) => ({ ...serial, outcome: this.#normalizer.normalize(serial.outcome) }))]
@@ -113,7 +118,9 @@ export class SerialOracle {
   async #runWithExpiries(order: readonly string[], ttls: readonly number[]): Promise<SerialOutcome[]> {
     const found: SerialOutcome[] = []
     const extend = (answers: readonly boolean[], all: readonly number[]): { answers: boolean[]; ttlMs: number }[] =>
-      all.flatMap((ttlMs, at) => (at < answers.length ? [] : [{ answers: [...answers, ...Array(at - answers.length).fill(false), true], ttlMs }]))
+      all.flatMap((ttlMs, at) =>
+        at < answers.length ? [] : [{ answers: [...answers, ...Array(at - answers.length).fill(false), true], ttlMs }],
+      )
     const queue = extend([], ttls)
     for (const [i, { answers, ttlMs }] of queue.entries()) {
       if (ttlMs >= this.expiryLimitMs) continue

@@ -82,7 +82,8 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       // The run has given up on this call. Let its cleanup code run.
       if (run.phase !== 'running') return deliver()
       const fire = (): void => {
-        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate) run.log.push({ call: call.name, text: 'gets the reply', replyTo: first })
+        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate)
+          run.log.push({ call: call.name, text: 'gets the reply', replyTo: first })
         deliver()
       }
       run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, footprint: () => run.memoryOf(call), fire })

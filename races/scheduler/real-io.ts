@@ -68,7 +68,8 @@ export function watchRealIo(patches: Patches): void {
   // A write to an open socket usually completes at once, and creates no asynchronous resource.
   patches.replace(Socket.prototype, 'write', (original) => {
     return function write(this: Socket, ...args: unknown[]): boolean {
-      if (currentContext() !== undefined && this.remotePort !== undefined) reportUnobservable(`a socket to ${this.remoteAddress}:${this.remotePort}`)
+      if (currentContext() !== undefined && this.remotePort !== undefined)
+        reportUnobservable(`a socket to ${this.remoteAddress}:${this.remotePort}`)
       return Reflect.apply(original, this, args)
     }
   })

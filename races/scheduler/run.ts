@@ -6,7 +6,6 @@
  * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
  */
 import { sortBy } from '../../core/collections.ts'
-import { runInContext } from './context.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import { elapsedMs, nextTurn, realDateNow, realTimers } from './real-time.ts'
 import type { ExpiryQuestion, RaceLogEntry, RaceStepKind, SchedulingStrategy, StepChoice } from './types.ts'
@@ -82,8 +81,8 @@ export interface LockMonitor {
 
 /** The real time for which the run waits for a server, a connection or other real I/O. */
 const ioTimeoutMs = 30_000
-/** The virtual time after which a serial run starts the next call although the last one is still polling. */
-const maxSerialWaitMs = 3_600_000
+/** The number of timers after which a serial run assumes that a call polls for one that has not started. */
+const maxSerialTimers = 500
 /** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
 const pollMs = { first: 1, max: 50 }
 
@@ -175,12 +174,12 @@ export class Run {
   }
 
   /**
-   * Runs the calls until all have finished or none can continue.
+   * Runs the calls until all have finished or none can continue. Use `executeRun`, which gives each body its context.
    * @param startsTogether whether all calls start in the same tick, as with `Promise.all`, instead of in steps of their own
    * @throws Error if the calls exceed `maxSteps`, or real I/O does not finish
    */
   async execute(
-    bodies: readonly (readonly [name: string, body: () => unknown])[],
+    bodies: readonly (readonly [name: string, body: (call: RunCall) => Promise<unknown>])[],
     strategy: SchedulingStrategy,
     startsTogether = false,
   ): Promise<void> {
@@ -214,13 +213,13 @@ export class Run {
     return this.settings.areCallsSeparate ? { reads: [], writes: [`call/${index}/`] } : sharedMemory
   }
 
-  #start(call: RunCall, body: () => unknown): void {
+  #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
     this.record(call, 'starts')
     const finish = (isError: boolean) => (value: unknown) => {
       call.outcome = { isError, value }
       this.wake()
     }
-    runInContext({ call }, async () => body()).then(finish(false), finish(true))
+    body(call).then(finish(false), finish(true))
   }
 
   async #loop(strategy: SchedulingStrategy): Promise<void> {
@@ -249,7 +248,8 @@ export class Run {
       }
       if (idleSince !== undefined && this.uncontrolled.size === 0) this.uncontrolled.add('an unknown event that a call waited for')
       idleSince = undefined
-      if (this.trace.length === maxSteps) throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
+      if (this.trace.length === maxSteps)
+        throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
       const choices = enabled.map((step) => this.#describe(step))
       const isTimerNear = this.#pending.some(({ dueMs }) => dueMs !== undefined && dueMs - this.nowMs <= latencyMs)
       const index = strategy.choose(choices, isTimerNear)
@@ -268,7 +268,8 @@ export class Run {
     const isReady = (step: PendingStep, i: number): boolean =>
       step.connection === undefined ||
       step.isContinuation === true ||
-      (!steps.slice(0, i).some((other) => this.#shareQueue(step, other)) && !(step.kind === 'send' && this.busyConnections.has(step.connection)))
+      (!steps.slice(0, i).some((other) => this.#shareQueue(step, other)) &&
+        !(step.kind === 'send' && this.busyConnections.has(step.connection)))
     const last = this.trace.at(-1)?.call
     const ready = sortBy(sortSteps(steps.filter(isReady)), ({ call }) => call.index !== last)
     const [timer] = sortBy(
@@ -277,17 +278,18 @@ export class Run {
     )
     if (timer === undefined) return ready
     const { latencyMs, isSerial } = this.settings
-    if (isSerial) return this.#isCallWaitingFor(timer) || ready.length === 0 ? [...ready, timer] : ready
+    if (isSerial) return this.#isCallWaitingForTimer() || ready.length === 0 ? [...ready, timer] : ready
     if (ready.every(({ sinceMs }) => (timer.dueMs as number) - sinceMs <= latencyMs)) return [...ready, timer]
     this.notes.add(`No step was delayed by more than ${latencyMs} ms, so longer timers never fired first; raise latency to try that.`)
     return ready
   }
 
-  /** Whether a call is unfinished, and `timer` is close enough that it may be waiting for it rather than for a call that has not started. */
-  #isCallWaitingFor(timer: PendingStep): boolean {
+  /** Whether a serial run should fire a timer before it starts the next call. */
+  #isCallWaitingForTimer(): boolean {
     const starts = this.#pending.filter(({ kind }) => kind === 'start').length
-    const unfinished = this.calls.filter(({ outcome }) => outcome === undefined).length
-    return unfinished > starts && (timer.dueMs as number) <= maxSerialWaitMs
+    if (this.calls.filter(({ outcome }) => outcome === undefined).length === starts) return false
+    const sinceStart = this.trace.slice(this.trace.findLastIndex(({ kind }) => kind === 'start'))
+    return sinceStart.filter(({ kind }) => kind === 'timer').length < maxSerialTimers
   }
 
   #shareQueue(a: PendingStep, b: PendingStep): boolean {

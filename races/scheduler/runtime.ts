@@ -1,7 +1,9 @@
 /** Installs the patches that every run needs, and removes them when the last user has finished. */
-import { stopTrackingContexts } from './context.ts'
+import { runInContext, runOutside, stopTrackingContexts } from './context.ts'
 import { Patches } from './patches.ts'
 import { watchRealIo } from './real-io.ts'
+import type { Run, RunCall } from './run.ts'
+import type { SchedulingStrategy } from './types.ts'
 import { installVirtualClock } from './virtual-clock.ts'
 
 const patches = new Patches()
@@ -21,4 +23,15 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>): Promise<T
       stopTrackingContexts()
     }
   }
+}
+
+/** Calls `run.execute` with each body in the context of its call. It requires `withSchedulerRuntime`. */
+export function executeRun(
+  run: Run,
+  bodies: readonly (readonly [name: string, body: () => unknown])[],
+  strategy: SchedulingStrategy,
+  startsTogether = false,
+): Promise<void> {
+  const inContext = bodies.map(([name, body]) => [name, (call: RunCall) => runInContext({ call }, async () => body())] as const)
+  return runOutside(() => run.execute(inContext, strategy, startsTogether))
 }

@@ -191,6 +191,7 @@ function patchClocks(patches: Patches): void {
   patches.replace(
     globalThis,
     'Date',
-    () => new Proxy(RealDate, { construct: (target, args, as) => Reflect.construct(target, args.length === 0 ? [RealDate.now()] : args, as) }),
+    () =>
+      new Proxy(RealDate, { construct: (target, args, as) => Reflect.construct(target, args.length === 0 ? [RealDate.now()] : args, as) }),
   )
 }

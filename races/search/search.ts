@@ -185,7 +185,9 @@ function costOf({ steps }: ChoicePoint, choice: number, lastCall: number | undef
 function listAsleepAfter({ point: { steps, tried, asleep }, choice }: ScheduleEdge): string[] {
   const earlier = tried.slice(0, tried.indexOf(choice))
   const chosen = steps?.[choice] as StepChoice
-  return (steps ?? []).flatMap((step, i) => ((asleep.includes(step.id) || earlier.includes(i)) && !conflicts(step, chosen) ? [step.id] : []))
+  return (steps ?? []).flatMap((step, i) =>
+    (asleep.includes(step.id) || earlier.includes(i)) && !conflicts(step, chosen) ? [step.id] : [],
+  )
 }
 
 /**
