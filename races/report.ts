@@ -1,7 +1,8 @@
 /** The error for a race, and its text. */
 import { match } from 'ts-pattern'
 import { thrownText } from '../core/errors.ts'
-import { clip, visible } from '../core/text/text.ts'
+import { visible } from '../core/text/text.ts'
+import { formatSchedule } from './format-schedule.ts'
 import { formatValue } from './format-value.ts'
 import { listDifferences, type RaceOutcome } from './oracle/outcome.ts'
 import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
@@ -32,8 +33,6 @@ export class RaceError extends Error {
   }
 }
 
-const maxTextWidth = 300
-
 function formatReport(report: RaceReport): string {
   const { problem, log, replay, notes } = report
   const headline = match(problem)
@@ -43,7 +42,7 @@ function formatReport(report: RaceReport): string {
     .with({ kind: 'outcome' }, () => 'no serial order has this outcome')
     .exhaustive()
   const outcomes = problem.kind === 'outcome' ? formatOutcomes(report) : []
-  return [`Race: ${headline}`, ...outcomes, '', ...formatLog(log), '', `replay: '${replay}'`, ...notes.map((note) => `note: ${note}`)].join(
+  return [`Race: ${headline}`, ...outcomes, '', ...formatSchedule(log), '', `replay: '${replay}'`, ...notes.map((note) => `note: ${note}`)].join(
     '\n',
   )
 }
@@ -57,20 +56,4 @@ function formatOutcomes({ outcome, serial }: RaceReport): string[] {
     line('this schedule', outcome),
     ...new Set(serial.filter(({ hasExpiry }) => !hasExpiry).map((other) => line(other.order.join(', then '), other.outcome))),
   ]
-}
-
-function formatLog(log: readonly RaceLogEntry[]): string[] {
-  // A start is worth a line only if something else happens before the call's first operation.
-  const shown = log.filter(({ text, call }, i) => text !== 'starts' || log[i + 1]?.call !== call)
-  const width = Math.max(...shown.map(({ call }) => call.length))
-  return shown.map(({ call, text, result, isBlocked, location, replyTo }, i) => {
-    const parts = [
-      clip(text, maxTextWidth),
-      ...(replyTo === undefined ? [] : [`to step ${shown.indexOf(replyTo) + 1}`]),
-      ...(isBlocked ? ['(waits for a lock)'] : []),
-      ...(result === undefined ? [] : [`→ ${clip(result, maxTextWidth)}`]),
-      ...(location === undefined ? [] : [` at ${location}`]),
-    ]
-    return visible(`${String(i + 1).padStart(4)}  ${call.padEnd(width)}  ${parts.join(' ')}`)
-  })
 }
