@@ -22,6 +22,9 @@ interface AsyncRequest {
 /** A real timer that is longer than this is assumed to be a timeout that will be cancelled, and is not waited for. */
 const maxAwaitedTimerMs = 1000
 
+/** The sockets whose traffic an adapter schedules and waits for. */
+export const controlledSockets: WeakSet<Socket> = new WeakSet()
+
 export function watchRealIo(patches: Patches): void {
   /** By async ID, a function that marks a request as finished. */
   const unfinished = new Map<number, () => void>()
@@ -68,7 +71,7 @@ export function watchRealIo(patches: Patches): void {
   // A write to an open socket usually completes at once, and creates no asynchronous resource.
   patches.replace(Socket.prototype, 'write', (original) => {
     return function write(this: Socket, ...args: unknown[]): boolean {
-      if (currentContext() !== undefined && this.remotePort !== undefined)
+      if (currentContext() !== undefined && this.remotePort !== undefined && !controlledSockets.has(this))
         reportUnobservable(`a socket to ${this.remoteAddress}:${this.remotePort}`)
       return Reflect.apply(original, this, args)
     }

@@ -113,6 +113,7 @@ export class Run {
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
   readonly #holds: Map<{ readonly isPending: () => boolean }, string> = new Map()
+  readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
   readonly #listeners: { start: (() => void)[]; end: (() => void)[] } = { start: [], end: [] }
   #wake: () => void = () => {}
 
@@ -166,6 +167,11 @@ export class Run {
   /** Delays the next step until `isPending` first returns false. It is polled. */
   holdWhile(isPending: () => boolean, what: string): void {
     this.#holds.set({ isPending }, what)
+  }
+
+  /** Delays every step before which `isPending` returns true, for I/O that starts and stops without notice. It is polled. */
+  holdWhenever(isPending: () => boolean, what: string): void {
+    this.#standingHolds.set({ isPending }, what)
   }
 
   /** Makes the run look again at its operations and holds, if it is waiting for them. */
@@ -317,6 +323,7 @@ export class Run {
     const began = elapsedMs()
     for (let delayMs = pollMs.first; elapsedMs() - began < ioTimeoutMs; ) {
       await nextTurn()
+      for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
       for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
       const operations = [...this.inFlight]
       if (this.#holds.size === 0 && operations.length === 0) return

@@ -109,8 +109,8 @@ class VirtualTimer {
 function findTimerContext(setter: (...args: never[]) => unknown): CallContext | undefined {
   const context = rawContext()
   if (context === undefined || context.call.run.phase === 'finished') return undefined
-  // A wrapper such as `util.promisify` or `AbortSignal.timeout` is a frame of Node, so look past those.
-  const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:'))
+  // A wrapper such as `util.promisify` or `AbortSignal.timeout` is a frame of Node, so look past those, but not past its `fetch`.
+  const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici'))
   return caller !== undefined && isInfrastructure(caller) ? undefined : context
 }
 
