@@ -128,7 +128,6 @@ export class RaceExecutor {
     const inspected = new Set<string>()
     const empty = { stuck, inspected, state: {}, checkFailure: null }
     if (stuck.length > 0) return empty
-    if (check === undefined) await this.#summarizeResults(run)
     if (observe !== undefined) return { ...empty, state: { observed: await observe(app) } }
     if (check === undefined) {
       const state = {}
@@ -142,14 +141,6 @@ export class RaceExecutor {
     } catch (cause) {
       return { ...empty, checkFailure: { message: thrownText(cause).trim(), cause } }
     }
-  }
-
-  async #summarizeResults(run: Run): Promise<void> {
-    await this.#forEachSession(async (session) => {
-      for (const call of run.calls)
-        if (session.summarizeResult !== undefined && call.outcome?.isError === false)
-          call.outcome = { isError: false, value: await session.summarizeResult(call.outcome.value) }
-    })
   }
 
   /** Calls `use` for every session, even if it throws for one, and then throws the first error. */

@@ -28,8 +28,6 @@ export interface AdapterSession {
    * unordered rows or members, and `expiredValue` for a key that is absent because it expired early.
    */
   snapshot?(run: Run): Promise<Readonly<Record<string, unknown>>>
-  /** Returns a call's result with the client's own objects, such as HTTP responses, replaced by data that can be compared. */
-  summarizeResult?(result: unknown): Promise<unknown>
   /** Closes the adapter's own connections. */
   close?(): Promise<void>
 }
