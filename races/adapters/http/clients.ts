@@ -1,0 +1,92 @@
+/** Notices the requests of `node:http` and of undici, which implements `fetch`, and the sockets on which they are sent. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { Agent, ClientRequest, type IncomingMessage } from 'node:http'
+import { Socket } from 'node:net'
+import { type CallContext, runInContext, runOutside } from '../../scheduler/context.ts'
+import type { Patches } from '../../scheduler/patches.ts'
+import { bindEvents } from './bind-events.ts'
+import type { HttpExchange } from './exchange.ts'
+
+/** Begins an exchange for a request that the running code is creating, unless the request must run directly. */
+type ExchangeFactory = () => HttpExchange | undefined
+
+interface UndiciMessage {
+  readonly request: { body: unknown }
+  readonly socket: Socket
+}
+
+export function watchHttpClients(patches: Patches, begin: ExchangeFactory): void {
+  watchNodeClient(patches, begin)
+  watchUndici(patches, begin)
+}
+
+/** Patches prototypes, because libraries keep their own references to `http.request`. */
+function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
+  const exchanges = new WeakMap<ClientRequest, HttpExchange | undefined>()
+  const track = (request: ClientRequest): HttpExchange | undefined => {
+    if (exchanges.has(request)) return exchanges.get(request)
+    const exchange = begin()
+    exchanges.set(request, exchange)
+    if (exchange === undefined) return undefined
+    bindEvents(request, exchange.context)
+    request.prependListener('response', (response: IncomingMessage) => bindEvents(response, exchange.context))
+    // The application need not expect the error with which the end of a run closes its request.
+    exchange.onCancel = () => request.on('error', () => {})
+    return exchange
+  }
+  patches.replace(Agent.prototype as Agent & { addRequest(...args: unknown[]): void }, 'addRequest', (original) => {
+    return function addRequest(this: Agent, ...args: unknown[]): void {
+      // The agent's connections outlive the call, and the exchange waits for them itself.
+      if (track(args[0] as ClientRequest) === undefined) original.apply(this, args)
+      else runOutside(() => original.apply(this, args))
+    }
+  })
+  patches.replace(ClientRequest.prototype, 'onSocket', (original) => {
+    return function onSocket(this: ClientRequest & { socketPath?: string }, ...args: [Socket]): void {
+      track(this)?.attach(args[0], this.socketPath)
+      original.apply(this, args)
+    }
+  })
+}
+
+/** Uses diagnostics channels, which work for every copy of undici and every saved reference to `fetch`. */
+function watchUndici(patches: Patches, begin: ExchangeFactory): void {
+  const exchanges = new WeakMap<object, HttpExchange>()
+  const listen = (name: string, listener: (message: UndiciMessage) => void): void => {
+    subscribe(`undici:${name}`, listener as (message: unknown) => void)
+    patches.onRestore(() => unsubscribe(`undici:${name}`, listener as (message: unknown) => void))
+  }
+  listen('request:create', ({ request }) => {
+    const exchange = begin()
+    if (exchange === undefined) return
+    exchanges.set(request, exchange)
+    exchange.awaitsSocket = true
+    bindGenerator(request.body, exchange.context)
+  })
+  listen('client:sendHeaders', ({ request, socket }) => exchanges.get(request)?.attach(socket))
+  listen('request:error', ({ request }) => exchanges.get(request)?.attach(undefined))
+
+  // Undici connects in the tick in which it announces that. Its connections outlive the call, like those of an agent.
+  let isUndiciConnecting = false
+  listen('client:beforeConnect', () => {
+    isUndiciConnecting = true
+    queueMicrotask(() => {
+      isUndiciConnecting = false
+    })
+  })
+  patches.replace(Socket.prototype, 'connect', (original) => {
+    return function connect(this: Socket, ...args: unknown[]): Socket {
+      const proceed = (): Socket => Reflect.apply(original, this, args)
+      if (!isUndiciConnecting) return proceed()
+      isUndiciConnecting = false
+      return runOutside(proceed)
+    }
+  })
+}
+
+/** `fetch` passes a body as a generator, which pulls from the application's stream in the context of the connection. */
+function bindGenerator(body: unknown, context: CallContext): void {
+  const generator = body as Partial<AsyncGenerator> | null
+  const next = generator?.next?.bind(generator)
+  if (generator !== null && next !== undefined) generator.next = () => runInContext(context, next)
+}

@@ -1,0 +1,245 @@
+/**
+ * Schedules one HTTP request at the client's socket, which makes it independent of the client library and invisible to the server. The
+ * send step lets the request's bytes out, and the reply step lets the response's bytes in. Later parts of a streamed body pass within the
+ * step that writes them.
+ *
+ * If the server is in this process, the run waits while any byte or close is between the two ends of the connection, so the transfer is
+ * part of the step that caused it. The run does not wait for the handler, which has steps of its own. If the server is elsewhere, the run
+ * waits for the whole response.
+ */
+import type { Socket } from 'node:net'
+import type { CallContext } from '../../scheduler/context.ts'
+import { everything } from '../../scheduler/footprint.ts'
+import { Patches } from '../../scheduler/patches.ts'
+import { controlledSockets } from '../../scheduler/real-io.ts'
+import type { PendingStep, RunCall } from '../../scheduler/run.ts'
+import type { RaceLogEntry } from '../../scheduler/types.ts'
+import { describeRequest } from './describe-request.ts'
+import type { LocalServers } from './local-servers.ts'
+import { MessageScanner } from './message-scanner.ts'
+
+/** Decides which steps of a request can be part of their neighbours. */
+export interface StepMerger {
+  /** Returns whether the request is known to reach a handler that has operations of its own. */
+  reachesApplication(call: RunCall, request: string): boolean
+  /** Called when such a handler has responded. */
+  learn(call: RunCall, request: string): void
+}
+
+/** The members by which Node's sockets show the progress of their I/O. */
+interface SocketInternals {
+  readonly _handle?: { readonly reading?: boolean } | null
+  readonly _readableState: { readonly ended: boolean }
+  readonly _httpMessage?: { readonly writableEnded: boolean } | null
+  readonly secureConnecting?: boolean
+}
+
+/** A response from this process is paused at this size until its reply step, in case its handler writes without end. */
+const maxHeldBytes = 16 * 2 ** 20
+
+export class HttpExchange {
+  readonly context: CallContext
+  /** Whether the client is certain to call `attach` without a further step. */
+  awaitsSocket = false
+  /** Called before the end of a run closes the connection. */
+  onCancel: () => void = () => {}
+  readonly #servers: LocalServers
+  /** Absent if the request needs both of its steps. */
+  readonly #merger: StepMerger | undefined
+  /** Reserved when the request is created, since the order in which connections open depends on real time. */
+  readonly #id: string
+  readonly #location: string | undefined
+  readonly #patches: Patches = new Patches()
+  readonly #request: MessageScanner = new MessageScanner()
+  readonly #response: MessageScanner = new MessageScanner(this.#request)
+  #socket: Socket | undefined
+  #socketPath: string | undefined
+  #peer: Socket | undefined
+  /** The ends of the connection that have emitted `close`. */
+  readonly #closed: Set<Socket> = new Set()
+  #step: PendingStep | undefined
+  /** Set by the send step: its line in the report, and the number of steps up to it. */
+  #sent: { readonly entry: RaceLogEntry; readonly position: number } | undefined
+  /** The write that waits for the send step. A stream starts no other write until it finishes. */
+  #heldWrite: (() => void) | undefined
+  /** The reads that wait for the reply step, with `null` for the end of the stream. */
+  #heldReads: (Buffer | null)[] | undefined = []
+  #heldBytes = 0
+  #hasEnded = false
+  #isReleased = false
+
+  constructor(context: CallContext, servers: LocalServers, merger: StepMerger | undefined) {
+    const { call } = context
+    this.context = context
+    this.#servers = servers
+    this.#merger = merger
+    this.#id = `${call.index}.${call.stepCount++}`
+    this.#location = call.run.settings.locate?.()
+  }
+
+  get socket(): Socket | undefined {
+    return this.#isReleased ? undefined : this.#socket
+  }
+
+  /** The server's end of the connection, if the server is in this process. */
+  get peer(): Socket | undefined {
+    if (this.socket === undefined) return undefined
+    if (this.#peer === undefined) {
+      this.#peer = this.#servers.findPeer(this.socket, this.#socketPath)
+      if (this.#peer !== undefined) this.#watch(this.#peer)
+    }
+    return this.#peer
+  }
+
+  get text(): string {
+    const [method = 'HTTP', target = ''] = this.#request.startLine ?? []
+    return describeRequest(method, target)
+  }
+
+  /** Takes over the socket on which the request is about to be written, or learns that the request has failed without one. */
+  attach(socket: Socket | undefined, path?: string): void {
+    this.awaitsSocket = false
+    this.context.call.run.wake()
+    // A socket without a handle is a mock, which transfers nothing.
+    if (socket === undefined || this.#socket !== undefined || this.#isReleased || !internalsOf(socket)._handle) return
+    this.#socket = socket
+    this.#socketPath = path
+    owners.get(socket)?.release()
+    owners.set(socket, this)
+    this.#watch(socket)
+    this.#patches.replace(socket, '_write', (original) => (chunk, encoding, done) => {
+      this.#write([{ chunk, encoding }], () => original.call(socket, chunk, encoding, done))
+    })
+    this.#patches.replace(socket, '_writev', (original) => (chunks, done) => this.#write(chunks, () => original?.call(socket, chunks, done)))
+    this.#patches.replace(socket, 'push', (original) => (bytes: Buffer | null) => this.#read(bytes) ?? original.call(socket, bytes))
+  }
+
+  /** Returns what the exchange is waiting for without needing a step: a transfer on this machine, another process, or nothing. */
+  findWait(): 'local' | 'remote' | undefined {
+    const { socket, peer } = this
+    if (socket === undefined) return this.awaitsSocket && !this.#isReleased ? 'remote' : undefined
+    if ([socket, peer].some((end) => end?.destroyed && !this.#closed.has(end))) return 'local'
+    if (!socket.destroyed && (socket.connecting || internalsOf(socket).secureConnecting)) return 'remote'
+    if (peer !== undefined) {
+      const isRequestMoving = (this.#sent !== undefined || socket.destroyed) && isInTransit(socket, peer)
+      return isRequestMoving || (!this.#hasEnded && isInTransit(peer, socket)) ? 'local' : undefined
+    }
+    const isAnswered = this.#response.isComplete || this.#response.isEventStream || this.#hasEnded || socket.destroyed
+    return this.#sent !== undefined && this.#request.isComplete && !isAnswered ? 'remote' : undefined
+  }
+
+  /** Closes the connection if the exchange can no longer finish, so that servers can shut down. Then releases the socket. */
+  cancel(): void {
+    const { socket, peer } = this
+    const isResponseWritten = this.#response.isComplete || (peer !== undefined && internalsOf(peer)._httpMessage?.writableEnded !== false)
+    if (socket !== undefined && !(this.#heldReads === undefined && isResponseWritten)) {
+      this.onCancel()
+      socket.destroy()
+      peer?.destroy()
+    }
+    this.release()
+  }
+
+  /** Gives up the socket, which may go on to serve another request. */
+  release(): void {
+    this.#isReleased = true
+    this.#patches.restore()
+  }
+
+  #watch(end: Socket): void {
+    const { run } = this.context.call
+    const onClose = (): void => {
+      this.#closed.add(end)
+      run.wake()
+      if (end !== this.#socket) return
+      if (this.#step !== undefined) run.removeStep(this.#step)
+      if (this.#sent !== undefined && this.#heldReads !== undefined) this.#sent.entry.result ??= 'no response'
+      this.#heldWrite?.()
+    }
+    if (end.destroyed) this.#closed.add(end)
+    end.once('close', onClose)
+    controlledSockets.add(end)
+    this.#patches.onRestore(() => controlledSockets.delete(end.off('close', onClose)))
+  }
+
+  #write(chunks: readonly { readonly chunk: Buffer | string; readonly encoding: BufferEncoding }[], proceed: () => void): void {
+    for (const { chunk, encoding } of chunks) this.#request.scan(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)
+    if (this.#sent !== undefined) return proceed()
+    this.#heldWrite = proceed
+    const { call } = this.context
+    const { run } = call
+    const isApplication = this.#merger?.reachesApplication(call, this.text) ?? false
+    // The start of the call is the only step that has been created before this request, and none has been created since.
+    if (isApplication && call.stepCount === 2 && run.trace.at(-1)?.id === `${call.index}.0`) return this.#send()
+    const footprint = isApplication ? run.memoryOf(call) : everything
+    this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })
+  }
+
+  #send(): void {
+    const { call } = this.context
+    const write = this.#heldWrite
+    this.#heldWrite = undefined
+    this.#sent = { entry: call.run.record(call, this.text, this.#location), position: call.run.trace.length }
+    write?.()
+  }
+
+  /** Returns the result for `push` if the bytes are held back, and `undefined` if they may pass. */
+  #read(bytes: Buffer | null): boolean | undefined {
+    const { call } = this.context
+    const { run } = call
+    const wasAnswered = this.#hasEnded || this.#response.startLine !== undefined
+    run.wake()
+    if (bytes === null) this.#hasEnded = true
+    else this.#response.scan(bytes)
+    // An interim response passes at once, since the client may be waiting for it before it sends its body.
+    const status = this.#response.startLine?.[1]
+    if (this.#heldReads === undefined || this.#sent === undefined || (status === undefined && bytes !== null)) return undefined
+    this.#heldReads.push(bytes)
+    this.#heldBytes += bytes?.length ?? 0
+    if (!wasAnswered) this.#scheduleReply(this.#sent, status)
+    return this.peer === undefined || this.#heldBytes < maxHeldBytes
+  }
+
+  #scheduleReply(sent: { readonly entry: RaceLogEntry; readonly position: number }, status: string | undefined): void {
+    const { call } = this.context
+    const { run } = call
+    if (status === '101') run.uncontrolled.add(`the upgraded connection of ${this.text}`)
+    if (this.peer === undefined && this.#response.isEventStream) run.uncontrolled.add(`the events of ${this.text}`)
+    // If the handler had steps of its own, its response gets a line after them.
+    const entry = run.log.at(-1) === sent.entry ? sent.entry : run.record(call, `response to ${this.text}`)
+    entry.result = status ?? 'no response'
+    const steps = run.trace.slice(sent.position)
+    if (this.#merger !== undefined && this.peer !== undefined && steps.some((step) => step.kind === 'send' && step.call === call.index)) {
+      this.#merger.learn(call, this.text)
+      return this.#deliver()
+    }
+    const fire = (): void => {
+      if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate)
+        run.log.push({ call: call.name, text: 'gets the reply', replyTo: sent.entry })
+      this.#deliver()
+    }
+    this.#step = run.addStep(call, { id: `${this.#id}.reply`, kind: 'reply', footprint: () => run.memoryOf(call), fire })
+  }
+
+  #deliver(): void {
+    const socket = this.#socket as Socket
+    const reads = this.#heldReads ?? []
+    this.#heldReads = undefined
+    for (const bytes of reads) if (!socket.destroyed) Object.getPrototypeOf(socket).push.call(socket, bytes)
+    if (this.#response.startLine?.[1] === '101') this.release()
+  }
+}
+
+/** By client socket, the exchange that used it last. */
+const owners = new WeakMap<Socket, HttpExchange>()
+
+function internalsOf(socket: Socket): SocketInternals {
+  return socket as unknown as SocketInternals
+}
+
+/** Returns whether one end has written bytes, or closed, and the other end is reading but has not seen that yet. */
+function isInTransit(from: Socket, to: Socket): boolean {
+  const { _handle, _readableState } = internalsOf(to)
+  if (to.destroyed || _readableState.ended || !_handle?.reading) return false
+  return from.bytesWritten > to.bytesRead || from.destroyed || from.writableEnded
+}
