@@ -1,0 +1,101 @@
+/** Classifies Redis commands, independently of the client library. */
+
+export type RedisArgument = string | Buffer
+
+export interface RedisRequest {
+  /** In lower case. */
+  readonly name: string
+  readonly args: readonly RedisArgument[]
+  /** The keys among the arguments, as `encodeKey` returns them. */
+  readonly keys: readonly string[]
+}
+
+/** Keys are binary, so they are held as strings with one character per byte. */
+export function encodeKey(key: RedisArgument): string {
+  return Buffer.from(key).toString('latin1')
+}
+
+export function keyBytes(key: string): Buffer {
+  return Buffer.from(key, 'latin1')
+}
+
+function nameSet(names: string): ReadonlySet<string> {
+  return new Set(names.trim().split(/\s+/))
+}
+
+const readOnly = nameSet(`
+  get mget getrange strlen getbit bitcount bitpos exists type ttl pttl expiretime pexpiretime dump watch
+  hget hmget hgetall hexists hkeys hvals hlen hstrlen hscan lindex llen lpos lrange
+  scard sismember smismember smembers sscan sdiff sinter sintercard sunion
+  zcard zcount zlexcount zscore zmscore zrank zrevrank zscan zrange zrangebyscore zrangebylex zrevrange zrevrangebyscore zrevrangebylex
+  xlen xrange xrevrange xread xpending geodist geohash geopos geosearch`)
+const connectionOnly = nameSet('multi exec discard unwatch ping echo quit time')
+const scripts = nameSet('eval eval_ro evalsha evalsha_ro fcall fcall_ro')
+/** These can access keys other than those that they name in the current database. */
+const farReaching = nameSet('sort sort_ro move copy migrate')
+const clockUsers = nameSet('setex psetex expire pexpire expireat pexpireat ttl pttl expiretime pexpiretime time rename renamenx')
+/** These set times to live, or move them between databases, in ways that the virtual clock does not follow. */
+const realClockUsers = nameSet(`
+  evalsha evalsha_ro fcall fcall_ro move copy migrate restore hexpire hpexpire hexpireat hpexpireat hsetex hgetex`)
+const subscriptions = nameSet('subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe monitor')
+const timeoutLast = nameSet('blpop brpop brpoplpush blmove bzpopmin bzpopmax')
+
+export function isReadOnlyCommand({ name }: RedisRequest): boolean {
+  return readOnly.has(name)
+}
+
+export function isScript({ name }: RedisRequest): boolean {
+  return scripts.has(name)
+}
+
+export function isSubscription({ name }: RedisRequest): boolean {
+  return subscriptions.has(name)
+}
+
+export function canAccessAnyKey(request: RedisRequest): boolean {
+  return isScript(request) || farReaching.has(request.name) || (request.keys.length === 0 && !connectionOnly.has(request.name))
+}
+
+/** Returns whether a command other than a script reads the clock, or reads or sets a time to live. */
+export function usesClock({ name, args }: RedisRequest): boolean {
+  if (name !== 'set' && name !== 'getex') return clockUsers.has(name)
+  return args.slice(name === 'set' ? 2 : 1).some((arg) => /^[ep]x(at)?$/i.test(String(arg)))
+}
+
+export function usesRealClock({ name }: RedisRequest): boolean {
+  return realClockUsers.has(name)
+}
+
+/** Returns the position and value of a blocking command's timeout, where 0 means none. Returns `null` if the command cannot block. */
+export function findTimeout({ name, args }: RedisRequest): { readonly index: number; readonly ms: number } | null {
+  let [index, unitMs] = [-1, 1000]
+  if (timeoutLast.has(name)) index = args.length - 1
+  else if (name === 'blmpop' || name === 'bzmpop') index = 0
+  else if (name === 'xread' || name === 'xreadgroup') {
+    const words = args.map((arg) => String(arg).toLowerCase())
+    const option = words.indexOf('block', words[0] === 'group' ? 3 : 0)
+    if (option >= 0 && option < words.lastIndexOf('streams')) [index, unitMs] = [option + 1, 1]
+  }
+  const ms = Math.ceil(Number(String(args[index])) * unitMs)
+  return ms >= 0 ? { index, ms } : null
+}
+
+const maxArgumentLength = 80
+
+/** Formats a command for reports, without passwords. */
+export function formatRequest({ name, args }: RedisRequest): string {
+  if (/^(auth|hello|acl|config|migrate)$/.test(name)) return name.toUpperCase()
+  const words = args.map((arg) => {
+    const text = String(arg).replace(/\s+/g, ' ').trim()
+    const short = text.length > maxArgumentLength ? `${text.slice(0, maxArgumentLength)}…` : text
+    return short === '' || short.includes(' ') ? `"${short}"` : short
+  })
+  return [name.toUpperCase(), ...words].join(' ')
+}
+
+/** Converts the buffers in a reply to strings. */
+export function decodeReply(reply: unknown): unknown {
+  if (Array.isArray(reply)) return reply.map(decodeReply)
+  if (reply instanceof Error) return `error: ${reply.message}`
+  return Buffer.isBuffer(reply) ? reply.toString() : reply
+}

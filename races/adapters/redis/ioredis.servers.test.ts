@@ -1,0 +1,247 @@
+import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Redis, type RedisOptions } from 'ioredis'
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { checkRaces } from '../../../api/races.ts'
+import { missingRedis, startRedis } from '../../testing/redis.ts'
+
+describe.skipIf(missingRedis !== null)(`races in ioredis${missingRedis === null ? '' : ` (skipped: ${missingRedis})`}`, () => {
+  let server: Awaited<ReturnType<typeof startRedis>>
+  let redis: Redis
+  let other: Redis
+  const clients: Redis[] = []
+  const connect = (options: RedisOptions = {}): Redis => clients[clients.push(new Redis(server.url, options as object)) - 1] as Redis
+  const flush = (): Promise<unknown> => redis.flushall()
+
+  beforeAll(async () => {
+    server = await startRedis()
+    redis = connect()
+    other = connect()
+  })
+  beforeEach(flush)
+  afterAll(async () => {
+    for (const client of clients) client.disconnect()
+    await server?.stop()
+  })
+
+  async function increment(client: Redis, key = 'n'): Promise<void> {
+    await client.set(key, Number(await client.get(key)) + 1)
+  }
+
+  describe.each([1, 10, 60])('a rate limiter with a window of %i s', (seconds) => {
+    async function allowRacily(): Promise<boolean> {
+      const count = Number(await redis.get('rate')) + 1
+      await redis.set('rate', count, 'EX', seconds)
+      return count <= 2
+    }
+    async function allowAtomically(): Promise<boolean> {
+      const replies = await redis.multi().incr('rate').expire('rate', seconds, 'NX').exec()
+      return Number(replies?.[0]?.[1]) <= 2
+    }
+    const check = (_: unknown, results: object): boolean => Object.values(results).filter(Boolean).length === 2
+
+    it.each([
+      ['with', { check }],
+      ['without', {}],
+    ])('is told from its fix %s check', async (_, options) => {
+      const search = (allow: () => Promise<boolean>) => checkRaces({ setup: flush, calls: { a: allow, b: allow, c: allow }, ...options })
+      await expect(search(allowRacily)).rejects.toMatchObject({ replay: expect.not.stringContaining('!') })
+      const { exhausted, notes } = await search(allowAtomically)
+      expect(exhausted).toBe(true)
+      expect(notes.join().includes('raise maxPause')).toBe(seconds === 60)
+    })
+  })
+
+  it('finds a lock that is released without comparing its token, and passes compare-and-delete', async () => {
+    const search = (release: (token: string) => Promise<unknown>) => {
+      const acquire = async (token: string): Promise<boolean> => (await redis.set('lock:1', token, 'PX', 2000, 'NX')) === 'OK'
+      return checkRaces({
+        setup: flush,
+        calls: { brief: async () => (await acquire('brief')) && release('brief'), holder: () => acquire('holder') },
+        check: async (_, { holder }) => assert.ok(!holder || (await redis.get('lock:1')) === 'holder', 'the holder lost its lock'),
+      })
+    }
+    await expect(search(() => redis.del('lock:1'))).rejects.toThrow('key lock:1 expires early (its time to live is 2 s)')
+    const script = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end -- compare first"
+    expect(await search((token) => redis.eval(script, 1, 'lock:1', token))).toMatchObject({ exhausted: true })
+  })
+
+  it('expires a key from setup between EXISTS and GET, unless maxPause is 0', async () => {
+    const options = {
+      setup: () => redis.setex('session', 3600, 'ann'),
+      calls: { read: async () => ((await redis.exists('session')) ? (await redis.get('session'))?.length : 0) },
+    }
+    await expect(checkRaces(options)).rejects.toThrow(/EXISTS session[^]*expires early[^]*GET session/)
+    expect(await checkRaces({ ...options, maxPause: 0 })).toMatchObject({ exhausted: true })
+  })
+
+  it('expires keys by virtual time, in commands and in scripts', async () => {
+    const script = "redis.call('set', 'made', 1) redis.call('pexpire', 'made', 1) return redis.call('pttl', 'made')"
+    async function watchKeys(): Promise<unknown[]> {
+      await redis.set('k', 1, 'EX', 100)
+      const seen = [await redis.eval(script, 0), await redis.exists('made'), await redis.expire('k', 100, 'GT')]
+      await sleep(40_000)
+      await redis.rename('k', 'renamed')
+      seen.push(await redis.pttl('renamed'), await redis.ttl('renamed'), await redis.exists('made'))
+      seen.push(Number((await redis.time())[0]) - Math.floor(Date.now() / 1000))
+      await sleep(60_000)
+      return [...seen, await redis.ttl('renamed')]
+    }
+    const check = (_: unknown, { a }: { a: unknown }): void => expect(a).toEqual([1, 1, 0, 60_000, 60, 0, 0, -2])
+    await checkRaces({ setup: flush, calls: { a: watchKeys }, check, maxPause: 0 })
+  })
+
+  it('passes WATCH with retries on separate connections, and finds the race on a shared one', async () => {
+    async function add(client: Redis): Promise<void> {
+      for (let replies: unknown = null; replies === null; ) {
+        await client.watch('n')
+        const next = Number(await client.get('n')) + 1
+        replies = await client.multi().set('n', next).exec()
+      }
+    }
+    const calls = { a: () => add(redis), b: () => add(other) }
+    expect(await checkRaces({ setup: flush, calls, separate: true })).toMatchObject({ exhausted: true })
+    await expect(checkRaces({ setup: flush, calls: { ...calls, b: calls.a } })).rejects.toThrow('key n')
+  })
+
+  it('lets another connection get between the commands of a pipeline, but not of a transaction', async () => {
+    const search = (kind: 'pipeline' | 'multi') =>
+      checkRaces({ setup: flush, calls: { write: () => redis[kind]().set('x', 1).set('y', 1).exec(), read: () => other.mget('x', 'y') } })
+    await expect(search('pipeline')).rejects.toThrow("MGET x y → [ '1', null ]")
+    expect(await search('multi')).toMatchObject({ exhausted: true })
+  })
+
+  it.each<RedisOptions>([{ enableAutoPipelining: true }, { keyPrefix: 'app:' }, { db: 2 }, { lazyConnect: true }, { protocol: 2 }])(
+    'tells a lost update from a defined command if setup creates a client with %o',
+    async (options) => {
+      const search = (add: (client: Redis & { add(key: string): Promise<number> }) => unknown) =>
+        checkRaces({
+          setup: async () => {
+            await flush()
+            return connect({ ...options, scripts: { add: { lua: "return redis.call('incr', KEYS[1])", numberOfKeys: 1 } } }) as never
+          },
+          calls: { a: add, b: add },
+          teardown: (client: Redis) => client.disconnect(),
+        })
+      await expect(search(increment)).rejects.toThrow(`key ${options.keyPrefix ?? ''}n${options.db ? ' in database 2' : ''}`)
+      expect(await search((client) => client.add('n'))).toMatchObject({ exhausted: true, notes: [] })
+    },
+  )
+
+  it('controls callbacks, and clients that a call duplicates and disconnects', async () => {
+    const search = (key: string) => {
+      const add = (name: string) => () =>
+        new Promise<void>((resolve) => {
+          const client = redis.duplicate()
+          client.get(name, (_, value) => {
+            client.set(name, Number(value) + 1, () => resolve())
+            client.disconnect()
+          })
+        })
+      return checkRaces({ setup: flush, calls: { a: add('n'), b: add(key) }, separate: true })
+    }
+    await expect(search('n')).rejects.toThrow('key n')
+    expect(await search('m')).toMatchObject({ exhausted: true, uncontrolled: [] })
+  })
+
+  it('does not reorder commands on different keys or databases', async () => {
+    const second = connect({ db: 1 })
+    const calls = { a: () => increment(redis), b: () => increment(other, 'm'), c: () => increment(second) }
+    expect(await checkRaces({ setup: flush, calls, separate: true })).toMatchObject({ exhausted: true, schedules: 1 })
+  })
+
+  it('gives commands the replies and errors that they get outside a search', async () => {
+    async function probe(): Promise<unknown[]> {
+      const commands = [
+        () => redis.hset('h', { a: 1 }),
+        () => redis.hgetall('h'),
+        () => redis.set('b', Buffer.from([255, 0]), 'EX', 100),
+        () => redis.getexBuffer('b', 'PX', 90_000),
+        () => redis.set('b', 1, 'EX', 0),
+        () => redis.set('b', 1, 'EX', 100, 'NX'),
+        () => redis.multi().zadd('z', 1, 'm').expire('z', 100).incr('h').hgetall('h').zrange('z', '0', '-1', 'WITHSCORES').exec(),
+        () => redis.eval("return {1, 'a', {#ARGV}, false}", 0, 'x'),
+        () => redis.eval("return redis.error_reply('BUSY later')", 0),
+        () => redis.eval("#!lua flags=no-writes\nreturn redis.call('get', KEYS[1])", 1, 'h'),
+      ]
+      const replies = []
+      for (const command of commands) replies.push(await command().catch((error: Error) => error.message.slice(0, 30)))
+      return replies
+    }
+    const expected = JSON.stringify(await probe())
+    await checkRaces({ setup: flush, calls: { probe }, check: (_, results) => expect(JSON.stringify(results.probe)).toBe(expected) })
+  })
+
+  it.each<[string, (size: number) => Promise<unknown>]>([
+    ['hash', (size) => redis.hset('k', `f${size}`, 1)],
+    ['list', (size) => redis.rpush('k', size)],
+    ['set', (size) => redis.sadd('k', size)],
+    ['sorted set', (size) => redis.zadd('k', size, 'm')],
+    ['stream', (size) => redis.xadd('k', '*', 'size', size)],
+    ['time to live', (size) => (size === 1 ? redis.set('k', 1) : redis.set('k', 1, 'EX', 100))],
+    ['key that a script does not declare', (size) => redis.eval("redis.call('set', 'k', ARGV[1])", 0, size)],
+  ])('compares a %s', async (_, store) => {
+    async function add(): Promise<void> {
+      await store(await redis.exists('k'))
+    }
+    await expect(checkRaces({ setup: flush, calls: { a: add, b: add } })).rejects.toThrow('key k =')
+  })
+
+  it('accepts generated key names, and a key that only some schedules rewrite unchanged', async () => {
+    async function logIn(): Promise<void> {
+      await redis.set(`session:${randomUUID()}`, JSON.stringify({ user: 'ann', token: randomUUID() }))
+      await redis.incr('active')
+      if ((await redis.decr('active')) > 0) await redis.set('mode', 'on')
+    }
+    const setup = () => redis.multi().flushall().set('mode', 'on').exec()
+    expect(await checkRaces({ setup, calls: { a: logIn, b: logIn } })).toMatchObject({ exhausted: true })
+  })
+
+  it('wakes a blocking command by a push or by its virtual timeout', async () => {
+    const seen = new Set<string>()
+    const { exhausted } = await checkRaces({
+      setup: flush,
+      calls: { take: () => other.blpop('jobs', 0.5), give: () => redis.rpush('jobs', 'job') },
+      check: (_, { take }) => seen.add(String(take)),
+    })
+    expect([exhausted, [...seen].sort()]).toEqual([true, ['jobs,job', 'null']])
+  })
+
+  it('frees the connection of a call that blocks forever or leaves a transaction open', async () => {
+    const calls = { take: () => other.blpop('jobs', 0), open: () => redis.multi({ pipeline: false }) }
+    await expect(checkRaces({ setup: flush, calls })).rejects.toThrow('take did not finish')
+    expect([await other.ping(), await redis.ping()]).toEqual(['PONG', 'PONG'])
+  })
+
+  it('names pub/sub and a script from before the search as uncontrolled', async () => {
+    const subscriber = connect()
+    const sha = String(await redis.script('LOAD', "return redis.call('set', KEYS[1], 1, 'ex', 100)"))
+    async function echo(): Promise<unknown> {
+      await subscriber.subscribe('news')
+      const message = new Promise((resolve) => subscriber.once('message', (_, text) => resolve(text)))
+      await redis.publish('news', 'hello')
+      await redis.evalsha(sha, 1, 'k')
+      return message
+    }
+    const { exhausted, uncontrolled } = await checkRaces({ setup: flush, calls: { echo } })
+    expect(exhausted).toBe(false)
+    expect(uncontrolled.join()).toMatch(/pub\/sub.*loaded before the search/)
+  })
+
+  it('leaves real times to live, other keys untouched, and no patch or connection after a failure', async () => {
+    const { sendCommand } = Redis.prototype
+    await redis.set('foreign', 1, 'EX', 500)
+    const expiry = await redis.pexpiretime('foreign')
+    async function add(): Promise<void> {
+      assert.equal(await redis.get('foreign'), '1')
+      await redis.set('n', Number(await redis.get('n')) + 1, 'EX', 200)
+    }
+    const setup = () => redis.multi().del('n').set('old', 1, 'EX', 300).exec()
+    await expect(checkRaces({ setup, calls: { a: add, b: add } })).rejects.toThrow('key n')
+    expect(Redis.prototype.sendCommand).toBe(sendCommand)
+    expect(await redis.pexpiretime('foreign')).toBe(expiry)
+    expect([Math.ceil((await redis.ttl('n')) / 100), Math.ceil((await redis.ttl('old')) / 100)]).toEqual([2, 3])
+    await expect.poll(() => redis.client('LIST'), { timeout: 30_000 }).not.toContain('name=counterpoint')
+  })
+})

@@ -1,0 +1,67 @@
+/** Converts the contents of keys to the values of a snapshot. */
+import { isUtf8 } from 'node:buffer'
+import { expiredValue } from '../adapter.ts'
+
+/** Converts a reply of `readKeyScript`. An absent key is `null`. */
+export function parseKeyContent(content: unknown): unknown {
+  const [type, hasTtl, data] = content as [Buffer, unknown, Buffer & Buffer[]]
+  if (String(type) === 'none') return null
+  const value = parseData(String(type), data)
+  return Number(hasTtl) === 1 ? { value, expires: true } : value
+}
+
+function parseData(type: string, data: Buffer & Buffer[]): unknown {
+  switch (type) {
+    case 'hash':
+      return parseFields(data)
+    case 'list':
+      return [...data].map(parseString)
+    case 'set':
+      return new Set([...data].map(parseString))
+    case 'zset':
+      return new Set(listPairs(data).map(([member, score]) => ({ member: parseString(member), score: String(score) })))
+    case 'stream':
+      // Entry IDs come from the server's real clock, so only their order counts.
+      return (data as unknown as [Buffer, Buffer[]][]).map(([, fields]) => parseFields(fields))
+    default:
+      return parseString(data)
+  }
+}
+
+function parseFields(data: Buffer[]): Record<string, unknown> {
+  return Object.fromEntries(listPairs(data).map(([field, value]) => [String(field), parseString(value)]))
+}
+
+function listPairs(data: Buffer[]): [Buffer, Buffer][] {
+  return data.flatMap((first, i) => (i % 2 === 0 ? [[first, data[i + 1]] as [Buffer, Buffer]] : []))
+}
+
+/** Parses JSON documents, so that one generated field does not make the oracle ignore the others. */
+function parseString(data: Buffer): unknown {
+  if (!isUtf8(data)) return `0x${data.toString('hex')}`
+  const text = data.toString()
+  try {
+    return /^[[{]/.test(text) ? JSON.parse(text) : text
+  } catch {
+    return text
+  }
+}
+
+/** UUIDs, timestamps and long tokens. */
+const generatedPart = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?=[\w-]*[\dA-Z])[\w-]{16,}|\d{10,}/g
+
+/**
+ * Names the values of keys. The oracle recognizes generated values but not generated names, so keys such as `session:<UUID>` become the
+ * rows of one entry, `keys session:*`.
+ */
+export function nameKeyValues(keys: readonly { key: string; suffix: string; value: unknown }[]): Record<string, unknown> {
+  const named: Record<string, unknown> = {}
+  for (const { key, suffix, value } of keys) {
+    const pattern = key.replace(generatedPart, '*')
+    const group = `keys ${pattern}${suffix}`
+    if (pattern === key) named[`key ${key}${suffix}`] = value
+    else if (value === expiredValue || named[group] === expiredValue) named[group] = expiredValue
+    else named[group] = ((named[group] ?? new Set()) as Set<unknown>).add({ key, value })
+  }
+  return named
+}

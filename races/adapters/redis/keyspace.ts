@@ -1,0 +1,143 @@
+/** Tracks the keys of one run: when they expire, and which of them have changed. */
+import { isDeepStrictEqual } from 'node:util'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatShortDuration } from '../../../core/text/quantities.ts'
+import type { Run, RunCall } from '../../scheduler/run.ts'
+import { expiredValue } from '../adapter.ts'
+import { keyBytes } from './commands.ts'
+import type { RedisDatabase } from './database.ts'
+import { nameKeyValues, parseKeyContent } from './key-values.ts'
+import { type KeyAccess, parkedEpochMs } from './scripts.ts'
+
+export interface TrackedKey {
+  readonly database: RedisDatabase
+  readonly name: string
+  /** The calls that have accessed the key. */
+  readonly users: Set<RunCall>
+  /** The last time to live that the run gave the key. The server knows whether the key still has it. */
+  ttl?: { readonly ms: number; readonly isFromSetup: boolean }
+  /** The value before a call could first change it. */
+  initial?: { readonly value: unknown }
+  hasExpiredEarly?: boolean
+}
+
+/** A real time to live has run down a little when it is read, so it is rounded up to a multiple of this. */
+const adoptedTtlStepMs = 100
+
+export class RunKeyspace {
+  readonly run: Run
+  readonly #maxPauseMs: number
+  readonly #keys: Map<RedisDatabase, Map<string, TrackedKey>> = new Map()
+  /** The virtual time up to which due keys have been deleted. */
+  #sweptMs = 0
+
+  constructor(run: Run, maxPauseMs: number) {
+    this.run = run
+    this.#maxPauseMs = maxPauseMs
+  }
+
+  track(database: RedisDatabase, name: string): TrackedKey {
+    const keys = getOrMake(this.#keys, database, () => new Map<string, TrackedKey>())
+    return getOrMake(keys, name, () => ({ database, name, users: new Set<RunCall>() }))
+  }
+
+  hasTtl(database: RedisDatabase, name: string): boolean {
+    return this.#keys.get(database)?.get(name)?.ttl !== undefined
+  }
+
+  canExpireEarly({ ttl }: TrackedKey): boolean {
+    return ttl !== undefined && this.#maxPauseMs > 0 && (ttl.isFromSetup || ttl.ms <= this.#maxPauseMs)
+  }
+
+  recordAccesses(database: RedisDatabase, accesses: readonly KeyAccess[], isFromSetup: boolean): void {
+    for (const { key: name, before, ttlMs } of accesses) {
+      const key = this.track(database, name)
+      if (!isFromSetup) key.initial ??= { value: parseKeyContent(before) }
+      if (ttlMs > 0) key.ttl = { ms: ttlMs, isFromSetup }
+    }
+  }
+
+  /** Call it before a key may change. */
+  async saveInitialValue(key: TrackedKey): Promise<void> {
+    key.initial ??= { value: parseKeyContent(await key.database.readKey(key.name)) }
+  }
+
+  /** Deletes the keys whose virtual deadline has passed. It covers all keys, because a script or SCAN can see any of them. */
+  async expireDueKeys(): Promise<void> {
+    const { nowMs } = this.run
+    if (nowMs === this.#sweptMs) return
+    this.#sweptMs = nowMs
+    for (const key of this.#listKeys()) {
+      const deadlineMs = key.ttl === undefined ? null : await key.database.readDeadline(key.name)
+      if (deadlineMs !== null && deadlineMs <= nowMs) await this.#expire(key)
+    }
+  }
+
+  /** Lets the strategy expire a key that a call is about to access. Returns the line for the log if it does. */
+  async offerEarlyExpiry(key: TrackedKey, call: RunCall): Promise<string | null> {
+    const isWithinCall = key.users.has(call)
+    key.users.add(call)
+    if (key.ttl === undefined || this.#maxPauseMs === 0 || (await key.database.readDeadline(key.name)) === null) return null
+    if (!this.canExpireEarly(key)) {
+      const limit = formatShortDuration(this.#maxPauseMs / 1000)
+      this.run.notes.add(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
+      return null
+    }
+    if (!this.run.decide({ ttlMs: key.ttl.ms, isWithinCall })) return null
+    await this.#expire(key)
+    key.hasExpiredEarly = true
+    const ttl = formatShortDuration(key.ttl.ms / 1000)
+    return `key ${keyBytes(key.name)}${key.database.suffix} expires early (its time to live is ${ttl})`
+  }
+
+  /** Calls `send` while the keys have real times to live. Then parks those that were parked before, or whose time to live has changed. */
+  async withRealTtls<T>(keys: readonly TrackedKey[], send: () => Promise<T>): Promise<T> {
+    const { nowMs } = this.run
+    const states = []
+    for (const key of keys) {
+      const { database, name } = key
+      const deadlineMs = await database.readDeadline(name)
+      await database.unpark(name, nowMs)
+      states.push({ key, deadlineMs, expiry: await database.send('pexpiretime', keyBytes(name)) })
+    }
+    const result = await send()
+    for (const { key, deadlineMs, expiry } of states) {
+      const [{ database }, name] = [key, keyBytes(key.name)]
+      const hasChanged = (await database.send('pexpiretime', name)) !== expiry
+      const ttlMs = Math.ceil(Number(await database.send('pttl', name)) / adoptedTtlStepMs) * adoptedTtlStepMs
+      if (ttlMs <= 0 || (!hasChanged && deadlineMs === null)) continue
+      if (hasChanged) key.ttl = { ms: ttlMs, isFromSetup: false }
+      await database.send('pexpireat', name, String(parkedEpochMs + (hasChanged ? nowMs + ttlMs : (deadlineMs as number))))
+    }
+    return result
+  }
+
+  /**
+   * Returns the keys whose values differ from those at the start of the calls; a deleted key is `null`. Runs access different keys, and
+   * leaving out the unchanged ones makes their snapshots comparable.
+   */
+  async snapshot(): Promise<Record<string, unknown>> {
+    const keys = this.#listKeys().filter(({ initial }) => initial !== undefined)
+    const contents = await Promise.all(keys.map(({ database, name }) => database.readKey(name)))
+    const changed = keys.flatMap(({ database, name, initial, hasExpiredEarly }, i) => {
+      const value = parseKeyContent(contents[i]) ?? (hasExpiredEarly ? expiredValue : null)
+      return isDeepStrictEqual(value, initial?.value) ? [] : [{ key: String(keyBytes(name)), suffix: database.suffix, value }]
+    })
+    return nameKeyValues(changed.sort((a, b) => (a.key + a.suffix < b.key + b.suffix ? -1 : 1)))
+  }
+
+  /** Gives the run's keys real times to live, except for those that the next run's `setup` has parked again. */
+  async release(next?: RunKeyspace): Promise<void> {
+    const keys = this.#listKeys().filter(({ database, name, ttl }) => ttl !== undefined && !next?.hasTtl(database, name))
+    await Promise.all(keys.map(({ database, name }) => database.unpark(name, this.run.nowMs)))
+  }
+
+  async #expire(key: TrackedKey): Promise<void> {
+    await this.saveInitialValue(key)
+    await key.database.send('del', keyBytes(key.name))
+  }
+
+  #listKeys(): TrackedKey[] {
+    return [...this.#keys.values()].flatMap((keys) => [...keys.values()])
+  }
+}

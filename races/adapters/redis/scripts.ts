@@ -1,0 +1,136 @@
+/**
+ * Gives Redis a virtual clock. A key that expires `t` virtual milliseconds after the start of the calls is parked: it gets the real expiry
+ * time `parkedEpochMs + t`, which is thousands of years away. The server thus never expires it, but still applies its own rules for NX,
+ * GT, KEEPTTL, PERSIST and overwriting.
+ *
+ * Scripts can set and read times to live too, so the translation is written in Lua, as a replacement for `redis.call`. Plain commands
+ * that use the clock are sent as scripts, and share it.
+ */
+import { createHash } from 'node:crypto'
+import { encodeKey, type RedisRequest, usesClock } from './commands.ts'
+
+export const parkedEpochMs = 1e14
+
+export interface RedisClock {
+  /** The Unix time that corresponds to virtual time 0. */
+  readonly epochMs: number
+  readonly nowMs: number
+  /** Whether new times to live are virtual. If not, commands only see the existing virtual ones. */
+  readonly parksKeys: boolean
+}
+
+/** What a script did to a key. */
+export interface KeyAccess {
+  readonly key: string
+  /** The key's content before the script, as `readKeyScript` returns it. */
+  readonly before: unknown
+  /** The virtual time to live that the script set, or 0. */
+  readonly ttlMs: number
+}
+
+/** Defines `read`, which returns a key's type, whether it has a time to live, and its data. */
+const readFunction = `
+local function read(key)
+  local kind = redis.call('type', key).ok
+  local how = ({ string = {'get'}, hash = {'hgetall'}, set = {'smembers'}, list = {'lrange', 0, -1},
+    zset = {'zrange', 0, -1, 'withscores'}, stream = {'xrange', '-', '+'} })[kind] or {'dump'}
+  return {kind, redis.call('pttl', key) >= 0 and 1 or 0, redis.call(how[1], key, unpack(how, 2))}
+end`
+
+export const readKeyScript = `${readFunction} return read(KEYS[1])`
+
+/** It is joined into one line, so that errors have the line numbers of the application's script. It therefore has no comments. */
+const prelude = `${readFunction}
+local real, parked = redis, ${parkedEpochMs}
+local parks, now, epoch = table.remove(ARGV) == 'true', tonumber(table.remove(ARGV)), tonumber(table.remove(ARGV))
+local accesses, byKey = {}, {}
+local units = { ex = 1000, px = 1, exat = 1000, pxat = 1, setex = 1000, psetex = 1, expire = 1000, pexpire = 1, expireat = 1000,
+  pexpireat = 1, ttl = 1000, pttl = 1, expiretime = 1000, pexpiretime = 1 }
+local function format(number) return string.format('%.0f', number) end
+local function deadlineOf(key)
+  local at = real.call('pexpiretime', key)
+  return at > parked and at - parked or nil
+end
+local function park(unit, amount)
+  amount = tonumber(amount)
+  if not parks or not amount or amount <= 0 or amount % 1 ~= 0 then return nil end
+  local deadline = amount * units[unit] + (unit:sub(-2) == 'at' and -epoch or now)
+  return deadline > now and format(parked + deadline) or '1'
+end
+local function translate(name, args)
+  if name == 'set' or name == 'getex' then
+    for i = name == 'set' and 4 or 3, #args - 1 do
+      local unit = tostring(args[i]):lower()
+      local at = unit:match('^[ep]x') and units[unit] and park(unit, args[i + 1])
+      if at then args[i], args[i + 1] = 'pxat', at return args, at end
+    end
+  elseif units[name] and args[3] then
+    local at = park(name, args[3])
+    if at and name:match('setex') then return {'set', args[2], args[4], 'pxat', at}, at end
+    if at then args[1], args[3] = 'pexpireat', at return args, at end
+  end
+  return args
+end
+local function perform(send, ...)
+  local name = tostring((...)):lower()
+  if name == 'time' then return {format(math.floor((epoch + now) / 1000)), format((epoch + now) % 1000 * 1000)} end
+  local keys, deadlines = real.pcall('command', 'getkeys', ...), {}
+  for i, key in ipairs(keys) do
+    if not byKey[key] then byKey[key] = {key, read(key), 0} table.insert(accesses, byKey[key]) end
+    deadlines[i] = deadlineOf(key)
+  end
+  if deadlines[1] and name:match('^p?ttl$') then return math.floor((deadlines[1] - now) / units[name] + 0.5) end
+  if deadlines[1] and name:match('^p?expiretime$') then return math.floor((deadlines[1] + epoch) / units[name] + 0.5) end
+  local args, at = translate(name, {...})
+  local reply = send(unpack(args))
+  for i, key in ipairs(keys) do
+    local deadline = deadlineOf(key)
+    if deadline and (deadline ~= deadlines[i] or (at and reply and reply ~= 0)) then byKey[key][3] = deadline - now end
+  end
+  return reply
+end
+local redis = setmetatable({ call = function(...) return perform(real.call, ...) end,
+  pcall = function(...) return perform(real.pcall, ...) end }, { __index = real })
+local server = redis
+local ok, result = pcall(function(...) `.replace(/\s+/g, ' ')
+
+const epilogue = `
+end)
+if not ok then
+  local message = type(result) == 'table' and result.err or tostring(result)
+  result = {err = message:match('^%u+ ') and message or 'ERR ' .. message}
+end
+return {accesses, result}`
+
+/** By SHA-1 digest, the scripts that any search has seen. A server cannot be asked for a script's source. */
+const sources = new Map<string, string>()
+
+/** Converts EVALSHA to EVAL if the source is known, so that the server's script cache cannot change a schedule. */
+export function resolveScript(request: RedisRequest): RedisRequest {
+  const { name, args } = request
+  const isLoad = name === 'script' && String(args[0]).toLowerCase() === 'load'
+  if (isLoad || name === 'eval' || name === 'eval_ro') {
+    const source = String(args[isLoad ? 1 : 0])
+    sources.set(createHash('sha1').update(source).digest('hex'), source)
+  }
+  const source = name.startsWith('evalsha') ? sources.get(String(args[0]).toLowerCase()) : undefined
+  return source === undefined ? request : { ...request, name: name.replace('sha', ''), args: [source, ...args.slice(1)] }
+}
+
+/** Returns a script that performs a command with the virtual clock, or `null` if it needs none. Pass its reply to `unwrapReply`. */
+export function wrapInClock(request: RedisRequest, { epochMs, nowMs, parksKeys }: RedisClock): RedisRequest | null {
+  const { name, args, keys } = request
+  const isEval = (name === 'eval' || name === 'eval_ro') && args.length >= 2
+  if (!isEval && !usesClock(request)) return null
+  const [source, ...rest] = isEval ? args : ['return redis.pcall(unpack(ARGV))', '0', name, ...args]
+  const [, shebang = '', body] = /^(#!.*\n)?([^]*)$/.exec(String(source)) as RegExpExecArray
+  const clock = [epochMs, nowMs, parksKeys].map(String)
+  return { name: isEval ? name : 'eval', args: [shebang + prelude + body + epilogue, ...rest, ...clock], keys }
+}
+
+/** Splits the reply of a wrapped command. The command's own reply is an `Error` if it failed. */
+export function unwrapReply(wrapped: unknown): { readonly reply: unknown; readonly accesses: readonly KeyAccess[] } {
+  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [] }
+  const [accesses, reply = null] = wrapped as [[Buffer, unknown, unknown][], unknown]
+  return { reply, accesses: accesses.map(([key, before, ttlMs]) => ({ key: encodeKey(key), before, ttlMs: Number(ttlMs) })) }
+}
