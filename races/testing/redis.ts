@@ -1,14 +1,18 @@
 /** A private Redis server for the tests of race searches. */
 import { RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
 import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
+import { requireInstalled } from '../../traces/replay/target.ts'
 
-/** What to install before `startRedis` can work, or `null` if nothing is missing. */
-export const missingRedis: string | null = redisProgram() === null ? redisRemedy : null
+const program = redisProgram()
 
-export async function startRedis(): Promise<{ readonly url: string; stop(): Promise<void> }> {
+/** The suffix for the title of a skipped suite, or an empty string if Redis is installed. */
+export const redisSkipNote: string = program === null ? ` (skipped: ${redisRemedy})` : ''
+
+/** Starts a server on loopback. */
+export async function startTestRedis(): Promise<{ readonly url: string; stop(): Promise<void> }> {
   const sandbox = new ServerSandbox('races-redis')
   try {
-    const { port } = await RedisServer.start(sandbox, redisProgram() ?? '')
+    const { port } = await RedisServer.start(sandbox, requireInstalled(program, redisRemedy))
     return { url: `redis://127.0.0.1:${port}`, stop: () => sandbox.close() }
   } catch (error) {
     await sandbox.close()

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis, type RedisOptions } from 'ioredis'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
-import { missingRedis, startRedis } from '../../testing/redis.ts'
+import { redisSkipNote, startTestRedis } from '../../testing/redis.ts'
 
-describe.skipIf(missingRedis !== null)(`races in ioredis${missingRedis === null ? '' : ` (skipped: ${missingRedis})`}`, () => {
-  let server: Awaited<ReturnType<typeof startRedis>>
+describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => {
+  let server: Awaited<ReturnType<typeof startTestRedis>>
   let redis: Redis
   let other: Redis
   const clients: Redis[] = []
@@ -15,7 +15,7 @@ describe.skipIf(missingRedis !== null)(`races in ioredis${missingRedis === null 
   const flush = (): Promise<unknown> => redis.flushall()
 
   beforeAll(async () => {
-    server = await startRedis()
+    server = await startTestRedis()
     redis = connect()
     other = connect()
   })

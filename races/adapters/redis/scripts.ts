@@ -37,7 +37,7 @@ local function read(key)
   return {kind, redis.call('pttl', key) >= 0 and 1 or 0, redis.call(how[1], key, unpack(how, 2))}
 end`
 
-export const readKeyScript = `${readFunction} return read(KEYS[1])`
+export const readKeyScript: string = `${readFunction} return read(KEYS[1])`
 
 /** It is joined into one line, so that errors have the line numbers of the application's script. It therefore has no comments. */
 const prelude = `${readFunction}
