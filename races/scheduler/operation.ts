@@ -23,6 +23,10 @@ export interface OperationSpec<T> {
    * continues without it unless it starts real I/O.
    */
   readonly isInProcess?: boolean
+  /** Whether the request has already been made, so that only its reply is a step. */
+  readonly isSent?: boolean
+  /** See `StepChoice.label`. Both steps have it. */
+  readonly label?: () => string
 }
 
 export interface OperationControl {
@@ -38,10 +42,15 @@ export interface OperationControl {
  */
 export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Promise<T> {
   const { run } = call
-  const { connection, locks, isInProcess = false } = spec
+  const { connection, locks, label, isInProcess = false } = spec
   const location = run.settings.locate?.()
   return new Promise((resolve, reject) => {
-    const { id } = run.addStep(call, { kind: 'send', connection, footprint: spec.footprint, fire: () => void perform() })
+    const step = run.addStep(call, { kind: 'send', connection, label, footprint: spec.footprint, fire: () => void perform() })
+    const { id } = step
+    if (spec.isSent) {
+      run.removeStep(step)
+      step.fire()
+    }
 
     async function perform(): Promise<void> {
       const operation = { call, connection, locks, entry: run.record(call, spec.text(), location) }
@@ -86,7 +95,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
           run.log.push({ call: call.name, text: 'gets the reply', replyTo: first })
         deliver()
       }
-      run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, footprint: () => run.memoryOf(call), fire })
+      run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, label, footprint: () => run.memoryOf(call), fire })
     }
   })
 }

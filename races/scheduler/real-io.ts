@@ -7,6 +7,7 @@ import { Socket } from 'node:net'
 import { isInfrastructure, listCallerFiles } from './call-sites.ts'
 import { currentContext } from './context.ts'
 import type { Patches } from './patches.ts'
+import type { Run } from './run.ts'
 
 /** The members by which Node's request objects show that their callback is still to come. */
 interface AsyncRequest {
@@ -24,6 +25,18 @@ const maxAwaitedTimerMs = 1000
 
 /** The sockets whose traffic an adapter schedules and waits for. */
 export const controlledSockets: WeakSet<Socket> = new WeakSet()
+
+/** A call that uses `setImmediate` more often than this within one step is assumed to poll for the effect of another step. */
+const maxImmediatesPerStep = 100
+const immediateCounts = new WeakMap<Run, { readonly step: number; readonly count: number }>()
+
+/** Counts a `setImmediate`, and returns their number in the current step. */
+function countImmediate(run: Run): number {
+  const [step, last] = [run.trace.length, immediateCounts.get(run)]
+  const count = last?.step === step ? last.count + 1 : 1
+  immediateCounts.set(run, { step, count })
+  return count
+}
 
 export function watchRealIo(patches: Patches): void {
   /** By async ID, a function that marks a request as finished. */
@@ -43,8 +56,10 @@ export function watchRealIo(patches: Patches): void {
     }
     // A synchronous file or crypto call creates a request too, but gives it no callback.
     const hasCallback = (): boolean => Boolean(request.ondone ?? request.oncomplete ?? request.promise)
-    if (type === 'Immediate') hold('setImmediate', () => request._destroyed === false)
-    else if (/^(FSREQ|FILEHANDLECLOSEREQ)/.test(type))
+    if (type === 'Immediate') {
+      const isPolling = countImmediate(run) > maxImmediatesPerStep
+      hold('setImmediate', () => request._destroyed === false && !(isPolling && run.hasPendingSteps()))
+    } else if (/^(FSREQ|FILEHANDLECLOSEREQ)/.test(type))
       hold('a file system call', () => {
         if (hasCallback()) report('file system calls')
         return hasCallback()
@@ -57,7 +72,7 @@ export function watchRealIo(patches: Patches): void {
       if (caller === undefined || isInfrastructure(caller) || caller.includes('virtual-clock')) return
       report('a timer function that was saved before the search began')
       hold('a real timer', () => !request._destroyed && !request._repeat && (request._idleTimeout ?? 0) <= maxAwaitedTimerMs)
-      run.mayAwaitUnknownIo = true
+      if (request._repeat || (request._idleTimeout ?? 0) > maxAwaitedTimerMs) run.mayAwaitUnknownIo = true
     } else if (Object.hasOwn(unobservableIo, type)) reportUnobservable(unobservableIo[type] as string)
   }
 

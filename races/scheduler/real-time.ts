@@ -1,15 +1,26 @@
 /** The real timers and clocks, captured before any search replaces them. */
 import timers from 'node:timers'
+import { startRealTimer, yieldToEventLoop } from '../../core/timers.ts'
 
 export const realTimers: typeof timers = { ...timers }
 export const realDateNow: () => number = Date.now
 
-/** Returns the milliseconds since an arbitrary moment. */
+/** False if a test installed fake timers before this module was loaded. The slower timers of `core/timers.ts` then replace them. */
+const areTimersNative = String(realTimers.setImmediate).includes('new Immediate') && String(realTimers.setTimeout).includes('new Timeout')
+
+/** Returns the milliseconds since an arbitrary moment. Fake timers replace `process.hrtime`, but not `process.uptime`. */
 export function elapsedMs(): number {
-  return Number(process.hrtime.bigint()) / 1e6
+  return 1000 * process.uptime()
 }
 
 /** Resolves after all pending microtasks and I/O callbacks. */
 export function nextTurn(): Promise<void> {
-  return new Promise((resolve) => realTimers.setImmediate(resolve))
+  return areTimersNative ? new Promise((resolve) => realTimers.setImmediate(resolve)) : yieldToEventLoop()
+}
+
+/** Calls `callback` after `delayMs` of real time, and returns a function that cancels the timer. */
+export function startTimer(delayMs: number, callback: () => void): () => void {
+  if (!areTimersNative) return startRealTimer(delayMs, callback)
+  const timer = realTimers.setTimeout(callback, delayMs)
+  return () => realTimers.clearTimeout(timer)
 }

@@ -7,8 +7,8 @@
  */
 import { sortBy } from '../../core/collections.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
-import { elapsedMs, nextTurn, realDateNow, realTimers } from './real-time.ts'
-import type { ExpiryQuestion, RaceLogEntry, RaceStepKind, SchedulingStrategy, StepChoice } from './types.ts'
+import { elapsedMs, nextTurn, realDateNow, startTimer } from './real-time.ts'
+import type { DelegatingStrategy, ExpiryQuestion, RaceLogEntry, RaceStepKind, StepChoice } from './types.ts'
 
 export interface RunSettings {
   /** The virtual milliseconds by which a step may be late, and so the furthest that a timer can overtake it. */
@@ -23,6 +23,8 @@ export interface RunSettings {
   readonly maxSteps: number
   /** The real time for which unfinished calls may have no step before they count as stuck, if no real I/O is known to be pending. */
   readonly idleTimeoutMs: number
+  /** Returns whether the run should end now, whatever is still pending. */
+  readonly isOver?: () => boolean
   /** Returns the application's current source location. It is slow, so only the run for a report has it. */
   readonly locate?: () => string | undefined
 }
@@ -42,6 +44,7 @@ export interface StepSpec {
   readonly kind: RaceStepKind
   readonly footprint: () => Footprint
   readonly fire: () => void
+  readonly label?: (() => string) | undefined
   /** Overrides the ID, for a step whose creation order depends on the schedule. */
   readonly id?: string
   /** Steps of one kind on the same connection keep their order. */
@@ -109,7 +112,7 @@ export class Run {
   epochMs = 0
   /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
   mayAwaitUnknownIo = false
-  #strategy: SchedulingStrategy | null = null
+  #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
   readonly #holds: Map<{ readonly isPending: () => boolean }, string> = new Map()
@@ -136,6 +139,10 @@ export class Run {
 
   removeStep(step: PendingStep): void {
     this.#pending = this.#pending.filter((other) => other !== step)
+  }
+
+  hasPendingSteps(): boolean {
+    return this.#pending.length > 0
   }
 
   record(call: RunCall, text: string, location?: string): RaceLogEntry {
@@ -186,7 +193,7 @@ export class Run {
    */
   async execute(
     bodies: readonly (readonly [name: string, body: (call: RunCall) => Promise<unknown>])[],
-    strategy: SchedulingStrategy,
+    strategy: DelegatingStrategy,
     startsTogether = false,
   ): Promise<void> {
     this.#strategy = strategy
@@ -228,11 +235,12 @@ export class Run {
     body(call).then(finish(false), finish(true))
   }
 
-  async #loop(strategy: SchedulingStrategy): Promise<void> {
+  async #loop(strategy: DelegatingStrategy): Promise<void> {
     const { areCallsSeparate, latencyMs, maxSteps } = this.settings
     let [idleSince, finishedAtMs]: (number | undefined)[] = []
     for (;;) {
       await this.#settle()
+      if (this.settings.isOver?.()) return
       const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
       if (reply !== undefined) {
         this.removeStep(reply)
@@ -246,7 +254,7 @@ export class Run {
         if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) return
       }
       const enabled = this.#listEnabled()
-      if (enabled.length === 0) {
+      if (enabled.length === 0 && !strategy.hasOwnTasks?.()) {
         idleSince ??= elapsedMs()
         if (elapsedMs() - idleSince >= (this.mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs)) return
         await this.#sleep(pollMs.max)
@@ -258,7 +266,9 @@ export class Run {
         throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
       const choices = enabled.map((step) => this.#describe(step))
       const isTimerNear = this.#pending.some(({ dueMs }) => dueMs !== undefined && dueMs - this.nowMs <= latencyMs)
-      const index = strategy.choose(choices, isTimerNear)
+      const choice = strategy.choose(choices, isTimerNear)
+      const index = typeof choice === 'number' ? choice : await choice
+      if (index === -1) continue
       const step = enabled[index] as PendingStep
       this.trace.push(choices[index] as StepChoice)
       this.#executed.push(step)
@@ -304,12 +314,13 @@ export class Run {
   }
 
   #describe(step: PendingStep): StepChoice {
-    const { id, kind, call, cause } = step
+    const { id, kind, call, cause, label } = step
     const { reads, writes } = step.footprint()
     const predecessor = step.connection === undefined ? -1 : this.#executed.findLastIndex((other) => this.#shareQueue(step, other))
     return {
       id,
       kind,
+      ...(label && { label }),
       call: call.index,
       isDetached: call.index < 0 || call.outcome !== undefined,
       causes: [cause, predecessor].filter((index) => index >= 0),
@@ -324,6 +335,7 @@ export class Run {
     for (let delayMs = pollMs.first; elapsedMs() - began < ioTimeoutMs; ) {
       await nextTurn()
       for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
+      if (this.settings.isOver?.()) return
       for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
       const operations = [...this.inFlight]
       if (this.#holds.size === 0 && operations.length === 0) return
@@ -343,9 +355,9 @@ export class Run {
 
   #sleep(ms: number): Promise<'woken' | 'timeout'> {
     return new Promise((resolve) => {
-      const timer = realTimers.setTimeout(resolve, ms, 'timeout')
+      const cancel = startTimer(ms, () => resolve('timeout'))
       this.#wake = () => {
-        realTimers.clearTimeout(timer)
+        cancel()
         resolve('woken')
       }
     })

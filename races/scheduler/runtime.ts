@@ -3,17 +3,20 @@ import { runInContext, runOutside, stopTrackingContexts } from './context.ts'
 import { Patches } from './patches.ts'
 import { watchRealIo } from './real-io.ts'
 import type { Run, RunCall } from './run.ts'
-import type { SchedulingStrategy } from './types.ts'
+import type { DelegatingStrategy } from './types.ts'
 import { installVirtualClock } from './virtual-clock.ts'
 
 const patches = new Patches()
 let users = 0
 
-/** Calls `body` with the virtual clock and the I/O watcher installed. Calls may overlap. */
-export async function withSchedulerRuntime<T>(body: () => Promise<T>): Promise<T> {
+/**
+ * Calls `body` with the virtual clock and the I/O watcher installed. Calls may overlap.
+ * @param keepsFakeTimers see `installVirtualClock`
+ */
+export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeTimers = false): Promise<T> {
   try {
     if (users++ === 0) {
-      installVirtualClock(patches)
+      installVirtualClock(patches, keepsFakeTimers)
       watchRealIo(patches)
     }
     return await body()
@@ -29,7 +32,7 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>): Promise<T
 export function executeRun(
   run: Run,
   bodies: readonly (readonly [name: string, body: () => unknown])[],
-  strategy: SchedulingStrategy,
+  strategy: DelegatingStrategy,
   startsTogether = false,
 ): Promise<void> {
   const inContext = bodies.map(([name, body]) => [name, (call: RunCall) => runInContext({ call }, async () => body())] as const)

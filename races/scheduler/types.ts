@@ -15,6 +15,8 @@ export interface StepChoice extends Footprint {
   readonly isDetached: boolean
   /** The indexes of the earlier steps of the run that had to precede this one. */
   readonly causes: readonly number[]
+  /** Returns a description, if the step's creator gave one. */
+  readonly label?: (() => string) | undefined
 }
 
 /** Whether a key with a time to live expires now, before it is due. */
@@ -34,6 +36,14 @@ export interface SchedulingStrategy {
   choose(steps: readonly StepChoice[], isTimerNear: boolean): number
   /** Decides a question within the step that was chosen last. By default, no key expires early. */
   decide?(question: ExpiryQuestion): boolean
+}
+
+/** A strategy that delegates to another scheduler, which may also have tasks that are not steps of the run. */
+export interface DelegatingStrategy extends Omit<SchedulingStrategy, 'choose'> {
+  /** Like `SchedulingStrategy.choose`, but resolves to -1 if it ran a task of its own. */
+  choose(steps: readonly StepChoice[], isTimerNear: boolean): number | Promise<number>
+  /** Returns whether `choose` must be called even if no step is enabled. */
+  hasOwnTasks?(): boolean
 }
 
 /** One line of a run's report. */

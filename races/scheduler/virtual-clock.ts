@@ -7,7 +7,7 @@ import { isInfrastructure, listCallerFiles } from './call-sites.ts'
 import { type CallContext, currentContext, rawContext, runInContext, runOutside } from './context.ts'
 import { everything } from './footprint.ts'
 import type { Patches } from './patches.ts'
-import { realTimers } from './real-time.ts'
+import { startTimer } from './real-time.ts'
 import type { PendingStep } from './run.ts'
 
 /** Node replaces a delay outside this range with 1. */
@@ -28,7 +28,7 @@ class VirtualTimer {
   readonly #repeats: boolean
   readonly #location: string | undefined
   #step: PendingStep | undefined
-  #real: NodeJS.Timeout | undefined
+  #cancelReal: (() => void) | undefined
   #hasRef = true
   #isCancelled = false
   #id: number | undefined
@@ -40,7 +40,7 @@ class VirtualTimer {
     this.#delayMs = Number(delay) >= 1 && Number(delay) <= maxDelayMs ? Math.trunc(Number(delay)) : 1
     this.#repeats = repeats
     this.#location = run.settings.locate?.()
-    if (run.phase === 'setup') run.on('start', () => this.#real && this.refresh())
+    if (run.phase === 'setup') run.on('start', () => this.#cancelReal && this.refresh())
     run.on('end', () => this.close())
     this.refresh()
   }
@@ -50,7 +50,7 @@ class VirtualTimer {
     const { run } = call
     this.#unschedule()
     if (this.#isCancelled) return this
-    if (run.phase === 'setup') this.#real = runOutside(() => realTimers.setTimeout(() => this.#fire(), this.#delayMs))
+    if (run.phase === 'setup') this.#cancelReal = runOutside(() => startTimer(this.#delayMs, () => this.#fire()))
     else if (run.phase === 'running')
       this.#step = run.addStep(call, {
         kind: 'timer',
@@ -93,9 +93,9 @@ class VirtualTimer {
   }
 
   #unschedule(): void {
-    realTimers.clearTimeout(this.#real)
+    this.#cancelReal?.()
     if (this.#step !== undefined) this.#context.call.run.removeStep(this.#step)
-    this.#real = this.#step = undefined
+    this.#cancelReal = this.#step = undefined
   }
 
   #fire(): void {
@@ -114,7 +114,11 @@ function findTimerContext(setter: (...args: never[]) => unknown): CallContext | 
   return caller !== undefined && isInfrastructure(caller) ? undefined : context
 }
 
-export function installVirtualClock(patches: Patches): void {
+/** @param keepsFakeTimers whether timers and clocks that a test has replaced stay under the test's control */
+export function installVirtualClock(patches: Patches, keepsFakeTimers: boolean): void {
+  // Vitest, Jest and Sinon mark their functions with `clock`, and those of `node:test` are bound.
+  const areTimersFake = 'clock' in setTimeout || setTimeout.name.startsWith('bound ')
+  if (keepsFakeTimers && areTimersFake) return
   // Registered first so that it runs last, after the modules' properties have been restored.
   patches.onRestore(syncBuiltinESMExports)
   patchPromiseTimers(patches)
@@ -128,7 +132,7 @@ export function installVirtualClock(patches: Patches): void {
         else timer.close()
       })
   }
-  patchClocks(patches)
+  if (!keepsFakeTimers || String(Date).includes('[native code]')) patchClocks(patches)
   syncBuiltinESMExports()
 }
 
