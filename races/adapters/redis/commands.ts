@@ -52,6 +52,10 @@ export function isSubscription({ name }: RedisRequest): boolean {
   return subscriptions.has(name)
 }
 
+export function canPublish(request: RedisRequest): boolean {
+  return isScript(request) ? /['"]s?publish['"]/i.test(String(request.args[0])) : /^s?publish$/.test(request.name)
+}
+
 export function canAccessAnyKey(request: RedisRequest): boolean {
   return isScript(request) || farReaching.has(request.name) || (request.keys.length === 0 && !connectionOnly.has(request.name))
 }

@@ -6,6 +6,7 @@ import { realDateNow } from '../../scheduler/real-time.ts'
 import type { RunCall, ServerOperation } from '../../scheduler/run.ts'
 import {
   canAccessAnyKey,
+  canPublish,
   decodeReply,
   encodeKey,
   findTimeout,
@@ -161,7 +162,7 @@ export class ScheduledRedisConnection {
       const what = isScript(opaque) ? 'a Redis script that was loaded before the search began' : `Redis ${opaque.name.toUpperCase()}`
       run.uncontrolled.add(`the real clock in ${what}`)
     }
-    if (requests.some(({ name }) => /^s?publish$/.test(name)) && Number(replies.at(-1)) !== 0) {
+    if (requests.some(canPublish) && (await this.#findDatabase().hasSubscribers())) {
       run.uncontrolled.add(pubSubIo)
       run.mayAwaitUnknownIo = true
     }

@@ -61,6 +61,10 @@ export class RedisDatabase implements LockMonitor {
     if (deadlineMs !== null) await this.send('pexpire', keyBytes(key), String(deadlineMs - nowMs))
   }
 
+  async hasSubscribers(): Promise<boolean> {
+    return / [ps]?sub=[1-9]/.test(String(await this.send('client', 'list')))
+  }
+
   async areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
     const ids = operations.flatMap((operation) => this.waiters.get(operation) ?? [])
     if (ids.length < operations.length) return false

@@ -55,16 +55,26 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
 
   it('finds a lock that is released without comparing its token, and passes compare-and-delete', async () => {
     const search = (release: (token: string) => Promise<unknown>) => {
-      const acquire = async (token: string): Promise<boolean> => (await redis.set('lock:1', token, 'PX', 2000, 'NX')) === 'OK'
+      async function work(token: string): Promise<void> {
+        if ((await redis.set('lock:1', token, 'PX', 2000, 'NX')) === null) return
+        await redis.incr('jobs')
+        await release(token)
+      }
       return checkRaces({
         setup: flush,
-        calls: { brief: async () => (await acquire('brief')) && release('brief'), holder: () => acquire('holder') },
-        check: async (_, { holder }) => assert.ok(!holder || (await redis.get('lock:1')) === 'holder', 'the holder lost its lock'),
+        calls: { a: () => work('a'), b: () => work('b') },
+        check: async () => assert.equal(await redis.get('stolen'), null, "a call released the other's lock"),
       })
     }
-    await expect(search(() => redis.del('lock:1'))).rejects.toThrow('key lock:1 expires early (its time to live is 2 s)')
+    // The transaction deletes unconditionally, and its GET lets the test see whose lock that was.
+    async function releaseBlindly(token: string): Promise<void> {
+      const holder = (await redis.multi().get('lock:1').del('lock:1').exec())?.[0]?.[1] ?? token
+      if (holder !== token) await redis.set('stolen', 1)
+    }
+    await expect(search(releaseBlindly)).rejects.toThrow('key lock:1 expires early (its time to live is 2 s)')
     const script = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end -- compare first"
-    expect(await search((token) => redis.eval(script, 1, 'lock:1', token))).toMatchObject({ exhausted: true })
+    const result = await search((token) => redis.eval(script, 1, 'lock:1', token))
+    expect(result).toMatchObject({ exhausted: true, notes: [] })
   })
 
   it('expires a key from setup between EXISTS and GET, unless maxPause is 0', async () => {
@@ -143,6 +153,20 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     }
     await expect(search('n')).rejects.toThrow('key n')
     expect(await search('m')).toMatchObject({ exhausted: true, uncontrolled: [] })
+  })
+
+  it('keeps the keys of several servers apart', async () => {
+    const second = await startTestRedis()
+    const remote = new Redis(second.url)
+    try {
+      const setup = () => Promise.all([flush(), remote.flushall()])
+      const calls = { a: () => increment(redis), b: () => increment(remote) }
+      expect(await checkRaces({ setup, calls, separate: true })).toMatchObject({ exhausted: true, schedules: 1 })
+      await expect(checkRaces({ setup, calls: { ...calls, a: calls.b } })).rejects.toThrow('key n on 127.0.0.1:')
+    } finally {
+      remote.disconnect()
+      await second.stop()
+    }
   })
 
   it('does not reorder commands on different keys or databases', async () => {
@@ -225,6 +249,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       return message
     }
     const { exhausted, uncontrolled } = await checkRaces({ setup: flush, calls: { echo } })
+    await subscriber.unsubscribe()
     expect(exhausted).toBe(false)
     expect(uncontrolled.join()).toMatch(/pub\/sub.*loaded before the search/)
   })
@@ -239,6 +264,8 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     }
     const setup = () => redis.multi().del('n').set('old', 1, 'EX', 300).exec()
     await expect(checkRaces({ setup, calls: { a: add, b: add } })).rejects.toThrow('key n')
+    const { notes } = await checkRaces({ setup, calls: { add } })
+    expect(notes).toContain('Key foreign expires by real time, because setup did not set its time to live.')
     expect(Redis.prototype.sendCommand).toBe(sendCommand)
     expect(await redis.pexpiretime('foreign')).toBe(expiry)
     expect([Math.ceil((await redis.ttl('n')) / 100), Math.ceil((await redis.ttl('old')) / 100)]).toEqual([2, 3])

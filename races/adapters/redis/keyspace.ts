@@ -18,7 +18,8 @@ export interface TrackedKey {
   ttl?: { readonly ms: number; readonly isFromSetup: boolean }
   /** The value before a call could first change it. */
   initial?: { readonly value: unknown }
-  hasExpiredEarly?: boolean
+  /** Whether the key has expired since it was last given a time to live. */
+  hasExpired?: boolean
 }
 
 /** A real time to live has run down a little when it is read, so it is rounded up to a multiple of this. */
@@ -53,7 +54,9 @@ export class RunKeyspace {
     for (const { key: name, before, ttlMs } of accesses) {
       const key = this.track(database, name)
       if (!isFromSetup) key.initial ??= { value: parseKeyContent(before) }
-      if (ttlMs > 0) key.ttl = { ms: ttlMs, isFromSetup }
+      if (ttlMs === 0) continue
+      key.ttl = { ms: ttlMs, isFromSetup }
+      key.hasExpired = false
     }
   }
 
@@ -76,6 +79,7 @@ export class RunKeyspace {
   /** Lets the strategy expire a key that a call is about to access. Returns the line for the log if it does. */
   async offerEarlyExpiry(key: TrackedKey, call: RunCall): Promise<string | null> {
     const isWithinCall = key.users.has(call)
+    if (key.users.size === 0 && key.ttl === undefined) await this.#noteRealTtl(key)
     key.users.add(call)
     if (key.ttl === undefined || this.#maxPauseMs === 0 || (await key.database.readDeadline(key.name)) === null) return null
     if (!this.canExpireEarly(key)) {
@@ -85,7 +89,6 @@ export class RunKeyspace {
     }
     if (!this.run.decide({ ttlMs: key.ttl.ms, isWithinCall })) return null
     await this.#expire(key)
-    key.hasExpiredEarly = true
     const ttl = formatShortDuration(key.ttl.ms / 1000)
     return `key ${keyBytes(key.name)}${key.database.suffix} expires early (its time to live is ${ttl})`
   }
@@ -119,8 +122,8 @@ export class RunKeyspace {
   async snapshot(): Promise<Record<string, unknown>> {
     const keys = this.#listKeys().filter(({ initial }) => initial !== undefined)
     const contents = await Promise.all(keys.map(({ database, name }) => database.readKey(name)))
-    const changed = keys.flatMap(({ database, name, initial, hasExpiredEarly }, i) => {
-      const value = parseKeyContent(contents[i]) ?? (hasExpiredEarly ? expiredValue : null)
+    const changed = keys.flatMap(({ database, name, initial, hasExpired }, i) => {
+      const value = parseKeyContent(contents[i]) ?? (hasExpired ? expiredValue : null)
       return isDeepStrictEqual(value, initial?.value) ? [] : [{ key: String(keyBytes(name)), suffix: database.suffix, value }]
     })
     return nameKeyValues(changed.sort((a, b) => (a.key + a.suffix < b.key + b.suffix ? -1 : 1)))
@@ -132,9 +135,15 @@ export class RunKeyspace {
     await Promise.all(keys.map(({ database, name }) => database.unpark(name, this.run.nowMs)))
   }
 
+  async #noteRealTtl({ database, name }: TrackedKey): Promise<void> {
+    if (Number(await database.send('pttl', keyBytes(name))) < 0) return
+    this.run.notes.add(`Key ${keyBytes(name)}${database.suffix} expires by real time, because setup did not set its time to live.`)
+  }
+
   async #expire(key: TrackedKey): Promise<void> {
     await this.saveInitialValue(key)
     await key.database.send('del', keyBytes(key.name))
+    key.hasExpired = true
   }
 
   #listKeys(): TrackedKey[] {

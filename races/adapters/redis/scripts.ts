@@ -40,7 +40,9 @@ end`
 export const readKeyScript: string = `${readFunction} return read(KEYS[1])`
 
 /** It is joined into one line, so that errors have the line numbers of the application's script. It therefore has no comments. */
-const prelude = `${readFunction}
+const prelude = `
+if not redis.REDIS_VERSION then return {err = 'ERR checkRaces needs Redis 7 or newer for scripts and times to live'} end
+${readFunction}
 local real, parked = redis, ${parkedEpochMs}
 local parks, now, epoch = table.remove(ARGV) == 'true', tonumber(table.remove(ARGV)), tonumber(table.remove(ARGV))
 local accesses, byKey = {}, {}
