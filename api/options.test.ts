@@ -4,6 +4,7 @@ import { parseAst } from 'vitest/node'
 import * as checker from '../checker/index.ts'
 import * as properties from '../properties/index.ts'
 import * as fastCheck from './fast-check.ts'
+import * as races from './races.ts'
 import * as traces from './traces.ts'
 import './vitest.ts'
 import { election } from '../traces/testing/models.ts'
@@ -16,11 +17,13 @@ interface Parameter {
   readonly left?: Parameter
 }
 
-const functionsWithOptions = Object.entries({ ...checker, ...properties, ...traces, ...fastCheck }).flatMap(([name, exported]) => {
-  if (typeof exported !== 'function') return []
-  const at = parametersOf(exported).findIndex((parameter) => /^(options|definition|shape|reading|kind)$/.test(parameter))
-  return at < 0 ? [] : [[name, exported as Called, at] as const]
-})
+const functionsWithOptions = Object.entries({ ...checker, ...properties, ...traces, ...fastCheck, ...races }).flatMap(
+  ([name, exported]) => {
+    if (typeof exported !== 'function') return []
+    const at = parametersOf(exported).findIndex((parameter) => /^(options|definition|shape|reading|kind)$/.test(parameter))
+    return at < 0 ? [] : [[name, exported as Called, at] as const]
+  },
+)
 
 describe('an unknown option', () => {
   it.each(functionsWithOptions)('is rejected by %s', async (_, exported, at) => {
@@ -35,7 +38,7 @@ describe('an unknown option', () => {
 
   it('is tested on the main entry points', () => {
     expect(functionsWithOptions.map(([name]) => name)).toEqual(
-      expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']),
+      expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz', 'checkRaces']),
     )
   })
 

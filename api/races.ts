@@ -1,6 +1,9 @@
 /** `counterpoint/races`: finds race conditions in unmodified application code. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { searchForRaces } from '../races/check-races.ts'
 import type { AnyRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
+import type { RaceReport } from '../races/report.ts'
 import { listCallerFiles } from '../races/scheduler/call-sites.ts'
 
 export { controlled } from '../races/adapters/controlled.ts'
@@ -17,5 +20,15 @@ export { RaceError } from '../races/report.ts'
  * })
  */
 export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptions<App, Calls>): Promise<RaceSearchResult> {
-  return searchForRaces(options as unknown as AnyRaceOptions, listCallerFiles(checkRaces, 1))
+  return searchForRaces(options as unknown as AnyRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
+}
+
+/** Loads the report page on demand, because it imports the model checker. */
+async function saveHtml(path: string, report: RaceReport): Promise<void> {
+  const [{ raceReport }, { reportHtml }] = await Promise.all([
+    import('../reports/html/race-report.ts'),
+    import('../reports/html/report.ts'),
+  ])
+  await mkdir(dirname(path), { recursive: true })
+  await writeFile(path, reportHtml(raceReport(report)))
 }

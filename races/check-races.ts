@@ -1,11 +1,11 @@
 /** Searches the schedules of concurrent calls for a race. */
 import { join } from 'node:path'
-import { badOption } from '../core/errors.ts'
+import { badOption, thrownText } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { type ExecutionSettings, type RaceExecution, RaceExecutor, raceDefaults } from './executor.ts'
 import { type AnyRaceOptions, type RaceSearchResult, validateRaceOptions } from './options.ts'
 import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
-import { RaceError } from './report.ts'
+import { RaceError, type RaceReport } from './report.ts'
 import { rawContext } from './scheduler/context.ts'
 import { elapsedMs } from './scheduler/real-time.ts'
 import { withSchedulerRuntime } from './scheduler/runtime.ts'
@@ -19,14 +19,21 @@ const maxSimplifyingSchedules = 100
 /** The end of the latest search. Searches run one at a time, since they patch the same clients. */
 let queue: Promise<unknown> = Promise.resolve()
 
-/** @param callerFiles the files of the calling frames, from which the project's packages are resolved */
-export async function searchForRaces(options: AnyRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult> {
+/**
+ * @param callerFiles the files of the calling frames, from which the project's packages are resolved
+ * @param saveHtml implements the option `html`
+ */
+export async function searchForRaces(
+  options: AnyRaceOptions,
+  callerFiles: readonly string[],
+  saveHtml: (path: string, report: RaceReport) => Promise<void>,
+): Promise<RaceSearchResult> {
   validateRaceOptions(options)
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
   const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
-  const result = queue.then(() =>
+  const search = queue.then(() =>
     withSchedulerRuntime(async () => {
       const executor = new RaceExecutor(options, origins)
       try {
@@ -37,8 +44,16 @@ export async function searchForRaces(options: AnyRaceOptions, callerFiles: reado
       }
     }),
   )
-  queue = result.catch(() => {})
-  return result
+  queue = search.catch(() => {})
+  const found = await search
+  if (!('problem' in found)) return found
+  if (options.html === undefined) throw new RaceError(found)
+  // A file that cannot be written must not hide the race.
+  const note = await saveHtml(options.html, found).then(
+    () => `The timeline is in ${options.html}.`,
+    (error: unknown) => `The timeline could not be saved: ${thrownText(error)}`,
+  )
+  throw new RaceError({ ...found, notes: [...found.notes, note] })
 }
 
 interface FailedExecution {
@@ -62,7 +77,7 @@ class RaceSearch {
     this.#oracle = new SerialOracle(options, executor)
   }
 
-  async run(): Promise<RaceSearchResult> {
+  async run(): Promise<RaceSearchResult | RaceReport> {
     const { calls, replay, schedules: maxSchedules = raceDefaults.schedules, seconds = Number.POSITIVE_INFINITY, separate } = this.#options
     // The first run opens connections and loads modules, which later runs do not.
     const positions = Object.keys(calls).map((_, i) => i)
@@ -72,26 +87,26 @@ class RaceSearch {
 
     const deadline = elapsedMs() + 1000 * seconds
     const isOutOfTime = (): boolean => elapsedMs() > deadline
-    const attempt = (strategy: SchedulingStrategy): Promise<FailedExecution | null> => this.#attemptAndConfirm(strategy)
+    const attempt = (strategy: SchedulingStrategy): Promise<FailedExecution | null> => this.#attempt(strategy)
     const { schedules, diverged, isExhausted, failure } = await searchSchedules(attempt, { isReduced: true, maxSchedules, isOutOfTime })
     if (failure !== null) {
       // The reduction keeps one of several equivalent schedules, which need not be the simplest.
       const options = { isReduced: false, maxSchedules: maxSimplifyingSchedules, maxCost: Math.min(failure.cost, 100) - 1, isOutOfTime }
       const simpler = failure.cost > 2 && failure.value.problem.kind !== 'stuck' ? (await searchSchedules(attempt, options)).failure : null
-      throw await this.#explain((simpler ?? failure).value, schedules)
+      return this.#explain((simpler ?? failure).value, schedules)
     }
     // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
-    const together = separate ? null : await this.#attemptAndConfirm(new ReplayStrategy(''), { startsTogether: true })
-    if (together !== null) throw await this.#explain(together, schedules + 1)
+    const together = separate ? null : await this.#attempt(new ReplayStrategy(''), { startsTogether: true })
+    if (together !== null) return this.#explain(together, schedules + 1)
     if (diverged > 0)
       this.#notes.add(`${plural(diverged, 'schedule')} did not repeat, so something is nondeterministic or not reset by setup.`)
     else if (!isExhausted) this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise schedules to cover the rest.`)
     return this.#conclude(schedules, isExhausted)
   }
 
-  async #runReplay(replay: string): Promise<RaceSearchResult> {
+  async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
-    if (failure !== null) throw await this.#explain(failure, 1)
+    if (failure !== null) return this.#explain(failure, 1)
     if (this.#last?.replay !== replay) this.#notes.add('The replay string does not fit this code, so a similar schedule was run.')
     return this.#conclude(1, false)
   }
@@ -120,20 +135,13 @@ class RaceSearch {
     for (const io of uncontrolled) this.#uncontrolled.add(io)
     this.#hasSchedulingPoint ||= trace.some(({ kind, call }) => kind !== 'start' && call >= 0)
     this.#last = execution
-    const problem = this.#oracle.findProblem(execution)
+    // The run that records locations repeats a problem that has been confirmed.
+    const problem = settings.locates ? this.#oracle.findProblem(execution) : await this.#oracle.confirmProblem(execution)
     return problem === null ? null : { execution, problem }
   }
 
-  /** An outcome may depend on the wall clock, as a rate limiter's window does. A mismatch counts only against fresh serial runs. */
-  async #attemptAndConfirm(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<FailedExecution | null> {
-    const failure = await this.#attempt(strategy, settings)
-    if (failure?.problem.kind !== 'outcome') return failure
-    await this.#oracle.runSerialOrders()
-    return this.#oracle.findProblem(failure.execution) === null ? null : failure
-  }
-
-  /** Replays a failure to record its source locations, and builds the error. */
-  async #explain(found: FailedExecution, schedules: number): Promise<RaceError> {
+  /** Replays a failure to record its source locations, and builds the report. */
+  async #explain(found: FailedExecution, schedules: number): Promise<RaceReport> {
     const { replay } = found.execution
     const again = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+'), locates: true })
     const { execution, problem } = again ?? found
@@ -144,7 +152,7 @@ class RaceSearch {
         : []),
       ...this.#oracle.notes,
     ]
-    const outcome = this.#oracle.outcomeOf(execution)
-    return new RaceError({ problem, log: execution.run.log, outcome, serial: this.#oracle.serialOutcomes, replay, schedules, notes })
+    const { run, outcome } = execution
+    return { problem, log: run.log, outcome, serial: this.#oracle.serialOutcomes, replay, schedules, notes }
   }
 }

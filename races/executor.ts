@@ -4,9 +4,11 @@ import type { AdapterSession } from './adapters/adapter.ts'
 import { raceAdapters } from './adapters/adapters.ts'
 import { ProjectModules } from './adapters/project-modules.ts'
 import type { AnyRaceOptions } from './options.ts'
+import { captureOutcome, type RaceOutcome } from './oracle/outcome.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
 import { Patches } from './scheduler/patches.ts'
+import { realDateNow } from './scheduler/real-time.ts'
 import { Run } from './scheduler/run.ts'
 import { executeRun } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
@@ -30,8 +32,8 @@ export interface RaceExecution {
   readonly replay: string
   /** The names of the calls that never finished. If there are any, nothing was checked or observed. */
   readonly stuck: readonly string[]
-  /** The stored data, or the value of `observe` under the name `observed`. Empty with `check`. */
-  readonly state: Readonly<Record<string, unknown>>
+  /** Its state is the stored data, or the value of `observe` under the name `observed`. With `check`, it has no state. */
+  readonly outcome: RaceOutcome
   /** Why `check` failed, or `null`. */
   readonly checkFailure: { readonly message: string; readonly cause: unknown } | null
   /** The names of the calls whose results `check` has read. */
@@ -98,6 +100,7 @@ export class RaceExecutor {
       ...recording,
       decide: (question) => question.ttlMs < expiryLimitMs && recording.decide?.(question) === true,
     }
+    const firstMs = realDateNow()
     try {
       const app = await runInContext({ call: run.background }, async () => setup())
       try {
@@ -112,7 +115,7 @@ export class RaceExecutor {
           run.end()
           await this.#forEachSession((session) => session.endRun?.(run))
         }
-        return { run, replay: tokens.join(''), ...(await this.#evaluate(run, app)) }
+        return { run, replay: tokens.join(''), ...(await this.#evaluate(run, app, firstMs)) }
       } finally {
         await teardown?.(app)
       }
@@ -122,18 +125,24 @@ export class RaceExecutor {
     }
   }
 
-  async #evaluate(run: Run, app: unknown): Promise<Omit<RaceExecution, 'run' | 'replay'>> {
+  async #evaluate(run: Run, app: unknown, firstMs: number): Promise<Omit<RaceExecution, 'run' | 'replay'>> {
     const { check, observe } = this.#options
     const stuck = run.calls.flatMap(({ name, outcome }) => (outcome === undefined ? [name] : []))
     const inspected = new Set<string>()
-    const empty = { stuck, inspected, state: {}, checkFailure: null }
-    if (stuck.length > 0) return empty
-    if (observe !== undefined) return { ...empty, state: { observed: await observe(app) } }
-    if (check === undefined) {
-      const state = {}
-      await this.#forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
-      return { ...empty, state }
-    }
+    const isCompared = check === undefined && stuck.length === 0
+    const state: Record<string, unknown> = {}
+    if (isCompared && observe !== undefined) state['observed'] = await observe(app)
+    else if (isCompared) await this.#forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
+    const captureErrors = (): Promise<RaceOutcome> => captureOutcome(run, null, firstMs)
+    // With `check`, results only appear in a report, so they need not be comparable.
+    const isReported = run.settings.isSerial === true || run.settings.locate !== undefined
+    const outcome = await (isCompared
+      ? captureOutcome(run, state, firstMs)
+      : isReported
+        ? captureOutcome(run, state, firstMs).catch(captureErrors)
+        : captureErrors())
+    const empty = { stuck, inspected, outcome, checkFailure: null }
+    if (check === undefined || stuck.length > 0) return empty
     const values = Object.fromEntries(run.calls.map(({ name, outcome }) => [name, outcome?.value]))
     const results = new Proxy(values, { get: (target, name) => inspected.add(String(name)) && Reflect.get(target, name) })
     try {

@@ -36,6 +36,8 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   readonly maxPause?: number
   /** Declares that the calls share only servers, and no memory, pool or connection. It makes searches much smaller, and is trusted. */
   readonly separate?: boolean
+  /** The path of an HTML file to which the timeline of a race is written. Nothing is written if no race is found. */
+  readonly html?: string
 }
 
 export interface RaceSearchResult {
@@ -67,6 +69,7 @@ const optionNames: OptionNames<AnyRaceOptions> = {
   latency: true,
   maxPause: true,
   separate: true,
+  html: true,
 }
 
 /** @throws UserError `bad-option` */
@@ -99,6 +102,8 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
     const value = options[name]
     if (value !== undefined && !(typeof value === 'number' && value >= 0)) fail(`${name} must be a number of at least 0, not ${value}`)
   }
+  if (options.html !== undefined && (typeof options.html !== 'string' || options.html === ''))
+    fail("html must be the path of a file, as in html: 'race.html'")
   for (const name of ['requireExhaustive', 'separate'] as const)
     if (typeof (options[name] ?? false) !== 'boolean') fail(`${name} must be true or false`)
 }

@@ -1,100 +1,146 @@
-/** Converts the results and stored data of a run to a form in which runs can be compared, although their IDs and timestamps differ. */
-import { sortBy } from '../../core/collections.ts'
+/** Copies the results and the stored data of a run to JSON, so that neither `teardown` nor the next `setup` can change them. */
+import { isUtf8 } from 'node:buffer'
 import { thrownText } from '../../core/errors.ts'
-import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import { expiredValue } from '../adapters/adapter.ts'
-import type { RaceExecution } from '../executor.ts'
+import { realDateNow, realTimers } from '../scheduler/real-time.ts'
+import type { Run } from '../scheduler/run.ts'
 
-/** By the name of a call or of a piece of stored data, its value. */
-export type RaceOutcome = Readonly<Record<string, Json>>
+export interface RaceOutcome {
+  /** By call, its return value, or `{ [thrownKey]: message }`. */
+  readonly results: Readonly<Record<string, Json>>
+  /** The stored data, by names such as `table users`. Absent data has no entry. */
+  readonly state: Readonly<Record<string, Json>>
+  readonly clock: RunClock
+}
 
-/** The wrapper of an unordered collection in an outcome. */
-const unordered = '<unordered>'
-/** Shorter values are not taken for generated IDs or tokens. */
-const minGeneratedLength = 7
+/** Every reading of a real or virtual clock, from `setup` until the snapshot, lies between `firstMs` and `lastMs`. */
+export interface RunClock {
+  readonly firstMs: number
+  readonly lastMs: number
+  /** The virtual time that the calls took. */
+  readonly virtualMs: number
+}
 
-/** Returns the outcome of a run as JSON, with IDs and times as they were. Unless `hasValues` is set, it contains only errors. */
-export function captureOutcome({ run, state }: RaceExecution, hasValues: boolean): RaceOutcome {
+/** The only keys of the objects that stand for an unordered collection, and for the error of a call. */
+export const unorderedKey = '<unordered>'
+export const thrownKey = '<throws>'
+
+const bodyTimeoutMs = 10_000
+/** Bounds the copy of a result that refers to a socket or a client, whose object graph has a vast number of paths. */
+const maxObjects = 1_000_000
+
+/**
+ * @param state `null` to copy only the errors of the calls
+ * @param firstMs the real time before `setup`
+ * @throws Error if a value is too large, or the body of a response does not end
+ */
+export async function captureOutcome(run: Run, state: Readonly<Record<string, unknown>> | null, firstMs: number): Promise<RaceOutcome> {
+  const copier = new ValueCopier()
   const results = run.calls.map(({ name, outcome }) => [
     name,
-    outcome?.isError ? `throws ${thrownText(outcome.value)}` : hasValues && outcome?.value,
+    outcome?.isError ? { [thrownKey]: describeError(outcome.value) } : state && copier.copy(outcome?.value),
   ])
-  const replacer = (_: string, value: unknown): unknown => {
+  const stored = Object.entries(state ?? {}).flatMap(([name, value]) => (value == null ? [] : [[name, copier.copy(value)]]))
+  await Promise.all(copier.bodyReads)
+  const clock = { firstMs, lastMs: Math.max(realDateNow(), run.epochMs + run.nowMs), virtualMs: run.nowMs }
+  return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
+}
+
+/** Returns the message if a result stands for an error. */
+export function errorOf(result: Json | undefined): string | undefined {
+  return isJsonObject(result) ? (result[thrownKey] as string | undefined) : undefined
+}
+
+export function isJsonObject(value: Json | undefined): value is Readonly<Record<string, Json>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** Returns the elements of an array or an unordered collection, and otherwise `undefined`. */
+export function elementsOf(value: Json | undefined): readonly Json[] | undefined {
+  const elements = isJsonObject(value) ? value[unorderedKey] : value
+  return Array.isArray(elements) ? elements : undefined
+}
+
+function describeError(thrown: unknown): string {
+  const isPlain = typeof thrown === 'object' && thrown !== null && !(thrown instanceof Error)
+  return isPlain ? JSON.stringify(new ValueCopier().copy(thrown)) : thrownText(thrown)
+}
+
+class ValueCopier {
+  /** Each of these completes the copy of a `Response`. */
+  readonly bodyReads: Promise<void>[] = []
+  readonly #ancestors: Set<object> = new Set()
+  #objects = 0
+
+  copy(value: unknown): Json {
+    if (value == null) return null
+    if (typeof value === 'string') return this.#copyText(value)
+    if (typeof value === 'boolean' || (typeof value === 'number' && Number.isFinite(value))) return value
+    if (typeof value === 'function') return '<function>'
+    if (typeof value !== 'object') return String(value)
+    if (this.#ancestors.has(value)) return '<circular>'
+    if (++this.#objects > maxObjects)
+      throw new Error('checkRaces: the outcome is too large to compare; return plain data from the calls, or give check or observe')
+    this.#ancestors.add(value)
+    const copy = this.#copyObject(value)
+    this.#ancestors.delete(value)
+    return copy
+  }
+
+  /** Parses JSON text, so that its fields are compared one by one. A number of 16 digits could lose precision. */
+  #copyText(text: string): Json {
+    if (!/^[[{]/.test(text) || /[:,[]\s*-?\d{16}/.test(text)) return text
+    try {
+      return this.copy(JSON.parse(text))
+    } catch {
+      return text
+    }
+  }
+
+  #copyObject(value: object): Json {
+    if (Array.isArray(value)) return Array.from(value, (element) => this.copy(element))
+    if (value instanceof Map || value instanceof Set) return { [unorderedKey]: Array.from(value, (element) => this.copy(element)) }
     if (value instanceof Error) return `error: ${value.message}`
-    if (value instanceof Map || value instanceof Set) return { [unordered]: [...value] }
-    return typeof value === 'bigint' ? String(value) : (value ?? null)
-  }
-  return JSON.parse(JSON.stringify({ ...Object.fromEntries(results), ...state }, replacer))
-}
-
-export class OutcomeNormalizer {
-  /** The paths of the fields that hold generated values. */
-  readonly generated: Set<string> = new Set()
-
-  /**
-   * Compares two runs of the same serial order. A field that differs is generated, if its values are long enough to be IDs or tokens.
-   * @throws Error if another field differs
-   */
-  learn(first: RaceOutcome, second: RaceOutcome): void {
-    const [some, others] = [first, second].map((outcome) => listLeaves(outcome, '')) as [Leaf[], Leaf[]]
-    for (const path of new Set([...some, ...others].map((leaf) => leaf.path))) {
-      const [a, b] = [some, others].map((leaves) => leaves.flatMap((leaf) => (leaf.path === path ? [leaf.text] : [])).sort()) as [
-        string[],
-        string[],
-      ]
-      if (String(a) === String(b)) continue
-      if (a.length !== b.length || a.some((text) => text.length < minGeneratedLength && !b.includes(text)))
-        throw new Error(
-          `checkRaces: two runs of one serial order differ in ${path} (${a.join(', ') || 'nothing'}, then ${b.join(', ') || 'nothing'}); make setup reset all state, or give check or observe`,
-        )
-      this.generated.add(path)
-    }
+    if (value instanceof ArrayBuffer) return this.#copyBytes(Buffer.from(value))
+    if (ArrayBuffer.isView(value)) return this.#copyBytes(Buffer.from(value.buffer, value.byteOffset, value.byteLength))
+    if (value instanceof Response) return this.#copyResponse(value)
+    const members = value as Readonly<Record<string, unknown>>
+    // The responses of SuperTest, Axios and Fastify's `inject` also hold sockets, ports and dates.
+    const status = members['status'] ?? members['statusCode']
+    if (typeof status === 'number' && 'headers' in value && ('req' in value || 'request' in value || 'raw' in value))
+      return { status, body: this.copy(members['text'] ?? members['payload'] ?? members['data'] ?? members['body']) }
+    const converted = typeof members['toJSON'] === 'function' ? members['toJSON']() : value
+    if (converted !== value) return this.copy(converted)
+    const entries = Object.entries(value).filter(([, member]) => member !== undefined)
+    // A class that keeps its data in private fields may still show it as text.
+    if (entries.length === 0 && typeof value.toString === 'function' && value.toString !== Object.prototype.toString) return String(value)
+    return Object.fromEntries(entries.map(([key, member]) => [key, this.copy(member)]))
   }
 
-  /** Numbers generated values by first appearance, which preserves references between them, masks times, and sorts unordered rows. */
-  normalize(outcome: RaceOutcome): RaceOutcome {
-    const numbers = new Map<string, string>()
-    const visit = (value: Json, path: string, rename: (id: string) => string): Json => {
-      if (Array.isArray(value)) return value.map((element) => visit(element, path, rename))
-      if (typeof value !== 'object' || value === null)
-        return isTime(value) ? '<time>' : value !== null && this.generated.has(path) ? rename(String(value)) : value
-      const rows = (value as RaceOutcome)[unordered] as Json[] | undefined
-      if (rows !== undefined)
-        return visit(
-          sortBy(rows, (row) => JSON.stringify(visit(row, path, (id) => numbers.get(id) ?? '?'))),
-          path,
-          rename,
-        )
-      const entries = path === '' ? Object.entries(value) : sortBy(Object.entries(value), ([key]) => key)
-      return Object.fromEntries(entries.map(([key, member]) => [key, visit(member, joinPath(path, key), rename)]))
-    }
-    return visit(outcome, '', (id) => getOrMake(numbers, id, () => `#${numbers.size + 1}`)) as RaceOutcome
+  /** Random bytes can be valid UTF-8 by chance, so only printable text of some length is decoded. */
+  #copyBytes(bytes: Buffer): Json {
+    const text = bytes.length > 8 && isUtf8(bytes) ? bytes.toString() : ''
+    return /^[\P{Cc}\s]+$/u.test(text) ? this.#copyText(text) : `<bytes ${bytes.toString('hex')}>`
   }
-}
 
-/** Returns the names under which two normalized outcomes differ. */
-export function listDifferences(a: RaceOutcome, b: RaceOutcome): string[] {
-  return [...new Set([...Object.keys(a), ...Object.keys(b)])].filter(
-    (name) => a[name] !== expiredValue && b[name] !== expiredValue && JSON.stringify(a[name]) !== JSON.stringify(b[name]),
-  )
-}
-
-interface Leaf {
-  readonly path: string
-  readonly text: string
-}
-
-function listLeaves(value: Json, path: string): Leaf[] {
-  if (Array.isArray(value)) return value.flatMap((element) => listLeaves(element, path))
-  if (typeof value !== 'object' || value === null) return isTime(value) ? [] : [{ path, text: String(value) }]
-  return Object.entries(value).flatMap(([key, member]) => listLeaves(member, key === unordered ? path : joinPath(path, key)))
-}
-
-function joinPath(path: string, key: string): string {
-  return path === '' ? key : `${path}.${key}`
-}
-
-function isTime(value: Json): boolean {
-  return typeof value === 'string' && /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(value)
+  #copyResponse(response: Response): Json {
+    const copy: Record<string, Json> = { status: response.status }
+    if (response.bodyUsed || response.body?.locked) return copy
+    const read = new Promise<void>((resolve, reject) => {
+      const error = new Error('checkRaces: the body of a returned Response does not end; return its status instead')
+      const timer = realTimers.setTimeout(reject, bodyTimeoutMs, error)
+      const finish = (body: Json): void => {
+        realTimers.clearTimeout(timer)
+        copy['body'] = body
+        resolve()
+      }
+      response
+        .clone()
+        .text()
+        .then((text) => finish(this.copy(text)), reject)
+        .finally(() => realTimers.clearTimeout(timer))
+    })
+    this.bodyReads.push(read)
+    return copy
+  }
 }

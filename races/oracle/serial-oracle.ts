@@ -4,17 +4,37 @@
  * A key that can expire may do so between two calls without any race, so those serial runs count too. If `check` rejects one of them, the
  * test evidently assumes that the key lives on, and the search does not let it expire.
  */
+import { getOrMake } from '../../core/get-or-make.ts'
 import { formatShortDuration } from '../../core/text/quantities.ts'
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
+import { realDateNow, realTimers } from '../scheduler/real-time.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
-import { captureOutcome, listDifferences, OutcomeNormalizer, type RaceOutcome } from './outcome.ts'
+import { formatDifference } from './format-outcome.ts'
+import { errorOf, type RaceOutcome } from './outcome.ts'
+import { OutcomePattern } from './outcome-pattern.ts'
+import { containsWholeSeconds } from './text-pattern.ts'
 
 export interface SerialOutcome {
   /** The names of the calls, in the order in which they ran. */
   readonly order: readonly string[]
+  readonly pattern: OutcomePattern
+}
+
+/** The runs of one serial order with the same expiries. */
+interface SerialSamples {
+  readonly order: readonly string[]
   readonly hasExpiry: boolean
-  readonly outcome: RaceOutcome
+  readonly outcomes: RaceOutcome[]
+  /** The outcomes of the runs with advanced sequences. Their IDs do not coincide by chance, so they become the patterns. */
+  readonly varied: RaceOutcome[]
+  patterns: readonly OutcomePattern[]
+}
+
+interface SerialRun {
+  readonly execution: RaceExecution
+  /** The times to live of the keys that could have expired between calls. */
+  readonly ttls: readonly number[]
 }
 
 /** The reason why a schedule is a race. */
@@ -26,8 +46,8 @@ export type RaceProblem =
 
 /** With `check`, serial runs only show which errors are normal, so a sample of the orders is enough. */
 const maxOrdersWithCheck = 24
-/** The number of orders that are run twice to find generated values. */
-const maxRepeatedOrders = 6
+/** Two runs may differ by chance, for example if a rate limiter's window ends between them. */
+const maxRepetitions = 3
 const maxExpiryRunsPerOrder = 32
 
 export class SerialOracle {
@@ -35,23 +55,28 @@ export class SerialOracle {
   expiryLimitMs: number = Number.POSITIVE_INFINITY
   readonly #options: AnyRaceOptions
   readonly #executor: RaceExecutor
-  readonly #normalizer: OutcomeNormalizer = new OutcomeNormalizer()
-  #serial: SerialOutcome[] = []
+  readonly #samples: Map<string, SerialSamples> = new Map()
+  #hasWaitedForSecond = false
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor) {
     this.#options = options
     this.#executor = executor
   }
 
-  get serialOutcomes(): readonly SerialOutcome[] {
-    return this.#serial
+  /** The latest outcome of each order in which no key expires. */
+  get serialOutcomes(): SerialOutcome[] {
+    return [...this.#samples.values()].flatMap(({ order, hasExpiry, patterns }) =>
+      hasExpiry ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
+    )
   }
 
   get notes(): string[] {
-    const { generated } = this.#normalizer
+    const patterns = this.#options.check === undefined ? this.#listPatterns() : []
+    const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
     const limit = formatShortDuration(this.expiryLimitMs / 1000)
     return [
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
+      ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
       ...(Number.isFinite(this.expiryLimitMs)
         ? [`Keys that live ${limit} or more never expired early, because check fails if one expires between calls.`]
         : []),
@@ -65,10 +90,9 @@ export class SerialOracle {
   async runSerialOrders(): Promise<void> {
     const { calls, check } = this.#options
     const names = Object.keys(calls)
-    const found: SerialOutcome[] = []
     let [count, haveAllThrown] = [0, true]
     for (const order of permutations(names)) {
-      if (check !== undefined && count === maxOrdersWithCheck) break
+      if (check !== undefined && count++ === maxOrdersWithCheck) break
       const plain = await this.#runInOrder(order, [])
       const { stuck, checkFailure, run } = plain.execution
       const failure = stuck.length > 0 ? `${stuck.join(' and ')} did not finish` : checkFailure?.message
@@ -77,46 +101,85 @@ export class SerialOracle {
           cause: checkFailure?.cause,
         })
       haveAllThrown &&= run.calls.every(({ outcome }) => outcome?.isError)
-      const outcome = this.#capture(plain.execution)
-      if (count++ < maxRepeatedOrders && check === undefined)
-        this.#normalizer.learn(outcome, this.#capture((await this.#runInOrder(order, [], true)).execution))
-      found.push({ order, hasExpiry: false, outcome }, ...(await this.#runWithExpiries(order, plain.ttls)))
+      await this.#learn(order, [], plain.execution.outcome)
+      await this.#runWithExpiries(order, plain.ttls)
     }
-    const { outcome } = found[0] as SerialOutcome
+    const outcomes = this.#listPatterns().map(({ outcome }) => outcome)
+    const [first = ''] = names
     if (haveAllThrown)
-      throw new Error(`checkRaces: nothing was checked, because every call fails: ${names[0]} ${outcome[names[0] as string]}`)
-    if (check === undefined && found.every((serial) => Object.values(serial.outcome).every((value) => value === null)))
+      throw new Error(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
+    const isEmpty = ({ results, state }: RaceOutcome): boolean => [results, state].flatMap(Object.values).every((value) => value === null)
+    if (check === undefined && outcomes.every(isEmpty))
       throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
-    this.#serial = [...this.#serial, ...found.map((serial) => ({ ...serial, outcome: this.#normalizer.normalize(serial.outcome) }))]
   }
 
-  outcomeOf(execution: RaceExecution): RaceOutcome {
-    return this.#normalizer.normalize(this.#capture(execution))
+  /**
+   * Like `findProblem`, but a difference from the serial outcomes counts only against fresh serial runs. An outcome may depend on the wall
+   * clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
+   */
+  async confirmProblem(execution: RaceExecution): Promise<RaceProblem | null> {
+    const problem = this.findProblem(execution)
+    if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
+    const { results, state, clock } = execution.outcome
+    if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
+      this.#hasWaitedForSecond = true
+      await waitForNext(1000)
+    }
+    await this.runSerialOrders()
+    return this.findProblem(execution)
   }
 
-  findProblem(execution: RaceExecution): RaceProblem | null {
-    const { run, stuck, checkFailure, inspected } = execution
+  findProblem({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
-    const outcome = this.outcomeOf(execution)
+    const patterns = this.#listPatterns()
     const isSerialResult = (name: string): boolean =>
-      this.#serial.some((serial) => run.calls.some((other) => serial.outcome[other.name] === outcome[name]))
+      patterns.some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))
     const unexpected = run.calls.filter(({ name, outcome: result }) => result?.isError && !isSerialResult(name))
     // An unexpected error usually explains a failed check too.
     const thrown = checkFailure === null ? unexpected.find(({ name }) => !inspected.has(name)) : unexpected[0]
     if (thrown !== undefined) return { kind: 'threw', call: thrown.name, cause: thrown.outcome?.value }
     if (checkFailure !== null) return { kind: 'check', ...checkFailure }
     if (this.#options.check !== undefined) return null
-    return this.#serial.some((serial) => listDifferences(serial.outcome, outcome).length === 0) ? null : { kind: 'outcome' }
+    return patterns.some((pattern) => pattern.matches(outcome)) ? null : { kind: 'outcome' }
   }
 
-  /** With `check`, only errors are compared, and the other results need not be serializable. */
-  #capture(execution: RaceExecution): RaceOutcome {
-    return captureOutcome(execution, this.#options.check === undefined)
+  #listPatterns(): OutcomePattern[] {
+    return [...this.#samples.values()].flatMap(({ patterns }) => patterns)
+  }
+
+  /**
+   * Repeats a serial run to find its generated values, and rebuilds the patterns of its order from all runs so far.
+   * @throws Error if the runs differ in anything else
+   */
+  async #learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome): Promise<void> {
+    const create = (): SerialSamples => ({ order, hasExpiry: answers.length > 0, outcomes: [], varied: [], patterns: [] })
+    const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
+    const hasCheck = this.#options.check !== undefined
+    samples.outcomes.push(outcome)
+    if (hasCheck && Object.values(outcome.results).every((result) => errorOf(result) === undefined)) {
+      samples.patterns = [...samples.patterns, new OutcomePattern(outcome, [outcome])]
+      return
+    }
+    for (let repetition = 1, previous = outcome; ; repetition++) {
+      await waitForNext(1)
+      const repeated = (await this.#runInOrder(order, answers, true)).execution.outcome
+      samples.outcomes.push(repeated)
+      samples.varied.push(repeated)
+      samples.patterns = samples.varied.map((varied) => new OutcomePattern(varied, samples.outcomes))
+      const pattern = samples.patterns.at(-1) as OutcomePattern
+      if (hasCheck || pattern.matches(previous)) return
+      if (repetition === maxRepetitions) {
+        const { actual, expected } = formatDifference(previous, [pattern])
+        throw new Error(
+          `checkRaces: two runs of one serial order differ (first ${actual}; then ${expected[0]}); make setup reset all state, or give check or observe`,
+        )
+      }
+      previous = repeated
+    }
   }
 
   /** Runs an order once for each way in which keys can expire between its calls. `ttls` are the opportunities of the plain run. */
-  async #runWithExpiries(order: readonly string[], ttls: readonly number[]): Promise<SerialOutcome[]> {
-    const found: SerialOutcome[] = []
+  async #runWithExpiries(order: readonly string[], ttls: readonly number[]): Promise<void> {
     const extend = (answers: readonly boolean[], all: readonly number[]): { answers: boolean[]; ttlMs: number }[] =>
       all.flatMap((ttlMs, at) =>
         at < answers.length ? [] : [{ answers: [...answers, ...Array(at - answers.length).fill(false), true], ttlMs }],
@@ -128,19 +191,14 @@ export class SerialOracle {
       const next = i < maxExpiryRunsPerOrder ? await this.#runInOrder(order, answers) : null
       if (next === null || next.execution.stuck.length > 0 || next.execution.checkFailure !== null) this.expiryLimitMs = ttlMs
       else {
-        found.push({ order, hasExpiry: true, outcome: this.#capture(next.execution) })
+        await this.#learn(order, answers, next.execution.outcome)
         queue.push(...extend(answers, next.ttls))
       }
     }
-    return found
   }
 
   /** @param answers whether each key expires that could have expired since the previous call; no by default */
-  async #runInOrder(
-    order: readonly string[],
-    answers: readonly boolean[],
-    variesIds = false,
-  ): Promise<{ readonly execution: RaceExecution; readonly ttls: readonly number[] }> {
+  async #runInOrder(order: readonly string[], answers: readonly boolean[], variesIds = false): Promise<SerialRun> {
     const ttls: number[] = []
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
     const strategy: SchedulingStrategy = {
@@ -158,6 +216,12 @@ export class SerialOracle {
 export function chooseSerially(steps: readonly StepChoice[], positions: readonly number[]): number {
   const ranks = steps.map(({ kind, call }) => (kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0))
   return ranks.indexOf(Math.min(...ranks))
+}
+
+/** Waits until the real clock, rounded down to a multiple of `unitMs`, has changed. */
+async function waitForNext(unitMs: number): Promise<void> {
+  const untilMs = (Math.floor(realDateNow() / unitMs) + 1) * unitMs
+  while (realDateNow() < untilMs) await new Promise((resolve) => realTimers.setTimeout(resolve, untilMs - realDateNow()))
 }
 
 function* permutations<T>(items: readonly T[]): Generator<T[]> {

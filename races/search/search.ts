@@ -9,7 +9,7 @@
 import { conflicts } from '../scheduler/footprint.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
-export interface ScheduleSearchOptions {
+export interface ScheduleSearchSettings {
   readonly isReduced: boolean
   readonly maxSchedules: number
   /** Skips schedules that cost more. It makes a reduced search incomplete. */
@@ -52,7 +52,7 @@ const costs = { preemption: 2, lateReply: 3, earlyExpiry: 1 }
  */
 export async function searchSchedules<Failure>(
   attempt: (strategy: SchedulingStrategy) => Promise<Failure | null>,
-  options: ScheduleSearchOptions,
+  options: ScheduleSearchSettings,
 ): Promise<ScheduleSearchResult<Failure>> {
   const { maxSchedules, maxCost = Number.POSITIVE_INFINITY, isOutOfTime } = options
   /** By cost, the prefixes that remain to be run, each as the path of an earlier run, a length, and a different last choice. */

@@ -218,6 +218,8 @@ export interface DrawnOperation {
   readonly returnTime: number | null
   /** True if the operation belongs to the conflict that proves the violation. */
   readonly isCore: boolean
+  /** The source location, such as `src/stock.ts:12`. */
+  readonly location?: string
 }
 
 /** A timeline of transactions and the dependency cycle that an isolation level forbids. */

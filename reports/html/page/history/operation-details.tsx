@@ -11,7 +11,7 @@ interface Properties {
 }
 
 export function OperationDetails({ operation, object, place }: Properties): JSX.Element {
-  const { id, text, process, call, return: end, callTime, returnTime, isCore } = operation
+  const { id, text, process, call, return: end, callTime, returnTime, isCore, location } = operation
   const { order, failing, possible, results } = object
   const isFailing = id === failing
   const got = isFailing ? results : null
@@ -19,6 +19,7 @@ export function OperationDetails({ operation, object, place }: Properties): JSX.
     ...(got === null ? [] : [['returned', got.got, true] as const, ['possible', got.possible.join(' or ') || 'nothing'] as const]),
     ...(isFailing && got === null && possible.length > 0 ? [['possible state', possible.join(' or ')] as const] : []),
     ['by', `process ${process}`],
+    ...(location === undefined ? [] : [['at', location] as const]),
     ['from', `event ${call}${callTime === null ? '' : `, at ${timeText(callTime)}`}`],
     ['to', end === null ? 'never returned' : `event ${end}${returnTime === null ? '' : `, at ${timeText(returnTime)}`}`],
     ...(callTime === null || returnTime === null ? [] : [['took', timeText(returnTime - callTime)] as const]),

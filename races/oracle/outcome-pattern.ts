@@ -1,0 +1,317 @@
+/**
+ * Turns the outcome of a serial run into a pattern, with holes for the values that differ in other runs of the same order. An outcome
+ * matches if it has the same literal parts, its times lie equally far from its clock, and its IDs refer to each other in the same way.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Json } from '../../core/json.ts'
+import { expiredValue } from '../adapters/adapter.ts'
+import { findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
+import { elementsOf, isJsonObject, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
+import { isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
+
+interface ValuePattern {
+  /** The canonical text of the only value that matches, if the pattern has no holes. */
+  readonly exact?: string
+  /** Returns whether a value from a run with this clock matches, apart from the conditions that it adds. */
+  readonly match: (value: Json, clock: RunClock, conditions: MatchConditions) => boolean
+}
+
+/** The names of the results and the stored data that differ between two outcomes. */
+export interface OutcomeDifference {
+  readonly results: readonly string[]
+  /** Names can contain generated IDs, so each side has its own. */
+  readonly expectedState: readonly string[]
+  readonly actualState: readonly string[]
+}
+
+/** Fields that hold a measured duration. They may differ by the virtual time that the calls took. */
+const measuredField = /^(elapsed|took|latency|waited|duration_?ms|response_?time|retry_?after|ms_?before_?next)/i
+/** Fields that hold a duration if they differ between serial runs. */
+const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
+/** Shorter numbers from different sequences often coincide, so they count as equal IDs only within their field. */
+const minUniqueIdLength = 6
+
+export class OutcomePattern {
+  readonly outcome: RaceOutcome
+  /** The paths of the fields that have holes. */
+  readonly generated: Set<string> = new Set()
+  /** Whether a match has been assumed because there were too many ways to pair rows. */
+  hasGivenUp = false
+  readonly #results: Map<string, ValuePattern>
+  readonly #state: readonly { readonly name: string; readonly key: ValuePattern; readonly entry: ValuePattern; readonly place: Place }[]
+
+  /** @param runs all runs of the serial order, including `outcome` */
+  constructor(outcome: RaceOutcome, runs: readonly RaceOutcome[]) {
+    this.outcome = outcome
+    const clocks = runs.map(({ clock }) => clock)
+    const [results, state] = (['results', 'state'] as const).map(
+      (part) =>
+        new Place(
+          runs.map((run) => [run[part]]),
+          clocks,
+          '',
+          '',
+        ),
+    ) as [Place, Place]
+    this.#results = new Map(Object.entries(outcome.results).map(([name, value]) => [name, this.#compile(value, results.member(name))]))
+    this.#state = Object.entries(outcome.state).map(([name, value]) => ({ name, ...this.#compileEntry(name, value, state) }))
+  }
+
+  matches(actual: RaceOutcome): boolean {
+    const conditions: MatchConditions = { pairs: [], choices: [] }
+    const { expected, entries } = this.#listLiveState(actual)
+    const patterns = expected.map(({ entry }) => entry)
+    if (![...this.#results].every(([name, { match }]) => match(actual.results[name] ?? null, actual.clock, conditions))) return false
+    if (!matchUnordered(patterns, entries, actual.clock, conditions)) return false
+    const verdict = isSatisfiable(conditions)
+    this.hasGivenUp ||= verdict === undefined
+    return verdict !== false
+  }
+
+  /** Returns whether any call has this result. */
+  hasResult(result: Json, clock: RunClock): boolean {
+    return [...this.#results.values()].some(({ match }) => match(result, clock, { pairs: [], choices: [] }))
+  }
+
+  /** Compares each result and each piece of data on its own, so the difference is empty if only references between them differ. */
+  compare(actual: RaceOutcome): OutcomeDifference {
+    const { expected, entries } = this.#listLiveState(actual)
+    const patterns = expected.map(({ entry }) => entry)
+    const unpaired = pairRows(patterns, entries, actual.clock)
+    return {
+      results: [...this.#results].flatMap(([name, { match }]) =>
+        match(actual.results[name] ?? null, actual.clock, { pairs: [], choices: [] }) ? [] : [name],
+      ),
+      expectedState: unpaired.expected.map((i) => expected[i]?.name as string),
+      actualState: unpaired.actual.map((i) => entries[i]?.[0] as string),
+    }
+  }
+
+  /** Returns the indexes of the rows of a table that have no counterpart in the other outcome. */
+  compareRows(name: string, actual: RaceOutcome): { readonly expected: readonly number[]; readonly actual: readonly number[] } {
+    const place = this.#state.find((one) => one.name === name)?.place.elements()
+    const patterns = place === undefined ? [] : (elementsOf(this.outcome.state[name]) ?? []).map((row) => this.#compile(row, place))
+    return pairRows(patterns, elementsOf(actual.state[name]) ?? [], actual.clock)
+  }
+
+  /** Omits the keys that have expired early in either outcome. */
+  #listLiveState({ state, clock }: RaceOutcome): {
+    readonly expected: readonly { readonly name: string; readonly entry: ValuePattern }[]
+    readonly entries: readonly (readonly [string, Json])[]
+  } {
+    const fits = (key: ValuePattern, name: string): boolean => key.match(name, clock, { pairs: [], choices: [] })
+    const expired = Object.keys(state).filter((name) => state[name] === expiredValue)
+    const omitted = this.#state.filter(
+      ({ name, key }) => this.outcome.state[name] === expiredValue || expired.some((one) => fits(key, one)),
+    )
+    return {
+      expected: this.#state.filter((one) => !omitted.includes(one)),
+      entries: Object.entries(state).filter(([name, value]) => value !== expiredValue && !omitted.some(({ key }) => fits(key, name))),
+    }
+  }
+
+  #compile(value: Json, place: Place): ValuePattern {
+    if (typeof value === 'string' || typeof value === 'number') return this.#compileText(value, place)
+    const elements = elementsOf(value)?.map((element) => this.#compile(element, place.elements()))
+    if (elements === undefined) return isJsonObject(value) ? this.#compileObject(value, place) : createLiteral(value)
+    if (elements.every(isExact)) return createLiteral(value)
+    if (Array.isArray(value)) return createTuple(elements)
+    return {
+      match: (other, clock, conditions) => {
+        const rows = isJsonObject(other) ? elementsOf(other) : undefined
+        return rows !== undefined && matchUnordered(elements, rows, clock, conditions)
+      },
+    }
+  }
+
+  #compileObject(value: Readonly<Record<string, Json>>, place: Place): ValuePattern {
+    const members = Object.entries(value).map(([name, member]) => ({ name, ...this.#compileEntry(name, member, place) }))
+    const entries = members.map(({ entry }) => entry)
+    if (entries.every(isExact)) return createLiteral(value)
+    if (!members.every(({ key }) => isExact(key)))
+      return {
+        match: (other, clock, conditions) => isJsonObject(other) && matchUnordered(entries, Object.entries(other), clock, conditions),
+      }
+    return {
+      match: (other, clock, conditions) =>
+        isJsonObject(other) &&
+        members.every(({ name, member }) => Object.hasOwn(other, name) && member.match(other[name] as Json, clock, conditions)) &&
+        Object.keys(other).length === members.length,
+    }
+  }
+
+  #compileEntry(name: string, value: Json, parent: Place): Record<'key' | 'member' | 'entry', ValuePattern> & { readonly place: Place } {
+    const parts = parent.keys().samples().split(name, this.outcome.clock)
+    const key = this.#compileParts(name, parts, parent.keys())
+    const label = parts.map((part) => (typeof part === 'string' ? part : '*')).join('')
+    const place = isExact(key) ? parent.member(name) : parent.member(label, compileRegExp(parts))
+    const member = this.#compile(value, place)
+    if (!isExact(key)) this.generated.add(place.path)
+    return { key, member, place, entry: isExact(key) && isExact(member) ? createLiteral([name, value]) : createTuple([key, member]) }
+  }
+
+  #compileText(value: string | number, place: Place): ValuePattern {
+    const { clock } = this.outcome
+    const parts = place.samples().split(value, clock)
+    const isMeasured = measuredField.test(place.field)
+    if (typeof value === 'number' && parts.every((part) => typeof part === 'string' || part.kind === 'id')) {
+      if (!place.samples().stable.has(String(value)) && (isMeasured || durationField.test(place.field))) {
+        this.generated.add(place.path)
+        return { match: (other) => typeof other === 'number' }
+      }
+      if (isMeasured)
+        return {
+          match: (other, { virtualMs }) => typeof other === 'number' && Math.abs(other - value) <= Math.max(virtualMs, clock.virtualMs),
+        }
+    }
+    const pattern = this.#compileParts(value, parts, place)
+    if (!isExact(pattern)) this.generated.add(place.path)
+    return pattern
+  }
+
+  #compileParts(value: string | number, parts: readonly (string | TextHole)[], place: Place): ValuePattern {
+    const holes = parts.filter((part) => typeof part !== 'string')
+    if (holes.length === 0) return createLiteral(value)
+    const expression = compileRegExp(parts)
+    const { stable } = place.samples()
+    const qualify = (id: string): string => (id.length < minUniqueIdLength ? `${place.path} ${id}` : id)
+    return {
+      match: (other, clock, { pairs }) => {
+        const found = typeof other === typeof value ? expression.exec(String(other)) : null
+        if (found === null) return false
+        return holes.every(({ kind, text }, i) => {
+          const actual = found[i + 1] as string
+          if (kind !== 'id') return kind === 'noise' || isSameOffset(text, this.outcome.clock, actual, clock)
+          pairs.push([qualify(text), actual, qualify(actual)])
+          return !stable.has(actual)
+        })
+      },
+    }
+  }
+}
+
+/** The values at one path, such as a column of a table, in each run of a serial order. */
+class Place {
+  readonly path: string
+  /** The name of the nearest enclosing member. */
+  readonly field: string
+  readonly #runs: readonly (readonly Json[])[]
+  readonly #clocks: readonly RunClock[]
+  readonly #members: Map<string, Place> = new Map()
+  #elements: Place | undefined
+  #keys: Place | undefined
+  #samples: TextSamples | undefined
+
+  constructor(runs: readonly (readonly Json[])[], clocks: readonly RunClock[], path: string, field: string) {
+    this.#runs = runs
+    this.#clocks = clocks
+    this.path = path
+    this.field = field
+  }
+
+  elements(): Place {
+    this.#elements ??= this.#descend((value) => elementsOf(value) ?? [], this.path, this.field)
+    return this.#elements
+  }
+
+  keys(): Place {
+    this.#keys ??= this.#descend((value) => (isJsonObject(value) ? Object.keys(value) : []), this.path, '')
+    return this.#keys
+  }
+
+  /** @param names matches the names of the members, if those are generated */
+  member(name: string, names?: RegExp): Place {
+    const select = (value: Json): Json[] =>
+      isJsonObject(value) ? Object.keys(value).flatMap((key) => ((names?.test(key) ?? key === name) ? [value[key] as Json] : [])) : []
+    const path = this.path === '' ? name : `${this.path}.${name === thrownKey ? 'message' : name}`
+    return getOrMake(this.#members, name, () => this.#descend(select, path, this.path === '' ? '' : name))
+  }
+
+  samples(): TextSamples {
+    const isText = (value: Json): value is string | number => typeof value === 'string' || typeof value === 'number'
+    this.#samples ??= new TextSamples(
+      this.#runs.map((values) => values.filter(isText)),
+      this.#clocks,
+      this.field,
+    )
+    return this.#samples
+  }
+
+  #descend(select: (value: Json) => readonly Json[], path: string, field: string): Place {
+    const runs = this.#runs.map((values) => values.flatMap(select))
+    return new Place(runs, this.#clocks, path, field)
+  }
+}
+
+function isExact({ exact }: ValuePattern): boolean {
+  return exact !== undefined
+}
+
+function createLiteral(value: Json): ValuePattern {
+  const exact = toCanonicalText(value)
+  return { exact, match: (other) => (typeof value === 'object' ? toCanonicalText(other) === exact : other === value) }
+}
+
+function createTuple(elements: readonly ValuePattern[]): ValuePattern {
+  return {
+    match: (other, clock, conditions) =>
+      Array.isArray(other) && other.length === elements.length && elements.every(({ match }, i) => match(other[i], clock, conditions)),
+  }
+}
+
+function compileRegExp(parts: readonly (string | TextHole)[]): RegExp {
+  const sources = parts.map((part) => (typeof part === 'string' ? part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') : `(${part.source})`))
+  return new RegExp(`^${sources.join('')}$`)
+}
+
+/** Returns a text that does not depend on the order of members or of unordered rows. */
+function toCanonicalText(value: Json): string {
+  if (Array.isArray(value)) return `[${value.map(toCanonicalText)}]`
+  if (!isJsonObject(value)) return JSON.stringify(value)
+  const rows = elementsOf(value)
+  if (rows !== undefined) return `${unorderedKey}[${rows.map(toCanonicalText).sort()}]`
+  return `{${Object.entries(value)
+    .map(([key, member]) => `${JSON.stringify(key)}:${toCanonicalText(member)}`)
+    .sort()}}`
+}
+
+function matchUnordered(patterns: readonly ValuePattern[], rows: readonly Json[], clock: RunClock, conditions: MatchConditions): boolean {
+  if (patterns.length !== rows.length) return false
+  const { expected, choices } = pairRows(patterns, rows, clock)
+  for (const choice of choices) conditions.choices.push(choice)
+  return expected.length === 0
+}
+
+/** Pairs as many rows as possible, without regard to IDs. Returns the indexes of the others, and the conditions on the IDs. */
+function pairRows(
+  patterns: readonly ValuePattern[],
+  rows: readonly Json[],
+  clock: RunClock,
+): { readonly expected: number[]; readonly actual: number[]; readonly choices: MatchConditions['choices'] } {
+  const unpaired = new Set(patterns.keys())
+  const literals = new Map<string, number[]>()
+  for (const [i, { exact }] of patterns.entries()) if (exact !== undefined) getOrMake(literals, exact, () => []).push(i)
+  const rest = rows.flatMap((row, index) => {
+    const literal = literals.size === 0 ? undefined : literals.get(toCanonicalText(row))?.pop()
+    return literal !== undefined && unpaired.delete(literal) ? [] : [{ row, index }]
+  })
+  const open = [...unpaired].filter((i) => !isExact(patterns[i] as ValuePattern))
+  const candidates = open.map((i) => {
+    const pattern = patterns[i] as ValuePattern
+    // A fresh identity, since one pattern is tried against several collections if it is itself part of a row.
+    const identity = {}
+    return rest.flatMap((actual) => {
+      const conditions: MatchConditions = { pairs: [[identity, actual, actual]], choices: [] }
+      return pattern.match(actual.row, clock, conditions) ? [{ index: actual.index, conditions }] : []
+    })
+  })
+  const owners = findMaximumMatching(candidates.map((found) => found.map(({ index }) => index)))
+  for (const owner of owners.values()) unpaired.delete(open[owner] as number)
+  const alternatives = candidates.map((found) => found.map(({ conditions }) => conditions))
+  const hasIds = alternatives.some((found) => found.some(({ pairs, choices }) => pairs.length > 1 || choices.length > 0))
+  return {
+    expected: [...unpaired],
+    actual: rest.flatMap(({ index }) => (owners.has(index) ? [] : [index])),
+    choices: hasIds ? alternatives : [],
+  }
+}

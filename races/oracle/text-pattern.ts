@@ -1,0 +1,158 @@
+/**
+ * Finds the generated parts of a string or a number: IDs, tokens and clock readings. A part is generated only if it differs between runs
+ * of the same serial order. Its shape alone proves nothing, since a fixed UUID or date is data in which a race can show.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { RunClock } from './outcome.ts'
+
+/** A generated part of a text. `source` is a regular expression without capturing groups. */
+export interface TextHole {
+  /** An `id` may be referred to elsewhere, a `time` has a fixed distance from the clock, and `noise` matches anything of its shape. */
+  readonly kind: 'id' | 'time' | 'noise'
+  readonly text: string
+  readonly source: string
+}
+
+const uuid = '[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}'
+const streamId = String.raw`1\d{12}-\d{1,3}`
+const isoTime = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?`
+const httpTime = String.raw`[A-Z][a-z]{2}, \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d GMT`
+/** Seconds, milliseconds or microseconds since 1970, between 2001 and 2096. */
+const epochTime = String.raw`[1-3]\d{9}(?:\d{3}){0,2}(?:\.\d+)?`
+const timeSource = `${isoTime}|${httpTime}|${epochTime}`
+/** The characters of Base64, Nano IDs and JSON Web Tokens. */
+const wordCharacters = String.raw`[\w+/.-]`
+
+const atoms = new RegExp(`(${uuid}|${isoTime}|${httpTime}|(?<![a-zA-Z\\d])(?:${streamId}|${epochTime})(?![a-zA-Z\\d]))`)
+const words = new RegExp(`(${wordCharacters}+)`)
+const pieces = /([a-zA-Z\d]+)/
+const wholeUuid = new RegExp(`^${uuid}$`)
+const wholeStreamId = new RegExp(`^${streamId}$`)
+
+/** A shorter value that differs between runs is more likely a counter that `setup` does not reset. */
+const minGeneratedLength = 6
+/** So is a number that differs by less than this. Adapters advance sequences by more. */
+const minIdDistance = 1000
+/** The number of characters by which the lengths of two tokens from one generator may differ. */
+const lengthSlack = 3
+
+/** The strings and numbers at one place of an outcome, such as a column, in several runs of one serial order. */
+export class TextSamples {
+  /** The tokens that occur in every run. */
+  readonly stable: ReadonlySet<string>
+  /** The other tokens, with the clocks of their runs. */
+  readonly #varying: readonly { readonly token: string; readonly clock: RunClock }[]
+  readonly #isIdField: boolean
+  readonly #sourcesByLength: Map<number, string | null> = new Map()
+
+  /** @param field the name of the nearest enclosing member */
+  constructor(runs: readonly (readonly (string | number)[])[], clocks: readonly RunClock[], field: string) {
+    const tokens = runs.map((values) => new Set(values.flatMap(listTokens)))
+    this.stable = new Set([...(tokens[0] ?? [])].filter((token) => tokens.every((set) => set.has(token))))
+    this.#varying = tokens.flatMap((set, i) =>
+      [...set].flatMap((token) => (this.stable.has(token) ? [] : [{ token, clock: clocks[i] as RunClock }])),
+    )
+    this.#isIdField = /(^|_)(id|ID)s?$|[a-z](Id|ID)s?$/.test(field)
+  }
+
+  /** Splits a value of the run with this clock into literal text and holes. */
+  split(value: string | number, clock: RunClock): (string | TextHole)[] {
+    const text = String(value)
+    if (this.stable.has(text)) return [text]
+    if (typeof value === 'number' && !Number.isInteger(value) && parseTime(text) === null)
+      return [text.length > 2 * minGeneratedLength ? { kind: 'noise', text, source: '.+' } : text]
+    const splitWord = (word: string): (string | TextHole)[] => {
+      // Punctuation is part of a random token that has letters of both cases.
+      const letters = word.split(pieces).filter((piece, i) => i % 2 === 1 && !this.stable.has(piece))
+      if (word.length >= minGeneratedLength && /[a-z].*[A-Z]|[A-Z].*[A-Z].*[a-z]|[A-Z](?=.*\d).*[a-z]/.test(letters.join('')))
+        return [{ kind: 'id', text: word, source: `${wordCharacters}${repeatAbout(word.length)}` }]
+      return splitAt(word, pieces, (piece) => [this.#classifyPiece(piece)])
+    }
+    return splitAt(
+      text,
+      atoms,
+      (atom) => [this.#classifyAtom(atom, clock)],
+      (rest) => splitAt(rest, words, splitWord),
+    )
+  }
+
+  #classifyAtom(text: string, clock: RunClock): string | TextHole {
+    if (this.stable.has(text)) return text
+    if (wholeUuid.test(text)) return { kind: 'id', text, source: uuid }
+    if (wholeStreamId.test(text)) return { kind: 'id', text, source: streamId }
+    if (this.#varying.some((other) => other.clock !== clock && isSameOffset(text, clock, other.token, other.clock)))
+      return { kind: 'time', text, source: timeSource }
+    // A time with random jitter, or an ID that happens to look like a time.
+    return /^\d+$/.test(text) && this.#isIdField
+      ? { kind: 'id', text, source: String.raw`\d+` }
+      : { kind: 'noise', text, source: `${timeSource}|\\d+` }
+  }
+
+  #classifyPiece(text: string): string | TextHole {
+    if (this.stable.has(text)) return text
+    if (/^\d+ms$/.test(text)) return { kind: 'noise', text, source: String.raw`\d+ms` }
+    const source = getOrMake(this.#sourcesByLength, text.length, () => this.#describeTokens(text.length))
+    if (source !== null) return { kind: 'id', text, source }
+    const isFar = ({ token }: { readonly token: string }): boolean =>
+      /^\d+$/.test(token) &&
+      Math.max(token.length, text.length) >= minGeneratedLength &&
+      Math.abs(Number(token) - Number(text)) >= minIdDistance
+    return /^\d+$/.test(text) && (this.#isIdField || this.#varying.some(isFar))
+      ? { kind: 'id', text, source: String.raw`(?!0\b)\d+` }
+      : text
+  }
+
+  /** Returns the shape of the varying tokens of about this length, or `null` if all are numbers or look like words. */
+  #describeTokens(length: number): string | null {
+    const kin = this.#varying.flatMap(({ token }) => (/^[a-zA-Z\d]+$/.test(token) && Math.abs(token.length - length) <= 1 ? [token] : []))
+    const isPlain = (token: string): boolean => /^(\d+|[A-Z]?[a-z]{1,15}|[A-Z]{1,15})$/.test(token)
+    if (this.#isIdField ? kin.every((token) => /^\d+$/.test(token)) : length < minGeneratedLength || kin.every(isPlain)) return null
+    return `${length >= 8 && kin.every((token) => /^[\da-f]+$/.test(token)) ? '[\\da-f]' : '[a-zA-Z\\d]'}${repeatAbout(length)}`
+  }
+}
+
+/** Returns whether two times, each from a run with the given clock, can lie equally far from the moments at which they were computed. */
+export function isSameOffset(a: string, clockA: RunClock, b: string, clockB: RunClock): boolean {
+  const [first, second] = [parseTime(a), parseTime(b)]
+  if (first === null || second === null) return false
+  // Either time may have been rounded in either direction.
+  const slackMs = 2 * Math.max(...[first, second].map((ms) => (ms % 1000 === 0 ? 1000 : 1)))
+  return second - first >= clockB.firstMs - clockA.lastMs - slackMs && second - first <= clockB.lastMs - clockA.firstMs + slackMs
+}
+
+/** Returns whether a text contains a time in whole seconds. Runs within one second cannot show whether it is a clock reading. */
+export function containsWholeSeconds(text: string): boolean {
+  return text.split(atoms).some((part, i) => i % 2 === 1 && (parseTime(part) ?? 1) % 1000 === 0)
+}
+
+const wholeEpochTime = new RegExp(`^${epochTime}$`)
+const wholeTextTime = new RegExp(`^(?:${isoTime}|${httpTime})$`)
+
+/** Returns the milliseconds since 1970, or `null` if the text is not a time. */
+function parseTime(text: string): number | null {
+  if (wholeEpochTime.test(text)) return Number(text) * 10 ** (13 - (text.split('.')[0] as string).length)
+  return (wholeTextTime.test(text) && Date.parse(text.replace(/(:\d\d(?:\.\d+)?[+-]\d\d)$/, '$1:00'))) || null
+}
+
+function repeatAbout(length: number): string {
+  return `{${Math.max(1, length - lengthSlack)},${length + lengthSlack}}`
+}
+
+/** Returns the whole value and its parts at every level: atoms, words, and the pieces of words. */
+function listTokens(value: string | number): string[] {
+  const text = String(value)
+  const none = (): string[] => []
+  const listWords = (rest: string): string[] =>
+    splitAt(rest, words, (word) => [word, ...splitAt(word, pieces, (piece) => [piece], none)], none)
+  return [text, ...splitAt(text, atoms, (atom) => [atom], listWords)]
+}
+
+/** Maps the matches of a pattern that is one capturing group, and the text between them. */
+function splitAt<T>(
+  text: string,
+  pattern: RegExp,
+  mapMatch: (match: string) => (T | string)[],
+  mapRest: (rest: string) => (T | string)[] = (rest) => [rest],
+): (T | string)[] {
+  return text.split(pattern).flatMap((part, i) => (i % 2 === 1 ? mapMatch(part) : part === '' ? [] : mapRest(part)))
+}

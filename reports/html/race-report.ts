@@ -1,0 +1,64 @@
+/** Builds the report for a race: its schedule as a timeline, with one lane per call. */
+import { visible } from '../../core/text/text.ts'
+import { type RaceReport, summarizeRace } from '../../races/report.ts'
+import type { RaceLogEntry } from '../../races/scheduler/types.ts'
+import type { DrawnOperation, ReportDocument } from './document.ts'
+
+export function raceReport(report: RaceReport): ReportDocument {
+  const { headline, outcomes, notes } = summarizeRace(report)
+  const sentence = visible(headline.split('\n')[0] as string)
+  const operations = listOperations(report.log)
+  return {
+    header: {
+      title: 'checkRaces',
+      tone: 'bad',
+      sentence,
+      facts: [{ name: 'schedules', value: String(report.schedules) }],
+      command: null,
+      opening: {
+        what: 'race',
+        bugs: [],
+        headline: sentence,
+        rule: null,
+        about: outcomes,
+        step: 0,
+        next: [{ what: 'Repeat it with this option', command: `replay: '${report.replay}'` }],
+      },
+    },
+    views: [
+      {
+        kind: 'history',
+        level: 'race',
+        tone: 'bad',
+        verdict: 'race',
+        happened: null,
+        sentence,
+        objects: [{ name: null, operations, order: null, failing: null, possible: [], results: null, gap: null }],
+        notes,
+      },
+    ],
+  }
+}
+
+/** An operation lasts from its own line of the log until its wait for a lock has ended and its reply has arrived. */
+function listOperations(log: readonly RaceLogEntry[]): DrawnOperation[] {
+  const spans: { readonly entry: RaceLogEntry; readonly first: number; last: number | null; result: string | undefined }[] = []
+  for (const [i, entry] of log.entries()) {
+    const { call, text, replyTo, isBlocked } = entry
+    const span = spans.find((one) => (text === 'stops waiting' ? one.entry.call === call && one.last === null : one.entry === replyTo))
+    if (span !== undefined) Object.assign(span, { last: i, result: entry.result ?? span.result })
+    else if (text !== 'starts' || log[i + 1]?.call !== call)
+      spans.push({ entry, first: i, last: isBlocked ? null : i, result: entry.result })
+  }
+  return spans.map(({ entry: { call, text, isBlocked, location }, first, last, result }, id) => ({
+    id,
+    process: call,
+    text: visible([text, isBlocked && '(waits for a lock)', result && `→ ${result}`].filter(Boolean).join(' ')),
+    ...(location !== undefined && { location }),
+    call: 2 * first,
+    return: last === null ? null : 2 * last + 1,
+    callTime: null,
+    returnTime: null,
+    isCore: false,
+  }))
+}
