@@ -112,6 +112,8 @@ export class Run {
   epochMs = 0
   /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
   mayAwaitUnknownIo = false
+  /** Whether a key has expired, early or when it was due. */
+  hasExpiredKey = false
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
@@ -229,6 +231,8 @@ export class Run {
   #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
     this.record(call, 'starts')
     const finish = (isError: boolean) => (value: unknown) => {
+      // A stuck call stays stuck, although the cleanup after the run releases it.
+      if (this.phase === 'aborted') return
       call.outcome = { isError, value }
       this.wake()
     }

@@ -1,4 +1,5 @@
 /** Classifies Redis commands, independently of the client library. */
+import { isUtf8 } from 'node:buffer'
 
 export type RedisArgument = string | Buffer
 
@@ -90,7 +91,7 @@ const maxArgumentLength = 80
 export function formatRequest({ name, args }: RedisRequest): string {
   if (/^(auth|hello|acl|config|migrate)$/.test(name)) return name.toUpperCase()
   const words = args.map((arg) => {
-    const text = String(arg).replace(/\s+/g, ' ').trim()
+    const text = decodeBytes(arg).replace(/\s+/g, ' ').trim()
     const short = text.length > maxArgumentLength ? `${text.slice(0, maxArgumentLength)}…` : text
     return short === '' || short.includes(' ') ? `"${short}"` : short
   })
@@ -101,5 +102,10 @@ export function formatRequest({ name, args }: RedisRequest): string {
 export function decodeReply(reply: unknown): unknown {
   if (Array.isArray(reply)) return reply.map(decodeReply)
   if (reply instanceof Error) return `error: ${reply.message}`
-  return Buffer.isBuffer(reply) ? reply.toString() : reply
+  return Buffer.isBuffer(reply) ? decodeBytes(reply) : reply
+}
+
+function decodeBytes(data: RedisArgument): string {
+  const isText = typeof data === 'string' || (isUtf8(data) && !data.includes(0))
+  return isText ? String(data) : `<${data.length} bytes>`
 }

@@ -159,8 +159,9 @@ export class ScheduledRedisConnection {
     const replies = await (opaque === undefined ? send() : keyspace.withRealTtls([...keys.keys()], send))
 
     if (opaque !== undefined && !String(replies.at(-1)).includes('NOSCRIPT')) {
-      const what = isScript(opaque) ? 'a Redis script that was loaded before the search began' : `Redis ${opaque.name.toUpperCase()}`
-      run.uncontrolled.add(`the real clock in ${what}`)
+      run.uncontrolled.add(`the expiry of keys in Redis ${opaque.name.toUpperCase()}`)
+      if (opaque.name.startsWith('evalsha'))
+        run.notes.add('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
     }
     if (requests.some(canPublish) && (await this.#findDatabase().hasSubscribers())) {
       run.uncontrolled.add(pubSubIo)

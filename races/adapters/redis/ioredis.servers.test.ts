@@ -82,7 +82,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       setup: () => redis.setex('session', 3600, 'ann'),
       calls: { read: async () => ((await redis.exists('session')) ? (await redis.get('session'))?.length : 0) },
     }
-    await expect(checkRaces(options)).rejects.toThrow(/EXISTS session[^]*expires early[^]*GET session/)
+    await expect(checkRaces(options)).rejects.toThrow(/EXISTS session.*expires early.*GET session/s)
     expect(await checkRaces({ ...options, maxPause: 0 })).toMatchObject({ exhausted: true })
   })
 
@@ -248,10 +248,11 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       await redis.evalsha(sha, 1, 'k')
       return message
     }
-    const { exhausted, uncontrolled } = await checkRaces({ setup: flush, calls: { echo } })
+    const { exhausted, uncontrolled, notes } = await checkRaces({ setup: flush, calls: { echo } })
     await subscriber.unsubscribe()
     expect(exhausted).toBe(false)
-    expect(uncontrolled.join()).toMatch(/pub\/sub.*loaded before the search/)
+    expect(uncontrolled.join()).toMatch(/pub\/sub.*EVALSHA/)
+    expect(notes.join()).toContain('load it in setup')
   })
 
   it('leaves real times to live, other keys untouched, and no patch or connection after a failure', async () => {

@@ -1,7 +1,6 @@
 /** Tracks the keys of one run: when they expire, and which of them have changed. */
 import { isDeepStrictEqual } from 'node:util'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { formatShortDuration } from '../../../core/text/quantities.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
 import { keyBytes } from './commands.ts'
@@ -83,14 +82,13 @@ export class RunKeyspace {
     key.users.add(call)
     if (key.ttl === undefined || this.#maxPauseMs === 0 || (await key.database.readDeadline(key.name)) === null) return null
     if (!this.canExpireEarly(key)) {
-      const limit = formatShortDuration(this.#maxPauseMs / 1000)
+      const limit = formatTtl(this.#maxPauseMs)
       this.run.notes.add(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
       return null
     }
     if (!this.run.decide({ ttlMs: key.ttl.ms, isWithinCall })) return null
     await this.#expire(key)
-    const ttl = formatShortDuration(key.ttl.ms / 1000)
-    return `key ${keyBytes(key.name)}${key.database.suffix} expires early (its time to live is ${ttl})`
+    return `key ${keyBytes(key.name)}${key.database.suffix} expires early (its time to live is ${formatTtl(key.ttl.ms)})`
   }
 
   /** Calls `send` while the keys have real times to live. Then parks those that were parked before, or whose time to live has changed. */
@@ -144,9 +142,14 @@ export class RunKeyspace {
     await this.saveInitialValue(key)
     await key.database.send('del', keyBytes(key.name))
     key.hasExpired = true
+    this.run.hasExpiredKey = true
   }
 
   #listKeys(): TrackedKey[] {
     return [...this.#keys.values()].flatMap((keys) => [...keys.values()])
   }
+}
+
+function formatTtl(ms: number): string {
+  return ms % 1000 === 0 ? `${ms / 1000} s` : `${ms} ms`
 }

@@ -125,7 +125,7 @@ export function wrapInClock(request: RedisRequest, { epochMs, nowMs, parksKeys }
   const isEval = (name === 'eval' || name === 'eval_ro') && args.length >= 2
   if (!isEval && !usesClock(request)) return null
   const [source, ...rest] = isEval ? args : ['return redis.pcall(unpack(ARGV))', '0', name, ...args]
-  const [, shebang = '', body] = /^(#!.*\n)?([^]*)$/.exec(String(source)) as RegExpExecArray
+  const [, shebang = '', body] = /^(#![^\n]*\n)?(.*)$/s.exec(String(source)) as RegExpExecArray
   const clock = [epochMs, nowMs, parksKeys].map(String)
   return { name: isEval ? name : 'eval', args: [shebang + prelude + body + epilogue, ...rest, ...clock], keys }
 }
