@@ -6,6 +6,7 @@ import { type CallContext, runInContext, runOutside } from '../../scheduler/cont
 import type { Patches } from '../../scheduler/patches.ts'
 import { bindEvents } from './bind-events.ts'
 import type { HttpExchange } from './exchange.ts'
+import { virtualizeTimeout } from './request-timeout.ts'
 
 /** Begins an exchange for a request that the running code is creating, unless the request must run directly. */
 type ExchangeFactory = () => HttpExchange | undefined
@@ -29,21 +30,22 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
     exchanges.set(request, exchange)
     if (exchange === undefined) return undefined
     bindEvents(request, exchange.context)
+    virtualizeTimeout(request, exchange.context)
     request.prependListener('response', (response: IncomingMessage) => bindEvents(response, exchange.context))
     // The application need not expect the error with which the end of a run closes its request.
     exchange.onCancel = () => request.on('error', () => {})
     return exchange
   }
-  patches.replace(Agent.prototype as Agent & { addRequest(...args: unknown[]): void }, 'addRequest', (original) => {
-    return function addRequest(this: Agent, ...args: unknown[]): void {
-      // The agent's connections outlive the call, and the exchange waits for them itself.
-      if (track(args[0] as ClientRequest) === undefined) original.apply(this, args)
-      else runOutside(() => original.apply(this, args))
+  patches.replace(Agent.prototype as Agent & { addRequest(request: ClientRequest, options: object): void }, 'addRequest', (original) => {
+    return function addRequest(this: Agent, request: ClientRequest, options: object): void {
+      if (track(request) === undefined) original.call(this, request, options)
+      // The agent's connections outlive the call, and the exchange waits for them itself. The timeout is now virtual.
+      else runOutside(() => original.call(this, request, { ...options, timeout: undefined }))
     }
   })
   patches.replace(ClientRequest.prototype, 'onSocket', (original) => {
-    return function onSocket(this: ClientRequest & { socketPath?: string }, ...args: [Socket]): void {
-      track(this)?.attach(args[0], this.socketPath)
+    return function onSocket(this: ClientRequest, ...args: [Socket]): void {
+      track(this)?.attach(args[0])
       original.apply(this, args)
     }
   })

@@ -12,19 +12,12 @@ import type { CallContext } from '../../scheduler/context.ts'
 import { everything } from '../../scheduler/footprint.ts'
 import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
-import type { PendingStep, RunCall } from '../../scheduler/run.ts'
+import type { PendingStep } from '../../scheduler/run.ts'
 import type { RaceLogEntry } from '../../scheduler/types.ts'
 import { describeRequest } from './describe-request.ts'
 import type { LocalServers } from './local-servers.ts'
 import { MessageScanner } from './message-scanner.ts'
-
-/** Decides which steps of a request can be part of their neighbours. */
-export interface StepMerger {
-  /** Returns whether the request is known to reach a handler that has operations of its own. */
-  reachesApplication(call: RunCall, request: string): boolean
-  /** Called when such a handler has responded. */
-  learn(call: RunCall, request: string): void
-}
+import type { StepMerger } from './step-merger.ts'
 
 /** The members by which Node's sockets show the progress of their I/O. */
 interface SocketInternals {
@@ -53,7 +46,6 @@ export class HttpExchange {
   readonly #request: MessageScanner = new MessageScanner()
   readonly #response: MessageScanner = new MessageScanner(this.#request)
   #socket: Socket | undefined
-  #socketPath: string | undefined
   #peer: Socket | undefined
   /** The ends of the connection that have emitted `close`. */
   readonly #closed: Set<Socket> = new Set()
@@ -85,7 +77,7 @@ export class HttpExchange {
   get peer(): Socket | undefined {
     if (this.socket === undefined) return undefined
     if (this.#peer === undefined) {
-      this.#peer = this.#servers.findPeer(this.socket, this.#socketPath)
+      this.#peer = this.#servers.findPeer(this.socket, this.#sent !== undefined && this.#response.startLine === undefined)
       if (this.#peer !== undefined) this.#watch(this.#peer)
     }
     return this.#peer
@@ -97,20 +89,23 @@ export class HttpExchange {
   }
 
   /** Takes over the socket on which the request is about to be written, or learns that the request has failed without one. */
-  attach(socket: Socket | undefined, path?: string): void {
+  attach(socket: Socket | undefined): void {
     this.awaitsSocket = false
     this.context.call.run.wake()
     // A socket without a handle is a mock, which transfers nothing.
     if (socket === undefined || this.#socket !== undefined || this.#isReleased || !internalsOf(socket)._handle) return
     this.#socket = socket
-    this.#socketPath = path
     owners.get(socket)?.release()
     owners.set(socket, this)
     this.#watch(socket)
     this.#patches.replace(socket, '_write', (original) => (chunk, encoding, done) => {
       this.#write([{ chunk, encoding }], () => original.call(socket, chunk, encoding, done))
     })
-    this.#patches.replace(socket, '_writev', (original) => (chunks, done) => this.#write(chunks, () => original?.call(socket, chunks, done)))
+    this.#patches.replace(
+      socket,
+      '_writev',
+      (original) => (chunks, done) => this.#write(chunks, () => original?.call(socket, chunks, done)),
+    )
     this.#patches.replace(socket, 'push', (original) => (bytes: Buffer | null) => this.#read(bytes) ?? original.call(socket, bytes))
   }
 
@@ -164,15 +159,18 @@ export class HttpExchange {
 
   #write(chunks: readonly { readonly chunk: Buffer | string; readonly encoding: BufferEncoding }[], proceed: () => void): void {
     for (const { chunk, encoding } of chunks) this.#request.scan(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)
-    if (this.#sent !== undefined) return proceed()
-    this.#heldWrite = proceed
+    if (this.#sent === undefined) {
+      this.#heldWrite = proceed
+      this.#scheduleSend()
+    } else proceed()
+  }
+
+  #scheduleSend(): void {
     const { call } = this.context
     const { run } = call
-    const isApplication = this.#merger?.reachesApplication(call, this.text) ?? false
-    // The start of the call is the only step that has been created before this request, and none has been created since.
-    if (isApplication && call.stepCount === 2 && run.trace.at(-1)?.id === `${call.index}.0`) return this.#send()
-    const footprint = isApplication ? run.memoryOf(call) : everything
-    this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })
+    const footprint = this.#merger?.reachesApplication(call, this.text) ? run.memoryOf(call) : everything
+    if (this.#merger?.canSendAtOnce(call, this.text)) this.#send()
+    else this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })
   }
 
   #send(): void {
@@ -211,7 +209,8 @@ export class HttpExchange {
     const steps = run.trace.slice(sent.position)
     if (this.#merger !== undefined && this.peer !== undefined && steps.some((step) => step.kind === 'send' && step.call === call.index)) {
       this.#merger.learn(call, this.text)
-      return this.#deliver()
+      this.#deliver()
+      return
     }
     const fire = (): void => {
       if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate)

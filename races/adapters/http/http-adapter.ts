@@ -1,20 +1,21 @@
 /** Schedules HTTP requests, and attributes the handlers of this process to the calls that send them. */
-import { type CallContext, currentCall, currentContext } from '../../scheduler/context.ts'
+import { type CallContext, currentCall, currentContext, rawContext } from '../../scheduler/context.ts'
 import { realTimers } from '../../scheduler/real-time.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { watchHttpClients } from './clients.ts'
 import { CompressionWatcher } from './compression.ts'
-import { HttpExchange, type StepMerger } from './exchange.ts'
+import { HttpExchange } from './exchange.ts'
 import { LocalServers } from './local-servers.ts'
 import { unwrapMockFetch, wrapMockFetch } from './mock-fetch.ts'
+import { StepMerger } from './step-merger.ts'
 
 export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
   let exchanges: HttpExchange[] = []
-  let runs = 0
+  let currentRun: Run | undefined
   const handlerContexts = new WeakSet<CallContext>()
   const compression = new CompressionWatcher(patches)
-  const merger = createStepMerger(() => runs === 1)
+  const merger = new StepMerger()
   const servers = new LocalServers(patches, (socket) => {
     const call = exchanges.findLast(({ peer }) => peer === socket)?.context.call
     if (call === undefined) return undefined
@@ -24,10 +25,15 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
   })
   watchHttpClients(patches, () => {
     const call = currentCall()
-    if (call === undefined) return undefined
+    if (call === undefined) {
+      // A pool of undici creates a queued request only when a connection is free, and then in the context of that connection.
+      if (currentRun?.phase === 'running' && rawContext() === undefined) currentRun.uncontrolled.add('an HTTP request outside any call')
+      return undefined
+    }
     const context = currentContext() ?? { call }
     const isFromTest = call !== call.run.background && !handlerContexts.has(context) && context.onRealIo === undefined
     const exchange = new HttpExchange(context, servers, isFromTest ? merger : undefined)
+    merger.noteRequest(call)
     exchanges.push(exchange)
     call.run.wake()
     return exchange
@@ -45,29 +51,15 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
 
   return {
     beginRun: async (run) => {
-      runs++
+      currentRun = run
       wrapMockFetch()
-      servers.resetUnixSockets()
+      servers.forgetClosedSockets()
       run.holdWhenever(() => isTransferring(run), 'an HTTP request')
     },
     endRun: async () => {
       for (const exchange of exchanges) exchange.cancel()
       exchanges = []
+      merger.stopLearning()
     },
-  }
-}
-
-/**
- * Two more steps for each request would multiply the schedules of a typical test by ten or more. They are left out where the test calls
- * a handler that has operations of its own: the request goes out in the call's start step, and the response arrives in the step that
- * writes it. That loses a schedule only if both the client and the handler access shared variables in that one step.
- *
- * A request is sent before its handler is known, so handlers are learned, and only in the first run, so that schedules repeat.
- */
-function createStepMerger(isFirstRun: () => boolean): StepMerger {
-  const requests = new Set<string>()
-  return {
-    reachesApplication: ({ index }, request) => requests.has(`${index} ${request}`),
-    learn: ({ index }, request) => void (isFirstRun() && requests.add(`${index} ${request}`)),
   }
 }

@@ -1,0 +1,43 @@
+/**
+ * Two more steps for each request would multiply the schedules of a typical test by ten or more. They are left out where the test calls
+ * a handler that has operations of its own: the request goes out in the call's start step, and the response arrives in the step that
+ * writes it. That loses a schedule only if both the client and the handler access shared variables in that one step.
+ *
+ * A request is sent before its handler is known, so handlers are learned, and only in the first run, so that schedules repeat.
+ */
+import type { RunCall } from '../../scheduler/run.ts'
+
+export class StepMerger {
+  #isLearning = true
+  /** The requests that reached a handler with operations, each with the index of its call. */
+  readonly #requests: Set<string> = new Set()
+  /** By the index of a call, the number of requests that its start step created. Several must be able to arrive in any order. */
+  readonly #initialRequests: number[] = []
+
+  /** Called when a call creates a request. */
+  noteRequest(call: RunCall): void {
+    if (this.#isLearning && isStarting(call)) this.#initialRequests[call.index] = (this.#initialRequests[call.index] ?? 0) + 1
+  }
+
+  /** Called when a handler that had operations of its own has responded. */
+  learn(call: RunCall, request: string): void {
+    if (this.#isLearning) this.#requests.add(`${call.index} ${request}`)
+  }
+
+  stopLearning(): void {
+    this.#isLearning = false
+  }
+
+  reachesApplication(call: RunCall, request: string): boolean {
+    return this.#requests.has(`${call.index} ${request}`)
+  }
+
+  canSendAtOnce(call: RunCall, request: string): boolean {
+    return isStarting(call) && this.#initialRequests[call.index] === 1 && this.reachesApplication(call, request)
+  }
+}
+
+function isStarting({ run, index }: RunCall): boolean {
+  const step = run.trace.at(-1)
+  return step?.kind === 'start' && step.call === index
+}
