@@ -14,17 +14,16 @@ import fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { sortBy } from '../core/collections.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
-import { byDelays, type Choose } from '../histories/concurrent/concurrent-delays.ts'
-import { type ClientCall, ConcurrentProgram, replaced, smaller } from '../histories/concurrent/concurrent-program.ts'
+import { byDelays, type Choose, createRoundRobinStrategy } from '../histories/concurrent/delay-bounding.ts'
+import { type ClientCall, ConcurrentProgram, replaceCall, shrinkProgram } from '../histories/concurrent/program.ts'
 import {
-  type Actor,
   attemptProgram,
   type ClientSchedule,
+  type ProgramAttempt,
   type ProgramRun,
   type RunOptions,
-  type RunSteps,
-} from '../histories/concurrent/concurrent-run.ts'
-import { stepsText } from '../histories/concurrent/concurrent-text.ts'
+  withProgramRuntime,
+} from '../histories/concurrent/run-program.ts'
 import {
   type CallSummary,
   type ConsistencyLevel,
@@ -33,23 +32,23 @@ import {
   consistencyOptionNames,
 } from '../histories/verdicts/consistency.ts'
 import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
+import { formatSchedule } from '../races/format-schedule.ts'
 import { PathArbitrary } from '../traces/fast-check-paths.ts'
 
+export type { Schedule, Scheduled } from '../histories/concurrent/dependency-wrapper.ts'
 export {
   type ClientCall,
   ConcurrentProgram,
   /** @deprecated use `ConcurrentProgram` */
   ConcurrentProgram as Program,
-} from '../histories/concurrent/concurrent-program.ts'
+} from '../histories/concurrent/program.ts'
 export {
   type ClientSchedule,
   type ProgramRun,
   type RunOptions,
   type RunStep,
   runProgram,
-  type Schedule,
-  type Scheduled,
-} from '../histories/concurrent/concurrent-run.ts'
+} from '../histories/concurrent/run-program.ts'
 
 /** A step of a walk. `after` maps each slot name to its value in the resulting state. */
 export interface WalkStep extends TraceStep {
@@ -100,7 +99,10 @@ export interface ConcurrentOptions<C extends Commands> extends ProgramShape, Con
   readonly commands: C
   /** Creates a fresh system for each interleaving. Every asynchronous dependency must be wrapped by `schedule`. */
   readonly system: (schedule: ClientSchedule) => SystemOf<C> | Promise<SystemOf<C>>
-  /** The maximum number of interleavings per program, tried in order of increasing delays. By default up to 100, or 300 steps in total. */
+  /**
+   * The maximum number of interleavings per program, tried in order of increasing delays. By default up to 100, within a step budget that
+   * grows with the length of the operations.
+   */
   readonly interleavings?: number
   /** Allows operations to block forever, such as a take from an empty queue. By default that fails the test. */
   readonly mayBlock?: boolean
@@ -114,6 +116,7 @@ const concurrentNames: OptionNames<ConcurrentOptions<Commands>> = {
   interleavings: true,
   mayBlock: true,
   errors: true,
+  latency: true,
 }
 
 /** The number of programs and interleavings that a property has run so far. */
@@ -129,7 +132,11 @@ export type ConcurrentProperty = fc.IAsyncPropertyWithHooks<[ConcurrentProgram]>
 
 /** The default budget per program. The step limit keeps the test's duration roughly independent of the system. */
 const [interleavingsMax, stepsMax] = [100, 300]
-/** The property fails if no operation completes, or no read succeeds, in this many programs from the start. */
+/** A race late in a long operation needs a late delay, so the step limit applies only after this many runs per step of that operation. */
+const minRunsPerOperationStep = 2
+/** An operation that polls until it counts as blocked takes thousands of steps. */
+const maxReportedSteps = 200
+/** The property fails if no operation completes, no read succeeds, or some command never completes, in this many programs. */
 const maxProgramsWithoutResult = 20
 
 /**
@@ -168,29 +175,33 @@ export function consistent<S extends Value, C extends Commands>(
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let hasAnswered = false
   const tally: CallTally = { reads: { hasSucceeded: false, failure: null }, updates: { hasSucceeded: false, failure: null } }
+  /** By command, the number of programs that have invoked it, or null once it has completed. */
+  const incomplete = new Map<string, number | null>()
   const property = fc.asyncProperty(programs(commands, pickOptions(options, shapeNames)), async (program) => {
-    let [runs, steps] = [0, 0]
-    const isBudgetSpent = (): boolean => isLimited && steps >= stepsMax
-    const failure = await byDelays(
-      async (choose) => {
-        const choices: number[] = []
-        const recordChoice: Choose = (candidates) => {
-          choices.push(choose(candidates))
-          return choices.at(-1) ?? 0
-        }
-        const replayChoice: Choose = () => choices.shift() ?? 0
-        const run = await attemptProgram(program, createSteeredScheduler(recordChoice), system, options)
-        runs++
-        steps += run.steps.length
-        hasAnswered ||= run.history.some(({ type }) => type !== 'invoke')
-        const problem = describeFailure(run, level, spec, options, passed, tally)
-        if (problem === null) return null
-        const again = await attemptProgram(program, createSteeredScheduler(replayChoice), system, options)
-        return new Error(`${problem}\n${describeInterleaving(run, program, isSameRun(run, again))}`, { cause: run.failures[0] })
-      },
-      interleavings,
-      isBudgetSpent,
-    )
+    let [runs, steps, minRuns] = [0, 0, 0]
+    const invoked = new Set<string>()
+    const isBudgetSpent = (): boolean => isLimited && steps >= stepsMax && runs >= minRuns
+    const attempt = async (choose: Choose): Promise<Error | null> => {
+      const choices: number[] = []
+      const recordChoice: Choose = (candidates) => {
+        choices.push(choose(candidates))
+        return choices.at(-1) ?? 0
+      }
+      const replayChoice: Choose = () => choices.shift() ?? 0
+      const run = await attemptProgram(program, createRoundRobinStrategy(recordChoice), system, options)
+      if (runs++ === 0) minRuns = minRunsPerOperationStep * measureLongestOperation(run.history)
+      steps += run.steps.length
+      for (const { type, f } of run.history) {
+        hasAnswered ||= type !== 'invoke'
+        if (type === 'invoke') invoked.add(f)
+        else if (type !== 'info') incomplete.set(f, null)
+      }
+      const problem = describeFailure(run, level, spec, options, passed, tally)
+      if (problem === null) return null
+      const again = await attemptProgram(program, createRoundRobinStrategy(replayChoice), system, options)
+      return new Error(`${problem}\n${describeInterleaving(run, isSameRun(run, again))}`, { cause: run.failures[0] })
+    }
+    const failure = await withProgramRuntime(() => byDelays(attempt, interleavings, isBudgetSpent))
     tried.programs++
     tried.interleavings += runs
     if (failure === null && runs < interleavings && !isBudgetSpent()) tried.whole++
@@ -200,6 +211,10 @@ export function consistent<S extends Value, C extends Commands>(
     for (const { failure: reason, hasSucceeded } of [tally.reads, tally.updates])
       if (reason !== null && !hasSucceeded && tried.programs >= maxProgramsWithoutResult)
         throw new Error(`nothing was checked: in ${tried.programs} programs, ${reason}`)
+    for (const f of invoked) if (incomplete.get(f) !== null) incomplete.set(f, (incomplete.get(f) ?? 0) + 1)
+    for (const [f, count] of incomplete)
+      if (count !== null && count >= maxProgramsWithoutResult)
+        throw new Error(`${f} was not checked: it blocked or threw every time in ${count} programs; check that the system completes it`)
   })
   return Object.assign(property, { tried })
 }
@@ -210,14 +225,18 @@ export function consistent<S extends Value, C extends Commands>(
  */
 type CallTally = Readonly<Record<'reads' | 'updates', CallSummary>>
 
-type Attempt = Awaited<ReturnType<typeof attemptProgram>>
+/** Returns the greatest number of steps between the invocation and the completion of an operation. */
+function measureLongestOperation(history: History): number {
+  const lengths = operations(history).map(({ invocation, completion }) => Number(completion?.time ?? 0) - Number(invocation.time) + 1)
+  return Math.max(0, ...lengths)
+}
 
 /**
  * Describes why a run fails the test, or returns null if it passes.
  * @param passed the precedence keys of the histories that have passed already; this function adds to it
  */
 function describeFailure<S extends Value>(
-  { history, failures }: Attempt,
+  { history, failures }: ProgramAttempt,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConcurrentOptions<Commands>,
@@ -229,7 +248,7 @@ function describeFailure<S extends Value>(
   if (stuck !== undefined)
     return (
       `✗ ${stuck.f} by process ${stuck.process} did not finish: it is blocked on another operation, or on something that the scheduler does not control, ` +
-      'such as a timer or real I/O\n  if operations may block forever, set mayBlock: true\n'
+      'such as a fake timer or an external event\n  if operations may block forever, set mayBlock: true\n'
     )
   // Most interleavings of a program produce equivalent histories, so each is checked only once.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceKey(history)
@@ -265,39 +284,13 @@ function precedenceKey(history: History): string {
   return runs.map((run) => run.sort().join('\n')).join('\n\n')
 }
 
-function describeInterleaving({ steps }: ProgramRun, { clients }: ConcurrentProgram, isDeterministic: boolean): string {
+function describeInterleaving({ log }: ProgramAttempt, isDeterministic: boolean): string {
   const warning =
     'Not reproducible: the same interleaving behaved differently when replayed, so the system has nondeterminism that the scheduler does not control.\n'
-  return `${isDeterministic ? '' : `${warning}\n`}the interleaving, ${steps.length} step${steps.length === 1 ? '' : 's'}:\n\n${stepsText(steps, clients.length)}`
-}
-
-/** Wraps a fast-check scheduler so that `choose` picks each task, which lets interleavings be enumerated instead of sampled. */
-function createSteeredScheduler(choose: Choose): RunSteps {
-  // The scheduler reads this array at each step, so it can be filled lazily. Task IDs start at 1.
-  const order: number[] = []
-  const scheduler = fc.schedulerFor<Actor>(order)
-  const waiting: { readonly task: number; readonly actor: Actor }[] = []
-  let scheduled = 0
-  let last = 0
-  return {
-    schedule: (task, label, actor) => {
-      waiting.push({ task: ++scheduled, actor })
-      return scheduler.schedule(task, label, actor)
-    },
-    count: () => scheduler.count(),
-    waitOne: () => {
-      // Round-robin order: the client that ran last, then the following clients, then background tasks.
-      const turns = sortBy(
-        sortBy(waiting, ({ actor }) => actor.client),
-        ({ actor }) => (actor.isDone ? 2 : 0) + (actor.client < last ? 1 : 0),
-      )
-      const next = turns[Math.min(choose(turns.length), turns.length - 1)] as (typeof waiting)[number]
-      waiting.splice(waiting.indexOf(next), 1)
-      if (!next.actor.isDone) last = next.actor.client
-      order.push(next.task)
-      return scheduler.waitOne()
-    },
-  }
+  const lines = formatSchedule(log.slice(0, maxReportedSteps))
+  if (log.length > maxReportedSteps) lines.push(`      and ${log.length - maxReportedSteps} more`)
+  const heading = `the interleaving, ${log.length} step${log.length === 1 ? '' : 's'}:`
+  return `${isDeterministic ? '' : `${warning}\n`}${heading}\n\n${lines.join('\n')}\n`
 }
 
 /** A generated operation with its shrinking context. `key` indexes the keys, and `rank` the commands. */
@@ -340,12 +333,12 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
   }
 
   *#shrinkCandidates(clients: readonly (readonly GeneratedCall[])[]): Generator<readonly (readonly GeneratedCall[])[], void, undefined> {
-    yield* smaller(clients)
+    yield* shrinkProgram(clients)
     for (const [i, calls] of clients.entries())
       for (const [j, draft] of calls.entries()) {
-        for (let key = 0; key < draft.key; key++) yield replaced(clients, i, j, { ...draft, key })
+        for (let key = 0; key < draft.key; key++) yield replaceCall(clients, i, j, { ...draft, key })
         const inputs = this.#commands[draft.rank]?.[1].shrink(draft.input.value, draft.input.context) ?? fc.Stream.nil<fc.Value<Value>>()
-        for (const input of inputs) yield replaced(clients, i, j, { ...draft, input })
+        for (const input of inputs) yield replaceCall(clients, i, j, { ...draft, input })
       }
     const greatest = Math.max(...clients.flat().map(({ key }) => key))
     if (greatest > 0) yield clients.map((calls) => calls.map((draft) => ({ ...draft, key: Math.min(draft.key, greatest - 1) })))

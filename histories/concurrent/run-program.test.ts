@@ -1,18 +1,19 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { counter, mutex, register, verify } from '../../properties/index.ts'
-import { type ClientCall, ConcurrentProgram } from './concurrent-program.ts'
-import { runProgram, type Schedule, type Scheduled } from './concurrent-run.ts'
+import type { Schedule, Scheduled } from './dependency-wrapper.ts'
+import { type ClientCall, ConcurrentProgram } from './program.ts'
+import { runProgram } from './run-program.ts'
 
 const call = (f: string, input: ClientCall['input'] = null): ClientCall => ({ f, input })
 
-/** Releases the steps in the order in which they have come. */
+/** Releases the steps in the order of their creation. */
 const inOrder = (): fc.Scheduler => fc.schedulerFor(Array.from({ length: 20_000 }, (_, i) => i + 1))
 
 const storeOf = (schedule: Schedule): Scheduled<Map<string, number>> => schedule(new Map<string, number>(), 'store')
 
-/** Reads, then writes back: updates get lost. */
-const careless = (schedule: Schedule) => {
+/** A read-modify-write counter, which loses updates. */
+const racyCounter = (schedule: Schedule) => {
   const store = storeOf(schedule)
   return {
     increment: async () => {
@@ -22,10 +23,10 @@ const careless = (schedule: Schedule) => {
   }
 }
 
-describe('runs of a program', () => {
-  it('take their steps in the order of the scheduler', async () => {
+describe('runProgram', () => {
+  it('runs the steps in the order that the scheduler chooses', async () => {
     const program = new ConcurrentProgram([[call('increment')], [call('read')]])
-    const { history, steps } = await runProgram(program, inOrder(), careless)
+    const { history, steps } = await runProgram(program, inOrder(), racyCounter)
     expect(steps.map(({ client, text }) => `${client} ${text}`)).toEqual([
       '0 increment',
       '1 read',
@@ -44,12 +45,12 @@ describe('runs of a program', () => {
     ])
   })
 
-  it("give histories under fast-check's own scheduler, some of which are not linearizable", async () => {
+  it('produces both linearizable and non-linearizable histories under fc.scheduler()', async () => {
     const program = new ConcurrentProgram([[call('increment'), call('read')], [call('increment')]])
     const verdicts = new Set<string>()
     await fc.assert(
       fc.asyncProperty(fc.scheduler(), async (scheduler) => {
-        const { history } = await runProgram(program, scheduler, careless)
+        const { history } = await runProgram(program, scheduler, racyCounter)
         expect(history).toHaveLength(6)
         verdicts.add(verify(history, counter).verdict)
       }),
@@ -58,7 +59,7 @@ describe('runs of a program', () => {
     expect(verdicts).toEqual(new Set(['holds', 'violated']))
   })
 
-  it('wrap functions, and objects with methods and private parts, which keep their errors', async () => {
+  it('schedules functions and frozen objects with private fields, and passes on their errors', async () => {
     class Store {
       readonly label = 'a store'
       #value = 0
@@ -93,7 +94,22 @@ describe('runs of a program', () => {
     expect(steps.map(({ text }) => text)).toContain('double(7) → 14')
   })
 
-  it('tell systems about keys, and histories too', async () => {
+  it('also runs the tasks that the test gives to the same scheduler', async () => {
+    const scheduler = inOrder()
+    const read = scheduler.scheduleFunction(async () => 7)
+    const { history } = await runProgram(new ConcurrentProgram([[call('read')]]), scheduler, () => ({ read: () => read() }))
+    expect(history.at(-1)).toMatchObject({ type: 'ok', value: 7 })
+  })
+
+  it('schedules the reply to a call that the creation of the system does not await', async () => {
+    const { steps } = await runProgram(new ConcurrentProgram([[call('read'), call('read')]]), inOrder(), (schedule) => {
+      void storeOf(schedule).get('n')
+      return { read: () => 0 }
+    })
+    expect(steps).toContainEqual({ client: -1, text: "store.get('n') → undefined" })
+  })
+
+  it('passes keys to the system and records them', async () => {
     const { history } = await runProgram(new ConcurrentProgram([[{ f: 'write', input: 1, key: 'x' }]]), inOrder(), () => ({
       write: (value: number, key: string) => `${key}=${value}`,
     }))
@@ -103,7 +119,7 @@ describe('runs of a program', () => {
     ])
   })
 
-  it('take no steps while the system is being made', async () => {
+  it('takes no steps while the system is being created', async () => {
     const { steps } = await runProgram(new ConcurrentProgram([[call('read')]]), inOrder(), async (schedule) => {
       const store = storeOf(schedule)
       await store.set('n', 3)
@@ -112,7 +128,7 @@ describe('runs of a program', () => {
     expect(steps).toEqual([{ client: 0, text: 'read' }])
   })
 
-  it('end where one client waits for what never comes, and leave its operation open', async () => {
+  it('ends if a client is blocked forever, and leaves its operation pending', async () => {
     const { history } = await runProgram(
       new ConcurrentProgram([[call('acquire')], [call('acquire'), call('release')]]),
       inOrder(),
@@ -137,7 +153,7 @@ describe('runs of a program', () => {
     expect(verify(history, mutex).verdict).toBe('holds')
   })
 
-  it('let others go on while a dependency waits inside', async () => {
+  it('runs other clients while a dependency is blocked', async () => {
     const { history } = await runProgram(new ConcurrentProgram([[call('take')], [call('give')]]), inOrder(), (schedule) => {
       let give: (value: null) => void = () => {}
       const given = new Promise<null>((resolve) => {
@@ -149,7 +165,7 @@ describe('runs of a program', () => {
     expect(history.filter(({ type }) => type === 'ok')).toHaveLength(2)
   })
 
-  it('wait for everything that needs no step, however many promises it takes', async () => {
+  it('drains all microtasks between steps', async () => {
     const { history } = await runProgram(new ConcurrentProgram([[call('read')]]), inOrder(), () => ({
       read: async () => {
         for (let i = 0; i < 500; i++) await Promise.resolve()
@@ -159,15 +175,15 @@ describe('runs of a program', () => {
     expect(history.at(-1)).toMatchObject({ type: 'ok', value: 1 })
   })
 
-  it('end with the clients, whatever goes on in the background', async () => {
+  it('ends when the clients finish, even if background work continues', async () => {
     const { steps } = await runProgram(new ConcurrentProgram([[call('start'), call('read')]]), inOrder(), (schedule) => {
       const wire = schedule({ ping: () => null })
-      const forEver = async (): Promise<never> => {
+      const pingForever = async (): Promise<never> => {
         for (;;) await wire.ping()
       }
       return {
         start: () => {
-          void forEver()
+          void pingForever()
         },
         read: () => wire.ping(),
       }
@@ -175,7 +191,7 @@ describe('runs of a program', () => {
     expect(steps.length).toBeLessThan(20)
   })
 
-  it('that do not come to rest are an error', async () => {
+  it('throws if a client never stops taking steps', async () => {
     const busy = runProgram(new ConcurrentProgram([[call('read')]]), inOrder(), (schedule) => {
       const wire = schedule({ ping: () => null })
       return {
@@ -184,10 +200,10 @@ describe('runs of a program', () => {
         },
       }
     })
-    await expect(busy).rejects.toThrow('the clients are still running after 10000 steps')
+    await expect(busy).rejects.toThrow('the calls are still running after 10000 steps')
   })
 
-  it('throw what an operation throws, unless it says something of the operation', async () => {
+  it('rethrows the error of an operation unless errors classifies it', async () => {
     const broken = { read: () => Promise.reject(new TypeError('no such thing')) }
     const program = new ConcurrentProgram([[call('read'), call('read')]])
     await expect(runProgram(program, inOrder(), () => broken)).rejects.toThrow('no such thing')
@@ -196,10 +212,10 @@ describe('runs of a program', () => {
     expect(verify(history, register).verdict).toBe('unknown')
   })
 
-  it('refuse systems that lack a function, and results that are not plain data', async () => {
+  it('rejects a system that lacks a command, and a result that is not plain data', async () => {
     const program = new ConcurrentProgram([[call('read')]])
     await expect(runProgram(program, inOrder(), () => ({}))).rejects.toThrow('the system has no function "read"')
-    const cannot = runProgram(program, inOrder(), () => ({ read: () => new Date() }), { errors: () => 'info' })
-    await expect(cannot).rejects.toThrow('the result of read is a Date')
+    const unrecordable = runProgram(program, inOrder(), () => ({ read: () => new Date() }), { errors: () => 'info' })
+    await expect(unrecordable).rejects.toThrow('the result of read is a Date')
   })
 })

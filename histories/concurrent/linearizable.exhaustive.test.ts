@@ -14,8 +14,8 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const nothing = fc.constant(null)
 const seeds = [1, 2, 3, 5, 8, 13, 21, 34]
 
-/** Reads, then writes back. */
-const carelessCounter = (schedule: Schedule) => {
+/** A read-modify-write counter, which loses updates. */
+const racyCounter = (schedule: Schedule) => {
   const store = schedule(new Map<string, number>(), 'store')
   return {
     increment: async () => {
@@ -25,13 +25,13 @@ const carelessCounter = (schedule: Schedule) => {
   }
 }
 
-const carefulCounter = (schedule: Schedule) => {
+const atomicCounter = (schedule: Schedule) => {
   let n = 0
   const store = schedule({ increment: () => void n++, read: () => n }, 'store')
   return { increment: () => store.increment(), read: () => store.read() }
 }
 
-/** A cache that reads through: what it has read is put into the cache, even if it has been overwritten in the meantime. */
+/** A read-through cache that stores a loaded value even if it has since been overwritten. */
 const racingCache = (schedule: Schedule) => {
   const database = schedule(new Map([['x', 0]]), 'database')
   const cache = schedule(new Map<string, number>(), 'cache')
@@ -55,21 +55,21 @@ interface Failure {
   readonly message: string
 }
 
-async function failureOf(property: fc.IAsyncPropertyWithHooks<[ConcurrentProgram]>, seed: number): Promise<Failure> {
+async function findFailure(property: fc.IAsyncPropertyWithHooks<[ConcurrentProgram]>, seed: number): Promise<Failure> {
   const { counterexample, errorInstance } = await fc.check(property, { seed })
   return { program: String(counterexample?.[0]), message: (errorInstance as Error).message }
 }
 
-describe('the lost update of a counter that reads and then writes', () => {
+describe('the lost update of a read-modify-write counter', () => {
   const commands = { increment: nothing, read: nothing }
-  const property = linearizable(counter, { commands, system: carelessCounter })
+  const property = linearizable(counter, { commands, system: racyCounter })
 
   it.each(seeds)('shrinks to two increments and a read, from seed %i', async (seed) => {
-    expect((await failureOf(property, seed)).program).toBe('client 0: increment, read; client 1: increment')
+    expect((await findFailure(property, seed)).program).toBe('client 0: increment, read; client 1: increment')
   })
 
   it('is shown with the interleaving that has one delay', async () => {
-    const { message } = await failureOf(property, 1)
+    const { message } = await findFailure(property, 1)
     expect(message).toContain('✗ not linearizable')
     expect(message).toMatch(/✗ read → 1/)
     expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 13 steps:
@@ -91,9 +91,9 @@ store.get('n') → 1
 `)
   })
 
-  it('shrinks to two increments where they answer', async () => {
+  it('shrinks to two increments if they return the new value', async () => {
     const answering = linearizable(counter, {
-      // From 1 on an answer could be an echo of the argument.
+      // A result of 1 could be mistaken for an echo of the argument.
       initial: 10,
       commands: { increment: nothing },
       system: (schedule) => {
@@ -108,14 +108,14 @@ store.get('n') → 1
       },
     })
     for (const seed of seeds) {
-      const { program, message } = await failureOf(answering, seed)
+      const { program, message } = await findFailure(answering, seed)
       expect(program).toBe('client 0: increment; client 1: increment')
       expect(message).toContain('the interleaving, 10 steps:')
     }
   })
 
-  it('is not there in a counter whose store increments', async () => {
-    await fc.assert(linearizable(counter, { commands, system: carefulCounter, interleavings: 30 }), { numRuns: effort(50) })
+  it('does not occur if the store increments atomically', async () => {
+    await fc.assert(linearizable(counter, { commands, system: atomicCounter, interleavings: 30 }), { numRuns: effort(50) })
   })
 
   it('is replayed by the seed and the path that fast-check prints', async () => {
@@ -134,13 +134,13 @@ describe('the stale read of a cache that races with a write', () => {
   })
 
   it.each(seeds)('shrinks to two reads and one write, from seed %i', async (seed) => {
-    const { program, message } = await failureOf(property, seed)
+    const { program, message } = await findFailure(property, seed)
     expect(program).toBe('client 0: read, read; client 1: write 1')
     expect(message).toContain('the interleaving, 15 steps:')
   })
 
   it('is shown with the interleaving that has one delay', async () => {
-    const { message } = await failureOf(property, 1)
+    const { message } = await findFailure(property, 1)
     expect(message).toMatch(/✗ read → 0/)
     expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 15 steps:
 
@@ -164,7 +164,7 @@ cache.get('x') → 0
   })
 })
 
-describe('a read that is torn only where two writes come between its parts', () => {
+describe('a read that is torn only if two writes overlap it', () => {
   const commands = { read: nothing, write: fc.integer({ min: 1, max: 9 }) }
   const system = (schedule: Schedule) => {
     const cell = schedule(new Map([['x', 0]]), 'cell')
@@ -180,61 +180,61 @@ describe('a read that is torn only where two writes come between its parts', () 
   }
   const property = (interleavings: number) => linearizable(register, { initial: 0, commands, system, interleavings, clients: 2 })
 
-  it('needs three delays, and is found among enough interleavings', async () => {
-    const { program } = await failureOf(property(600), 1)
+  it('needs three delays, and is found with a large budget', async () => {
+    const { program } = await findFailure(property(600), 1)
     expect(program).toMatch(/^client 0: write [12], write [12]; client 1: read$/)
   })
 
-  it('is not found among few', async () => {
+  it('is not found with a small budget', async () => {
     await fc.assert(property(10), { numRuns: effort(50) })
   })
 })
 
-describe('other levels', () => {
-  it('judge the same runs', async () => {
-    // Each client reads its own copy, which learns of writes later.
+describe('consistent', () => {
+  it('checks the same runs against the given level', async () => {
+    // Reads go to a replica that never receives the writes.
     const system = (schedule: Schedule) => {
       const replica = schedule({ read: () => 0 }, 'replica')
       return { read: () => replica.read(), write: () => {} }
     }
     const options = { initial: 0, commands: { read: nothing, write: fc.constant(1) }, system, interleavings: 20 }
-    expect((await failureOf(linearizable(register, options), 1)).program).toBe('client 0: write 1, read')
-    expect((await failureOf(consistent('sequential', register, options), 1)).program).toBe('client 0: write 1, read')
+    expect((await findFailure(linearizable(register, options), 1)).program).toBe('client 0: write 1, read')
+    expect((await findFailure(consistent('sequential', register, options), 1)).program).toBe('client 0: write 1, read')
     await fc.assert(consistent('monotonic-reads', register, options), { numRuns: effort(20) })
   })
 })
 
-describe('failures of other kinds', () => {
+describe('linearizable', () => {
   const commands = { enqueue: fc.nat(9), dequeue: nothing }
   const waiting = (): { enqueue: () => void; dequeue: () => Promise<never> } => ({
     enqueue: () => {},
     dequeue: () => new Promise(() => {}),
   })
 
-  it('are operations that never end, unless they may', async () => {
-    const { program, message } = await failureOf(linearizable(queue, { commands, system: waiting }), 1)
+  it('fails if an operation never finishes, unless mayBlock is set', async () => {
+    const { program, message } = await findFailure(linearizable(queue, { commands, system: waiting }), 1)
     expect(program).toBe('client 0: dequeue')
     expect(message).toMatch(/^✗ dequeue by process 0 did not finish[\s\S]*the interleaving, 1 step:/)
-    await fc.assert(linearizable(queue, { commands, system: waiting, mayBlock: true }), { numRuns: effort(10) })
+    await fc.assert(linearizable(queue, { commands, system: waiting, mayBlock: true }), { numRuns: 10 })
   })
 
-  it('are systems that never answer, as nothing is checked then', async () => {
+  it('fails if no operation ever completes', async () => {
     const silent = { commands: { dequeue: nothing }, system: waiting, mayBlock: true }
     await expect(fc.assert(linearizable(queue, silent), { numRuns: 20 })).rejects.toThrow('Property failed')
-    expect((await failureOf(linearizable(queue, silent), 20)).message).toMatch(
+    expect((await findFailure(linearizable(queue, silent), 20)).message).toMatch(
       /^nothing was checked: no operation completed in \d+ programs/,
     )
   })
 
-  it('are none where work goes on in the background for ever: it waits until no client has a turn', async () => {
+  it('passes if background work never ends, because clients run first', async () => {
     const system = (schedule: Schedule) => {
       const wire = schedule({ ping: () => 0 }, 'wire')
-      const forEver = async (): Promise<never> => {
+      const pingForever = async (): Promise<never> => {
         for (;;) await wire.ping()
       }
       return {
         read: () => {
-          void forEver()
+          void pingForever()
           return wire.ping()
         },
       }
@@ -243,7 +243,7 @@ describe('failures of other kinds', () => {
     await fc.assert(linearizable(register, options), { numRuns: effort(10) })
   })
 
-  it('are errors, unless they say something of the operation', async () => {
+  it('fails if an operation throws, unless errors classifies the error', async () => {
     const system = () => ({ enqueue: () => {}, dequeue: () => Promise.reject(new RangeError('empty')) })
     const { counterexample, errorInstance } = await fc.check(linearizable(queue, { commands, system }), { seed: 1 })
     expect(String(counterexample?.[0])).toBe('client 0: dequeue')
@@ -252,29 +252,29 @@ describe('failures of other kinds', () => {
     await fc.assert(linearizable(queue, { commands, system, errors: () => 'fail' }), { numRuns: effort(10) })
   })
 
-  it('are pointed out where the system does not do the same again', async () => {
+  it('warns if a failing interleaving is not reproducible', async () => {
     let made = 0
     const system = () => {
       const answer = made++
       return { read: () => answer }
     }
-    const { message } = await failureOf(linearizable(counter, { commands: { read: nothing }, system }), 1)
+    const { message } = await findFailure(linearizable(counter, { commands: { read: nothing }, system }), 1)
     expect(message).toContain('behaved differently when replayed')
   })
 
-  it('write the history of the smallest one where they are told to', async () => {
+  it('saves the history of the minimal failure if save is set', async () => {
     const save = join(folder, 'lost-update.edn')
     const options = { commands: { increment: nothing, read: nothing }, save, interleavings: 20 }
-    await fc.check(linearizable(counter, { ...options, system: carefulCounter }), { numRuns: effort(5) })
+    await fc.check(linearizable(counter, { ...options, system: atomicCounter }), { numRuns: effort(5) })
     expect(existsSync(save)).toBe(false)
-    const { message } = await failureOf(linearizable(counter, { ...options, system: carelessCounter }), 1)
+    const { message } = await findFailure(linearizable(counter, { ...options, system: racyCounter }), 1)
     expect(message).toContain(`the history was saved to ${save}`)
     expect(readHistoryFile(save).history).toHaveLength(6)
   })
 })
 
-describe('random programs', () => {
-  it('have the clients, operations and keys that they may have, and no idle clients', () => {
+describe('programs', () => {
+  it('respects the limits on clients, operations and keys, and generates no idle clients', () => {
     const seen = new Set<number>()
     fc.assert(
       fc.property(programs({ get: nothing, put: fc.nat(3) }, { clients: 4, operations: 2, keys: ['x', 'y'] }), ({ clients }) => {
@@ -293,32 +293,32 @@ describe('random programs', () => {
     expect([...seen].toSorted()).toEqual([2, 3, 4])
   })
 
-  it('shrink in their inputs and keys as well', async () => {
+  it('shrinks inputs and keys', async () => {
     const forgetful = () => ({ put: () => {}, get: () => null })
     const commands = { get: nothing, put: fc.nat() }
     for (const seed of seeds) {
-      const { program } = await failureOf(linearizable(keyValue, { commands, system: forgetful, keys: ['x', 'y'] }), seed)
+      const { program } = await findFailure(linearizable(keyValue, { commands, system: forgetful, keys: ['x', 'y'] }), seed)
       expect(program).toBe('client 0: x: put 0, x: get')
     }
   })
 
-  it('need commands', () => {
+  it('throws if commands is empty', () => {
     expect(() => programs({})).toThrow('commands is empty')
   })
 
-  it('are typed: a system has a function for each command', () => {
+  it('requires a correctly typed function for each command', () => {
     const untested = (schedule: Schedule): void => {
       const commands = { write: fc.nat(), read: nothing }
       linearizable(register, { commands, system: () => ({ write: (_: number) => {}, read: () => 0 }) })
-      // @ts-expect-error: there is no read
+      // @ts-expect-error: read is missing
       linearizable(register, { commands, system: () => ({ write: (_: number) => {} }) })
-      // @ts-expect-error: what is written is a number
+      // @ts-expect-error: the input of write is a number
       linearizable(register, { commands, system: () => ({ write: (_: string) => {}, read: () => 0 }) })
-      // @ts-expect-error: there is no option of this name
+      // @ts-expect-error: the option is misspelt
       const misspelt: ConcurrentOptions<typeof commands> = { commands, system: () => ({ write: () => {}, read: () => 0 }), client: 2 }
       const store = schedule(new Map<string, number>())
       const value: Promise<number | undefined> = store.get('x')
-      // @ts-expect-error: it answers later
+      // @ts-expect-error: a scheduled method returns a promise
       const now: number | undefined = store.get('x')
       expect([misspelt, value, now]).toBeDefined()
     }

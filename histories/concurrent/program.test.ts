@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { ConcurrentProgram, smaller } from './concurrent-program.ts'
+import { ConcurrentProgram, shrinkProgram } from './program.ts'
 
 type Op = { readonly rank: number; readonly id: number }
 
-/** Clients with operations of different names, none of them idle. */
+/** Non-empty clients whose operations have distinct IDs. */
 const clients: fc.Arbitrary<readonly (readonly Op[])[]> = fc
   .array(fc.array(fc.nat(2), { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 3 })
   .map((ranks) => {
@@ -12,7 +12,7 @@ const clients: fc.Arbitrary<readonly (readonly Op[])[]> = fc
     return ranks.map((each) => each.map((rank) => ({ rank, id: id++ })))
   })
 
-/** Operations, those of other clients than the first counted once more for each client before theirs, and their ranks in order. */
+/** The measure that shrinking decreases: the number of operations, the sum of their client indexes, and their ranks. */
 function size(program: readonly (readonly Op[])[]): readonly number[] {
   const operations = program.flat()
   const concurrent = program.reduce((sum, calls, i) => sum + i * calls.length, 0)
@@ -24,12 +24,12 @@ function isLess(a: readonly number[], b: readonly number[]): boolean {
   return at >= 0 && (a[at] ?? 0) < (b[at] ?? 0)
 }
 
-describe('smaller programs', () => {
-  it('are smaller, made of the same operations, without idle clients', () => {
+describe('shrinkProgram', () => {
+  it('yields smaller programs with a subset of the operations and no idle clients', () => {
     fc.assert(
       fc.property(clients, (program) => {
         const ids = new Set(program.flat().map(({ id }) => id))
-        for (const candidate of smaller(program)) {
+        for (const candidate of shrinkProgram(program)) {
           expect(isLess(size(candidate), size(program))).toBe(true)
           expect(candidate.every((calls) => calls.length > 0)).toBe(true)
           const kept = candidate.flat().map(({ id }) => id)
@@ -40,10 +40,10 @@ describe('smaller programs', () => {
     )
   })
 
-  it('include all that have one operation less', () => {
+  it('yields every program with one operation removed', () => {
     fc.assert(
       fc.property(clients, (program) => {
-        const candidates = [...smaller(program)].map((candidate) => JSON.stringify(candidate))
+        const candidates = [...shrinkProgram(program)].map((candidate) => JSON.stringify(candidate))
         for (const [i, calls] of program.entries())
           for (const j of calls.keys()) {
             const less = program.map((each, k) => (k === i ? each.toSpliced(j, 1) : each)).filter((each) => each.length > 0)
@@ -53,16 +53,16 @@ describe('smaller programs', () => {
     )
   })
 
-  it('lead from any form of a program to the same smallest one', () => {
+  it('reaches the same minimal program from any distribution of the operations', () => {
     fc.assert(
       fc.property(clients, (program) => {
         if (program.length < 2) return
-        // What matters is that some of these are concurrent.
+        // The simulated failure needs all operations, and at least two clients.
         const needed = (candidate: readonly (readonly Op[])[]): boolean =>
           candidate.length >= 2 && candidate.flat().length === program.flat().length
         let smallest = program
         for (;;) {
-          const next = [...smaller(smallest)].find(needed)
+          const next = [...shrinkProgram(smallest)].find(needed)
           if (next === undefined) break
           smallest = next
         }
@@ -74,8 +74,8 @@ describe('smaller programs', () => {
   })
 })
 
-describe('programs', () => {
-  it('print as what each client does', () => {
+describe('ConcurrentProgram', () => {
+  it('prints the operations of each client', () => {
     const program = new ConcurrentProgram([
       [
         { f: 'write', input: 1 },

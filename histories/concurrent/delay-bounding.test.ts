@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import sortBy from 'lodash/sortBy.js'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
-import { byDelays, type Choose } from './concurrent-delays.ts'
+import { byDelays, type Choose } from './delay-bounding.ts'
 
-/** Two or three counters that count down in turns of the scheduler's choice: who steps, one letter a step. */
-function countdown(lengths: readonly number[], choose: Choose): string {
+/** Runs clients with the given numbers of steps, and returns the interleaving with one letter per step. */
+function interleave(lengths: readonly number[], choose: Choose): string {
   const left = [...lengths]
   let last = 0
   let word = ''
@@ -18,20 +18,20 @@ function countdown(lengths: readonly number[], choose: Choose): string {
   }
 }
 
-function allWords(lengths: readonly number[], word = ''): string[] {
+function listInterleavings(lengths: readonly number[], word = ''): string[] {
   if (lengths.every((left) => left === 0)) return [word]
-  return lengths.flatMap((left, i) => (left === 0 ? [] : allWords(lengths.with(i, left - 1), `${word}${'abc'[i]}`)))
+  return lengths.flatMap((left, i) => (left === 0 ? [] : listInterleavings(lengths.with(i, left - 1), `${word}${'abc'[i]}`)))
 }
 
-describe('interleavings by delays', () => {
-  it('are all of them, each once, those with fewer delays first', async () => {
+describe('byDelays', () => {
+  it('tries every interleaving once, in order of increasing delays', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat(3), { minLength: 1, maxLength: 3 }), async (lengths) => {
         const words: string[] = []
         const delays: number[] = []
         const found = await byDelays(async (choose) => {
           let passed = 0
-          const word = countdown(lengths, (candidates) => {
+          const word = interleave(lengths, (candidates) => {
             const skip = choose(candidates)
             expect(skip).toBeLessThan(candidates)
             passed += skip
@@ -43,26 +43,26 @@ describe('interleavings by delays', () => {
         }, 10_000)
         expect(found).toBeNull()
         expect(delays).toEqual(sortBy(delays))
-        expect(words.toSorted()).toEqual(allWords(lengths).toSorted())
+        expect(words.toSorted()).toEqual(listInterleavings(lengths).toSorted())
       }),
       { numRuns: effort(60) },
     )
   })
 
-  it('begin with the clients one after another, then with one delay as early as possible', async () => {
+  it('tries the serial order first, and then the earliest single delay', async () => {
     const words: string[] = []
     await byDelays(async (choose) => {
-      words.push(countdown([2, 2], choose))
+      words.push(interleave([2, 2], choose))
       return null
     }, 4)
     expect(words).toEqual(['aabb', 'bbaa', 'abba', 'baab'])
   })
 
-  it('end with the first that gives something, and at the maximum', async () => {
+  it('stops at the first result, or after the maximum number of runs', async () => {
     let runs = 0
     const attempt = async (choose: Choose): Promise<string | null> => {
       runs++
-      const word = countdown([2, 2], choose)
+      const word = interleave([2, 2], choose)
       return word === 'abba' ? word : null
     }
     expect(await byDelays(attempt, 100)).toBe('abba')

@@ -1,0 +1,191 @@
+/**
+ * Runs a program of concurrent clients against an asynchronous system, and records its history. The steps are the start of each operation,
+ * the request and the reply of each call to a scheduled dependency, and timers.
+ */
+import { requireOptions } from '../../core/history-options.ts'
+import { type History, isHistoryError, type Value } from '../../properties/index.ts'
+import { rawContext, runInContext } from '../../races/scheduler/context.ts'
+import { everything } from '../../races/scheduler/footprint.ts'
+import { Run, type RunCall } from '../../races/scheduler/run.ts'
+import { executeRun, withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
+import type { DelegatingStrategy, RaceLogEntry, StepChoice } from '../../races/scheduler/types.ts'
+import { type RecordedCall, type RecordingClient, recorder } from '../recording/recorder.ts'
+import { DependencyWrapper, type Schedule } from './dependency-wrapper.ts'
+import { createFastCheckStrategy, describeStep, type TaskScheduler } from './fast-check-strategy.ts'
+import { type ClientCall, type ConcurrentProgram, formatCall } from './program.ts'
+
+/** The argument of `system`. It wraps dependencies and identifies the calling client. */
+export interface ClientSchedule extends Schedule {
+  /**
+   * Returns the index of the client whose operation is running, which is also its process in the history. A lock can use it as the owner.
+   * @throws Error outside an operation
+   */
+  client(): number
+}
+
+export interface RunOptions {
+  /** Classifies an error that an operation throws, as in `recorder`. Without it, such an error ends the run. */
+  readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
+  /** The virtual milliseconds by which a timer may overtake other steps; 50 by default. Longer timers fire when nothing else can run. */
+  readonly latency?: number
+}
+
+export interface RunStep {
+  /** The index of the client; -1 for background work. */
+  readonly client: number
+  readonly text: string
+}
+
+export interface ProgramRun {
+  /** A blocked operation has no completion. Times are numbers of steps. */
+  readonly history: History
+  readonly steps: readonly RunStep[]
+}
+
+export interface ProgramAttempt extends ProgramRun {
+  /** The errors that ended the run. */
+  readonly failures: readonly unknown[]
+  readonly log: readonly RaceLogEntry[]
+}
+
+type SystemFactory = (schedule: ClientSchedule) => object
+type SystemUnderTest = Readonly<Record<string, ((input: Value, key?: Value) => unknown) | undefined>>
+
+const maxSteps = 10_000
+/** Long enough for simulated delays to overlap other steps, and short enough that typical timeouts do not expire. */
+const defaultLatencyMs = 50
+
+/**
+ * When unfinished operations count as blocked: after `idleTimeoutMs` of real time without a step, or after `maxIdleTimers` timers during
+ * which no operation started or returned, as with polling. If blocking is allowed, it is frequent, and giving up early causes no failure.
+ */
+const blockingLimits = {
+  allowed: { idleTimeoutMs: 0, maxIdleTimers: 50 },
+  forbidden: { idleTimeoutMs: 50, maxIdleTimers: 1000 },
+} as const
+
+/**
+ * Runs the clients, in the order that a fast-check scheduler chooses, until all have finished or are blocked.
+ * @throws the error of an operation, unless `errors` classifies it; Error if the clients exceed 10,000 steps
+ */
+export async function runProgram(
+  program: ConcurrentProgram,
+  scheduler: TaskScheduler,
+  system: (schedule: ClientSchedule) => object,
+  options: RunOptions = {},
+): Promise<ProgramRun> {
+  requireOptions('runProgram', options, { errors: true, latency: true })
+  const { history, steps, failures } = await withProgramRuntime(() =>
+    attemptProgram(program, createFastCheckStrategy(scheduler), system, { ...options, mayBlock: true }),
+  )
+  if (failures.length > 0) throw failures[0]
+  return { history, steps }
+}
+
+/** Installs the scheduler's patches while `body` runs. A test that uses fake timers advances them itself, so they are left in place. */
+export function withProgramRuntime<T>(body: () => Promise<T>): Promise<T> {
+  return withSchedulerRuntime(body, true)
+}
+
+/** Like `runProgram`, but returns the error of an operation instead of throwing it. It requires `withProgramRuntime`. */
+export async function attemptProgram(
+  program: ConcurrentProgram,
+  strategy: DelegatingStrategy,
+  createSystem: SystemFactory,
+  { errors, latency = defaultLatencyMs, mayBlock = false }: RunOptions & { readonly mayBlock?: boolean },
+): Promise<ProgramAttempt> {
+  if (!(typeof latency === 'number' && latency >= 0)) throw new RangeError(`latency must be a number of at least 0, not ${latency}`)
+  const { idleTimeoutMs, maxIdleTimers } = blockingLimits[mayBlock ? 'allowed' : 'forbidden']
+  const steps: RunStep[] = []
+  const failures: unknown[] = []
+  const record = recorder({ clock: () => steps.length, ...(errors === undefined ? {} : { errors }) })
+  let idleTimers = 0
+  const run: Run = new Run({
+    latencyMs: latency,
+    // Separate calls would lose the real-time order, on which linearizability depends.
+    areCallsSeparate: false,
+    maxSteps,
+    idleTimeoutMs,
+    isOver: () => failures.length > 0 || idleTimers > maxIdleTimers || run.calls.every(({ outcome }) => outcome !== undefined),
+  })
+  const dependencies = new DependencyWrapper(run)
+  const schedule: Schedule = (dependency, name) => dependencies.wrap(dependency, name)
+  let system: SystemUnderTest
+  try {
+    const argument = Object.assign(schedule, { client: getActiveClient })
+    system = (await runInContext({ call: run.background }, () => createSystem(argument))) as SystemUnderTest
+    const bodies = program.clients.map((calls, client) => {
+      const recording = record.client(client)
+      return [`client ${client}`, () => runClient(calls, recording).catch((error: unknown) => failures.push(error))] as const
+    })
+    // The clients start together, because each operation has a start step of its own.
+    await executeRun(run, bodies, { ...strategy, choose }, true)
+  } finally {
+    run.end()
+  }
+  return { history: record.history, steps, failures, log: run.log.filter(({ text }) => text !== 'starts') }
+
+  function choose(enabled: readonly StepChoice[], isTimerNear: boolean): number | Promise<number> {
+    const recordStep = (index: number): number => {
+      const step = enabled[index]
+      if (step !== undefined) steps.push({ client: step.call, text: describeStep(step) })
+      if (step?.kind === 'timer' && enabled.length === 1) idleTimers++
+      return index
+    }
+    const choice = strategy.choose(enabled, isTimerNear)
+    return typeof choice === 'number' ? recordStep(choice) : choice.then(recordStep)
+  }
+
+  async function runClient(calls: readonly ClientCall[], recording: RecordingClient): Promise<void> {
+    const client = rawContext()?.call as RunCall
+    for (const call of calls) {
+      const operation = createOperationCall(client)
+      await runInContext({ call: operation }, () => perform(call, operation, recording))
+      operation.outcome = { isError: false, value: undefined }
+      idleTimers = 0
+    }
+  }
+
+  async function perform(call: ClientCall, operation: RunCall, recording: RecordingClient): Promise<void> {
+    const { f, input, key } = call
+    const command = system[f]
+    if (typeof command !== 'function') throw new TypeError(`the system has no function "${f}"`)
+    const text = formatCall(call)
+    await new Promise<void>((fire) => run.addStep(operation, { kind: 'start', label: () => text, footprint: () => everything, fire }))
+    run.record(operation, text)
+    idleTimers = 0
+    try {
+      await recording.call(f, input, () => command.call(system, input, key), {
+        ...(key !== undefined && { key }),
+        result: (result) => dependencies.unwrap(result),
+      })
+    } catch (error) {
+      // A value that cannot be recorded is a mistake in the test, so `errors` does not apply to it.
+      if (errors === undefined || isHistoryError(error)) throw error
+    }
+  }
+}
+
+/**
+ * Creates the call that owns the steps of one operation. It has its own outcome, so that work that the operation leaves behind counts as
+ * background work, and shares the client's step counter, so that step IDs stay unique.
+ */
+function createOperationCall(client: RunCall): RunCall {
+  return {
+    run: client.run,
+    name: client.name,
+    index: client.index,
+    get stepCount() {
+      return client.stepCount
+    },
+    set stepCount(count) {
+      client.stepCount = count
+    },
+  }
+}
+
+function getActiveClient(): number {
+  const index = rawContext()?.call.index ?? -1
+  if (index < 0) throw new Error('no client is active; call schedule.client() inside an operation')
+  return index
+}
