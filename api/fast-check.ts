@@ -12,7 +12,6 @@
  */
 import fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
-import { sortBy } from '../core/collections.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
 import { byDelays, type Choose, createRoundRobinStrategy } from '../histories/concurrent/delay-bounding.ts'
 import { type ClientCall, ConcurrentProgram, replaceCall, shrinkProgram } from '../histories/concurrent/program.ts'

@@ -168,18 +168,18 @@ export class DependencyWrapper {
       }
       void Promise.resolve().then(schedule)
     })
-    const findBuilder = (): object | undefined => {
+    const findBuilder = (key?: string): object | undefined => {
       if (isScheduled || early !== undefined) return early?.builder
       // If the method throws, so does the chain.
       early = { result: undefined, builder: {} }
       const result = invocation.invoke()
-      const isBuilder = isObject(result) && hasMethods(result)
+      const isBuilder = isObject(result) && hasMethods(result) && (key === undefined || key in result)
       early = isBuilder ? { result, builder: this.#expose(result, invocation.name) as object } : { result }
       if (early.builder !== undefined) Object.setPrototypeOf(promise, early.builder)
       return early.builder
     }
-    const get = (prototype: object, key: PropertyKey): unknown =>
-      typeof key === 'symbol' || key in prototype ? Reflect.get(prototype, key) : Reflect.get(findBuilder() ?? {}, key)
+    const get = (prototype: object, key: string | symbol): unknown =>
+      typeof key === 'symbol' || key in prototype ? Reflect.get(prototype, key) : Reflect.get(findBuilder(key) ?? {}, key)
     this.#originals.set(promise, () => (findBuilder() === undefined ? promise : early?.result))
     return Object.setPrototypeOf(promise, new Proxy(Object.create(Promise.prototype), { get }))
   }

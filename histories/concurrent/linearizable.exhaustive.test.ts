@@ -72,22 +72,17 @@ describe('the lost update of a read-modify-write counter', () => {
     const { message } = await findFailure(property, 1)
     expect(message).toContain('✗ not linearizable')
     expect(message).toMatch(/✗ read → 1/)
-    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 13 steps:
+    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 9 steps:
 
-client 0                    client 1
-increment
-store.get('n')
-                            increment
-                            store.get('n')
-                            store.get('n') → undefined
-                            store.set('n', 1)
-                            store.set('n', 1) done
-store.get('n') → undefined
-store.set('n', 1)
-store.set('n', 1) done
-read
-store.get('n')
-store.get('n') → 1
+   1  client 0  increment
+   2  client 0  store.get('n') → undefined
+   3  client 1  increment
+   4  client 1  store.get('n') → undefined
+   5  client 1  store.set('n', 1)
+   6  client 0  gets the reply to step 2
+   7  client 0  store.set('n', 1)
+   8  client 0  read
+   9  client 0  store.get('n') → 1
 `)
   })
 
@@ -110,7 +105,7 @@ store.get('n') → 1
     for (const seed of seeds) {
       const { program, message } = await findFailure(answering, seed)
       expect(program).toBe('client 0: increment; client 1: increment')
-      expect(message).toContain('the interleaving, 10 steps:')
+      expect(message).toContain('the interleaving, 7 steps:')
     }
   })
 
@@ -136,30 +131,24 @@ describe('the stale read of a cache that races with a write', () => {
   it.each(seeds)('shrinks to two reads and one write, from seed %i', async (seed) => {
     const { program, message } = await findFailure(property, seed)
     expect(program).toBe('client 0: read, read; client 1: write 1')
-    expect(message).toContain('the interleaving, 15 steps:')
+    expect(message).toContain('the interleaving, 10 steps:')
   })
 
   it('is shown with the interleaving that has one delay', async () => {
     const { message } = await findFailure(property, 1)
     expect(message).toMatch(/✗ read → 0/)
-    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 15 steps:
+    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 10 steps:
 
-client 0                    client 1
-read
-cache.get('x')
-cache.get('x') → undefined
-database.get('x')
-                            write 1
-                            database.set('x', 1)
-                            database.set('x', 1) done
-                            cache.delete('x')
-                            cache.delete('x') → false
-database.get('x') → 0
-cache.set('x', 0)
-cache.set('x', 0) done
-read
-cache.get('x')
-cache.get('x') → 0
+   1  client 0  read
+   2  client 0  cache.get('x') → undefined
+   3  client 0  database.get('x') → 0
+   4  client 1  write 1
+   5  client 1  database.set('x', 1)
+   6  client 1  cache.delete('x') → false
+   7  client 0  gets the reply to step 3
+   8  client 0  cache.set('x', 0)
+   9  client 0  read
+  10  client 0  cache.get('x') → 0
 `)
   })
 })

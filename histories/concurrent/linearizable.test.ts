@@ -142,10 +142,12 @@ describe('a property that checks too little fails', () => {
   })
 
   it('if one command never completes, even with mayBlock', async () => {
-    const system = () => ({ enqueue: () => {}, dequeue: () => new Promise(() => {}) })
-    const property = linearizable(queue, { commands: { enqueue: fc.nat(9), dequeue: nothing }, system, mayBlock: true })
-    const { errorInstance } = await fc.check(property, { seed: 1 })
-    expect((errorInstance as Error).message).toMatch(/^dequeue was not checked: it blocked or threw every time in \d+ programs/)
+    const system = () => {
+      let n = 0
+      return { increment: () => ++n, read: () => n, add: () => new Promise(() => {}) }
+    }
+    const options = { commands: { increment: nothing, read: nothing, add: fc.constant(2) }, mayBlock: true, interleavings: 1 }
+    expect(await checkCounter(system, options, 100)).toMatch(/^add was not checked: it blocked or threw every time in \d+ programs/)
   })
 })
 
