@@ -1,0 +1,98 @@
+/** What the shared SQL code needs from a client library and its server. */
+import type { SqlCatalog, SqlRelation } from './catalog.ts'
+
+/** The state of one of the application's connections, as its server reports it. */
+export interface SqlSessionSettings {
+  /** The server's ID of the connection. */
+  readonly id: number
+  readonly searchPath: readonly string[]
+  /** The default isolation level, in the server's spelling. */
+  readonly isolation: string
+}
+
+/** One of the application's connections. Its methods bypass the scheduler. */
+export interface SqlClient {
+  /** Equal for connections to the same database. */
+  readonly databaseKey: string
+  /** Opens a further connection with the same parameters. */
+  openMonitor(): Promise<SqlMonitor>
+  /** Also brings `isInTransaction` up to date. */
+  readSettings(): Promise<SqlSessionSettings>
+  isInTransaction(): boolean
+  isClosed(): boolean
+  /** Whether an autocommit write can run in an explicit transaction without a visible difference. */
+  canDeferCommit(): boolean
+  control(action: 'begin' | 'commit' | 'rollback' | 'unlock'): Promise<unknown>
+  /** Removes what the adapter has attached to the connection. */
+  dispose?(): void
+}
+
+/** A statement that the server has not answered yet. */
+export interface RunningStatement {
+  /** The server's ID of the connection. */
+  readonly id: number
+  /** Returns the statement with its parameters filled in. */
+  readonly text: () => string
+  /** Set by the monitor if it cancels the statement: turns the resulting error into the one that the application gets. */
+  translateError?: (error: unknown) => unknown
+}
+
+export interface IdAdvance {
+  readonly generator: string
+  readonly amount: number
+}
+
+/** No generator is advanced beyond this, which is half the range of a 32-bit integer. */
+export const maxAdvancedId: number = 2 ** 30
+
+/** The adapter's own connection to a database. */
+export interface SqlMonitor {
+  readCatalog(): Promise<SqlCatalog>
+  /** Returns the rows of each table. */
+  readTables(tables: readonly SqlRelation[]): Promise<object[][]>
+  advanceIds(advances: readonly IdAdvance[]): Promise<void>
+  /**
+   * See `LockMonitor`.
+   * @param statements in the order in which they were sent
+   * @param holders the IDs of the application's other connections that can hold locks
+   */
+  areAllBlocked(statements: readonly RunningStatement[], holders: ReadonlySet<number>): Promise<boolean>
+  cancel(id: number): Promise<void>
+  close(): Promise<void>
+}
+
+/** A database that the calls use, with the adapter's connection to it and its cached schema. */
+export class SqlDatabase {
+  /** `undefined` until `loadCatalog` has finished, and after a change of the schema. */
+  catalog: SqlCatalog | undefined
+  readonly key: string
+  readonly #open: () => Promise<SqlMonitor>
+  #monitor: Promise<SqlMonitor> | undefined
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor(client: SqlClient) {
+    this.key = client.databaseKey
+    this.#open = () => client.openMonitor()
+  }
+
+  /** Calls `body` with the monitor, which it opens if necessary, after all earlier uses have finished. */
+  use<T>(body: (monitor: SqlMonitor) => Promise<T>): Promise<T> {
+    const result = this.#queue.then(async () => {
+      this.#monitor ??= this.#open()
+      return body(await this.#monitor)
+    })
+    this.#queue = result.catch(() => {})
+    return result
+  }
+
+  async loadCatalog(): Promise<SqlCatalog> {
+    return this.catalog ?? this.use(async (monitor) => (this.catalog ??= await monitor.readCatalog()))
+  }
+
+  /** Closes the monitor until its next use. */
+  async close(): Promise<void> {
+    const monitor = this.#monitor
+    this.#monitor = undefined
+    await (await monitor?.catch(() => undefined))?.close()
+  }
+}

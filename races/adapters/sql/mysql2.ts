@@ -1,0 +1,273 @@
+/** Controls `mysql2`, and so the query builders and ORMs that use it. Every request passes through a connection's command queue. */
+import type { EventEmitter } from 'node:events'
+import net from 'node:net'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { plural } from '../../../core/text/quantities.ts'
+import { formatValue } from '../../format-value.ts'
+import { listCallerFiles } from '../../scheduler/call-sites.ts'
+import { rawContext, runOutside } from '../../scheduler/context.ts'
+import type { Patches } from '../../scheduler/patches.ts'
+import type { RunCall } from '../../scheduler/run.ts'
+import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { SqlClient } from './database.ts'
+import { MysqlMonitor } from './mysql-monitor.ts'
+import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
+
+type Callback = (error?: unknown, ...results: unknown[]) => void
+
+/** Its class is `Query`, `Execute`, `Prepare`, `ClientHandshake`, `Quit` and so on. */
+interface MysqlCommand extends EventEmitter {
+  readonly sql?: string
+  readonly statement?: { readonly query: string }
+  readonly parameters?: unknown
+  onResult?: Callback | undefined
+}
+
+interface MysqlConnection extends EventEmitter {
+  readonly config: Readonly<Record<'host' | 'port' | 'socketPath', unknown>>
+  readonly stream: net.Socket
+  readonly _closing?: boolean
+  readonly _fatalError?: unknown
+  readonly _protocolError?: unknown
+  addCommand(command: MysqlCommand): MysqlCommand
+  _addCommandClosedState(command: MysqlCommand): void
+  query(options: object | string, callback: Callback): unknown
+  execute(...args: unknown[]): unknown
+  format(sql: string, values: unknown): string
+  end(callback: Callback): void
+  release(): void
+}
+
+interface MysqlPool {
+  getConnection(callback: Callback): void
+  releaseConnection(connection: MysqlConnection): void
+}
+
+interface MysqlModule {
+  readonly Connection: { new (options: { config: object }): MysqlConnection; readonly prototype: MysqlConnection }
+  readonly Pool: { readonly prototype: MysqlPool }
+}
+
+interface MysqlClient extends SqlClient {
+  /** Reads the transaction status from the result of a statement. */
+  noteResult(result: unknown): void
+}
+
+export function adaptMysql2({ patches, onModule }: AdapterEnvironment): AdapterSession {
+  const scheduler = new SqlScheduler('mysql')
+  onModule<MysqlModule>('mysql2', (mysql) => {
+    patchConnection(mysql, patches, scheduler)
+    patchPool(findOwner(mysql.Pool.prototype, 'getConnection'), patches, scheduler)
+    // A connection's constructor opens its socket, which must not count as I/O of the call.
+    patches.replace(net, 'connect', (original) => {
+      function connect(...args: unknown[]): net.Socket {
+        const open = (): net.Socket => Reflect.apply(original, net, args)
+        return listCallerFiles(connect, 4).some((file) => /node_modules[\\/]mysql2[\\/]/.test(file)) ? runOutside(open) : open()
+      }
+      return connect
+    })
+  })
+  return scheduler
+}
+
+/** Returns the prototype that defines a method. The class hierarchy differs between versions. */
+function findOwner<T extends object>(prototype: T, method: keyof T): T {
+  return Object.hasOwn(prototype, method) ? prototype : findOwner(Object.getPrototypeOf(prototype) as T, method)
+}
+
+function patchConnection({ Connection }: MysqlModule, patches: Patches, scheduler: SqlScheduler): void {
+  const prototype = findOwner(Connection.prototype, 'addCommand')
+  const { addCommand } = prototype
+  const wrappers = new WeakMap<MysqlConnection, MysqlClient>()
+  const wrap = (connection: MysqlConnection): MysqlClient => getOrMake(wrappers, connection, () => wrapConnection(connection, Connection))
+  /** While `execute` runs, its `Prepare` command, which belongs to the same step as the `Execute` command that follows. */
+  let execution: { prepare?: MysqlCommand } | undefined
+
+  /** Sends a command, and resolves to the arguments for its callback. It withholds the event `end`, on which a pool reuses the connection. */
+  function perform(connection: MysqlConnection, command: MysqlCommand): Promise<unknown[]> {
+    const { onResult, emit } = command
+    return new Promise<unknown[]>((resolve, reject) => {
+      command.onResult = (error, ...results) => (error ? reject(error) : resolve(results))
+      command.emit = (event, ...args) => event === 'end' || emit.call(command, event, ...args)
+      if (connection._closing || connection._fatalError) connection._addCommandClosedState(command)
+      else addCommand.call(connection, command)
+      // This command has no reply.
+      if (command.constructor.name === 'CloseStatement') resolve([])
+    }).finally(() => Object.assign(command, { onResult, emit }))
+  }
+
+  function schedule(call: RunCall, connection: MysqlConnection, command: MysqlCommand, prepare: MysqlCommand | undefined): void {
+    const client = wrap(connection)
+    const sql = command.sql ?? command.statement?.query ?? null
+    const parameters = Array.isArray(command.parameters) ? [...command.parameters] : undefined
+    const emitInCaller = bindToCaller(command.emit.bind(command))
+    let isStream = false
+    const send = async (): Promise<unknown[]> => {
+      if (prepare !== undefined) {
+        const results = await perform(connection, prepare)
+        prepare.onResult?.(null, ...results)
+      }
+      // Listeners are added after the command has been queued.
+      isStream = command.onResult === undefined && command.listenerCount('result') > 0
+      if (isStream) {
+        call.run.uncontrolled.add('a MySQL result stream')
+        call.run.mayAwaitUnknownIo = true
+        command.emit = emitInCaller
+        addCommand.call(connection, command)
+        return []
+      }
+      const results = await perform(connection, command)
+      client.noteResult(results[0])
+      return results
+    }
+    const text = (): string => (sql === null ? command.constructor.name : parameters ? connection.format(sql, parameters) : sql)
+    const succeed = (results: unknown[]): void => {
+      if (isStream) return
+      command.emit('end')
+      command.onResult?.(null, ...results)
+    }
+    const fail = (error: unknown): void => {
+      if (command.onResult !== undefined) command.onResult(error)
+      else if (call.run.phase === 'running') command.emit('error', error)
+      command.emit('end')
+    }
+    // An exception in the callback must be an uncaught exception, as it is with `mysql2`, and not a rejection.
+    scheduler.submit(call, client, { sql, text, send, describe }).then(
+      (results) => process.nextTick(succeed, results),
+      (error: unknown) => process.nextTick(fail, error),
+    )
+  }
+
+  patches.replace(prototype, 'execute', (execute) => {
+    return function executeInOneStep(this: MysqlConnection, ...args) {
+      execution = {}
+      try {
+        return execute.apply(this, args)
+      } finally {
+        execution = undefined
+      }
+    }
+  })
+
+  patches.replace(prototype, 'addCommand', () => {
+    return function scheduleCommand(this: MysqlConnection, command) {
+      if (isAsking) return addCommand.call(this, command)
+      const kind = command.constructor.name
+      const call = scheduler.findCaller()
+      if (kind === 'ClientHandshake') {
+        const release = scheduler.hold('a new MySQL connection')
+        command.once('end', release).once('error', release)
+        this.stream.once('close', release)
+        command.emit = bindToCaller(command.emit.bind(command))
+      } else if (call === undefined) {
+        if (kind !== 'Prepare') scheduler.observe(wrap(this), command.sql ?? command.statement?.query ?? null)
+        if (command.onResult !== undefined) {
+          const onResult = bindToCaller(command.onResult)
+          // A statement that `setup` does not await must end before the calls start.
+          const release = kind === 'Query' && rawContext()?.call.run.phase === 'setup' ? scheduler.hold(String(command.sql)) : undefined
+          command.onResult = (...results) => {
+            release?.()
+            onResult(...results)
+          }
+        }
+      } else {
+        if (kind === 'Prepare' && execution !== undefined) execution.prepare = command
+        else schedule(call, this, command, execution?.prepare)
+        return command
+      }
+      return addCommand.call(this, command)
+    }
+  })
+}
+
+function patchPool(pool: MysqlPool, patches: Patches, scheduler: SqlScheduler): void {
+  // The pool's `connection` listeners run only for new connections, so they must not add steps.
+  patches.replace(pool, 'getConnection', (getConnection) => {
+    return function getForCaller(this: MysqlPool, callback) {
+      const bound = bindToCaller((error?: unknown, connection?: unknown) => {
+        if (!error) scheduler.trackCheckout(connection as MysqlConnection, () => (connection as MysqlConnection).release())
+        callback(error, connection)
+      })
+      runOutside(() => getConnection.call(this, bound))
+    }
+  })
+  patches.replace(pool, 'releaseConnection', (release) => {
+    return function trackRelease(this: MysqlPool, connection) {
+      scheduler.trackCheckout(connection)
+      release.call(this, connection)
+    }
+  })
+}
+
+const statusFlags = { inTransaction: 1, autocommit: 2 }
+/** The suffix overrides `completion_type`. */
+const controlStatements = {
+  begin: ['start transaction'],
+  commit: ['commit and no chain no release'],
+  rollback: ['rollback and no chain no release'],
+  unlock: ['do release_all_locks()', 'unlock tables'],
+}
+/** Overrides the options with which the application may have changed the form of rows. */
+const plainRows = { rowsAsArray: false, nestTables: false, typeCast: (_: unknown, next: () => unknown) => next() }
+/** MariaDB before 11.1 has only the first variable, and MySQL 8 only the second. */
+const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */ 1`
+
+function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Connection']): MysqlClient {
+  const { host, port, socketPath } = connection.config
+  let status = statusFlags.autocommit
+  const noteResult = (result: unknown): void => {
+    const header = [result].flat().findLast((one) => one?.constructor?.name === 'ResultSetHeader') as { serverStatus: number } | undefined
+    // A result set has no status. Without autocommit, its statement has begun a transaction.
+    status = header?.serverStatus ?? (status & statusFlags.autocommit ? status : status | statusFlags.inTransaction)
+  }
+  return {
+    databaseKey: String(socketPath ?? `${host === 'localhost' ? '127.0.0.1' : host}:${port}`),
+    noteResult,
+    isInTransaction: () => (status & statusFlags.inTransaction) !== 0,
+    isClosed: () => Boolean(connection._closing || connection._fatalError || connection._protocolError),
+    canDeferCommit: () => (status & (statusFlags.inTransaction | statusFlags.autocommit)) === statusFlags.autocommit,
+    async control(action) {
+      for (const sql of controlStatements[action]) noteResult(await ask(connection, sql))
+    },
+    async readSettings() {
+      noteResult(await ask(connection, 'do 0'))
+      const [row] = (await ask(connection, settingsQuery)) as [{ id: unknown; name: string | null; old?: string; new?: string }]
+      return { id: Number(row.id), searchPath: row.name === null ? [] : [row.name], isolation: String(row.old ?? row.new) }
+    },
+    async openMonitor() {
+      // The application may drop its default database.
+      const overrides = { pool: undefined, database: undefined, queryFormat: undefined, namedPlaceholders: false, typeCast: true }
+      const values = { supportBigNumbers: true, dateStrings: true }
+      const config = Object.assign(Object.create(Object.getPrototypeOf(connection.config)), connection.config, overrides, values)
+      const own = new Connection({ config })
+      // The next query reports a lost connection.
+      own.on('error', () => {})
+      const close = (): Promise<void> => new Promise<void>((resolve) => own.end(() => resolve())).then(() => void own.stream.end())
+      await ask(own, 'set autocommit = 1, lock_wait_timeout = 2').catch((error: unknown) => {
+        own.stream.destroy()
+        throw error
+      })
+      return new MysqlMonitor((sql) => ask(own, sql), close)
+    },
+  }
+}
+
+/** Whether `ask` is queuing a command, which the patch must leave alone. */
+let isAsking = false
+
+function ask(connection: MysqlConnection, sql: string): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    isAsking = true
+    try {
+      connection.query({ sql, ...plainRows, namedPlaceholders: false }, (error, result) => (error ? reject(error) : resolve(result)))
+    } finally {
+      isAsking = false
+    }
+  })
+}
+
+function describe([result]: unknown[]): string {
+  if (Array.isArray(result)) return formatValue(result)
+  const { affectedRows = 0, info = '' } = (result ?? {}) as { affectedRows?: number; info?: string }
+  return affectedRows > 0 || info !== '' ? plural(affectedRows, 'row') : ''
+}

@@ -1,0 +1,280 @@
+/** Controls `pg`, and so the query builders and ORMs that use it. */
+import type { EventEmitter } from 'node:events'
+import { plural } from '../../../core/text/quantities.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatValue } from '../../format-value.ts'
+import { rawContext, runOutside } from '../../scheduler/context.ts'
+import type { Patches } from '../../scheduler/patches.ts'
+import type { Run } from '../../scheduler/run.ts'
+import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { SqlClient, SqlSessionSettings } from './database.ts'
+import { PostgresMonitor } from './postgres-monitor.ts'
+import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
+
+type Callback = (error?: unknown, ...results: unknown[]) => void
+
+interface PgResult {
+  readonly rows: object[]
+  readonly fields: readonly unknown[]
+  readonly rowCount: number | null
+}
+
+interface PgQueryConfig {
+  readonly text?: string
+  readonly name?: string
+  readonly values?: unknown
+  callback?: unknown
+  /** Present on cursors and streams. */
+  readonly submit?: unknown
+  readonly cursor?: { readonly text?: string }
+}
+
+interface PgClient extends EventEmitter {
+  readonly connectionParameters: Readonly<Record<'host' | 'port' | 'database' | 'password', unknown>>
+  readonly password: unknown
+  readonly connection: EventEmitter & { readonly parsedStatements?: Readonly<Record<string, string>>; readonly stream: { destroy(): void } }
+  readonly _ending: boolean
+  readonly _queryable: boolean
+  query(config: string | PgQueryConfig, values?: unknown, callback?: unknown): unknown
+  connect(callback?: Callback): unknown
+  end(callback?: Callback): unknown
+}
+
+interface PgPool {
+  connect(callback?: Callback): unknown
+  newClient(waiter: { callback: Callback }): void
+  _release(client: object, ...rest: unknown[]): void
+}
+
+interface PgModule {
+  readonly Client: { new (config: object): PgClient; readonly prototype: PgClient }
+  readonly Pool: { readonly prototype: PgPool }
+}
+
+export function adaptPg({ patches, onModule }: AdapterEnvironment): AdapterSession {
+  const scheduler = new SqlScheduler('postgres')
+  const listeners = new Set<SqlClient>()
+  const patched = new Set<object>()
+  onModule<PgModule>('pg', (pg) => {
+    patchClient(pg, patches, scheduler, listeners)
+    // Copies of `pg` can share one `pg-pool`, whose class they extend.
+    const pool = Object.getPrototypeOf(pg.Pool.prototype) as PgPool
+    if (!patched.has(pool)) patchPool(pool, patches, scheduler)
+    patched.add(pool)
+  })
+  return {
+    beginRun(run, variesIds) {
+      if ([...listeners].some((client) => !client.isClosed())) reportUncontrolled(run, notifications)
+      return scheduler.beginRun(run, variesIds)
+    },
+    endRun: (run) => scheduler.endRun(run),
+    snapshot: () => scheduler.snapshot(),
+    close: () => scheduler.close(),
+  }
+}
+
+const notifications = 'PostgreSQL notifications (LISTEN)'
+
+function reportUncontrolled(run: Run, what: string): void {
+  run.uncontrolled.add(what)
+  run.mayAwaitUnknownIo = true
+}
+
+/** @param listeners receives the connections that have run `LISTEN` */
+function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlScheduler, listeners: Set<SqlClient>): void {
+  const { query, connect, end } = Client.prototype
+  const wrappers = new WeakMap<PgClient, SqlClient>()
+  const wrap = (client: PgClient): SqlClient => getOrMake(wrappers, client, () => wrapClient(client, Client, { query, connect, end }))
+
+  patches.replace(Client.prototype, 'query', () => {
+    return function scheduleQuery(this: PgClient, config, values, callback) {
+      if (config === null || config === undefined) return query.call(this, config)
+      const options = typeof config === 'string' ? { text: config } : config
+      const sql = String(options.text ?? options.cursor?.text ?? this.connection.parsedStatements?.[options.name ?? ''] ?? '')
+      const parameters = typeof values === 'function' ? undefined : values
+      const done = [callback, values, options.callback].find((one) => typeof one === 'function') as Callback | undefined
+      const text = (): string => fillParameters(sql, parameters ?? options.values)
+      const client = wrap(this)
+      const call = scheduler.findCaller()
+      if (/(^|;)\s*listen\b/i.test(sql)) listeners.add(client)
+      if (call !== undefined && /(^|;)\s*(listen|notify)\b|\bpg_notify\b/i.test(sql)) reportUncontrolled(call.run, notifications)
+
+      if (typeof options.submit === 'function') {
+        const send = async (): Promise<void> => void query.call(this, config, values, callback)
+        if (call === undefined) return query.call(this, config, values, callback)
+        reportUncontrolled(call.run, /^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
+        scheduler.submit(call, client, { sql: sql || 'fetch', text, send, describe: () => '', isStream: true }).catch(() => {})
+        return config
+      }
+      // The application may reuse its arguments before the statement is sent.
+      const copy = Object.assign(Object.create(options), { ...options, callback: undefined, values: parameters ?? options.values })
+      if (Array.isArray(copy.values)) copy.values = [...copy.values]
+      if (call === undefined) {
+        scheduler.observe(client, sql)
+        const result = query.call(this, copy) as Promise<unknown>
+        // A statement that `setup` does not await must end before the calls start.
+        if (rawContext()?.call.run.phase !== 'setup') return deliver(result, done)
+        return deliver(result.finally(scheduler.hold(sql)), done)
+      }
+      const send = async (): Promise<PgResult | PgResult[]> => {
+        try {
+          return (await query.call(this, copy)) as PgResult
+        } catch (error) {
+          await awaitReady(this, query)
+          throw error
+        }
+      }
+      return deliver(scheduler.submit(call, client, { sql, text: () => fillParameters(sql, copy.values), send, describe }), done)
+    }
+  })
+
+  patches.replace(Client.prototype, 'connect', () => {
+    return function connectOutside(this: PgClient, callback) {
+      const release = scheduler.hold('a new PostgreSQL connection')
+      return deliver(runOutside(async () => connect.call(this)).finally(release), callback)
+    }
+  })
+
+  patches.replace(Client.prototype, 'end', () => {
+    return function scheduleEnd(this: PgClient, callback) {
+      const call = scheduler.findCaller()
+      const send = async (): Promise<void> => void (await end.call(this))
+      if (call === undefined) return deliver(runOutside(send), callback)
+      const ended = scheduler.submit(call, wrap(this), { sql: null, text: () => 'disconnects', send, describe: () => '' })
+      return deliver(ended.catch(send), callback)
+    }
+  })
+}
+
+function patchPool(pool: PgPool, patches: Patches, scheduler: SqlScheduler): void {
+  patches.replace(pool, 'connect', (connect) => {
+    return function connectForCaller(this: PgPool, callback) {
+      const track = (client: unknown): unknown => {
+        const pooled = client as { release(): void } | undefined
+        const release = (): void => {
+          pooled?.release()
+          // The pool throws on a second release, which the call may still attempt.
+          Object.assign(pooled ?? {}, { release: () => {} })
+        }
+        if (pooled !== undefined) scheduler.trackCheckout(pooled, release)
+        return client
+      }
+      if (callback === undefined) return (connect.call(this) as Promise<unknown>).then(track)
+      return connect.call(
+        this,
+        bindToCaller((error, client, done) => callback(error, track(client), done)),
+      )
+    }
+  })
+  patches.replace(pool, '_release', (release) => {
+    return function trackRelease(this: PgPool, client, ...rest) {
+      scheduler.trackCheckout(client)
+      release.call(this, client, ...rest)
+    }
+  })
+  // The pool's `connect` listeners and its `onConnect` and `verify` hooks run only for new connections, so they must not add steps.
+  patches.replace(pool, 'newClient', (newClient) => {
+    return function openOutside(this: PgPool, waiter) {
+      const release = scheduler.hold('a new PostgreSQL connection')
+      const { callback } = waiter
+      waiter.callback = (...results) => {
+        release()
+        callback(...results)
+      }
+      runOutside(() => newClient.call(this, waiter))
+    }
+  })
+}
+
+/** Returns the promise, or passes its result to the callback if there is one. */
+function deliver(result: Promise<unknown>, callback: Callback | undefined): Promise<unknown> | undefined {
+  if (callback === undefined) return result
+  const bound = bindToCaller(callback)
+  // An exception in the callback must be an uncaught exception, as it is with `pg`, and not a rejection.
+  result.then(
+    (value) => process.nextTick(bound, null, value),
+    (error: unknown) => process.nextTick(bound, error),
+  )
+  return undefined
+}
+
+/** The server sends an error before it releases the transaction's locks, and answers an empty statement only afterwards. */
+async function awaitReady(client: PgClient, query: PgClient['query']): Promise<void> {
+  await (query.call(client, ';') as Promise<unknown>).catch(() => {})
+}
+
+const controlStatements = { begin: 'begin', commit: 'commit', rollback: 'rollback', unlock: 'select pg_advisory_unlock_all()' }
+const settingsQuery = `select json_build_object('id', pg_backend_pid(), 'searchPath', current_schemas(false),
+  'isolation', current_setting('default_transaction_isolation'))::text as settings`
+
+/** The application may have replaced the parsers of `pg`. These cover booleans, integers and JSON, and arrays of simple values. */
+const monitorTypes = {
+  getTypeParser(type: number): (text: string) => unknown {
+    if (type === 16) return (text) => text === 't'
+    if ([21, 23, 700, 701].includes(type)) return Number
+    if (type === 114 || type === 3802) return JSON.parse
+    if (type !== 1007 && type !== 1009) return String
+    const parseElement = (text: string): unknown => (type === 1007 ? Number(text) : text.replace(/^"|"$/g, '').replace(/\\(.)/g, '$1'))
+    return (text) => (text.match(/"(?:[^"\\]|\\.)*"|[^{},]+/g) ?? []).map(parseElement)
+  },
+}
+
+function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick<PgClient, 'query' | 'connect' | 'end'>): SqlClient {
+  const { query, connect, end } = original
+  const parameters = client.connectionParameters
+  // Only recent versions of `pg` keep the transaction status.
+  let status = 'I'
+  const onReady = (message: { readonly status: string }): void => {
+    status = message.status
+  }
+  let isListening = false
+  return {
+    databaseKey: `${parameters.host === 'localhost' ? '127.0.0.1' : parameters.host}:${parameters.port}/${parameters.database}`,
+    isInTransaction: () => status !== 'I',
+    isClosed: () => client._ending || !client._queryable,
+    canDeferCommit: () => status === 'I',
+    async control(action) {
+      try {
+        return await query.call(client, controlStatements[action])
+      } catch (error) {
+        await awaitReady(client, query)
+        throw error
+      }
+    },
+    async readSettings() {
+      if (!isListening) client.connection.prependListener('readyForQuery', onReady)
+      isListening = true
+      const { rows } = (await query.call(client, { text: settingsQuery, types: monitorTypes } as PgQueryConfig)) as PgResult
+      return JSON.parse((rows[0] as { settings: string }).settings) as SqlSessionSettings
+    },
+    dispose: () => client.connection.removeListener('readyForQuery', onReady),
+    async openMonitor() {
+      // The password is not enumerable.
+      const password = client.password ?? parameters.password
+      const limits = { statement_timeout: false, query_timeout: false, lock_timeout: 10_000, binary: false }
+      const own = new Client({ ...parameters, ...limits, password, types: monitorTypes })
+      // The next query reports a lost connection.
+      own.on('error', () => {})
+      try {
+        await connect.call(own)
+      } catch (error) {
+        own.connection.stream.destroy()
+        throw error
+      }
+      return new PostgresMonitor(
+        async (text) => [(await query.call(own, text)) as PgResult | PgResult[]].flat().map(({ rows }) => rows),
+        async () => void (await end.call(own)),
+      )
+    },
+  }
+}
+
+function fillParameters(sql: string, values: unknown): string {
+  if (!Array.isArray(values)) return sql
+  return sql.replace(/\$(\d+)/g, (placeholder, n) => (n <= values.length ? formatValue(values[n - 1]) : placeholder))
+}
+
+function describe(results: PgResult | PgResult[]): string {
+  const { fields, rows, rowCount } = [results].flat().at(-1) as PgResult
+  return fields?.length > 0 ? formatValue(rows) : rowCount === null ? '' : plural(rowCount, 'row')
+}

@@ -1,0 +1,123 @@
+/** The adapter's own queries to PostgreSQL. */
+import { SqlCatalog, type SqlRelation } from './catalog.ts'
+import { type IdAdvance, maxAdvancedId, type RunningStatement, type SqlMonitor } from './database.ts'
+
+/** Resolves to the rows of each statement in the text. */
+type QueryFunction = (text: string) => Promise<object[][]>
+
+interface LockWaits {
+  readonly id: number
+  readonly blockers: readonly number[]
+}
+
+const isUserSchema = "nspname !~ '^pg_' and nspname <> 'information_schema'"
+
+/** Functions in C, such as those of `pgcrypto`, are assumed not to access tables. */
+const userFunctions = `select p.oid, proname from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
+  where ${isUserSchema} and provolatile <> 'i' and lanname not in ('c', 'internal')`
+
+const parents = `select p.relname::text from pg_constraint join pg_class p on p.oid = confrelid where conrelid = c.oid`
+
+const catalogQuery = `
+  with functions as (${userFunctions}),
+  defaults as (select adrelid, adnum, refclassid, refobjid from pg_attrdef a join pg_depend on classid = 'pg_attrdef'::regclass and objid = a.oid),
+  sequences as (
+    select owner, format('%I.%I', nspname, relname) as name
+    from (select adrelid, adnum, refobjid from defaults where refclassid = 'pg_class'::regclass
+      union select refobjid, refobjsubid, objid from pg_depend where classid = 'pg_class'::regclass and deptype = 'i') u(owner, number, id)
+    join pg_sequence on seqrelid = id join pg_class s on s.oid = id join pg_namespace n on n.oid = relnamespace
+    join pg_attribute on attrelid = owner and attnum = number
+    where seqincrement > 0 and seqmax >= 2147483647 and atttypid in ('int4'::regtype, 'int8'::regtype)
+      and has_sequence_privilege(seqrelid, 'update'))
+  select nspname::text as schema, relname::text as name,
+    relkind in ('r', 'p') and not relispartition and has_table_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage') as "isStored",
+    relkind <> 'r' or relhasrules or relrowsecurity or relhassubclass or exists (select from pg_inherits where inhrelid = c.oid) as "isIndirect",
+    exists (select from pg_trigger where tgrelid = c.oid and not tgisinternal)
+      or exists (select from defaults join functions f on f.oid = refobjid where adrelid = c.oid and refclassid = 'pg_proc'::regclass)
+      or exists (select from pg_constraint k join pg_depend on classid = 'pg_constraint'::regclass and objid = k.oid
+        join functions f on f.oid = refobjid where conrelid = c.oid and refclassid = 'pg_proc'::regclass) as "hasTriggers",
+    array(${parents}) as parents,
+    array(${parents} and (confdeltype not in ('a', 'r') or confupdtype not in ('a', 'r'))) as "cascadingParents",
+    array(select attname::text from pg_index join pg_attribute on attrelid = indrelid and attnum = indkey[0]
+      where indrelid = c.oid and indisunique and indnatts = 1 and indpred is null) as keys,
+    array(select name from sequences where owner = c.oid order by 1) as generators
+  from pg_class c join pg_namespace n on n.oid = relnamespace
+  where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
+  ${userFunctions}`
+
+const lockTag = (lock: string): string =>
+  `(${['locktype', 'database', 'relation', 'page', 'tuple', 'virtualxid', 'transactionid', 'classid', 'objid', 'objsubid'].map((column) => `${lock}.${column}`)})::text`
+
+/** Omits blockers that are only ahead in a lock's queue. The server resolves a cycle through those by reordering the queue. */
+const hardWaitsQuery = `with locks as (select * from pg_locks)
+  select w.pid as id, array_agg(h.pid) as blockers from locks w join locks h on ${lockTag('w')} = ${lockTag('h')}
+  where not w.granted and h.granted and h.pid = any(pg_blocking_pids(w.pid)) group by 1`
+
+export class PostgresMonitor implements SqlMonitor {
+  readonly close: () => Promise<void>
+  readonly #query: QueryFunction
+
+  constructor(query: QueryFunction, close: () => Promise<void>) {
+    this.#query = query
+    this.close = close
+  }
+
+  async readCatalog(): Promise<SqlCatalog> {
+    const [relations, functions] = (await this.#query(catalogQuery)) as [SqlRelation[], { proname: string }[]]
+    return new SqlCatalog(
+      relations,
+      functions.map(({ proname }) => proname),
+    )
+  }
+
+  readTables(tables: readonly SqlRelation[]): Promise<object[][]> {
+    const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`
+    return this.#query(tables.map(({ schema, name }) => `select * from ${quote(schema)}.${quote(name)}`).join(';'))
+  }
+
+  async advanceIds(advances: readonly IdAdvance[]): Promise<void> {
+    const statements = advances.map(({ generator, amount }) => {
+      const name = `E'${generator.replace(/['\\]/g, '\\$&')}'`
+      // `nextval` also gives the position of a sequence that was just restarted.
+      return `select setval(${name}, n + ${amount}) from nextval(${name}) n where n + ${amount} < ${maxAdvancedId}`
+    })
+    await this.#query(statements.join(';'))
+  }
+
+  async areAllBlocked(statements: readonly RunningStatement[], holders: ReadonlySet<number>): Promise<boolean> {
+    if (statements.some(({ translateError }) => translateError !== undefined)) return false
+    if (holders.size === 0 && statements.length === 1) return false
+    const ids = statements.map(({ id }) => id)
+    const [waits] = (await this.#query(`select id, pg_blocking_pids(id) as blockers from unnest(array[${ids}]) id`)) as [LockWaits[]]
+    // A session that is not the application's releases its locks without a step.
+    if (!waits.every(({ blockers }) => blockers.some((id) => holders.has(id) || ids.includes(id)))) return false
+    if (!ids.some((id) => isOnCycle(id, waits))) return true
+
+    // The server looks for a deadlock only after `deadlock_timeout`, and then aborts the statement that has waited longest.
+    const [hardWaits] = (await this.#query(hardWaitsQuery)) as [LockWaits[]]
+    const victim = statements.find(({ id }) => isOnCycle(id, hardWaits))
+    if (victim === undefined) return false
+    victim.translateError = translateCancellation
+    await this.cancel(victim.id)
+    return false
+  }
+
+  async cancel(id: number): Promise<void> {
+    await this.#query(`select pg_cancel_backend(${id})`)
+  }
+}
+
+function isOnCycle(start: number, waits: readonly LockWaits[]): boolean {
+  const findBlockers = (waiter: number): readonly number[] => waits.find(({ id }) => id === waiter)?.blockers ?? []
+  const reached = new Set(findBlockers(start))
+  for (const id of reached) for (const next of findBlockers(id)) reached.add(next)
+  return reached.has(start)
+}
+
+/** Gives the error of a cancelled statement the fields of the server's deadlock error. */
+function translateCancellation(error: unknown): unknown {
+  if (!(error instanceof Error) || Reflect.get(error, 'code') !== '57014') return error
+  const message = 'deadlock detected'
+  const stack = error.stack?.replace(error.message, message)
+  return Object.assign(error, { code: '40P01', message, stack, file: 'deadlock.c', routine: 'DeadLockReport' })
+}

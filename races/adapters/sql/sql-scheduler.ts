@@ -1,0 +1,369 @@
+/** Turns the statements of SQL clients into operations of a run. It has everything that does not depend on the client library. */
+import { thrownText } from '../../../core/errors.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
+import type { Footprint } from '../../scheduler/footprint.ts'
+import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
+import { nextTurn } from '../../scheduler/real-time.ts'
+import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import type { AdapterSession } from '../adapter.ts'
+import type { SqlAccess } from './catalog.ts'
+import { type RunningStatement, type SqlClient, SqlDatabase } from './database.ts'
+import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
+import { StoredTables } from './stored-tables.ts'
+
+export interface SqlRequest<T> {
+  /** `null` for a command of the protocol, such as a ping or a disconnection. */
+  readonly sql: string | null
+  /** Returns the request with its parameters filled in. */
+  readonly text: () => string
+  readonly send: () => Promise<T>
+  readonly describe: (result: T) => string
+  /** Whether `send` only starts the request, whose further exchanges are not controlled. */
+  readonly isStream?: boolean
+}
+
+interface ConnectionState {
+  readonly client: SqlClient
+  readonly database: SqlDatabase
+  /** `undefined` if the settings must be read before the next statement. */
+  settings: { readonly id: number; readonly searchPath: Set<string> } | undefined
+  /** The end of the latest request that is not a step. */
+  tail: Promise<unknown>
+  /** The number of scheduled requests whose replies the application has not received. */
+  outstanding: number
+  /** The resources that the open transaction has written or locked. */
+  readonly held: Set<string>
+  /** Whether a call began the open transaction. One that `setup` began is not ours to end. */
+  ownsTransaction: boolean
+  hasSessionLocks: boolean
+  hasUncommittedSchema: boolean
+}
+
+/** The number of requests of an aborted run that fail. Further ones never settle, which stops a loop that retries forever. */
+const maxRefusals = 100
+
+export class SqlScheduler implements AdapterSession {
+  readonly #dialect: SqlDialectName
+  readonly #tables: StoredTables = new StoredTables()
+  readonly #databases: Map<string, SqlDatabase> = new Map()
+  readonly #connections: Map<SqlClient, ConnectionState> = new Map()
+  readonly #lockMonitors: Map<SqlDatabase, LockMonitor> = new Map()
+  readonly #running: Map<ServerOperation, RunningStatement & { connection: ConnectionState; done: Promise<unknown> }> = new Map()
+  /** Functions that fail the requests whose replies the application has not received. */
+  readonly #undelivered: Set<(error: Error) => void> = new Set()
+  /** Functions that return the connections that calls have taken to their pools. */
+  readonly #checkouts: Map<object, () => void> = new Map()
+  /** Whether any connection has used an isolation level at which a plain read affects other transactions. */
+  #isStrict = false
+  /** Whether any statement has asked about the previous one, which an added `COMMIT` would replace. */
+  #readsDiagnostics = false
+  #run: Run | undefined
+  #refusals = 0
+  /** The first error of our own queries. It must fail the search, and not the application's statement. */
+  #failure: unknown
+
+  constructor(dialect: SqlDialectName) {
+    this.#dialect = dialect
+  }
+
+  /** Returns the call whose request this is, or `undefined` if the request must be sent directly. */
+  findCaller(): RunCall | undefined {
+    const call = rawContext()?.call
+    return call?.run.phase === 'aborted' && call.index >= 0 ? call : currentCall()
+  }
+
+  /** Delays the run's next step until the returned function is called. */
+  hold(what: string): () => void {
+    const run = this.#run ?? rawContext()?.call.run
+    let release = (): void => {}
+    if (run?.phase === 'setup' || run?.phase === 'running') run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
+    return release
+  }
+
+  /** Records that the current call has taken a connection from a pool, or, without `release`, that it was returned. */
+  trackCheckout(connection: object, release?: () => void): void {
+    if (release === undefined) this.#checkouts.delete(connection)
+    else if ((this.findCaller()?.index ?? -1) >= 0) this.#checkouts.set(connection, release)
+  }
+
+  /** Takes note of a request that is sent directly, for example by `setup`. */
+  observe(client: SqlClient, sql: string | null): void {
+    // Avoid tokenizing large fixtures.
+    if (sql !== null && /^\s*(insert|delete|update)\b[^;]*;?\s*$/i.test(sql)) return
+    const parsed = sql === null ? null : parseSql(sql, this.#dialect)
+    const connection = this.#connections.get(client)
+    if (connection !== undefined && (parsed?.changesSession ?? true)) connection.settings = undefined
+    if (!parsed?.changesSchema) return
+    for (const database of this.#databases.values()) {
+      database.catalog = undefined
+      // PostgreSQL refuses to drop or copy a database that has connections.
+      if (parsed.tokens[1] === 'database') void runOutside(() => database.close())
+    }
+  }
+
+  submit<T>(call: RunCall, client: SqlClient, request: SqlRequest<T>): Promise<T> {
+    const { run } = call
+    const sql = request.sql === null ? null : parseSql(request.sql, this.#dialect)
+    if (run.phase === 'aborted') return runOutside(() => this.#refuse(request, sql))
+    const connection = this.#findConnection(client)
+    const enqueue = <R>(body: () => Promise<R>): Promise<R> => {
+      const result = runOutside(() => connection.tail.then(body))
+      connection.tail = result.catch(() => {})
+      return run.holdUntil(result, request.sql ?? request.text())
+    }
+    this.#noteIsolation(request.sql ?? '', /isolation/i)
+    this.#readsDiagnostics ||= this.#dialect === 'mysql' && /row_count|warning/i.test(request.sql ?? '')
+
+    // Whether a library initializes or closes a connection depends on what earlier runs left in the pool, so that cannot be a step.
+    const isIdle = connection.outstanding === 0
+    if ((sql?.isSessionOnly ?? true) && isIdle && !client.isInTransaction() && !connection.hasSessionLocks) {
+      if (sql !== null) this.observe(client, request.sql)
+      return enqueue(request.send)
+    }
+    if (connection.database.catalog === undefined || (isIdle && connection.settings === undefined))
+      void enqueue(() => this.#inspect(connection, isIdle))
+    if (request.isStream && isIdle) return enqueue(() => this.#prepareTables(connection, sql).then(request.send))
+    return this.#schedule(call, connection, request, sql)
+  }
+
+  async beginRun(run: Run, variesIds: boolean): Promise<void> {
+    this.#run = run
+    this.#refusals = 0
+    this.#tables.beginRun(variesIds)
+  }
+
+  async endRun(run: Run): Promise<void> {
+    this.#run = undefined
+    try {
+      // A statement can start to wait for another lock, or be cancelled too early, so repeat until all have ended.
+      while (this.#running.size > 0) {
+        const running = [...this.#running.values()]
+        for (const { connection, id } of running) await connection.database.use((monitor) => monitor.cancel(id))
+        await Promise.race([Promise.all(running.map(({ done }) => done)), new Promise((resolve) => setTimeout(resolve, 20))])
+      }
+      for (const connection of this.#connections.values()) await this.#reset(connection, run)
+    } finally {
+      await this.#unwindCalls(run)
+    }
+    const failure = this.#failure
+    this.#failure = undefined
+    if (failure !== undefined)
+      throw new Error(`checkRaces: its own connection to the database failed: ${thrownText(failure)}`, { cause: failure })
+  }
+
+  async snapshot(): Promise<Record<string, unknown>> {
+    return this.#tables.snapshot()
+  }
+
+  async close(): Promise<void> {
+    for (const client of this.#connections.keys()) client.dispose?.()
+    await Promise.all([...this.#databases.values()].map((database) => database.close()))
+  }
+
+  #findConnection(client: SqlClient): ConnectionState {
+    return getOrMake(this.#connections, client, () => ({
+      client,
+      database: getOrMake(this.#databases, client.databaseKey, () => new SqlDatabase(client)),
+      settings: undefined,
+      tail: Promise.resolve(),
+      outstanding: 0,
+      held: new Set<string>(),
+      ownsTransaction: false,
+      hasSessionLocks: false,
+      hasUncommittedSchema: false,
+    }))
+  }
+
+  /** Reads what footprints depend on. If the application's connection is broken, its own statement reports that. */
+  async #inspect(connection: ConnectionState, isIdle: boolean): Promise<void> {
+    if (isIdle && connection.settings === undefined) {
+      const settings = await connection.client.readSettings().catch(() => undefined)
+      if (settings === undefined) return
+      connection.settings = { id: settings.id, searchPath: new Set(settings.searchPath.map((schema) => schema.toLowerCase())) }
+      this.#noteIsolation(settings.isolation, /./)
+    }
+    await this.#guard(connection.database.loadCatalog())
+  }
+
+  #noteIsolation(text: string, condition: RegExp): void {
+    const strict = this.#dialect === 'postgres' ? /serializable|repeatable/i : /serializable/i
+    this.#isStrict ||= condition.test(text) && strict.test(text)
+  }
+
+  async #guard(work: Promise<unknown>): Promise<void> {
+    await work.catch((error: unknown) => {
+      this.#failure ??= error
+    })
+  }
+
+  #analyze({ database, settings }: ConnectionState, sql: ParsedSql | null): SqlAccess | undefined {
+    return sql === null || settings === undefined ? undefined : database.catalog?.analyze(sql, settings.searchPath)
+  }
+
+  async #prepareTables(connection: ConnectionState, sql: ParsedSql | null): Promise<SqlAccess | undefined> {
+    const access = this.#analyze(connection, sql)
+    if (access !== undefined) await this.#guard(this.#tables.prepare(connection.database, access))
+    return access
+  }
+
+  #schedule<T>(call: RunCall, connection: ConnectionState, request: SqlRequest<T>, sql: ParsedSql | null): Promise<T> {
+    const { client, database, held } = connection
+    const all = `${this.#dialect}/`
+    let cached: { readonly catalog: unknown; readonly own: Footprint } | undefined
+    const findOwnFootprint = (): Footprint => {
+      if (cached !== undefined && cached.catalog === database.catalog) return cached.own
+      const names = this.#analyze(connection, sql)?.names?.map((name) => `${all}${name}/`)
+      const own = names !== undefined && !sql?.locksRows ? { reads: names, writes: [] } : { reads: [], writes: names ?? [all] }
+      cached = { catalog: database.catalog, own }
+      return own
+    }
+    // Any statement can fail and so end its transaction, which releases locks and lets blocked statements continue within this step.
+    const footprint = (): Footprint => {
+      if (this.#isStrict || this.#running.size > 0) return { reads: [], writes: [all] }
+      const { reads, writes } = findOwnFootprint()
+      // At InnoDB's default level, a transaction's first read fixes its view of all tables.
+      const takesSnapshot = this.#dialect === 'mysql' && (sql?.tokens.includes('snapshot') || (reads.length > 0 && client.isInTransaction()))
+      return { reads: takesSnapshot ? [all] : reads, writes: [...writes, ...held] }
+    }
+    let isDescribed = false
+
+    const send = async (control: OperationControl): Promise<T> => {
+      const access = await this.#prepareTables(connection, sql)
+      const execute = <R>(body: () => Promise<R>): Promise<R> => this.#execute(control.operation, connection, request.text, body)
+      const wasInTransaction = client.isInTransaction()
+      const defersCommit =
+        access?.isCheckThenWrite && !request.isStream && !connection.hasSessionLocks && !this.#readsDiagnostics && client.canDeferCommit()
+      for (const name of findOwnFootprint().writes) held.add(name)
+      connection.ownsTransaction ||= !wasInTransaction
+      connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
+      connection.hasUncommittedSchema ||= sql?.changesSchema ?? false
+      if (sql?.changesSession && /search_path|^\s*(use|set\s+(local\s+)?schema)\b/i.test(request.text()))
+        for (const word of request.text().toLowerCase().match(/[\p{L}\w$-]+/gu) ?? []) connection.settings?.searchPath.add(word)
+      try {
+        if (!defersCommit) return await execute(request.send)
+        // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
+        const result = await execute(async () => {
+          await client.control('begin')
+          return request.send().catch(async (error: unknown) => {
+            await client.control('rollback').catch(() => {})
+            throw error
+          })
+        })
+        const resumed = control.pause('commits that statement', footprint)
+        control.operation.entry.result = request.describe(result)
+        isDescribed = true
+        await resumed
+        await execute(() => client.control('commit'))
+        return result
+      } finally {
+        if (!client.isInTransaction()) await this.#endTransaction(connection)
+      }
+    }
+
+    connection.outstanding++
+    const result = scheduleOperation(call, {
+      text: () => request.text().replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ').trim(),
+      describe: (value) => (isDescribed ? '' : request.describe(value)),
+      locks: getOrMake(this.#lockMonitors, database, () => ({ areAllBlocked: (operations) => this.#areAllBlocked(database, operations) })),
+      connection: client,
+      footprint,
+      send,
+    })
+    return new Promise((resolve, reject) => {
+      const settle = (deliver: () => void): void => {
+        if (!this.#undelivered.delete(fail)) return
+        connection.outstanding--
+        deliver()
+      }
+      const fail = (error: unknown): void => settle(() => reject(error))
+      this.#undelivered.add(fail)
+      // After the run, `endRun` fails the request, once the connection is clean.
+      result.then(
+        (value) => call.run.phase === 'running' && settle(() => resolve(value)),
+        (error: unknown) => call.run.phase === 'running' && fail(error),
+      )
+    })
+  }
+
+  /** Calls `body`, and lets the lock monitor and `endRun` see the statement meanwhile. */
+  async #execute<T>(operation: ServerOperation, connection: ConnectionState, text: () => string, body: () => Promise<T>): Promise<T> {
+    if (operation.call.run.phase !== 'running') throw createEndedError()
+    const result = body()
+    const id = connection.settings?.id
+    if (id === undefined) return result
+    const statement: RunningStatement = { id, text }
+    this.#running.set(operation, Object.assign(statement, { connection, done: result.catch(() => {}) }))
+    try {
+      return await result
+    } catch (error) {
+      throw statement.translateError?.(error) ?? error
+    } finally {
+      this.#running.delete(operation)
+    }
+  }
+
+  async #endTransaction(connection: ConnectionState): Promise<void> {
+    connection.held.clear()
+    connection.ownsTransaction = false
+    if (!connection.hasUncommittedSchema) return
+    connection.hasUncommittedSchema = false
+    connection.database.catalog = undefined
+    await this.#guard(connection.database.loadCatalog())
+  }
+
+  async #areAllBlocked(database: SqlDatabase, operations: readonly ServerOperation[]): Promise<boolean> {
+    const statements = operations.flatMap((operation) => this.#running.get(operation) ?? [])
+    if (statements.length < operations.length) return false
+    const holders = [...this.#connections.values()].flatMap((connection) => {
+      const { client, settings, hasSessionLocks } = connection
+      const canHold = !client.isClosed() && (hasSessionLocks || client.isInTransaction())
+      return canHold && settings !== undefined && !statements.some((one) => one.connection === connection) ? [settings.id] : []
+    })
+    const areBlocked = await database.use((monitor) => monitor.areAllBlocked(statements, new Set(holders)))
+    return areBlocked && operations.every((operation, i) => this.#running.get(operation) === statements[i])
+  }
+
+  /** Ends the transaction and releases the locks that calls left on a connection. */
+  async #reset(connection: ConnectionState, run: Run): Promise<void> {
+    const { client } = connection
+    if (client.isClosed()) return void this.#connections.delete(client)
+    if (connection.ownsTransaction && client.isInTransaction()) {
+      run.notes.add('A call left a transaction open, which was rolled back.')
+      await client.control('rollback').catch(() => {})
+    }
+    if (connection.hasSessionLocks) await client.control('unlock').catch(() => {})
+    connection.hasSessionLocks = false
+    await this.#endTransaction(connection)
+  }
+
+  /** Makes unfinished calls fail, so that they return their connections, and returns those of calls that still wait for something else. */
+  async #unwindCalls(run: Run): Promise<void> {
+    for (const fail of [...this.#undelivered]) fail(createEndedError())
+    if (run.phase === 'aborted')
+      for (let before = -1; before !== this.#refusals || this.#checkouts.size > 0; ) {
+        const isQuiet = before === this.#refusals
+        before = this.#refusals
+        for (const [connection, release] of isQuiet ? [...this.#checkouts] : []) if (this.#checkouts.delete(connection)) release()
+        await nextTurn()
+      }
+    this.#checkouts.clear()
+  }
+
+  /** Answers a request of an aborted run, which must not change the data of the next run. */
+  #refuse<T>(request: SqlRequest<T>, sql: ParsedSql | null): Promise<T> {
+    if (sql === null || sql.verbs.every((verb) => verb === 'rollback')) return request.send()
+    return ++this.#refusals > maxRefusals ? new Promise(() => {}) : Promise.reject(createEndedError())
+  }
+}
+
+function createEndedError(): Error {
+  return new Error('checkRaces has ended this schedule')
+}
+
+/** Returns a function that calls `callback` in the current context. A pool or a socket would call it in that of another call. */
+export function bindToCaller<Args extends unknown[], Result>(callback: (...args: Args) => Result): (...args: Args) => Result {
+  const call = currentCall()
+  const context = rawContext() ?? (call && { call })
+  return (...args) => (context === undefined ? runOutside(() => callback(...args)) : runInContext(context, () => callback(...args)))
+}
