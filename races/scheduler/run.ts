@@ -233,7 +233,8 @@ export class Run {
     const finish = (isError: boolean) => (value: unknown) => {
       // A stuck call stays stuck, although the cleanup after the run releases it.
       if (this.phase === 'aborted') return
-      call.outcome = { isError, value }
+      // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
+      if (this.phase === 'running') call.outcome = { isError, value }
       this.wake()
     }
     body(call).then(finish(false), finish(true))
