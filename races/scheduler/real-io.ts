@@ -54,12 +54,13 @@ export function watchRealIo(patches: Patches): void {
     const report = (what: string): void => {
       if (context.onRealIo === undefined) run.uncontrolled.add(what)
     }
-    // A synchronous file or crypto call creates a request too, but gives it no callback.
+    // A synchronous file or crypto call creates a request too, but gives it no callback. Closing a `FileHandle` is never synchronous.
     const hasCallback = (): boolean => Boolean(request.ondone ?? request.oncomplete ?? request.promise)
     if (type === 'Immediate') {
       const isPolling = countImmediate(run) > maxImmediatesPerStep
       hold('setImmediate', () => request._destroyed === false && !(isPolling && run.hasPendingSteps()))
-    } else if (/^(FSREQ|FILEHANDLECLOSEREQ)/.test(type))
+    } else if (type === 'FILEHANDLECLOSEREQ') hold('a file system call', () => true)
+    else if (type.startsWith('FSREQ'))
       hold('a file system call', () => {
         if (hasCallback()) report('file system calls')
         return hasCallback()
