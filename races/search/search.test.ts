@@ -1,0 +1,87 @@
+import { describe, expect, it } from 'vitest'
+import { seeded } from '../../core/random.ts'
+import { effort } from '../../core/testing/effort.ts'
+import { withSchedulerRuntime } from '../scheduler/runtime.ts'
+import { ReplayStrategy, recordChoices } from './replay-string.ts'
+import { searchSchedules } from './search.ts'
+import { listReferenceOutcomes } from './testing/interleaving-reference.ts'
+import { generateProgram, type SimulatedProgram } from './testing/programs.ts'
+import { footprintOf, simulateProgram } from './testing/simulate.ts'
+
+const seed = Number(process.env['FUZZ_SEED'] ?? 1)
+/** A larger program is compared only as far as its unreduced search gets. */
+const maxSchedules = 300
+
+/** Returns the outcomes of a search, each with the replay string of a schedule that has it. */
+async function explore(program: SimulatedProgram, isReduced: boolean, declareFootprint = footprintOf) {
+  const replays = new Map<string, string>()
+  const result = await withSchedulerRuntime(() =>
+    searchSchedules(
+      async (strategy) => {
+        const tokens: string[] = []
+        replays.set(await simulateProgram(program, recordChoices(strategy, tokens), declareFootprint), tokens.join(''))
+        return null
+      },
+      { isReduced, maxSchedules },
+    ),
+  )
+  expect(result.diverged, JSON.stringify(program)).toBe(0)
+  return { ...result, replays, outcomes: [...replays.keys()].sort() }
+}
+
+function generatePrograms(count: number, areCallsSeparate: boolean, isSequential: boolean): SimulatedProgram[] {
+  const random = seeded(seed)
+  return Array.from({ length: effort(count) }, () => generateProgram(random, areCallsSeparate, isSequential))
+}
+
+describe.each([false, true])('the search of random programs (areCallsSeparate: %s)', (areCallsSeparate) => {
+  it('finds the same outcomes with and without reduction, and repeats them from their replay strings', async () => {
+    let [complete, saved] = [0, 0]
+    for (const program of generatePrograms(30, areCallsSeparate, false)) {
+      const context = JSON.stringify(program)
+      const reduced = await explore(program, true)
+      await withSchedulerRuntime(async () => {
+        for (const [outcome, replay] of reduced.replays) {
+          const tokens: string[] = []
+          const again = await simulateProgram(program, recordChoices(new ReplayStrategy(replay), tokens))
+          expect([again, tokens.join('')], context).toEqual([outcome, replay])
+        }
+      })
+      if (!reduced.isExhausted) continue
+      const full = await explore(program, false)
+      const missed = full.outcomes.filter((outcome) => !reduced.replays.has(outcome))
+      expect(missed, context).toEqual([])
+      if (!full.isExhausted) continue
+      expect(reduced.outcomes, context).toEqual(full.outcomes)
+      complete++
+      saved += full.schedules - reduced.schedules
+    }
+    console.log('STAT', areCallsSeparate, complete, saved)
+    expect(complete).toBeGreaterThan(0)
+    expect(saved).toBeGreaterThan(0)
+  })
+
+  it.each([false, true])('finds the outcomes of a brute-force interleaver (isReduced: %s)', async (isReduced) => {
+    let complete = 0
+    for (const program of generatePrograms(isReduced ? 40 : 16, areCallsSeparate, true)) {
+      const expected = [...listReferenceOutcomes(program)].sort()
+      const { outcomes, isExhausted } = await explore(program, isReduced)
+      expect(outcomes, JSON.stringify(program)).toEqual(isExhausted ? expected : expected.filter((one) => outcomes.includes(one)))
+      complete += Number(isExhausted)
+    }
+    console.log('STAT ref', areCallsSeparate, isReduced, complete)
+    expect(complete).toBeGreaterThan(0)
+  })
+
+  it('loses outcomes if a footprint declares a write as a read', async () => {
+    const understate: typeof footprintOf = (request) => footprintOf(request.kind === 'set' ? { ...request, kind: 'get' } : request)
+    const random = seeded(seed)
+    let isCaught = false
+    for (let count = 0; count < 100 && !isCaught; count++) {
+      const program = generateProgram(random, areCallsSeparate, true)
+      const { outcomes, isExhausted } = await explore(program, true, understate)
+      isCaught = isExhausted && outcomes.length < listReferenceOutcomes(program).size
+    }
+    expect(isCaught).toBe(true)
+  })
+})
