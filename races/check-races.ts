@@ -100,7 +100,10 @@ class RaceSearch {
     if (together !== null) return this.#explain(together, schedules + 1)
     if (diverged > 0)
       this.#notes.add(`${plural(diverged, 'schedule')} did not repeat, so something is nondeterministic or not reset by setup.`)
-    else if (!isExhausted) this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise schedules to cover the rest.`)
+    else if (!isExhausted) {
+      const limit = schedules < maxSchedules ? 'seconds' : 'schedules'
+      this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`)
+    }
     return this.#conclude(schedules, isExhausted)
   }
 

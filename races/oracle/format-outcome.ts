@@ -22,13 +22,16 @@ export function formatDifference(
   )
   const calls = Object.keys(outcome.results).filter((name) => showsAll || differences.some(({ results }) => results.includes(name)))
   const differing = new Set(differences.flatMap(({ expectedState, actualState }) => [...expectedState, ...actualState]))
+  const isGenerated = (name: string): boolean => patterns.some((pattern) => pattern.isGeneratedName(name))
   const formatLine = ({ results, state }: RaceOutcome, listDifferingRows: (name: string) => readonly number[]): string => {
     const names = Object.keys(state).filter((name) => showsAll || differing.has(name))
     const parts = [
       ...calls.flatMap((name) => formatResult(name, results[name] ?? null, showsAll)),
       ...names.map((name) => `${name} = ${formatData(state[name] ?? null, () => listDifferingRows(name))}`),
     ]
-    return [...parts, ...(names.length === 0 && differing.size > 0 ? [`no ${[...differing].join(', no ')}`] : [])].join(', ')
+    // A name with a generated ID occurs in one outcome only, so the others say nothing about it.
+    const unchanged = [...differing].filter((name) => !(name in state) && !isGenerated(name))
+    return [...parts, ...unchanged.map((name) => `${name} unchanged`)].join(', ') || (differing.size > 0 ? 'no such data' : '')
   }
   return {
     actual: formatLine(outcome, (name) => patterns.flatMap((pattern) => pattern.compareRows(name, outcome).actual)),

@@ -7,7 +7,7 @@ import type { Json } from '../../core/json.ts'
 import { expiredValue } from '../adapters/adapter.ts'
 import { findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
 import { elementsOf, isJsonObject, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
-import { isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
+import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
 
 interface ValuePattern {
   /** The canonical text of the only value that matches, if the pattern has no holes. */
@@ -28,7 +28,7 @@ export interface OutcomeDifference {
 const measuredField = /^(elapsed|took|latency|waited|duration_?ms|response_?time|retry_?after|ms_?before_?next)/i
 /** Fields that hold a duration if they differ between serial runs. */
 const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
-/** Shorter numbers from different sequences often coincide, so they count as equal IDs only within their field. */
+/** Shorter IDs often coincide, so they count as references only within their field. */
 const minUniqueIdLength = 6
 
 export class OutcomePattern {
@@ -37,12 +37,14 @@ export class OutcomePattern {
   readonly generated: Set<string> = new Set()
   /** Whether a match has been assumed because there were too many ways to pair rows. */
   hasGivenUp = false
+  readonly #ids: ReadonlySet<string>
   readonly #results: Map<string, ValuePattern>
   readonly #state: readonly { readonly name: string; readonly key: ValuePattern; readonly entry: ValuePattern; readonly place: Place }[]
 
   /** @param runs all runs of the serial order, including `outcome` */
   constructor(outcome: RaceOutcome, runs: readonly RaceOutcome[]) {
     this.outcome = outcome
+    this.#ids = new Set(listIds([outcome.results, outcome.state], ''))
     const clocks = runs.map(({ clock }) => clock)
     const [results, state] = (['results', 'state'] as const).map(
       (part) =>
@@ -94,6 +96,11 @@ export class OutcomePattern {
     return pairRows(patterns, elementsOf(actual.state[name]) ?? [], actual.clock)
   }
 
+  /** Returns whether a name of stored data fits one that has a generated part in this pattern. */
+  isGeneratedName(name: string): boolean {
+    return this.#state.some(({ key }) => !isExact(key) && key.match(name, this.outcome.clock, { pairs: [], choices: [] }))
+  }
+
   /** Omits the keys that have expired early in either outcome. */
   #listLiveState({ state, clock }: RaceOutcome): {
     readonly expected: readonly { readonly name: string; readonly entry: ValuePattern }[]
@@ -141,10 +148,9 @@ export class OutcomePattern {
   }
 
   #compileEntry(name: string, value: Json, parent: Place): Record<'key' | 'member' | 'entry', ValuePattern> & { readonly place: Place } {
-    const parts = parent.keys().samples().split(name, this.outcome.clock)
+    const parts = parent.keys().samples().split(name, this.outcome.clock, this.#ids)
     const key = this.#compileParts(name, parts, parent.keys())
-    const label = parts.map((part) => (typeof part === 'string' ? part : '*')).join('')
-    const place = isExact(key) ? parent.member(name) : parent.member(label, compileRegExp(parts))
+    const place = isExact(key) ? parent.member(name) : parent.member(maskHoles(parts), compileRegExp(parts))
     const member = this.#compile(value, place)
     if (!isExact(key)) this.generated.add(place.path)
     return { key, member, place, entry: isExact(key) && isExact(member) ? createLiteral([name, value]) : createTuple([key, member]) }
@@ -152,7 +158,7 @@ export class OutcomePattern {
 
   #compileText(value: string | number, place: Place): ValuePattern {
     const { clock } = this.outcome
-    const parts = place.samples().split(value, clock)
+    const parts = place.samples().split(value, clock, this.#ids)
     const isMeasured = measuredField.test(place.field)
     if (typeof value === 'number' && parts.every((part) => typeof part === 'string' || part.kind === 'id')) {
       if (!place.samples().stable.has(String(value)) && (isMeasured || durationField.test(place.field))) {
@@ -174,7 +180,7 @@ export class OutcomePattern {
     if (holes.length === 0) return createLiteral(value)
     const expression = compileRegExp(parts)
     const { stable } = place.samples()
-    const qualify = (id: string): string => (id.length < minUniqueIdLength ? `${place.path} ${id}` : id)
+    const scope = `${place.path} ${maskHoles(parts)}`
     return {
       match: (other, clock, { pairs }) => {
         const found = typeof other === typeof value ? expression.exec(String(other)) : null
@@ -182,7 +188,10 @@ export class OutcomePattern {
         return holes.every(({ kind, text }, i) => {
           const actual = found[i + 1] as string
           if (kind !== 'id') return kind === 'noise' || isSameOffset(text, this.outcome.clock, actual, clock)
-          pairs.push([qualify(text), actual, qualify(actual)])
+          // Different sequences can yield the same number, unless they have been advanced as in the pattern's run.
+          const qualify = (id: string): string => `${scope} ${i} ${id}`
+          const isShort = text.length < minUniqueIdLength
+          pairs.push([isShort ? qualify(text) : text, actual, isShort || /^\d+$/.test(actual) ? qualify(actual) : actual])
           return !stable.has(actual)
         })
       },
@@ -257,6 +266,18 @@ function createTuple(elements: readonly ValuePattern[]): ValuePattern {
     match: (other, clock, conditions) =>
       Array.isArray(other) && other.length === elements.length && elements.every(({ match }, i) => match(other[i], clock, conditions)),
   }
+}
+
+/** Returns the values of the fields that are named like IDs. */
+function listIds(value: Json, field: string): string[] {
+  const elements = elementsOf(value)
+  if (elements !== undefined) return elements.flatMap((element) => listIds(element, field))
+  if (isJsonObject(value)) return Object.entries(value).flatMap(([name, member]) => listIds(member, name))
+  return isIdField(field) ? [String(value)] : []
+}
+
+function maskHoles(parts: readonly (string | TextHole)[]): string {
+  return parts.map((part) => (typeof part === 'string' ? part : '*')).join('')
 }
 
 function compileRegExp(parts: readonly (string | TextHole)[]): RegExp {

@@ -1,5 +1,7 @@
 /** Copies the results and the stored data of a run to JSON, so that neither `teardown` nor the next `setup` can change them. */
 import { isUtf8 } from 'node:buffer'
+import { IncomingMessage } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
 import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { realDateNow, realTimers } from '../scheduler/real-time.ts'
@@ -8,7 +10,7 @@ import type { Run } from '../scheduler/run.ts'
 export interface RaceOutcome {
   /** By call, its return value, or `{ [thrownKey]: message }`. */
   readonly results: Readonly<Record<string, Json>>
-  /** The stored data, by names such as `table users`. Absent data has no entry. */
+  /** The stored data, by names such as `table users`. Unchanged data has no entry. */
   readonly state: Readonly<Record<string, Json>>
   readonly clock: RunClock
 }
@@ -40,7 +42,7 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
     name,
     outcome?.isError ? { [thrownKey]: describeError(outcome.value) } : state && copier.copy(outcome?.value),
   ])
-  const stored = Object.entries(state ?? {}).flatMap(([name, value]) => (value == null ? [] : [[name, copier.copy(value)]]))
+  const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
   const clock = { firstMs, lastMs: Math.max(realDateNow(), run.epochMs + run.nowMs), virtualMs: run.nowMs }
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
@@ -67,7 +69,7 @@ function describeError(thrown: unknown): string {
 }
 
 class ValueCopier {
-  /** Each of these completes the copy of a `Response`. */
+  /** Each of these completes the copy of an HTTP response. */
   readonly bodyReads: Promise<void>[] = []
   readonly #ancestors: Set<object> = new Set()
   #objects = 0
@@ -103,8 +105,12 @@ class ValueCopier {
     if (value instanceof Error) return `error: ${value.message}`
     if (value instanceof ArrayBuffer) return this.#copyBytes(Buffer.from(value))
     if (ArrayBuffer.isView(value)) return this.#copyBytes(Buffer.from(value.buffer, value.byteOffset, value.byteLength))
-    if (value instanceof Response) return this.#copyResponse(value)
+    if (value instanceof Response)
+      return this.#copyResponse(value.status, value.bodyUsed || value.body?.locked ? undefined : value.clone().text())
     const members = value as Readonly<Record<string, unknown>>
+    // Got adds the body to the message.
+    if (value instanceof IncomingMessage && !('body' in value))
+      return this.#copyResponse(value.statusCode ?? 0, value.readableDidRead ? undefined : readText(value))
     // The responses of SuperTest, Axios and Fastify's `inject` also hold sockets, ports and dates.
     const status = members['status'] ?? members['statusCode']
     if (typeof status === 'number' && 'headers' in value && ('req' in value || 'request' in value || 'raw' in value))
@@ -123,24 +129,18 @@ class ValueCopier {
     return /^[\P{Cc}\s]+$/u.test(text) ? this.#copyText(text) : `<bytes ${bytes.toString('hex')}>`
   }
 
-  #copyResponse(response: Response): Json {
-    const copy: Record<string, Json> = { status: response.status }
-    if (response.bodyUsed || response.body?.locked) return copy
-    const read = new Promise<void>((resolve, reject) => {
-      const error = new Error('checkRaces: the body of a returned Response does not end; return its status instead')
-      const timer = realTimers.setTimeout(reject, bodyTimeoutMs, error)
-      const finish = (body: Json): void => {
-        realTimers.clearTimeout(timer)
-        copy['body'] = body
-        resolve()
-      }
-      response
-        .clone()
-        .text()
-        .then((text) => finish(this.copy(text)), reject)
-        .finally(() => realTimers.clearTimeout(timer))
-    })
-    this.bodyReads.push(read)
+  /** @param body `undefined` if the call has read the body itself */
+  #copyResponse(status: number, body: Promise<string> | undefined): Json {
+    const copy: Record<string, Json> = { status }
+    const read = async (text: Promise<string>): Promise<void> => {
+      const error = new Error('checkRaces: the body of a returned response does not end; return its status instead')
+      let timer: NodeJS.Timeout | undefined
+      const timeout = new Promise<never>((_, reject) => {
+        timer = realTimers.setTimeout(reject, bodyTimeoutMs, error)
+      })
+      copy['body'] = this.copy(await Promise.race([text.catch(() => '<incomplete>'), timeout]).finally(() => realTimers.clearTimeout(timer)))
+    }
+    if (body !== undefined) this.bodyReads.push(read(body))
     return copy
   }
 }

@@ -1,11 +1,11 @@
 /**
  * Decides whether a schedule shows a race, by comparing it with runs in which the calls do not overlap.
  *
- * A key that can expire may do so between two calls without any race, so those serial runs count too. If `check` rejects one of them, the
- * test evidently assumes that the key lives on, and the search does not let it expire.
+ * A key that can expire may do so between two calls without any race, so those serial runs count for a schedule in which a key
+ * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
-import { formatShortDuration } from '../../core/text/quantities.ts'
+import { formatCount } from '../../core/text/quantities.ts'
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { realDateNow, realTimers } from '../scheduler/real-time.ts'
@@ -73,12 +73,11 @@ export class SerialOracle {
   get notes(): string[] {
     const patterns = this.#options.check === undefined ? this.#listPatterns() : []
     const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
-    const limit = formatShortDuration(this.expiryLimitMs / 1000)
     return [
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
       ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
       ...(Number.isFinite(this.expiryLimitMs)
-        ? [`Keys that live ${limit} or more never expired early, because check fails if one expires between calls.`]
+        ? [`Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because check fails if one expires between calls.`]
         : []),
     ]
   }
@@ -108,7 +107,8 @@ export class SerialOracle {
     const [first = ''] = names
     if (haveAllThrown)
       throw new Error(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
-    const isEmpty = ({ results, state }: RaceOutcome): boolean => [results, state].flatMap(Object.values).every((value) => value === null)
+    const isEmpty = ({ results, state }: RaceOutcome): boolean =>
+      Object.values(results).every((value) => value === null) && Object.keys(state).every((name) => name === 'observed' && state[name] === null)
     if (check === undefined && outcomes.every(isEmpty))
       throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
   }
@@ -131,7 +131,8 @@ export class SerialOracle {
 
   findProblem({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
-    const patterns = this.#listPatterns()
+    // Otherwise a lost update of a counter would pass for the expiry of its key.
+    const patterns = this.#listPatterns(run.hasExpiredKey)
     const isSerialResult = (name: string): boolean =>
       patterns.some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))
     const unexpected = run.calls.filter(({ name, outcome: result }) => result?.isError && !isSerialResult(name))
@@ -143,8 +144,8 @@ export class SerialOracle {
     return patterns.some((pattern) => pattern.matches(outcome)) ? null : { kind: 'outcome' }
   }
 
-  #listPatterns(): OutcomePattern[] {
-    return [...this.#samples.values()].flatMap(({ patterns }) => patterns)
+  #listPatterns(includesExpiries = true): OutcomePattern[] {
+    return [...this.#samples.values()].flatMap(({ patterns, hasExpiry }) => (hasExpiry && !includesExpiries ? [] : patterns))
   }
 
   /**

@@ -52,11 +52,14 @@ export class TextSamples {
     this.#varying = tokens.flatMap((set, i) =>
       [...set].flatMap((token) => (this.stable.has(token) ? [] : [{ token, clock: clocks[i] as RunClock }])),
     )
-    this.#isIdField = /(^|_)(id|ID)s?$|[a-z](Id|ID)s?$/.test(field)
+    this.#isIdField = isIdField(field)
   }
 
-  /** Splits a value of the run with this clock into literal text and holes. */
-  split(value: string | number, clock: RunClock): (string | TextHole)[] {
+  /**
+   * Splits a value of the run with this clock into literal text and holes.
+   * @param ids the values of that run's ID fields, to which the value may refer
+   */
+  split(value: string | number, clock: RunClock, ids: ReadonlySet<string>): (string | TextHole)[] {
     const text = String(value)
     if (this.stable.has(text)) return [text]
     if (typeof value === 'number' && !Number.isInteger(value) && parseTime(text) === null)
@@ -66,7 +69,7 @@ export class TextSamples {
       const letters = word.split(pieces).filter((piece, i) => i % 2 === 1 && !this.stable.has(piece))
       if (word.length >= minGeneratedLength && /[a-z].*[A-Z]|[A-Z].*[A-Z].*[a-z]|[A-Z](?=.*\d).*[a-z]/.test(letters.join('')))
         return [{ kind: 'id', text: word, source: `${wordCharacters}${repeatAbout(word.length)}` }]
-      return splitAt(word, pieces, (piece) => [this.#classifyPiece(piece)])
+      return splitAt(word, pieces, (piece) => [this.#classifyPiece(piece, ids)])
     }
     return splitAt(
       text,
@@ -88,7 +91,7 @@ export class TextSamples {
       : { kind: 'noise', text, source: `${timeSource}|\\d+` }
   }
 
-  #classifyPiece(text: string): string | TextHole {
+  #classifyPiece(text: string, ids: ReadonlySet<string>): string | TextHole {
     if (this.stable.has(text)) return text
     if (/^\d+ms$/.test(text)) return { kind: 'noise', text, source: String.raw`\d+ms` }
     const source = getOrMake(this.#sourcesByLength, text.length, () => this.#describeTokens(text.length))
@@ -97,7 +100,7 @@ export class TextSamples {
       /^\d+$/.test(token) &&
       Math.max(token.length, text.length) >= minGeneratedLength &&
       Math.abs(Number(token) - Number(text)) >= minIdDistance
-    return /^\d+$/.test(text) && (this.#isIdField || this.#varying.some(isFar))
+    return /^\d+$/.test(text) && (this.#isIdField || ids.has(text) || this.#varying.some(isFar))
       ? { kind: 'id', text, source: String.raw`(?!0\b)\d+` }
       : text
   }
@@ -109,6 +112,10 @@ export class TextSamples {
     if (this.#isIdField ? kin.every((token) => /^\d+$/.test(token)) : length < minGeneratedLength || kin.every(isPlain)) return null
     return `${length >= 8 && kin.every((token) => /^[\da-f]+$/.test(token)) ? '[\\da-f]' : '[a-zA-Z\\d]'}${repeatAbout(length)}`
   }
+}
+
+export function isIdField(name: string): boolean {
+  return /(^|_)(id|ID|by)s?$|[a-z](Id|ID|By)s?$|^(owner|author|parent)$/.test(name)
 }
 
 /** Returns whether two times, each from a run with the given clock, can lie equally far from the moments at which they were computed. */

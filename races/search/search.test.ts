@@ -72,16 +72,32 @@ describe.each([false, true])('the search of random programs (areCallsSeparate: %
     console.log('STAT ref', areCallsSeparate, isReduced, complete)
     expect(complete).toBeGreaterThan(0)
   })
+})
 
-  it('loses outcomes if a footprint declares a write as a read', async () => {
+describe('the reduced search', () => {
+  it('loses outcomes of random programs if a footprint declares a write as a read', async () => {
     const understate: typeof footprintOf = (request) => footprintOf(request.kind === 'set' ? { ...request, kind: 'get' } : request)
     const random = seeded(seed)
     let isCaught = false
     for (let count = 0; count < 100 && !isCaught; count++) {
-      const program = generateProgram(random, areCallsSeparate, true)
+      const program = generateProgram(random, true, true)
       const { outcomes, isExhausted } = await explore(program, true, understate)
       isCaught = isExhausted && outcomes.length < listReferenceOutcomes(program).size
     }
     expect(isCaught).toBe(true)
+  })
+
+  const get = (key: number) => ({ kind: 'get', key }) as const
+  const set = (key: number) => ({ kind: 'set', key }) as const
+  const [lock, unlock] = [{ kind: 'lock', lock: 0, key: 1 } as const, { kind: 'unlock', lock: 0 } as const]
+  it.each<[string, SimulatedProgram['calls']]>([
+    ['two calls set timers for the same moment', [[{ kind: 'timeout', ms: 10, request: get(0) }], [{ kind: 'sleep', ms: 10 }, set(0)]]],
+    ['a waiter reads a key when it gets a lock', [[lock, unlock], [lock], [set(1)]]],
+    ['a waiter has another request under way', [[lock, unlock], [{ kind: 'both', requests: [lock, get(0)] }, set(0)]]],
+  ])('finds all outcomes of separate calls if %s', async (_, calls) => {
+    const program = { calls, connections: [], areCallsSeparate: true }
+    const full = await explore(program, false)
+    expect(full.isExhausted).toBe(true)
+    expect((await explore(program, true)).outcomes).toEqual(full.outcomes)
   })
 })

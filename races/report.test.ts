@@ -1,0 +1,81 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
+import { checkRaces, controlled } from '../api/races.ts'
+
+function createApp() {
+  let stock = 10
+  const read = controlled(async () => stock, 'read')
+  const write = controlled(async (quantity: number) => (stock = quantity), 'write')
+  return { adjust: async (_sku: string, by: number) => write((await read()) + by), read }
+}
+type App = ReturnType<typeof createApp>
+const inventory = { setup: createApp, calls: { restock: (app: App) => app.adjust('mug', 5), sell: (app: App) => app.adjust('mug', -1) } }
+
+/** Two calls, of which one throws this message if they overlap. */
+function failOnOverlap(message: string) {
+  const setup = () => {
+    let active = 0
+    const enter = controlled(async () => active++ === 0 || Promise.reject(new Error(message)), 'enter')
+    return async () => (await enter()) && --active
+  }
+  return checkRaces({ setup, calls: { first: (run) => run(), second: (run) => run() } })
+}
+
+function createFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-race-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+describe('the report of a race', () => {
+  it('shows the serial outcomes if a call throws', async () => {
+    await expect(failOnOverlap('busy')).rejects.toThrow(/this schedule: \w+ throws "busy"\n {2}first, then second: \w+ = 0\n/)
+  })
+
+  it('shows the results if check fails, whose parameters have inferred types', async () => {
+    const search = checkRaces({
+      setup: async () => createApp(),
+      calls: { restock: (app) => app.adjust('mug', 5), sell: (app) => app.adjust('mug', -1) },
+      check: async (app, results) => {
+        expectTypeOf(app).toEqualTypeOf<App>()
+        expectTypeOf(results).toEqualTypeOf<{ readonly restock: number | Error; readonly sell: number | Error }>()
+        return (await app.read()) === 14
+      },
+    })
+    await expect(search).rejects.toThrow('this schedule: restock = 15, sell = 9\n  restock, then sell: restock = 15, sell = 14')
+  })
+
+  it.each(['deadlock detected', 'Deadlock found when trying to get lock'])('names a database deadlock from the error "%s"', async (text) => {
+    await expect(failOnOverlap(text)).rejects.toThrow(/^Race: a database deadlock aborts (first|second)/)
+  })
+})
+
+describe('the option html', () => {
+  it('saves a timeline with one lane per call', async () => {
+    const html = join(createFolder(), 'reports', 'race.html')
+    await expect(checkRaces({ ...inventory, html })).rejects.toThrow(`The timeline is in ${html}.`)
+    const { views } = JSON.parse(/data-kind="report">(.*?)<\/script>/.exec(readFileSync(html, 'utf8'))?.[1] ?? '')
+    expect(views[0].objects[0].operations).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ process: 'restock', text: 'write(15) → 15', location: expect.stringContaining('report.test.ts') }),
+        expect.objectContaining({ process: 'sell', text: 'read() → 10' }),
+      ]),
+    )
+  })
+
+  it('writes nothing if there is no race', async () => {
+    const html = join(createFolder(), 'race.html')
+    await checkRaces({ setup: createApp, calls: { first: (app) => app.read(), second: (app) => app.read() }, html })
+    expect(existsSync(html)).toBe(false)
+  })
+
+  it('still reports the race if the file cannot be written', async () => {
+    await expect(checkRaces({ ...inventory, html: createFolder() })).rejects.toThrow(/^Race: .*could not be saved/s)
+  })
+
+  it('must be a path', async () => {
+    await expect(checkRaces({ ...inventory, html: true as never })).rejects.toThrow('html must be the path of a file')
+  })
+})
