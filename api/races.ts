@@ -23,7 +23,7 @@ export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptio
   return searchForRaces(options as unknown as AnyRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
 }
 
-/** Loads the report page on demand, because it imports the model checker. */
+/** Loads the report page on demand, since most searches do not need it. */
 async function saveHtml(path: string, report: RaceReport): Promise<void> {
   const [{ raceReport }, { reportHtml }] = await Promise.all([
     import('../reports/html/race-report.ts'),

@@ -31,7 +31,7 @@ function createFolder(): string {
 
 describe('the report of a race', () => {
   it('shows the serial outcomes if a call throws', async () => {
-    await expect(failOnOverlap('busy')).rejects.toThrow(/this schedule: \w+ throws "busy"\n {2}first, then second: \w+ = 0\n/)
+    await expect(failOnOverlap('busy')).rejects.toThrow('first = 1, second throws "busy"\n  first, then second: first = 0, second = 0')
   })
 
   it('shows the results if check fails, whose parameters have inferred types', async () => {

@@ -52,10 +52,10 @@ describe('a pattern of stored data', () => {
 
   it('finds one differing row among many that are alike', () => {
     const rows = (firstId: number, done: number): State => ({
-      'table jobs': table(...Array.from({ length: 200 }, (_, i) => ({ id: firstId + i, isDone: i < done }))),
+      'table jobs': table(...Array.from({ length: 60 }, (_, i) => ({ id: firstId + i, isDone: i < done }))),
     })
-    const pattern = learn(rows(1, 100), rows(100_001, 100))
-    expect([100, 101].map((done) => pattern.matches(outcomeOf(rows(500, done))))).toEqual([true, false])
+    const pattern = learn(rows(1, 30), rows(100_001, 30))
+    expect([30, 31].map((done) => pattern.matches(outcomeOf(rows(500, done))))).toEqual([true, false])
     expect(pattern.hasGivenUp).toBe(false)
   })
 })

@@ -5,7 +5,7 @@
  *
  * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
  */
-import { sortBy } from '../../core/collections.ts'
+import { sortBy, uniqBy } from '../../core/collections.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from './real-time.ts'
 import type { DelegatingStrategy, ExpiryQuestion, RaceLogEntry, RaceStepKind, StepChoice } from './types.ts'
@@ -231,8 +231,6 @@ export class Run {
   #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
     this.record(call, 'starts')
     const finish = (isError: boolean) => (value: unknown) => {
-      // A stuck call stays stuck, although the cleanup after the run releases it.
-      if (this.phase === 'aborted') return
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
       if (this.phase === 'running') call.outcome = { isError, value }
       this.wake()
@@ -293,14 +291,18 @@ export class Run {
         !(step.kind === 'send' && this.busyConnections.has(step.connection)))
     const last = this.trace.at(-1)?.call
     const ready = sortBy(sortSteps(steps.filter(isReady)), ({ call }) => call.index !== last)
-    const [timer] = sortBy(
+    const timers = sortBy(
       this.#pending.filter(({ kind }) => kind === 'timer'),
       ({ dueMs }) => dueMs,
     )
+    const [timer] = timers
     if (timer === undefined) return ready
-    const { latencyMs, isSerial } = this.settings
+    const { latencyMs, isSerial, areCallsSeparate } = this.settings
     if (isSerial) return this.#isCallWaitingForTimer() || ready.length === 0 ? [...ready, timer] : ready
-    if (ready.every(({ sinceMs }) => (timer.dueMs as number) - sinceMs <= latencyMs)) return [...ready, timer]
+    // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
+    const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
+    const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]
+    if (ready.every(({ sinceMs }) => (timer.dueMs as number) - sinceMs <= latencyMs)) return [...ready, ...earliest]
     this.notes.add(`No step was delayed by more than ${latencyMs} ms, so longer timers never fired first; raise latency to try that.`)
     return ready
   }

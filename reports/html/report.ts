@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { UserError } from '../../checker/index.ts'
+import { UserError } from '../../core/errors.ts'
 import type { ReportDocument } from './document.ts'
 import { toneSigns } from './tone-signs.ts'
 
