@@ -1,6 +1,5 @@
 /** Converts the contents of keys to the values of a snapshot. */
 import { isUtf8 } from 'node:buffer'
-import { expiredValue } from '../adapter.ts'
 
 /** Converts a reply of `readKeyScript`. An absent key is `null`. */
 export function parseKeyContent(content: unknown): unknown {
@@ -45,23 +44,4 @@ function parseString(data: Buffer): unknown {
   } catch {
     return text
   }
-}
-
-/** UUIDs, timestamps and long tokens. */
-const generatedPart = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?=[\w-]*[\dA-Z])[\w-]{16,}|\d{10,}/g
-
-/**
- * Names the values of keys. The oracle recognizes generated values but not generated names, so keys such as `session:<UUID>` become the
- * rows of one entry, `keys session:*`.
- */
-export function nameKeyValues(keys: readonly { key: string; suffix: string; value: unknown }[]): Record<string, unknown> {
-  const named: Record<string, unknown> = {}
-  for (const { key, suffix, value } of keys) {
-    const pattern = key.replace(generatedPart, '*')
-    const group = `keys ${pattern}${suffix}`
-    if (pattern === key) named[`key ${key}${suffix}`] = value
-    else if (value === expiredValue || named[group] === expiredValue) named[group] = expiredValue
-    else named[group] = ((named[group] ?? new Set()) as Set<unknown>).add({ key, value })
-  }
-  return named
 }

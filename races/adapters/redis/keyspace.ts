@@ -1,11 +1,12 @@
 /** Tracks the keys of one run: when they expire, and which of them have changed. */
 import { isDeepStrictEqual } from 'node:util'
+import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
 import { keyBytes } from './commands.ts'
 import type { RedisDatabase } from './database.ts'
-import { nameKeyValues, parseKeyContent } from './key-values.ts'
+import { parseKeyContent } from './key-values.ts'
 import { type KeyAccess, parkedEpochMs } from './scripts.ts'
 
 export interface TrackedKey {
@@ -122,9 +123,9 @@ export class RunKeyspace {
     const contents = await Promise.all(keys.map(({ database, name }) => database.readKey(name)))
     const changed = keys.flatMap(({ database, name, initial, hasExpired }, i) => {
       const value = parseKeyContent(contents[i]) ?? (hasExpired ? expiredValue : null)
-      return isDeepStrictEqual(value, initial?.value) ? [] : [{ key: String(keyBytes(name)), suffix: database.suffix, value }]
+      return isDeepStrictEqual(value, initial?.value) ? [] : [[`key ${keyBytes(name)}${database.suffix}`, value] as const]
     })
-    return nameKeyValues(changed.sort((a, b) => (a.key + a.suffix < b.key + b.suffix ? -1 : 1)))
+    return Object.fromEntries(sortBy(changed, ([name]) => name))
   }
 
   /** Gives the run's keys real times to live, except for those that the next run's `setup` has parked again. */
