@@ -232,6 +232,21 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect([exhausted, [...seen].sort()]).toEqual([true, ['jobs,job', 'null']])
   })
 
+  it('waits for a connection that a call closes, even if it is blocked', async () => {
+    async function shutDown(): Promise<string> {
+      const [idle, worker] = [redis.duplicate(), redis.duplicate()]
+      const ended = new Promise((resolve) => idle.once('end', resolve))
+      const job = worker.blpop('jobs', 0).then(String, String)
+      await sleep(5000)
+      worker.disconnect()
+      await idle.quit()
+      await ended
+      return job
+    }
+    const check = (_: unknown, results: { shutDown: unknown }): boolean => results.shutDown === 'Error: Connection is closed.'
+    expect(await checkRaces({ setup: flush, calls: { shutDown }, check })).toMatchObject({ exhausted: true, uncontrolled: [] })
+  })
+
   it('frees the connection of a call that blocks forever or leaves a transaction open', async () => {
     const calls = { take: () => other.blpop('jobs', 0), open: () => redis.multi({ pipeline: false }) }
     await expect(checkRaces({ setup: flush, calls })).rejects.toThrow('take did not finish')

@@ -147,10 +147,13 @@ class IoredisSession implements AdapterSession {
       return function disconnect(this: IoredisClient, ...args) {
         const call = currentContext()?.call
         const connection = session.#connections.get(this)
-        const send = async (): Promise<void> => original.apply(this, args)
+        const close = (): void => {
+          runOutside(() => original.apply(this, args))
+          if (call !== undefined) holdUntilClosed(call.run, this)
+        }
+        const send = async (): Promise<void> => close()
         const isBlocked = [...(call?.run.inFlight ?? [])].some((operation) => operation.connection === connection)
-        if (call === undefined || connection === undefined || isBlocked || !session.#pending.get(this))
-          return runOutside(() => original.apply(this, args))
+        if (call === undefined || connection === undefined || isBlocked || !session.#pending.get(this)) return close()
         // Without the scheduler, the earlier commands would already have been written.
         void scheduleOperation(call, { text: () => 'disconnects', footprint: () => everything, send, describe: () => '', connection })
       }
@@ -196,6 +199,7 @@ class IoredisSession implements AdapterSession {
     this.#pending.set(client, (this.#pending.get(client) ?? 0) + 1)
     const deliver = (replies: unknown): void => {
       if (call.run.phase === 'running') this.#pending.set(client, (this.#pending.get(client) as number) - 1)
+      if (request.name === 'quit') holdUntilClosed(call.run, client)
       for (const [i, one] of batch.commands.entries()) settle(client, one, Array.isArray(replies) ? replies[i] : replies)
     }
     connection.schedule(call, this.#keyspaceOf(call.run), batch.requests).then(deliver, deliver)
@@ -274,6 +278,11 @@ function settle(client: IoredisClient, command: IoredisCommand, reply: unknown):
   command.setReplyContext?.(client.condition ?? client.options)
   if (reply instanceof Error) command.reject(reply)
   else command.resolve(reply)
+}
+
+/** Closing a connection emits events and fails its blocked command, which must not happen during a later step. */
+function holdUntilClosed(run: Run, client: IoredisClient): void {
+  run.holdWhile(() => client.status === 'ready', 'closing a connection to Redis')
 }
 
 function reportUncontrolled(run: Run, what: string): void {
