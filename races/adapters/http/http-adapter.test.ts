@@ -1,0 +1,279 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { Agent, createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
+import { createRequire } from 'node:module'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { gzipSync } from 'node:zlib'
+import Fastify from 'fastify'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { checkRaces, controlled, RaceError } from '../../../api/races.ts'
+
+const express = createRequire(import.meta.url)('express')
+
+let count = 0
+const reset = () => {
+  count = 0
+}
+const get = controlled(async () => count, 'get')
+const set = controlled(async (value: number) => {
+  count = value
+}, 'set')
+const atomic = controlled(async () => ++count, 'increment')
+async function racy() {
+  const next = (await get()) + 1
+  await set(next)
+  return next
+}
+
+const urlOf = (server: Server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+const close = (server: Server) => new Promise((resolve) => server.close(resolve))
+async function listen(handler: RequestListener) {
+  const server = createServer(handler).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  return server
+}
+async function serve(handler: RequestListener) {
+  const server = await listen(handler)
+  onTestFinished(() => void server.close().closeAllConnections())
+  return urlOf(server)
+}
+const counting =
+  (increment: () => Promise<number>): RequestListener =>
+  (req, res) =>
+    req.resume().on('end', async () => res.end(String(await increment())))
+const send = (options: string | object, more: object = {}) =>
+  new Promise<IncomingMessage>((resolve, reject) => {
+    const req = typeof options === 'string' ? request(options, more, resolve) : request(options, resolve)
+    req.on('error', reject).end()
+  }).then(text)
+const twice = (call: () => unknown) => ({ setup: reset, calls: { first: call, second: call } })
+async function raceOf(search: Promise<unknown>) {
+  const error = await search.catch((thrown) => thrown)
+  if (!(error instanceof RaceError)) throw error instanceof Error ? error : new Error(`no race: ${JSON.stringify(error)}`)
+  return error
+}
+const exhaustive = { exhausted: true, uncontrolled: [] }
+
+describe('a request to a server in this process', () => {
+  it('finds a race behind an Express body parser, replays it, and shows no credentials', async () => {
+    const app = express().use(express.json())
+    app.post('/add', async (_: unknown, res: { json(body: unknown): void }) => res.json({ count: await racy() }))
+    const url = await serve(app)
+    const headers = { 'content-type': 'application/json', authorization: 'Bearer hunter2' }
+    const options = twice(() => fetch(`${url}/add?key=hunter2`, { method: 'POST', headers, body: '{"password":"hunter2"}' }))
+    const { message, replay } = await raceOf(checkRaces(options))
+    expect(message).toMatch(/first = .*status: 200.*count: 1|first = .*count: 1.*status: 200/)
+    expect(message).toMatch(/second +POST \/add .*\n.*second +get\(\) → 0/)
+    expect(message).toContain('response to POST /add → 200')
+    expect(message).not.toMatch(/hunter2|background/)
+    expect((await raceOf(checkRaces({ ...options, replay }))).replay).toBe(replay)
+  })
+
+  it('needs no more schedules than direct calls of the handler, on a connection that predates the search', async () => {
+    const url = await serve(counting(atomic))
+    await (await fetch(url)).text()
+    const { schedules } = await checkRaces(twice(() => atomic()))
+    expect(await checkRaces(twice(() => fetch(url)))).toMatchObject({ ...exhaustive, schedules })
+  })
+
+  it('attributes handlers to their calls on a keep-alive agent, and adds no header', async () => {
+    const agent = new Agent({ keepAlive: true })
+    const names = new Set<string>()
+    const url = await serve((req, res) => {
+      for (const name of Object.keys(req.headers)) names.add(name)
+      counting(req.url === '/racy' ? racy : atomic)(req, res)
+    })
+    expect((await raceOf(checkRaces(twice(() => send(`${url}/racy`, { agent }))))).message).toMatch(/second +set\(1\)/)
+    expect(await checkRaces(twice(() => send(url, { agent })))).toMatchObject(exhaustive)
+    expect([...names].sort()).toEqual(['connection', 'host'])
+  })
+
+  it('accepts calls that queue for the only socket of an agent', async () => {
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+    const url = await serve(counting(racy))
+    expect(await checkRaces(twice(() => send(url, { agent })))).toMatchObject({ uncontrolled: [] })
+  })
+
+  it('follows a server that each call starts and closes, as supertest does', async () => {
+    const call = (increment: typeof racy) => async () => {
+      const server = createServer(counting(increment)).listen(0)
+      const body = await send(urlOf(server), { agent: false })
+      await close(server)
+      return body
+    }
+    await raceOf(checkRaces(twice(call(racy))))
+    expect(await checkRaces(twice(call(atomic)))).toMatchObject(exhaustive)
+  })
+
+  it('follows a Unix socket', async () => {
+    const socketPath = join(tmpdir(), `counterpoint-http-${process.pid}.sock`)
+    const server = createServer(counting(atomic)).listen(socketPath)
+    onTestFinished(() => void server.close().closeAllConnections())
+    expect(await checkRaces(twice(() => send({ socketPath })))).toMatchObject(exhaustive)
+  })
+
+  it.each(['inject', 'listen'])('tells a racy Fastify handler from its fix through %s, if setup starts the server', async (way) => {
+    const search = (increment: typeof racy) => {
+      const call = (app: ReturnType<typeof Fastify>) =>
+        way === 'inject'
+          ? app.inject({ method: 'POST', url: '/', payload: {} })
+          : fetch(urlOf(app.server), { method: 'POST', body: 'text' })
+      const setup = async () => {
+        reset()
+        const app = Fastify().post('/', async () => ({ count: await increment() }))
+        await (way === 'inject' ? app.ready() : app.listen({ host: '127.0.0.1', port: 0 }))
+        return app
+      }
+      return checkRaces({ setup, calls: { first: call, second: call }, teardown: (app) => app.close() })
+    }
+    await raceOf(search(racy))
+    expect(await search(atomic)).toMatchObject(exhaustive)
+  })
+
+  it('schedules work that a handler starts after responding', async () => {
+    const url = await serve((_, res) => res.end('accepted').on('finish', () => setTimeout(racy, 10)))
+    const { message } = await raceOf(checkRaces({ ...twice(() => fetch(url)), check: () => count === 2 }))
+    expect(message).toMatch(/second +set\(1\)/)
+  })
+
+  it('reorders the requests of handlers to a mock server that has no scheduling point', async () => {
+    const payments = await serve((req, res) => res.end(String(req.method === 'POST' ? ++count : count)))
+    const url = await serve(async (_, res) => {
+      if ((await (await fetch(`${payments}/charges`)).text()) === '0') await fetch(`${payments}/charges`, { method: 'POST' })
+      res.end()
+    })
+    const { message } = await raceOf(checkRaces({ ...twice(() => fetch(url)), check: () => count === 1 }))
+    expect(message).toMatch(/second +POST \/charges → 200/)
+  })
+
+  it('delays the reply of a mock server, so that it overwrites a newer value', async () => {
+    const url = await serve((_, res) => res.end(String(++count)))
+    let latest = ''
+    const refresh = async () => {
+      latest = await (await fetch(url)).text()
+    }
+    expect((await raceOf(checkRaces({ ...twice(refresh), check: () => latest === '2' }))).message).toContain('gets the reply')
+  })
+
+  it('waits for large, compressed and streamed bodies, and follows redirects', async () => {
+    const large = 'x'.repeat(2_000_000)
+    const compressed = gzipSync(large)
+    const url = await serve(async (req, res) => {
+      if (req.url === '/old') return void res.writeHead(303, { location: '/new' }).end(String((await text(req)).length))
+      res.writeHead(200, { 'content-encoding': 'gzip' }).write(compressed.subarray(0, 100))
+      await atomic()
+      res.end(compressed.subarray(100))
+    })
+    const call = async () => (await (await fetch(`${url}/old`, { method: 'POST', body: large })).text()).length
+    const check = (_: unknown, results: object) => void expect({ ...results }).toEqual({ first: large.length, second: large.length })
+    const { uncontrolled, notes } = await checkRaces({ ...twice(call), check, schedules: 8 })
+    expect([uncontrolled, notes.filter((note) => note.includes('did not repeat'))]).toEqual([[], []])
+  })
+
+  it('schedules the timers of a streamed request body', async () => {
+    const url = await serve(async (req, res) => res.end(await text(req)))
+    async function* upload() {
+      yield Buffer.from('a')
+      await sleep(60_000)
+      yield Buffer.from(String(await atomic()))
+    }
+    const call = () => fetch(url, { method: 'POST', body: upload(), duplex: 'half' } as RequestInit)
+    expect(await checkRaces({ setup: reset, calls: { call, other: () => atomic() } })).toMatchObject(exhaustive)
+  })
+
+  it('finds a retry after a timeout that repeats the work of the handler', async () => {
+    const url = await serve(counting(atomic))
+    const call = () => fetch(url, { signal: AbortSignal.timeout(500) }).catch(() => fetch(url))
+    const { message } = await raceOf(checkRaces({ setup: reset, calls: { call }, check: () => count === 1 }))
+    expect(message).toContain('timer of 500 ms fires')
+  })
+
+  it('measures the timeout of http.request in virtual time', async () => {
+    const url = await serve((_, res) => setTimeout(() => res.end('late'), 120_000))
+    const call = () =>
+      new Promise((resolve) => {
+        const req = request(url, { timeout: 60_000 }, () => resolve('answered'))
+        req.on('timeout', () => req.destroy(new Error('timed out'))).on('error', ({ message }) => resolve(message))
+        req.end()
+      })
+    const check = (_: unknown, results: { call: unknown }) => results.call === 'timed out'
+    expect(await checkRaces({ setup: reset, calls: { call }, check })).toMatchObject(exhaustive)
+  })
+
+  it('reorders requests that one call sends together', async () => {
+    const arrivals: unknown[] = []
+    const url = await serve((req, res) => {
+      arrivals.push(req.url)
+      counting(atomic)(req, res)
+    })
+    const call = () => Promise.all([fetch(`${url}/a`), fetch(`${url}/b`)])
+    await raceOf(checkRaces({ setup: () => arrivals.splice(0), calls: { call }, check: () => arrivals[0] === '/a' }))
+    expect(await checkRaces({ setup: reset, calls: { call }, check: () => count === 2 })).toMatchObject(exhaustive)
+  })
+
+  it('passes on a connection that the handler destroys, and one that is refused', async () => {
+    const url = await serve((req) => void atomic().then(() => req.socket.destroy()))
+    const closed = await listen(() => {})
+    const refusing = urlOf(closed)
+    await close(closed)
+    const call = (target: string) => () => fetch(target).catch((error) => error.cause.code)
+    const check = (_: unknown, results: object) => void expect({ ...results }).toEqual({ a: 'UND_ERR_SOCKET', b: 'ECONNREFUSED' })
+    expect(await checkRaces({ setup: reset, calls: { a: call(url), b: call(refusing) }, check })).toMatchObject(exhaustive)
+  })
+
+  it('reports a handler that never responds, and closes its connection so that teardown finishes', async () => {
+    const setup = () => {
+      reset()
+      return listen(async (_, res) => {
+        const before = await get()
+        if ((await atomic()) === before + 1) res.end('done')
+      })
+    }
+    const call = (server: Server) => fetch(urlOf(server))
+    const { message } = await raceOf(checkRaces({ setup, calls: { first: call, second: call }, teardown: close }))
+    expect(message).toContain('cannot finish')
+  })
+})
+
+describe('a request to another process', () => {
+  it('is one operation, through fetch and through http.request', async () => {
+    const program = `
+      let count = 0
+      const server = require('node:http').createServer((req, res) => {
+        const [, verb, value] = req.url.split('/')
+        res.flushHeaders()
+        setTimeout(() => res.end(String(verb === 'set' ? (count = Number(value)) : verb === 'add' ? ++count : count)), 2)
+      }).listen(0, '127.0.0.1', () => console.log(server.address().port))`
+    const child = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] })
+    onTestFinished(() => void child.kill())
+    const url = `http://127.0.0.1:${Number.parseInt(String((await once(child.stdout, 'data'))[0]), 10)}`
+    const setup = async () => (await fetch(`${url}/set/0`)).text()
+    for (const read of [async (to: string) => (await fetch(to)).text(), send]) {
+      const update = async () => read(`${url}/set/${Number(await read(`${url}/get`)) + 1}`)
+      expect((await raceOf(checkRaces({ ...twice(update), setup }))).message).toMatch(/second +GET \/set\/1 → 200/)
+      expect(await checkRaces({ ...twice(() => read(`${url}/add`)), setup })).toMatchObject(exhaustive)
+    }
+  })
+})
+
+describe('a mock of fetch', () => {
+  it.each(['before the search', 'in setup'])('is a scheduling point if it is installed %s, and stays installed', async (when) => {
+    const mock = vi.fn(async (_: unknown, init?: RequestInit) => Response.json(init?.method === 'POST' ? ++count : count))
+    onTestFinished(() => void vi.unstubAllGlobals())
+    if (when === 'before the search') vi.stubGlobal('fetch', mock)
+    const setup = () => {
+      reset()
+      if (when === 'in setup') vi.stubGlobal('fetch', mock)
+    }
+    const url = 'https://ann:hunter2@payments.invalid/charges?key=hunter2'
+    const chargeOnce = async () => (await (await fetch(url)).json()) === 0 && fetch(url, { method: 'POST' })
+    const { message } = await raceOf(checkRaces({ ...twice(chargeOnce), setup }))
+    expect(message).toMatch(/second +POST \/charges → 200/)
+    expect(message).not.toContain('hunter2')
+    expect(fetch).toBe(mock)
+  })
+})
