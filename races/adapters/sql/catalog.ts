@@ -70,13 +70,11 @@ export class SqlCatalog {
       written.some((table) => table.hasTriggers || table.isIndirect)
     const changed = (runsCode ? [...new Set([...written, ...this.relations.filter(isVisible)])] : written).filter((one) => one.isStored)
 
-    const reached = locksRows
-      ? closeOver(mentioned, (table) => [...findParents(table), ...findChildren(table, 'parents')])
-      : mentioned
+    const reached = locksRows ? closeOver(mentioned, (table) => [...findParents(table), ...findChildren(table, 'parents')]) : mentioned
     // A temporary table, for example, is not in the catalog.
     const isUnknown = mentioned.length === 0 && (locksRows || words.has('from'))
     const isUnbounded = runsCode || sql.usesServerState || isUnknown || reached.some((table) => table.isIndirect)
-    const isSingleWrite = changesRows && verbs.length === 1 && !sql.isOpaque
+    const isSingleWrite = (changesRows || runsCode) && verbs.length === 1 && !sql.isOpaque
     return {
       names: isUnbounded ? null : [...new Set(reached.map(({ name }) => name.toLowerCase()))],
       used: closeOver([...named, ...changed], findParents),
@@ -92,8 +90,9 @@ function readsOnlyOwnRows({ tokens, verbs: [verb] }: ParsedSql, tables: readonly
   if (verb === 'insert' || verb === 'replace') return true
   const where = tokens.indexOf('where')
   const [table, ...others] = tables
-  if (where < 0 || table === undefined || others.length > 0 || tokens.some((token) => /^(or|not|join|using)$/.test(token))) return false
+  if (where < 0 || table === undefined || others.length > 0 || tokens.some((token) => /^(or|join|using)$/.test(token))) return false
   if (verb === 'update' && tokens.includes('from')) return false
+  if (tokens.some((token, i) => token === 'not' && tokens.slice(i + 1, i + 3).some((next) => next === '(' || next === '='))) return false
   const isKey = (token: string): boolean => table.keys.some((key) => key.toLowerCase() === token)
   return tokens.some((token, i) => i > where && isKey(token) && tokens[i + 1] === '=' && tokens[i + 2] === '?')
 }

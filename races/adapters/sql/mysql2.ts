@@ -93,7 +93,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
       else addCommand.call(connection, command)
       // This command has no reply.
       if (command.constructor.name === 'CloseStatement') resolve([])
-    }).finally(() => Object.assign(command, { onResult, emit }))
+    }).finally(() => void Object.assign(command, { onResult, emit }))
   }
 
   function schedule(call: RunCall, connection: MysqlConnection, command: MysqlCommand, prepare: MysqlCommand | undefined): void {

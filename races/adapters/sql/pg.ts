@@ -1,7 +1,7 @@
 /** Controls `pg`, and so the query builders and ORMs that use it. */
 import type { EventEmitter } from 'node:events'
-import { plural } from '../../../core/text/quantities.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import { rawContext, runOutside } from '../../scheduler/context.ts'
 import type { Patches } from '../../scheduler/patches.ts'

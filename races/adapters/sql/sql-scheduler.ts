@@ -37,6 +37,8 @@ interface ConnectionState {
   /** Whether a call began the open transaction. One that `setup` began is not ours to end. */
   ownsTransaction: boolean
   hasSessionLocks: boolean
+  /** Whether a statement of this run can have taken a session lock out of sight, for example in a function. */
+  mayHaveSessionLocks: boolean
   hasUncommittedSchema: boolean
 }
 
@@ -118,7 +120,7 @@ export class SqlScheduler implements AdapterSession {
     // Whether a library initializes or closes a connection depends on what earlier runs left in the pool, so that cannot be a step.
     const isIdle = connection.outstanding === 0
     if ((sql?.isSessionOnly ?? true) && isIdle && !client.isInTransaction() && !connection.hasSessionLocks) {
-      if (sql !== null) this.observe(client, request.sql)
+      this.observe(client, request.sql)
       return enqueue(request.send)
     }
     if (connection.database.catalog === undefined || (isIdle && connection.settings === undefined))
@@ -171,6 +173,7 @@ export class SqlScheduler implements AdapterSession {
       held: new Set<string>(),
       ownsTransaction: false,
       hasSessionLocks: false,
+      mayHaveSessionLocks: false,
       hasUncommittedSchema: false,
     }))
   }
@@ -223,7 +226,8 @@ export class SqlScheduler implements AdapterSession {
       if (this.#isStrict || this.#running.size > 0) return { reads: [], writes: [all] }
       const { reads, writes } = findOwnFootprint()
       // At InnoDB's default level, a transaction's first read fixes its view of all tables.
-      const takesSnapshot = this.#dialect === 'mysql' && (sql?.tokens.includes('snapshot') || (reads.length > 0 && client.isInTransaction()))
+      const takesSnapshot =
+        this.#dialect === 'mysql' && (sql?.tokens.includes('snapshot') || (reads.length > 0 && client.isInTransaction()))
       return { reads: takesSnapshot ? [all] : reads, writes: [...writes, ...held] }
     }
     let isDescribed = false
@@ -237,9 +241,14 @@ export class SqlScheduler implements AdapterSession {
       for (const name of findOwnFootprint().writes) held.add(name)
       connection.ownsTransaction ||= !wasInTransaction
       connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
+      connection.mayHaveSessionLocks ||= !access?.names
       connection.hasUncommittedSchema ||= sql?.changesSchema ?? false
       if (sql?.changesSession && /search_path|^\s*(use|set\s+(local\s+)?schema)\b/i.test(request.text()))
-        for (const word of request.text().toLowerCase().match(/[\p{L}\w$-]+/gu) ?? []) connection.settings?.searchPath.add(word)
+        for (const word of request
+          .text()
+          .toLowerCase()
+          .match(/[\p{L}\w$-]+/gu) ?? [])
+          connection.settings?.searchPath.add(word)
       try {
         if (!defersCommit) return await execute(request.send)
         // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
@@ -263,7 +272,12 @@ export class SqlScheduler implements AdapterSession {
 
     connection.outstanding++
     const result = scheduleOperation(call, {
-      text: () => request.text().replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ').trim(),
+      text: () =>
+        request
+          .text()
+          .replace(/["`](\w+)["`]/g, '$1')
+          .replace(/\s+/g, ' ')
+          .trim(),
       describe: (value) => (isDescribed ? '' : request.describe(value)),
       locks: getOrMake(this.#lockMonitors, database, () => ({ areAllBlocked: (operations) => this.#areAllBlocked(database, operations) })),
       connection: client,
@@ -316,8 +330,8 @@ export class SqlScheduler implements AdapterSession {
     const statements = operations.flatMap((operation) => this.#running.get(operation) ?? [])
     if (statements.length < operations.length) return false
     const holders = [...this.#connections.values()].flatMap((connection) => {
-      const { client, settings, hasSessionLocks } = connection
-      const canHold = !client.isClosed() && (hasSessionLocks || client.isInTransaction())
+      const { client, settings, mayHaveSessionLocks } = connection
+      const canHold = !client.isClosed() && (mayHaveSessionLocks || client.isInTransaction())
       return canHold && settings !== undefined && !statements.some((one) => one.connection === connection) ? [settings.id] : []
     })
     const areBlocked = await database.use((monitor) => monitor.areAllBlocked(statements, new Set(holders)))
@@ -333,7 +347,7 @@ export class SqlScheduler implements AdapterSession {
       await client.control('rollback').catch(() => {})
     }
     if (connection.hasSessionLocks) await client.control('unlock').catch(() => {})
-    connection.hasSessionLocks = false
+    connection.hasSessionLocks = connection.mayHaveSessionLocks = false
     await this.#endTransaction(connection)
   }
 

@@ -1,0 +1,214 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { sql as drizzleSql } from 'drizzle-orm'
+import { drizzle } from 'drizzle-orm/node-postgres'
+import knex from 'knex'
+import pg from 'pg'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { checkRaces } from '../../../api/races.ts'
+import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
+
+describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, () => {
+  let server: Awaited<ReturnType<typeof startTestPostgres>>
+  let pool: pg.Pool
+  const rows = async (text: string): Promise<pg.QueryResultRow[]> => (await pool.query(text)).rows
+  const reset = async (): Promise<void> => {
+    await pool.query('delete from names; delete from audit; delete from counters; insert into counters values (1, 0), (2, 0)')
+  }
+  const twice = (call: () => unknown) => ({ setup: reset, calls: { a: call, b: call } })
+  const exhaustively = { separate: true, requireExhaustive: true }
+
+  async function transact(...statements: string[]): Promise<void> {
+    const client = await pool.connect()
+    try {
+      for (const statement of ['begin', ...statements, 'commit']) await client.query(statement)
+    } catch (error) {
+      await client.query('rollback')
+      throw error
+    } finally {
+      client.release()
+    }
+  }
+  const bump = (id: number): string => `update counters set n = n + 1 where id = ${id}`
+
+  beforeAll(async () => {
+    server = await startTestPostgres()
+    const admin = new pg.Client(server.url)
+    await admin.connect()
+    await admin.query(`create table counters (id int primary key, n int); create table names (id serial primary key, name text);
+      create table audit (note text); create table tiny (id smallserial); create table unrelated (id serial);
+      create table deferred (id int unique deferrable initially deferred);
+      create function add_name() returns void language sql as $$ insert into names (name) select 'ann' where not exists (select from names) $$;
+      create schema tenant; create table tenant.counters (id int primary key, n int)`)
+    await admin.end()
+  })
+  beforeEach(() => {
+    pool = new pg.Pool({ connectionString: server.url })
+  })
+  afterEach(async () => {
+    expect(await rows("select query from pg_stat_activity where state like 'idle in%' or wait_event_type = 'Lock'")).toEqual([])
+    expect(await rows("select from pg_locks where locktype = 'advisory'")).toEqual([])
+    await pool.end()
+  })
+  afterAll(() => server?.stop())
+
+  const read = 'select n from counters where id = 1'
+  const write = 'update counters set n = $1 where id = 1'
+  it.each<[string, () => Promise<unknown>]>([
+    ['promises', async () => pool.query(write, [(await rows(read))[0]?.n + 1])],
+    ['named statements', async () => pool.query({ name: 'write', text: write, values: [(await rows(read))[0]?.n + 1] })],
+    ['callbacks', () => new Promise((done) => pool.query(read, (_, result) => pool.query(write, [result.rows[0].n + 1], done)))],
+    [
+      'Drizzle',
+      () =>
+        drizzle(pool).transaction(async (tx) => {
+          const [row] = (await tx.execute(read)).rows
+          await tx.execute(drizzleSql`update counters set n = ${Number(row?.n) + 1} where id = 1`)
+        }),
+    ],
+  ])('finds a lost update that is written with %s', async (_, increment) => {
+    await expect(checkRaces(twice(async () => void (await increment())))).rejects.toThrow(/b +update counters set n = 1 where id = 1/)
+  })
+
+  it('attributes statements to their calls when they wait for the only connection', async () => {
+    await pool.end()
+    pool = new pg.Pool({ connectionString: server.url, max: 1 })
+    const increment = async (): Promise<void> => void (await pool.query(write, [(await rows(read))[0]?.n + 1]))
+    await expect(checkRaces(twice(increment))).rejects.toThrow(/a +update counters[\s\S]*b +update|b +update counters[\s\S]*a +update/)
+  })
+
+  it.each(["insert into names (name) select 'ann' where not exists (select from names)", 'select add_name()'])(
+    'finds the race within %s',
+    async (statement) => {
+      await expect(checkRaces(twice(() => rows(statement)))).rejects.toThrow('commits that statement')
+    },
+  )
+
+  it('logs in with the password of the application', async () => {
+    await rows("create role guarded superuser login password 'secret'")
+    const rules = (await rows('show hba_file'))[0]?.hba_file
+    writeFileSync(rules, `host all guarded 127.0.0.1/32 scram-sha-256\n${readFileSync(rules, 'utf8')}`)
+    await rows('select pg_reload_conf()')
+    await vi.waitFor(async () => {
+      const client = new pg.Client(server.url.replace('postgres@', 'guarded:wrong@'))
+      await expect(client.connect().finally(() => client.end())).rejects.toThrow('password')
+    }, 20_000)
+    await pool.end()
+    pool = new pg.Pool({ connectionString: server.url.replace('postgres@', 'guarded:secret@') })
+    expect((await checkRaces(twice(() => rows(bump(1))))).exhausted).toBe(true)
+  })
+
+  it('follows a setup that creates a database for every schedule', async () => {
+    let count = 0
+    const increment = async ({ own }: { own: pg.Pool }): Promise<void> => void (await own.query(bump(1)))
+    const result = await checkRaces({
+      setup: async () => {
+        const name = `run_${++count}`
+        await rows(`create database ${name}`)
+        const own = new pg.Pool({ connectionString: server.url.replace(/postgres$/, name) })
+        await own.query('create table counters (id int primary key, n int); insert into counters values (1, 0)')
+        return { name, own }
+      },
+      teardown: ({ name, own }) => own.end().then(() => rows(`drop database ${name}`)),
+      calls: { a: increment },
+      separate: true,
+    })
+    expect(result.exhausted).toBe(true)
+  })
+
+  it.each([
+    'update counters set n = n + 1 returning n',
+    'insert into counters select 3, 1 on conflict (id) do update set n = counters.n + 1 returning n',
+  ])('passes the atomic statement %s', async (statement) => {
+    expect((await checkRaces(twice(() => rows(statement)))).exhausted).toBe(true)
+  })
+
+  it('gives the call the error of a deferred constraint', async () => {
+    const insert = () => rows('insert into deferred select 1').then(String, (error) => error.code)
+    await checkRaces({
+      setup: () => rows('delete from deferred'),
+      calls: { a: insert, b: insert },
+      check: (_, { a, b }) => expect([a, b].sort()).toEqual(['', '23505']),
+      ...exhaustively,
+    })
+  })
+
+  it('reports a deadlock with the same victim on replay, and passes a consistent lock order', async () => {
+    const options = { setup: reset, calls: { a: () => transact(bump(1), bump(2)), b: () => transact(bump(2), bump(1)) } }
+    const error = await checkRaces(options).catch((thrown) => thrown)
+    expect(error.message).toContain('deadlock detected')
+    const again = await checkRaces({ ...options, replay: error.replay }).catch((thrown) => thrown)
+    const findVictim = ({ message }: Error) => /\d+ +(\w) .*error: deadlock detected/.exec(message)?.[1]
+    expect(findVictim(again)).toMatch(/a|b/)
+    expect(findVictim(again)).toBe(findVictim(error))
+    await checkRaces({ ...twice(() => transact(bump(1), bump(2))), ...exhaustively })
+  })
+
+  it('passes a read and a write under an advisory lock', async () => {
+    const increment = () => transact('select pg_advisory_xact_lock(1)', `update counters set n = (${read}) + 1 where id = 1`)
+    await checkRaces({ ...twice(increment), ...exhaustively })
+  })
+
+  it('does not take a slow statement for a blocked one', async () => {
+    const calls = { slow: () => rows('select pg_sleep(0.03)'), other: () => transact(read) }
+    let count = 0
+    const error = await checkRaces({ setup: reset, calls, replay: 'bbbaabbbb', check: () => ++count <= 3 }).catch((thrown) => thrown)
+    expect(error.message).toContain('pg_sleep')
+    expect(error.message).not.toContain('waits for a lock')
+  })
+
+  it('repeats schedules when setup creates a pool that initializes its connections', async () => {
+    const result = await checkRaces({
+      setup: async () => {
+        await rows('delete from tenant.counters; insert into tenant.counters values (1, 0)')
+        return knex({ client: 'pg', connection: server.url, searchPath: ['tenant'] })
+      },
+      teardown: (db) => db.destroy(),
+      calls: { a: (db) => db('counters').where({ id: 1 }).increment('n'), b: (db) => db('counters').where({ id: 1 }).increment('n') },
+      requireExhaustive: true,
+    })
+    expect(result.notes).toEqual([])
+  })
+
+  it('compares a table that only a concurrent schedule writes', async () => {
+    const visit = (undoes: boolean) => async (): Promise<void> => {
+      const [{ n }] = (await rows(`${bump(1)} returning n`)) as [{ n: number }]
+      if (n > 1) await rows(`insert into audit values ('overlap')${undoes ? '; delete from audit' : ''}`)
+      await rows('update counters set n = n - 1 where id = 1')
+    }
+    await expect(checkRaces(twice(visit(false)))).rejects.toThrow('table audit')
+    await checkRaces({ ...twice(visit(true)), ...exhaustively })
+  })
+
+  it('advances only the large sequences of the tables that the calls use', async () => {
+    const add = (name: string) => () => rows(`insert into names (name) values ('${name}') returning id`)
+    await checkRaces({
+      setup: () => rows("truncate names, tiny restart identity; insert into names (name) values ('first')"),
+      calls: { a: add('ann'), b: add('bob'), c: () => rows('insert into tiny default values') },
+      ...exhaustively,
+    })
+    expect(await rows('select last_value::int as n from unrelated_id_seq union all select id from tiny')).toEqual([{ n: 1 }, { n: 1 }])
+  })
+
+  it('cancels, rolls back and releases what stuck calls leave behind', async () => {
+    const hang = async (): Promise<void> => {
+      const client = await pool.connect()
+      await client.query(`select pg_advisory_lock(1); begin; ${bump(1)}`)
+      await new Promise(() => {})
+    }
+    await expect(checkRaces({ setup: reset, calls: { a: hang, b: () => transact(bump(1)) } })).rejects.toThrow('a and b did not finish')
+    expect(await rows(read)).toEqual([{ n: 0 }])
+    expect(pool.idleCount).toBe(pool.totalCount)
+  })
+
+  it('names notifications and submittable queries as uncontrolled, and restores the client', async () => {
+    const { query } = pg.Client.prototype
+    const stream = async (): Promise<void> => {
+      const client = await pool.connect()
+      await new Promise((resolve) => client.query(new pg.Query(read)).on('end', resolve))
+      client.release()
+    }
+    const { uncontrolled } = await checkRaces({ setup: reset, calls: { a: stream, b: () => rows('notify jobs') } })
+    expect(uncontrolled).toEqual(expect.arrayContaining(['a PostgreSQL cursor or stream', 'PostgreSQL notifications (LISTEN)']))
+    expect(pg.Client.prototype.query).toBe(query)
+  })
+})

@@ -1,0 +1,67 @@
+import { describe, expect, it } from 'vitest'
+import { SqlCatalog, type SqlRelation } from './catalog.ts'
+import { parseSql } from './statement.ts'
+
+function table(name: string, properties: Partial<SqlRelation> = {}): SqlRelation {
+  const plain = { isStored: true, isIndirect: false, hasTriggers: false, parents: [], cascadingParents: [], keys: ['id'], generators: [] }
+  return { schema: 'app', name, ...plain, ...properties }
+}
+
+const catalog = new SqlCatalog(
+  [
+    table('users'),
+    table('posts', { parents: ['users'], cascadingParents: ['users'] }),
+    table('Stock'),
+    table('audited', { hasTriggers: true }),
+    table('totals', { isStored: false, isIndirect: true }),
+    table('users', { schema: 'other' }),
+  ],
+  ['transfer'],
+)
+const analyze = (sql: string) => catalog.analyze(parseSql(sql, 'postgres'), new Set(['app']))
+
+describe('the analysis of a statement', () => {
+  it.each([
+    ['select * from "Stock" where note = \'users\' -- posts', ['stock']],
+    ['select * from users', ['users']],
+    ['select * from users for update', ['users', 'posts']],
+    ['insert into posts values ($1)', ['posts', 'users']],
+    ['select * from audited', ['audited']],
+    ['begin', []],
+    ['update audited set n = 1', null],
+    ['select * from totals', null],
+    ['select transfer(1, 2)', null],
+    ['select pg_advisory_lock(1)', null],
+    ['select * from temporary_rows', null],
+    ['select 1; call anything()', null],
+  ])('finds the tables of %s', (sql, names) => {
+    expect(analyze(sql).names).toEqual(names)
+  })
+
+  it.each([
+    ['select * from users for no key update', []],
+    ['insert into users values (1)', ['app.users']],
+    ['delete from users', ['app.users', 'app.posts']],
+    ['with gone as (delete from posts returning id) select * from gone', ['app.posts']],
+    ['update audited set n = 1', ['app.audited', 'app.users', 'app.posts', 'app.Stock']],
+  ])('finds the tables that %s can change', (sql, names) => {
+    expect(analyze(sql).changed.map(({ schema, name }) => `${schema}.${name}`)).toEqual(names)
+  })
+
+  it.each([
+    ['insert into users select 1 where not exists (select from users)', true],
+    ["update users set role = 'admin' where role = 'guest'", true],
+    ['update users set n = 1 where id = 1 or n = 2', true],
+    ['insert into audited values (1)', true],
+    ['update users set n = n + 1 where "users"."id" = $1 and n < 5', false],
+    ['insert into users values (1) on conflict (id) do update set n = 2', false],
+    ['delete from posts; delete from users', false],
+  ])('decides whether %s needs a separate commit', (sql, expected) => {
+    expect(analyze(sql).isCheckThenWrite).toBe(expected)
+  })
+
+  it("follows each dialect's rules for quotes and comments", () => {
+    expect(parseSql("select $a$ ' $a$, E'\\'', '\\' from t", 'postgres').tokens.join(' ')).toBe('select ? , ? , ? from t')
+    expect(parseSql("select '\\'' from `a b` # c", 'mysql').tokens).toEqual(['select', '?', 'from', 'a b'])
+  })
+})
