@@ -33,6 +33,8 @@ export interface RunningStatement {
   readonly id: number
   /** Returns the statement with its parameters filled in. */
   readonly text: () => string
+  /** Makes the report show that the statement waited, although the monitor ends the wait within the same step. */
+  readonly markBlocked: () => void
   /** Set by the monitor if it cancels the statement: turns the resulting error into the one that the application gets. */
   translateError?: (error: unknown) => unknown
 }

@@ -180,13 +180,16 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
   })
 
   it('advances only the large sequences of the tables that the calls use', async () => {
+    const readUnrelated = () => rows('select last_value, is_called from unrelated_id_seq')
+    const before = await readUnrelated()
     const add = (name: string) => () => rows(`insert into names (name) values ('${name}') returning id`)
     await checkRaces({
       setup: () => rows("truncate names, tiny restart identity; insert into names (name) values ('first')"),
       calls: { a: add('ann'), b: add('bob'), c: () => rows('insert into tiny default values') },
       ...exhaustively,
     })
-    expect(await rows('select last_value::int as n from unrelated_id_seq union all select id from tiny')).toEqual([{ n: 1 }, { n: 1 }])
+    expect(await readUnrelated()).toEqual(before)
+    expect(await rows('select id from tiny')).toEqual([{ id: 1 }])
   })
 
   it('cancels, rolls back and releases what stuck calls leave behind', async () => {

@@ -97,6 +97,7 @@ export class PostgresMonitor implements SqlMonitor {
     const [hardWaits] = (await this.#query(hardWaitsQuery)) as [LockWaits[]]
     const victim = statements.find(({ id }) => isOnCycle(id, hardWaits))
     if (victim === undefined) return false
+    for (const statement of statements) statement.markBlocked()
     victim.translateError = translateCancellation
     await this.cancel(victim.id)
     return false

@@ -1,4 +1,5 @@
 /** Turns the statements of SQL clients into operations of a run. It has everything that does not depend on the client library. */
+import { AsyncResource } from 'node:async_hooks'
 import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
@@ -79,7 +80,8 @@ export class SqlScheduler implements AdapterSession {
   hold(what: string): () => void {
     const run = this.#run ?? rawContext()?.call.run
     let release = (): void => {}
-    if (run?.phase === 'setup' || run?.phase === 'running') run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
+    if (run?.phase === 'setup' || run?.phase === 'running')
+      void run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
     return release
   }
 
@@ -306,7 +308,7 @@ export class SqlScheduler implements AdapterSession {
     const result = body()
     const id = connection.settings?.id
     if (id === undefined) return result
-    const statement: RunningStatement = { id, text }
+    const statement: RunningStatement = { id, text, markBlocked: () => Object.assign(operation.entry, { isBlocked: true }) }
     this.#running.set(operation, Object.assign(statement, { connection, done: result.catch(() => {}) }))
     try {
       return await result
@@ -379,5 +381,8 @@ function createEndedError(): Error {
 export function bindToCaller<Args extends unknown[], Result>(callback: (...args: Args) => Result): (...args: Args) => Result {
   const call = currentCall()
   const context = rawContext() ?? (call && { call })
-  return (...args) => (context === undefined ? runOutside(() => callback(...args)) : runInContext(context, () => callback(...args)))
+  if (context === undefined) return (...args) => runOutside(() => callback(...args))
+  const bound = (...args: Args): Result => runInContext(context, () => callback(...args))
+  // An asynchronous resource carries the caller's source location.
+  return context.call.run.settings.locate === undefined ? bound : AsyncResource.bind(bound)
 }
