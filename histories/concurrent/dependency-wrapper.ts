@@ -59,7 +59,7 @@ export class DependencyWrapper {
   }
 
   wrap<T extends object>(dependency: T, name?: string): Scheduled<T> {
-    const shown = name ?? (typeof dependency === 'function' ? dependency.name : getClassName(dependency))
+    const shown = name ?? (typeof dependency === 'function' ? (dependency as AnyFunction).name : getClassName(dependency))
     return this.#createProxy(dependency, () => shown, 'all') as Scheduled<T>
   }
 
