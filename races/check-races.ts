@@ -138,8 +138,7 @@ class RaceSearch {
     for (const io of uncontrolled) this.#uncontrolled.add(io)
     this.#hasSchedulingPoint ||= trace.some(({ kind, call }) => kind !== 'start' && call >= 0)
     this.#last = execution
-    // The run that records locations repeats a problem that has been confirmed.
-    const problem = settings.locates ? this.#oracle.findProblem(execution) : await this.#oracle.confirmProblem(execution)
+    const problem = await this.#oracle.findProblem(execution)
     return problem === null ? null : { execution, problem }
   }
 

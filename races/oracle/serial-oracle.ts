@@ -114,11 +114,11 @@ export class SerialOracle {
   }
 
   /**
-   * Like `findProblem`, but a difference from the serial outcomes counts only against fresh serial runs. An outcome may depend on the wall
-   * clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
+   * Returns why a schedule is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
+   * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async confirmProblem(execution: RaceExecution): Promise<RaceProblem | null> {
-    const problem = this.findProblem(execution)
+  async findProblem(execution: RaceExecution): Promise<RaceProblem | null> {
+    const problem = this.#judge(execution)
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
     const { results, state, clock } = execution.outcome
     if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
@@ -126,10 +126,10 @@ export class SerialOracle {
       await waitForNext(1000)
     }
     await this.runSerialOrders()
-    return this.findProblem(execution)
+    return this.#judge(execution)
   }
 
-  findProblem({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
+  #judge({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
     // Otherwise a lost update of a counter would pass for the expiry of its key.
     const patterns = this.#listPatterns(run.hasExpiredKey)

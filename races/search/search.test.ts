@@ -37,7 +37,7 @@ function generatePrograms(count: number, areCallsSeparate: boolean, isSequential
 describe.each([false, true])('the search of random programs (areCallsSeparate: %s)', (areCallsSeparate) => {
   it('finds the same outcomes with and without reduction, and repeats them from their replay strings', async () => {
     let [complete, saved] = [0, 0]
-    for (const program of generatePrograms(30, areCallsSeparate, false)) {
+    for (const program of generatePrograms(40, areCallsSeparate, false)) {
       const context = JSON.stringify(program)
       const reduced = await explore(program, true)
       await withSchedulerRuntime(async () => {
@@ -56,7 +56,6 @@ describe.each([false, true])('the search of random programs (areCallsSeparate: %
       complete++
       saved += full.schedules - reduced.schedules
     }
-    console.log('STAT', areCallsSeparate, complete, saved)
     expect(complete).toBeGreaterThan(0)
     expect(saved).toBeGreaterThan(0)
   })
@@ -69,7 +68,6 @@ describe.each([false, true])('the search of random programs (areCallsSeparate: %
       expect(outcomes, JSON.stringify(program)).toEqual(isExhausted ? expected : expected.filter((one) => outcomes.includes(one)))
       complete += Number(isExhausted)
     }
-    console.log('STAT ref', areCallsSeparate, isReduced, complete)
     expect(complete).toBeGreaterThan(0)
   })
 })
