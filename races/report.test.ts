@@ -47,9 +47,12 @@ describe('the report of a race', () => {
     await expect(search).rejects.toThrow('this schedule: restock = 15, sell = 9\n  restock, then sell: restock = 15, sell = 14')
   })
 
-  it.each(['deadlock detected', 'Deadlock found when trying to get lock'])('names a database deadlock from the error "%s"', async (text) => {
-    await expect(failOnOverlap(text)).rejects.toThrow(/^Race: a database deadlock aborts (first|second)/)
-  })
+  it.each(['deadlock detected', 'Deadlock found when trying to get lock'])(
+    'names a database deadlock from the error "%s"',
+    async (text) => {
+      await expect(failOnOverlap(text)).rejects.toThrow(/^Race: a database deadlock aborts (first|second)/)
+    },
+  )
 })
 
 describe('the option html', () => {

@@ -138,7 +138,9 @@ class ValueCopier {
       const timeout = new Promise<never>((_, reject) => {
         timer = realTimers.setTimeout(reject, bodyTimeoutMs, error)
       })
-      copy['body'] = this.copy(await Promise.race([text.catch(() => '<incomplete>'), timeout]).finally(() => realTimers.clearTimeout(timer)))
+      copy['body'] = this.copy(
+        await Promise.race([text.catch(() => '<incomplete>'), timeout]).finally(() => realTimers.clearTimeout(timer)),
+      )
     }
     if (body !== undefined) this.bodyReads.push(read(body))
     return copy

@@ -77,7 +77,9 @@ export class SerialOracle {
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
       ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
       ...(Number.isFinite(this.expiryLimitMs)
-        ? [`Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because check fails if one expires between calls.`]
+        ? [
+            `Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because check fails if one expires between calls.`,
+          ]
         : []),
     ]
   }
@@ -108,7 +110,8 @@ export class SerialOracle {
     if (haveAllThrown)
       throw new Error(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
     const isEmpty = ({ results, state }: RaceOutcome): boolean =>
-      Object.values(results).every((value) => value === null) && Object.keys(state).every((name) => name === 'observed' && state[name] === null)
+      Object.values(results).every((value) => value === null) &&
+      Object.keys(state).every((name) => name === 'observed' && state[name] === null)
     if (check === undefined && outcomes.every(isEmpty))
       throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
   }

@@ -91,7 +91,13 @@ describe('the reduced search', () => {
   it.each<[string, SimulatedProgram['calls']]>([
     ['two calls set timers for the same moment', [[{ kind: 'timeout', ms: 10, request: get(0) }], [{ kind: 'sleep', ms: 10 }, set(0)]]],
     ['a waiter reads a key when it gets a lock', [[lock, unlock], [lock], [set(1)]]],
-    ['a waiter has another request under way', [[lock, unlock], [{ kind: 'both', requests: [lock, get(0)] }, set(0)]]],
+    [
+      'a waiter has another request under way',
+      [
+        [lock, unlock],
+        [{ kind: 'both', requests: [lock, get(0)] }, set(0)],
+      ],
+    ],
   ])('finds all outcomes of separate calls if %s', async (_, calls) => {
     const program = { calls, connections: [], areCallsSeparate: true }
     const full = await explore(program, false)

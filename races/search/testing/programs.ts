@@ -43,7 +43,11 @@ export function generateProgram(random: Random, areCallsSeparate: boolean, isSeq
     () => [lock(0), { kind: 'unlock', lock: 0 }],
     () => pick([0, 1].map((id) => [lock(id), lock(1 - id), { kind: 'unlock', lock: id }])),
   ]
-  if (!areCallsSeparate) fragments.push(() => [{ kind: 'swap' }], () => [request(), { kind: 'swap' }])
+  if (!areCallsSeparate)
+    fragments.push(
+      () => [{ kind: 'swap' }],
+      () => [request(), { kind: 'swap' }],
+    )
   if (!isSequential)
     fragments.push(
       () => [{ kind: 'sleep', ms: pick([10, 10, 20, 5000]) }],
