@@ -8,6 +8,7 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const work = mkdtempSync(join(tmpdir(), 'counterpoint-tarball-'))
@@ -152,18 +153,31 @@ step('the binary runs the example Maelstrom nodes and detects the faulty one', (
   counterpoint(node('lin-kv-cached'), 1)
 })
 
+const racesClaim = 'the example races passes its tests with its own copy of pg, and without fast-check'
+if (postgresSkipNote === '') {
+  const postgres = await startTestPostgres()
+  step(racesClaim, () => {
+    const cwd = join(project, 'examples/races')
+    expectEqual('fast-check is installed', existsSync(join(project, 'node_modules/fast-check')), false)
+    cpSync(join(project, 'node_modules/pg'), join(cwd, 'node_modules/pg'), { recursive: true })
+    run('env', [`DATABASE_URL=${postgres.url}`, 'npm', 'test'], 0, cwd)
+  })
+  await postgres.stop()
+} else console.log(`${racesClaim}${postgresSkipNote}`)
+
 // Install the optional peers last, so that the steps above prove that the package works without them.
 step('the dependencies of the examples install', () => {
-  const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<string, Record<string, string>>
+  const versions = { ...manifest['optionalDependencies'], ...manifest['devDependencies'] }
   const exampleDependencies = examples.flatMap(({ name }) => readDevDependencies(join(project, 'examples', name)))
   const names = [...new Set([...peers, ...exampleDependencies])].filter((name) => name !== 'counterpoint')
-  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...names.map((name) => `${name}@${devDependencies[name]}`)])
+  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...names.map((name) => `${name}@${versions[name]}`)])
 })
 
 for (const { name } of examples) {
   const cwd = join(project, 'examples', name)
   step(`the example ${name} type-checks`, () => run('npx', ['--no-install', 'tsc', '--project', '.'], 0, cwd))
-  step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=60000'], 0, cwd))
+  if (name !== 'races') step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=60000'], 0, cwd))
 }
 
 function step(claim: string, check: () => unknown): void {

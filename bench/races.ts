@@ -1,0 +1,72 @@
+/** `npm run bench:races`: the time to find each example race, and the speed of a search beside that of the same calls run serially. */
+import { parseArgs } from 'node:util'
+import { checkRaces, RaceError } from 'counterpoint/races'
+import type { ProgramOptions, RaceProgram } from '../races/programs/testing/program.ts'
+import { racePrograms } from '../races/programs/testing/programs.ts'
+import { formatSkipNote, ProgramServers } from '../races/programs/testing/servers.ts'
+import { median } from './statistics.ts'
+import { formatCount, printTable } from './table.ts'
+
+const { smoke } = parseArgs({ options: { smoke: { type: 'boolean', default: false } } }).values
+const repeats = smoke ? 1 : 5
+const maxSchedules = smoke ? 5 : 300
+
+const runnable = racePrograms.filter((program) => formatSkipNote(program) === '')
+for (const program of racePrograms) if (!runnable.includes(program)) console.log(`${program.name}${formatSkipNote(program)}`)
+
+const servers = new ProgramServers()
+try {
+  const found: string[][] = []
+  for (const program of runnable) found.push(await servers.run(program, 'racy', (options) => measureTimeToRace(program, options)))
+  printTable(['race', 'schedules', 'first search, s', `median of ${repeats}, s`], found)
+
+  const speeds: string[][] = []
+  for (const program of runnable.filter((one) => one.servers.join() === 'postgres'))
+    speeds.push([program.name, ...(await servers.run(program, 'fixed', measureSpeed))])
+  console.log()
+  printTable(['fix on PostgreSQL', 'schedules', 'schedules/s', 'plain serial runs/s', 'ratio'], speeds)
+} finally {
+  await servers.stop()
+}
+
+/** Times whole searches with default options, including the serial orders, the simplification and the report. */
+async function measureTimeToRace({ name, symptom }: RaceProgram, options: ProgramOptions): Promise<string[]> {
+  const times: number[] = []
+  let schedules = 0
+  for (let i = 0; i < repeats; i++) {
+    const { value, seconds } = await time(() => checkRaces(options).catch((error: unknown) => error))
+    if (!(value instanceof RaceError && symptom.test(value.message))) throw new Error(`the race of ${name} was not found`, { cause: value })
+    schedules = value.schedules
+    times.push(seconds)
+  }
+  return [name, formatCount(schedules), ...[times[0] ?? 0, median(times)].map((seconds) => seconds.toFixed(2))]
+}
+
+/** Both rates include `setup`. That of the search also includes its start-up and its serial orders, which do not count as schedules. */
+async function measureSpeed(options: ProgramOptions): Promise<string[]> {
+  const [searchRates, serialRates]: [number[], number[]] = [[], []]
+  let schedules = 0
+  // Alternate the two, so that both see the same machine load.
+  for (let i = 0; i < repeats; i++) {
+    const search = await time(() => checkRaces({ ...options, schedules: maxSchedules }))
+    schedules = search.value.schedules
+    searchRates.push(schedules / search.seconds)
+    serialRates.push(schedules / (await time(() => runSerially(options, schedules))).seconds)
+  }
+  const [search, serial] = [median(searchRates), median(serialRates)]
+  return [...[schedules, search, serial].map(formatCount), (search / serial).toFixed(2)]
+}
+
+/** Runs `setup` and then each call in turn, without Counterpoint. */
+async function runSerially({ setup, calls }: ProgramOptions, runs: number): Promise<void> {
+  for (let i = 0; i < runs; i++) {
+    const app = await setup()
+    for (const call of Object.values(calls)) await call(app)
+  }
+}
+
+async function time<T>(action: () => Promise<T>): Promise<{ readonly value: T; readonly seconds: number }> {
+  const started = performance.now()
+  const value = await action()
+  return { value, seconds: (performance.now() - started) / 1000 }
+}
