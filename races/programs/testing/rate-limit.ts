@@ -23,7 +23,7 @@ function createLimiter(redis: Redis, variant: ProgramVariant) {
 export const rateLimit: RaceProgram = {
   name: 'rate limit',
   servers: ['redis'],
-  symptom: /no serial order.*this schedule:[^\n]*rate:ann = '?[12]\b/s,
+  symptom: /no serial order.*this schedule:[^\n]*rate:ann = [^\n]*'[12]'/s,
   async open(variant, urls) {
     const redis = new Redis(urls.redis)
     const options = defineOptions({
