@@ -9,7 +9,9 @@ function createQueue(pool: Pool, variant: ProgramVariant) {
       const connection = await pool.getConnection()
       try {
         await connection.beginTransaction()
-        const [[job]] = await connection.query<RowDataPacket[]>(`select id, task from jobs where state = 'queued' order by id limit 1 ${lock}`)
+        const [[job]] = await connection.query<RowDataPacket[]>(
+          `select id, task from jobs where state = 'queued' order by id limit 1 ${lock}`,
+        )
         if (job !== undefined)
           await connection.execute("update jobs set state = 'running', worker = ?, claimed_at = now() where id = ?", [worker, job['id']])
         await connection.commit()
