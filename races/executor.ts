@@ -129,26 +129,29 @@ export class RaceExecutor {
     const { check, observe } = this.#options
     const stuck = run.calls.flatMap(({ name, outcome }) => (outcome === undefined ? [name] : []))
     const inspected = new Set<string>()
-    const isCompared = check === undefined && stuck.length === 0
-    const state: Record<string, unknown> = {}
-    if (isCompared && observe !== undefined) state['observed'] = await observe(app)
-    else if (isCompared) await this.#forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
     const captureErrors = (): Promise<RaceOutcome> => captureOutcome(run, null, firstMs)
-    // With `check`, results only appear in a report, so they need not be comparable.
-    const isReported = run.settings.isSerial === true || run.settings.locate !== undefined
-    const outcome = await (isCompared
-      ? captureOutcome(run, state, firstMs)
-      : isReported
-        ? captureOutcome(run, state, firstMs).catch(captureErrors)
-        : captureErrors())
-    const empty = { stuck, inspected, outcome, checkFailure: null }
-    if (check === undefined || stuck.length > 0) return empty
+    const unchecked = { stuck, inspected, checkFailure: null }
+    if (stuck.length > 0) return { ...unchecked, outcome: await captureErrors() }
+    if (check === undefined) {
+      const state: Record<string, unknown> = observe === undefined ? {} : { observed: await observe(app) }
+      if (observe === undefined) await this.#forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
+      return { ...unchecked, outcome: await captureOutcome(run, state, firstMs) }
+    }
     const values = Object.fromEntries(run.calls.map(({ name, outcome }) => [name, outcome?.value]))
     const results = new Proxy(values, { get: (target, name) => inspected.add(String(name)) && Reflect.get(target, name) })
+    let checkFailure: RaceExecution['checkFailure'] = null
     try {
-      return (await check(app, results)) === false ? { ...empty, checkFailure: { message: 'it returned false', cause: undefined } } : empty
+      if ((await check(app, results)) === false) checkFailure = { message: 'it returned false', cause: undefined }
     } catch (cause) {
-      return { ...empty, checkFailure: { message: thrownText(cause).trim(), cause } }
+      checkFailure = { message: thrownText(cause).trim(), cause }
+    }
+    // These results only appear in a report. They are copied after `check`, because copying may consume the body of a response.
+    const isReported = run.settings.isSerial === true || run.settings.locate !== undefined
+    return {
+      stuck,
+      inspected,
+      checkFailure,
+      outcome: await (isReported ? captureOutcome(run, {}, firstMs).catch(captureErrors) : captureErrors()),
     }
   }
 

@@ -68,6 +68,18 @@ function describeError(thrown: unknown): string {
   return isPlain ? JSON.stringify(new ValueCopier().copy(thrown)) : thrownText(thrown)
 }
 
+/** Returns the values of the getters of an object's class, except for those that throw. */
+function readGetters(value: object): [string, unknown][] {
+  const descriptors = Object.getOwnPropertyDescriptors(Object.getPrototypeOf(value) ?? {})
+  return Object.entries(descriptors).flatMap(([name, { get }]): [string, unknown][] => {
+    try {
+      return get === undefined || name === '__proto__' ? [] : [[name, get.call(value)]]
+    } catch {
+      return []
+    }
+  })
+}
+
 class ValueCopier {
   /** Each of these completes the copy of an HTTP response. */
   readonly bodyReads: Promise<void>[] = []
@@ -108,6 +120,9 @@ class ValueCopier {
     if (value instanceof Response)
       return this.#copyResponse(value.status, value.bodyUsed || value.body?.locked ? undefined : value.clone().text())
     const members = value as Readonly<Record<string, unknown>>
+    // The `Response` of node-fetch or of the package undici. The former's `clone` stalls on a large body.
+    if ('bodyUsed' in value && typeof members['text'] === 'function')
+      return this.#copyResponse(Number(members['status']), value.bodyUsed ? undefined : members['text']())
     // Got adds the body to the message.
     if (value instanceof IncomingMessage && !('body' in value))
       return this.#copyResponse(value.statusCode ?? 0, value.readableDidRead ? undefined : readText(value))
@@ -117,8 +132,9 @@ class ValueCopier {
       return { status, body: this.copy(members['text'] ?? members['payload'] ?? members['data'] ?? members['body']) }
     const converted = typeof members['toJSON'] === 'function' ? members['toJSON']() : value
     if (converted !== value) return this.copy(converted)
-    const entries = Object.entries(value).filter(([, member]) => member !== undefined)
-    // A class that keeps its data in private fields may still show it as text.
+    const own = Object.entries(value)
+    const entries = (own.length > 0 ? own : readGetters(value)).filter(([, member]) => member !== undefined)
+    // A class that keeps its data in private fields may still show it through getters or as text.
     if (entries.length === 0 && typeof value.toString === 'function' && value.toString !== Object.prototype.toString) return String(value)
     return Object.fromEntries(entries.map(([key, member]) => [key, this.copy(member)]))
   }

@@ -30,6 +30,33 @@ class Account {
   }
 }
 
+/** Like the `Response` of node-fetch, it keeps its state private and has a body that can be read once. */
+class Reply {
+  readonly #count: number
+  #isUsed = false
+  constructor(count: number) {
+    this.#count = count
+  }
+  get bodyUsed(): boolean {
+    return this.#isUsed
+  }
+  async text(): Promise<string> {
+    if (this.#isUsed) fail('the body has been read')
+    this.#isUsed = true
+    return String(this.#count)
+  }
+}
+
+class Tally {
+  readonly #count: number
+  constructor(count: number) {
+    this.#count = count
+  }
+  get count(): number {
+    return this.#count
+  }
+}
+
 let lastId = 0
 const fixedIds = [randomUUID(), randomUUID(), randomUUID()]
 const startSeconds = Math.floor(Date.now() / 1000)
@@ -56,6 +83,8 @@ describe('the serial oracle', () => {
     ['a circular class instance around it', (count) => new Account(count)],
     ['a Buffer around it', (count) => [Buffer.from([count]), randomBytes(16)]],
     ['a Response around it', (count) => Response.json({ id: randomUUID(), count })],
+    ['the Response of another library around it', (count) => new Reply(count)],
+    ['a private field around it', (count) => new Tally(count)],
     ['the form of a number that JSON lacks', (count) => (count === 1 ? Number.NaN : Number.POSITIVE_INFINITY)],
   ])('tells a lost update from its fix if the count has %s', async (_, present) => {
     expect((await incrementTwice(false, present)).exhausted).toBe(true)
@@ -108,6 +137,12 @@ describe('the serial oracle', () => {
       store.owner = store.owner === undefined ? randomUUID() : fail(`held by ${store.owner}`)
     }
     expect((await checkRaces({ setup: () => ({}), calls: { first: claim, second: claim }, check: () => {} })).exhausted).toBe(true)
+  })
+
+  it('leaves the body of a response for check to read', async () => {
+    const calls = { only: () => pause().then(() => new Reply(1)) }
+    const search = checkRaces({ setup: () => {}, calls, check: async (_, { only }) => (await (only as Reply).text()) === '1' })
+    expect((await search).exhausted).toBe(true)
   })
 
   it('compares the data as it was before teardown and the next setup', async () => {
