@@ -152,9 +152,10 @@ function patchPool(pool: PgPool, patches: Patches, scheduler: SqlScheduler): voi
       const track = (client: unknown): unknown => {
         const pooled = client as { release(): void } | undefined
         const release = (): void => {
-          pooled?.release()
+          const original = pooled?.release
           // The pool throws on a second release, which the call may still attempt.
           Object.assign(pooled ?? {}, { release: () => {} })
+          original?.()
         }
         if (pooled !== undefined) scheduler.trackCheckout(pooled, release)
         return client

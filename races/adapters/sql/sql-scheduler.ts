@@ -43,8 +43,8 @@ interface ConnectionState {
   hasUncommittedSchema: boolean
 }
 
-/** The number of requests of an aborted run that fail. Further ones never settle, which stops a loop that retries forever. */
-const maxRefusals = 100
+/** The number of requests of an aborted run that are answered. Further ones never settle, which stops a loop that retries forever. */
+const maxLateRequests = 100
 
 export class SqlScheduler implements AdapterSession {
   readonly #dialect: SqlDialectName
@@ -62,7 +62,8 @@ export class SqlScheduler implements AdapterSession {
   /** Whether any statement has asked about the previous one, which an added `COMMIT` would replace. */
   #readsDiagnostics = false
   #run: Run | undefined
-  #refusals = 0
+  /** The requests that calls have made since their run was aborted. */
+  #lateRequests: Promise<unknown>[] = []
   /** The first error of our own queries. It must fail the search, and not the application's statement. */
   #failure: unknown
 
@@ -133,7 +134,7 @@ export class SqlScheduler implements AdapterSession {
 
   async beginRun(run: Run, variesIds: boolean): Promise<void> {
     this.#run = run
-    this.#refusals = 0
+    this.#lateRequests = []
     this.#tables.beginRun(variesIds)
   }
 
@@ -356,20 +357,25 @@ export class SqlScheduler implements AdapterSession {
   /** Makes unfinished calls fail, so that they return their connections, and returns those of calls that still wait for something else. */
   async #unwindCalls(run: Run): Promise<void> {
     for (const fail of [...this.#undelivered]) fail(createEndedError())
-    if (run.phase === 'aborted')
-      for (let before = -1; before !== this.#refusals || this.#checkouts.size > 0; ) {
-        const isQuiet = before === this.#refusals
-        before = this.#refusals
-        for (const [connection, release] of isQuiet ? [...this.#checkouts] : []) if (this.#checkouts.delete(connection)) release()
-        await nextTurn()
-      }
+    while (run.phase === 'aborted') {
+      const before = this.#lateRequests.length
+      await Promise.allSettled(this.#lateRequests)
+      await nextTurn()
+      if (this.#lateRequests.length > before) continue
+      if (this.#checkouts.size === 0) break
+      // A call that waits for the pool now gets a connection, and fails in the next round.
+      for (const [connection, release] of [...this.#checkouts]) if (this.#checkouts.delete(connection)) release()
+    }
     this.#checkouts.clear()
   }
 
   /** Answers a request of an aborted run, which must not change the data of the next run. */
   #refuse<T>(request: SqlRequest<T>, sql: ParsedSql | null): Promise<T> {
-    if (sql === null || sql.verbs.every((verb) => verb === 'rollback')) return request.send()
-    return ++this.#refusals > maxRefusals ? new Promise(() => {}) : Promise.reject(createEndedError())
+    if (this.#lateRequests.length === maxLateRequests) return new Promise(() => {})
+    const isCleanup = sql === null || sql.verbs.every((verb) => verb === 'rollback')
+    const result = isCleanup ? request.send() : Promise.reject(createEndedError())
+    this.#lateRequests.push(result)
+    return result
   }
 }
 
