@@ -81,8 +81,7 @@ export class SqlScheduler implements AdapterSession {
   hold(what: string): () => void {
     const run = this.#run ?? rawContext()?.call.run
     let release = (): void => {}
-    if (run?.phase === 'setup' || run?.phase === 'running')
-      void run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
+    if (run?.phase === 'setup' || run?.phase === 'running') void run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
     return release
   }
 
