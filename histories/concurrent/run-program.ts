@@ -26,7 +26,7 @@ export interface ClientSchedule extends Schedule {
 export interface RunOptions {
   /** Classifies an error that an operation throws, as in `recorder`. Without it, such an error ends the run. */
   readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
-  /** The virtual milliseconds by which a timer may overtake other steps; 50 by default. Longer timers fire when nothing else can run. */
+  /** The virtual milliseconds by which a timer may overtake other steps; 0 by default. Longer timers fire when nothing else can run. */
   readonly latency?: number
 }
 
@@ -52,8 +52,8 @@ type SystemFactory = (schedule: ClientSchedule) => object
 type SystemUnderTest = Readonly<Record<string, ((input: Value, key?: Value) => unknown) | undefined>>
 
 const maxSteps = 10_000
-/** Long enough for simulated delays to overlap other steps, and short enough that typical timeouts do not expire. */
-const defaultLatencyMs = 50
+/** By default no timer overtakes a step, so that the timeouts of a system do not expire merely because it is being tested. */
+const defaultLatencyMs = 0
 
 /**
  * When unfinished operations count as blocked: after `idleTimeoutMs` of real time without a step, or after `maxIdleTimers` timers during
