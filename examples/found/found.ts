@@ -1,6 +1,7 @@
 /** Helpers for the tests in this folder, which check third-party packages and expect to find faults. */
 import { existsSync, readFileSync } from 'node:fs'
 import type { Program } from 'counterpoint/fast-check'
+import { RaceError } from 'counterpoint/races'
 import fc from 'fast-check'
 import type { TestContext } from 'vitest'
 
@@ -33,8 +34,28 @@ export async function faultOf(property: fc.IAsyncPropertyWithHooks<[Program]>, {
   return text
 }
 
+/** Awaits a search that is expected to find a race, and returns the report. `--reporter verbose` prints it below the test. */
+export async function reportRace(search: Promise<unknown>, { annotate }: TestContext): Promise<string> {
+  try {
+    await search
+  } catch (error) {
+    if (!(error instanceof RaceError)) throw error
+    await annotate(error.message)
+    return error.message
+  }
+  throw new Error('The race was not found: the package may have been fixed.')
+}
+
 /** Returns whether docs/results/bugs-found.md contains this fault's interleaving. */
 export function isInManual(fault: string): boolean {
   const [, interleaving = fault] = fault.split(/ steps:\n\n/)
   return readFileSync(new URL('../../docs/results/bugs-found.md', import.meta.url), 'utf8').includes(interleaving.trimEnd())
+}
+
+/** Converts the result of `consume` in rate-limiter-flexible, which refuses a request by rejecting with a value that is not an error. */
+export function isAdmitted(consuming: Promise<unknown>): Promise<boolean> {
+  return consuming.then(
+    () => true,
+    (reason: unknown) => (reason instanceof Error ? Promise.reject(reason) : false),
+  )
 }
