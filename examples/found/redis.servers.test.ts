@@ -1,18 +1,14 @@
 /** Locks, queues and rate limiters backed by Redis, used by three concurrent clients with separate connections. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { counter, queue } from 'counterpoint/properties'
+import { checkRaces } from 'counterpoint/races'
 import { type Recorder, type RecordingClient, recorder } from 'counterpoint/traces'
 import type { Redis } from 'ioredis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import 'counterpoint/vitest'
-import { skipped, withVersion } from './found.ts'
+import { redisSkipNote, startTestRedis } from '../../races/testing/redis.ts'
+import { isAdmitted, reportRace, skipped, withVersion } from './found.ts'
 
-const program = ['redis-server', 'valkey-server'].find((name) => spawnSync(name, ['--version']).status === 0)
-const reason = skipped || (program === undefined ? " (skipped: install Debian's package redis-server)" : '')
+const reason = skipped || redisSkipNote
 
 /** One iteration of a client's workload. */
 type Turn = (client: RecordingClient, turn: number) => Promise<unknown>
@@ -22,21 +18,18 @@ type Alone = <T>(something: () => Promise<T>) => Promise<T>
 describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
   const connection = { host: '127.0.0.1', port: 0 }
   const clients: Redis[] = []
-  let server: ChildProcess
+  let server: Awaited<ReturnType<typeof startTestRedis>>
 
   beforeAll(async () => {
     const { Redis } = await import('ioredis')
-    connection.port = await freePort()
-    const options = ['--port', String(connection.port), '--bind', connection.host, '--save', '', '--dir', tmpdir()]
-    server = spawn(program as string, options, { stdio: 'ignore' })
-    for (let i = 0; i < 3; i++)
-      clients.push(new Redis({ ...connection, retryStrategy: () => 20, maxRetriesPerRequest: null }).on('error', () => {}))
+    server = await startTestRedis()
+    connection.port = Number(new URL(server.url).port)
+    for (let i = 0; i < 3; i++) clients.push(new Redis(connection))
     await Promise.all(clients.map((client) => client.ping()))
   })
   afterAll(async () => {
     for (const client of clients) client.disconnect()
-    server.kill()
-    await once(server, 'exit')
+    await server.stop()
   })
 
   /** Records three concurrent clients that run 20 iterations each. */
@@ -114,13 +107,30 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     await Promise.all([jobs, ...workers].map((one) => one.close()))
     expect(record).toBeLinearizable(queue)
   })
-})
 
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const address = probe.address()
-  probe.close()
-  await sleep(0)
-  return typeof address === 'object' && address !== null ? address.port : 0
-}
+  describe(`${withVersion('rate-limiter-flexible')} with blockDuration`, () => {
+    type Limiter = import('rate-limiter-flexible').RateLimiterRedis
+
+    async function reachLimit(): Promise<Limiter> {
+      const { RateLimiterRedis } = await import('rate-limiter-flexible')
+      const limiter = new RateLimiterRedis({ storeClient: clients[0], points: 1, duration: 600, blockDuration: 3600 })
+      await limiter.delete('ann')
+      await limiter.consume('ann')
+      return limiter
+    }
+    const consume = (limiter: Limiter) => isAdmitted(limiter.consume('ann'))
+    const reset = (limiter: Limiter) => limiter.delete('ann')
+
+    it('undoes a delete that overlaps the request that exceeds the limit', async (context) => {
+      const search = checkRaces({ setup: reachLimit, calls: { consume, reset } })
+      expect(await reportRace(search, context)).toMatch(/DEL rlflx:ann.*SET rlflx:ann 2 EX 3600/s)
+    })
+
+    it('blocks the deleted key, without Counterpoint', async () => {
+      const limiter = await reachLimit()
+      // The server runs the commands of one connection in order, so it counts the request before it deletes the key.
+      expect(await Promise.all([consume(limiter), reset(limiter)])).toEqual([false, true])
+      expect(await consume(limiter)).toBe(false)
+    })
+  })
+})
