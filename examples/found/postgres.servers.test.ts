@@ -79,6 +79,54 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
     })
   })
 
+  describe(withVersion('graphile-worker'), () => {
+    let graphile: typeof import('graphile-worker')
+    let options: import('graphile-worker').RunnerOptions
+    let utils: import('graphile-worker').WorkerUtils
+
+    beforeAll(async () => {
+      graphile = await import('graphile-worker')
+      options = { pgPool: pool, logger: new graphile.Logger(() => () => {}), noHandleSignals: true }
+      utils = await graphile.makeWorkerUtils(options)
+      await utils.migrate()
+    })
+    afterAll(() => utils.release())
+
+    const add = (payload: string) => utils.addJob('index', payload, { jobKey: 'page' })
+    /** Runs the queued jobs, and appends their payloads to `done`. */
+    const work = (done: unknown[]) => graphile.runOnce({ ...options, taskList: { index: (payload) => void done.push(payload) } })
+    async function queueOldJob(): Promise<unknown[]> {
+      await pool.query('delete from graphile_worker._private_jobs')
+      await add('old')
+      return []
+    }
+
+    it('drops a job that is added while a worker takes the job with the same key', async (context) => {
+      const search = checkRaces({
+        setup: queueOldJob,
+        calls: { work, add: () => add('new') },
+        async check(done) {
+          await work(done)
+          expect(done).toContain('new')
+        },
+      })
+      expect(await reportRace(search, context)).toContain("expected [ 'old' ] to include 'new'")
+    })
+
+    it('never runs the added job, without Counterpoint', async ({ onTestFinished }) => {
+      const done = await queueOldJob()
+      // Workers skip locked rows, so a trigger pauses the worker's update instead.
+      await pool.query(`
+        create function pause() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock(1); return null; end';
+        create trigger pause after update on graphile_worker._private_jobs for each row execute function pause()`)
+      onTestFinished(async () => void (await pool.query('drop function pause cascade')))
+      const results = await overlap<unknown>('select pg_advisory_xact_lock(1)', [() => work(done), () => add('new')])
+      expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled'])
+      await work(done)
+      expect(done).toEqual(['old'])
+    })
+  })
+
   describe(withVersion('@acpr/rate-limit-postgresql'), () => {
     let store: import('@acpr/rate-limit-postgresql').PostgresStoreIndividualIP
 
