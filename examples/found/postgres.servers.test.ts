@@ -17,7 +17,8 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
 
   beforeAll(async () => {
     server = await startTestPostgres()
-    pool = new pg.Pool({ connectionString: server.url })
+    // graphile-worker warns unless the pool has an error listener.
+    pool = new pg.Pool({ connectionString: server.url }).on('error', console.error)
   })
   afterAll(async () => {
     await pool.end()
@@ -90,7 +91,11 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
       utils = await graphile.makeWorkerUtils(options)
       await utils.migrate()
     })
-    afterAll(() => utils.release())
+    afterAll(async () => {
+      await utils.release()
+      // @acpr/rate-limit-postgresql mistakes a table `migrations` in any schema for its own.
+      await pool.query('drop schema graphile_worker cascade')
+    })
 
     const add = (payload: string) => utils.addJob('index', payload, { jobKey: 'page' })
     /** Runs the queued jobs, and appends their payloads to `done`. */
@@ -135,7 +140,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
       store = new PostgresStoreIndividualIP({ connectionString: server.url }, 'api')
       store.init({ windowMs: 3_600_000 } as never)
       // The constructor starts the migrations and offers no way to await them.
-      await vi.waitFor(async () => expect((await pool.query('select from migrations where id = 7')).rowCount).toBe(1), 600_000)
+      await vi.waitFor(async () => expect((await pool.query('select from migrations where id = 7')).rowCount).toBe(1), 120_000)
     })
     afterAll(() => store.pool.end())
 
