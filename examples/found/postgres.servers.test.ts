@@ -125,7 +125,18 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
         create function pause() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock(1); return null; end';
         create trigger pause after update on graphile_worker._private_jobs for each row execute function pause()`)
       onTestFinished(async () => void (await pool.query('drop function pause cascade')))
-      const results = await overlap<unknown>('select pg_advisory_xact_lock(1)', [() => work(done), () => add('new')])
+      let adding: Promise<unknown> | undefined
+      // The old job outlasts `addJob`. If it were deleted first, its key would be free again.
+      const index = async (payload: unknown) => {
+        done.push(payload)
+        await adding
+      }
+      const startAdding = () => {
+        adding = add('new')
+        return adding
+      }
+      const startWorker = () => graphile.runOnce({ ...options, taskList: { index } })
+      const results = await overlap('select pg_advisory_xact_lock(1)', [startWorker, startAdding])
       expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled'])
       await work(done)
       expect(done).toEqual(['old'])
