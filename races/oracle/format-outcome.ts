@@ -4,7 +4,7 @@ import { plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { formatValue } from '../format-value.ts'
 import { elementsOf, errorOf, isJsonObject, type RaceOutcome } from './outcome.ts'
-import type { OutcomePattern } from './outcome-pattern.ts'
+import type { RaceOutcomePattern } from './outcome-pattern.ts'
 
 /** A table with more rows than this is reduced to the rows that differ. */
 const maxWholeRows = 5
@@ -13,7 +13,7 @@ const maxValueWidth = 1000
 /** Returns one line for the outcome and one for each pattern, such as `sell = 9, table stock = [ { quantity: 9 } ]`. */
 export function formatDifference(
   outcome: RaceOutcome,
-  patterns: readonly OutcomePattern[],
+  patterns: readonly RaceOutcomePattern[],
 ): { readonly actual: string; readonly expected: readonly string[] } {
   const differences = patterns.map((pattern) => pattern.compare(outcome))
   // If only the references differ for some order, any part may be the culprit.

@@ -3,16 +3,16 @@ import type { Json } from '../../core/json.ts'
 import { expiredValue } from '../adapters/adapter.ts'
 import { formatDifference } from './format-outcome.ts'
 import { type RaceOutcome, unorderedKey } from './outcome.ts'
-import { OutcomePattern } from './outcome-pattern.ts'
+import { RaceOutcomePattern } from './outcome-pattern.ts'
 
 type State = RaceOutcome['state']
 
 const outcomeOf = (state: State): RaceOutcome => ({ results: {}, state, clock: { firstMs: 0, lastMs: 0, virtualMs: 0 } })
 const table = (...rows: Json[]): Json => ({ [unorderedKey]: rows })
 
-function learn(plain: State, varied: State): OutcomePattern {
+function learn(plain: State, varied: State): RaceOutcomePattern {
   const outcome = outcomeOf(varied)
-  return new OutcomePattern(outcome, [outcomeOf(plain), outcome])
+  return new RaceOutcomePattern(outcome, [outcomeOf(plain), outcome])
 }
 
 describe('a pattern of stored data', () => {

@@ -31,7 +31,7 @@ const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
 /** Shorter IDs often coincide, so they count as references only within their field. */
 const minUniqueIdLength = 6
 
-export class OutcomePattern {
+export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
   /** The paths of the fields that have holes. */
   readonly generated: Set<string> = new Set()

@@ -12,13 +12,13 @@ import { realDateNow, realTimers } from '../scheduler/real-time.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import { formatDifference } from './format-outcome.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
-import { OutcomePattern } from './outcome-pattern.ts'
+import { RaceOutcomePattern } from './outcome-pattern.ts'
 import { containsWholeSeconds } from './text-pattern.ts'
 
 export interface SerialOutcome {
   /** The names of the calls, in the order in which they ran. */
   readonly order: readonly string[]
-  readonly pattern: OutcomePattern
+  readonly pattern: RaceOutcomePattern
 }
 
 /** The runs of one serial order with the same expiries. */
@@ -28,7 +28,7 @@ interface SerialSamples {
   readonly outcomes: RaceOutcome[]
   /** The outcomes of the runs with advanced sequences. Their IDs do not coincide by chance, so they become the patterns. */
   readonly varied: RaceOutcome[]
-  patterns: readonly OutcomePattern[]
+  patterns: readonly RaceOutcomePattern[]
 }
 
 interface SerialRun {
@@ -147,7 +147,7 @@ export class SerialOracle {
     return patterns.some((pattern) => pattern.matches(outcome)) ? null : { kind: 'outcome' }
   }
 
-  #listPatterns(includesExpiries = true): OutcomePattern[] {
+  #listPatterns(includesExpiries = true): RaceOutcomePattern[] {
     return [...this.#samples.values()].flatMap(({ patterns, hasExpiry }) => (hasExpiry && !includesExpiries ? [] : patterns))
   }
 
@@ -161,7 +161,7 @@ export class SerialOracle {
     const hasCheck = this.#options.check !== undefined
     samples.outcomes.push(outcome)
     if (hasCheck && Object.values(outcome.results).every((result) => errorOf(result) === undefined)) {
-      samples.patterns = [...samples.patterns, new OutcomePattern(outcome, [outcome])]
+      samples.patterns = [...samples.patterns, new RaceOutcomePattern(outcome, [outcome])]
       return
     }
     for (let repetition = 1, previous = outcome; ; repetition++) {
@@ -169,8 +169,8 @@ export class SerialOracle {
       const repeated = (await this.#runInOrder(order, answers, true)).execution.outcome
       samples.outcomes.push(repeated)
       samples.varied.push(repeated)
-      samples.patterns = samples.varied.map((varied) => new OutcomePattern(varied, samples.outcomes))
-      const pattern = samples.patterns.at(-1) as OutcomePattern
+      samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, samples.outcomes))
+      const pattern = samples.patterns.at(-1) as RaceOutcomePattern
       if (hasCheck || pattern.matches(previous)) return
       if (repetition === maxRepetitions) {
         const { actual, expected } = formatDifference(previous, [pattern])
