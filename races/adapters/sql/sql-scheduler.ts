@@ -13,7 +13,7 @@ import { type RunningStatement, type SqlClient, SqlDatabase } from './database.t
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
 import { StoredTables } from './stored-tables.ts'
 
-export interface SqlRequest<T> {
+export interface ScheduledSql<T> {
   /** `null` for a command of the protocol, such as a ping or a disconnection. */
   readonly sql: string | null
   /** Returns the request with its parameters filled in. */
@@ -106,7 +106,7 @@ export class SqlScheduler implements AdapterSession {
     }
   }
 
-  submit<T>(call: RunCall, client: SqlClient, request: SqlRequest<T>): Promise<T> {
+  submit<T>(call: RunCall, client: SqlClient, request: ScheduledSql<T>): Promise<T> {
     const { run } = call
     const sql = request.sql === null ? null : parseSql(request.sql, this.#dialect)
     if (run.phase === 'aborted') return runOutside(() => this.#refuse(request, sql))
@@ -212,7 +212,7 @@ export class SqlScheduler implements AdapterSession {
     return access
   }
 
-  #schedule<T>(call: RunCall, connection: ConnectionState, request: SqlRequest<T>, sql: ParsedSql | null): Promise<T> {
+  #schedule<T>(call: RunCall, connection: ConnectionState, request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
     const { client, database, held } = connection
     const all = `${this.#dialect}/`
     let cached: { readonly catalog: unknown; readonly own: Footprint } | undefined
@@ -369,7 +369,7 @@ export class SqlScheduler implements AdapterSession {
   }
 
   /** Answers a request of an aborted run, which must not change the data of the next run. */
-  #refuse<T>(request: SqlRequest<T>, sql: ParsedSql | null): Promise<T> {
+  #refuse<T>(request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
     if (this.#lateRequests.length === maxLateRequests) return new Promise(() => {})
     const isCleanup = sql === null || sql.verbs.every((verb) => verb === 'rollback')
     const result = isCleanup ? request.send() : Promise.reject(createEndedError())
