@@ -120,12 +120,14 @@ export class TlaMachine {
 
   now(variable: number): TlaValue {
     if (variable >= this.names.length) return (this.mapped[variable - this.names.length] as () => TlaValue)()
-    if (this.store === null) throw new TlaEvaluationError(`variable ${this.names[variable]} is read in a stateless context, such as an ASSUME`)
+    if (this.store === null)
+      throw new TlaEvaluationError(`variable ${this.names[variable]} is read in a stateless context, such as an ASSUME`)
     return this.store.whole(variable)
   }
 
   nowAt(variable: number, path: readonly TlaValue[]): TlaValue {
-    if (this.store === null) throw new TlaEvaluationError(`variable ${this.names[variable]} is read in a stateless context, such as an ASSUME`)
+    if (this.store === null)
+      throw new TlaEvaluationError(`variable ${this.names[variable]} is read in a stateless context, such as an ASSUME`)
     return this.store.at(variable, path)
   }
 
