@@ -106,6 +106,23 @@ describe('checkRaces', () => {
     await expect(checkRaces({ ...twice(({ atomic }) => atomic()), setup: () => counter })).rejects.toThrow('make setup reset all state')
   })
 
+  it('finds a race although no run repeats the steps of an earlier one', async () => {
+    let runs = 0
+    const noise = controlled(async () => {})
+    const setup = () => ({ ...createCounter(), extraSteps: runs++ % 7 })
+    const call = async ({ racy, extraSteps }: ReturnType<typeof setup>) => {
+      await Promise.all(Array.from({ length: 1 + extraSteps }, () => noise()))
+      return racy()
+    }
+    await raceOf(checkRaces({ setup, calls: { a: call, b: call } }))
+  })
+
+  it('skips background steps of a replay string that do not occur again', async () => {
+    const options = twice((counter) => counter.racy())
+    const { replay } = await raceOf(checkRaces(options))
+    expect((await raceOf(checkRaces({ ...options, replay: `__${replay}` }))).replay).toBe(replay)
+  })
+
   it('runs overlapping searches one after another', async () => {
     const [racy, atomic] = await Promise.allSettled([checkRaces(twice((c) => c.racy())), checkRaces(twice((c) => c.atomic()))])
     expect([racy.status, atomic.status]).toEqual(['rejected', 'fulfilled'])
@@ -132,6 +149,20 @@ describe('virtual time', () => {
     expect((await checkRaces(withTimeout(5000))).notes.join()).toContain('raise latency')
   })
 
+  it('runs the work that a call leaves to an unreferenced timer', async () => {
+    const later = (name: 'racy' | 'atomic') => ({
+      ...twice((counter) => void setTimeout(counter[name], 50).unref()),
+      observe: ({ store }: Counter) => store.count,
+    })
+    expect((await raceOf(checkRaces(later('racy')))).message).toContain('first, then second: observed = 2')
+    expect((await checkRaces(later('atomic'))).exhausted).toBe(true)
+  })
+
+  it('notes a timer that a call leaves behind and that never fires', async () => {
+    const { notes } = await checkRaces(twice(({ racy, atomic }) => setTimeout(racy, 2000) && atomic()))
+    expect(notes.join()).toContain('after the calls had returned never fired')
+  })
+
   it('schedules a timer that setup started, and leaves neither it nor a patch behind', async () => {
     const globals = () => [
       setTimeout,
@@ -150,7 +181,9 @@ describe('virtual time', () => {
       setInterval(() => Object.assign(counter.store, { count: 0 }) && ticks++, 5)
       return counter
     }
-    expect((await raceOf(checkRaces({ ...twice(({ atomic }) => atomic()), setup }))).message).toMatch(/background +timer of 5 ms fires/)
+    const { message } = await raceOf(checkRaces({ ...twice(({ atomic }) => atomic()), setup }))
+    expect(message).toMatch(/background +timer of 5 ms fires/)
+    expect(message).toContain('A background timer fires here')
     const seen = ticks
     await sleep(30)
     expect([ticks, ...globals()]).toEqual([seen, ...before])

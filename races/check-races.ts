@@ -10,11 +10,14 @@ import { rawContext } from './scheduler/context.ts'
 import { elapsedMs } from './scheduler/real-time.ts'
 import { withSchedulerRuntime } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
+import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
 import { searchSchedules } from './search/search.ts'
 
 /** The budget for finding a schedule with fewer preemptions than the first failing one. */
 const maxSimplifyingSchedules = 100
+/** The budget for random schedules, if runs do not repeat. */
+const maxRandomSchedules = 100
 
 /** The end of the latest search. Searches run one at a time, since they patch the same clients. */
 let queue: Promise<unknown> = Promise.resolve()
@@ -88,18 +91,28 @@ class RaceSearch {
     const deadline = elapsedMs() + 1000 * seconds
     const isOutOfTime = (): boolean => elapsedMs() > deadline
     const attempt = (strategy: SchedulingStrategy): Promise<FailedExecution | null> => this.#attempt(strategy)
-    const { schedules, diverged, isExhausted, failure } = await searchSchedules(attempt, { isReduced: true, maxSchedules, isOutOfTime })
+    const searched = await searchSchedules(attempt, { isReduced: true, maxSchedules, isOutOfTime })
+    const { diverged, isExhausted, failure } = searched
+    let { schedules } = searched
     if (failure !== null) {
       // The reduction keeps one of several equivalent schedules, which need not be the simplest.
       const options = { isReduced: false, maxSchedules: maxSimplifyingSchedules, maxCost: Math.min(failure.cost, 100) - 1, isOutOfTime }
       const simpler = failure.cost > 2 && failure.value.problem.kind !== 'stuck' ? (await searchSchedules(attempt, options)).failure : null
       return this.#explain((simpler ?? failure).value, schedules)
     }
+    // A run that does not repeat its prefix loses all schedules below it, which can end the search after a few runs.
+    for (let seed = 0; diverged > 0 && seed < maxRandomSchedules && schedules < maxSchedules && !isOutOfTime(); seed++) {
+      const found = await attempt(createRandomStrategy(seed))
+      schedules++
+      if (found !== null) return this.#explain(found, schedules)
+    }
     // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
     const together = separate ? null : await this.#attempt(new ReplayStrategy(''), { startsTogether: true })
     if (together !== null) return this.#explain(together, schedules + 1)
     if (diverged > 0)
-      this.#notes.add(`${plural(diverged, 'schedule')} did not repeat, so something is nondeterministic or not reset by setup.`)
+      this.#notes.add(
+        `${plural(diverged, 'schedule')} did not repeat, so something is not reset by setup or is nondeterministic, such as a random delay or a timer that started before setup.`,
+      )
     else if (!isExhausted) {
       const limit = schedules < maxSchedules ? 'seconds' : 'schedules'
       this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`)
@@ -151,6 +164,9 @@ class RaceSearch {
       ...(again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled.'] : []),
       ...(replay.includes('!')
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
+        : []),
+      ...(problem.kind === 'outcome' && execution.run.trace.some(({ kind, call }) => kind === 'timer' && call < 0)
+        ? ['A background timer fires here, and the serial orders may lack its effect. If it is unrelated to the calls, stop it in setup.']
         : []),
       ...this.#oracle.notes,
     ]

@@ -254,7 +254,11 @@ export class Run {
         // Work that the calls left behind still runs, except for timers that are optional or far away, such as uncancelled timeouts.
         finishedAtMs ??= this.nowMs
         const horizonMs = finishedAtMs + latencyMs
-        if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) return
+        if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) {
+          if (this.#pending.some(({ isOptional }) => !isOptional?.()))
+            this.notes.add(`A timer that was due over ${latencyMs} ms after the calls had returned never fired; raise latency to run it.`)
+          return
+        }
       }
       const enabled = this.#listEnabled()
       if (enabled.length === 0 && !strategy.hasOwnTasks?.()) {

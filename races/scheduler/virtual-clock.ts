@@ -8,10 +8,13 @@ import { type CallContext, currentContext, rawContext, runInContext, runOutside 
 import { everything } from './footprint.ts'
 import type { Patches } from './patches.ts'
 import { startTimer } from './real-time.ts'
-import type { PendingStep } from './run.ts'
+import type { PendingStep, Run } from './run.ts'
 
 /** Node replaces a delay outside this range with 1. */
 const maxDelayMs = 2 ** 31 - 1
+
+/** The files in which the pools of Knex and Sequelize limit the wait for a connection. */
+const poolTimeoutFiles = /node_modules[\\/](tarn[\\/]\w+[\\/]PendingOperation|sequelize-pool[\\/]lib[\\/]Deferred)\.js$/
 
 /** The timers that were converted to numbers, by ID. IDs are negative, so that they cannot collide with Node's. */
 const timersById = new Map<number, VirtualTimer>()
@@ -22,6 +25,8 @@ let lastTimerId = 0
  * If it is still pending when the calls start, it becomes a step of the background. It never fires after its run.
  */
 class VirtualTimer {
+  /** Whether the run may end before this timer fires. `unref` does not imply that, because a server's process stays alive. */
+  isOptional: boolean
   readonly #context: CallContext
   readonly #callback: () => void
   readonly #delayMs: number
@@ -39,6 +44,7 @@ class VirtualTimer {
     this.#callback = callback
     this.#delayMs = Number(delay) >= 1 && Number(delay) <= maxDelayMs ? Math.trunc(Number(delay)) : 1
     this.#repeats = repeats
+    this.isOptional = repeats || context.call === run.background
     this.#location = run.settings.locate?.()
     if (run.phase === 'setup') run.on('start', () => this.#cancelReal && this.refresh())
     run.on('end', () => this.close())
@@ -55,7 +61,7 @@ class VirtualTimer {
       this.#step = run.addStep(call, {
         kind: 'timer',
         dueMs: run.nowMs + this.#delayMs,
-        isOptional: () => this.#repeats || !this.#hasRef || call === run.background,
+        isOptional: () => this.isOptional,
         footprint: () => everything,
         fire: () => {
           run.record(call, `timer of ${this.#delayMs} ms fires, at ${run.nowMs} ms`, this.#location)
@@ -109,9 +115,21 @@ class VirtualTimer {
 function findTimerContext(setter: (...args: never[]) => unknown): CallContext | undefined {
   const context = rawContext()
   if (context === undefined || context.call.run.phase === 'finished') return undefined
+  return isInfrastructure(findCallerFile(setter)) ? undefined : context
+}
+
+function findCallerFile(setter: (...args: never[]) => unknown): string {
   // A wrapper such as `util.promisify` or `AbortSignal.timeout` is a frame of Node, so look past those, but not past its `fetch`.
-  const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici'))
-  return caller !== undefined && isInfrastructure(caller) ? undefined : context
+  return listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici')) ?? ''
+}
+
+/** Fires a pool's real timeout at once if the run is aborted. The calls that wait for the pool then fail and return their connections. */
+function fireOnAbort(run: Run, timer: NodeJS.Timeout & { readonly _destroyed?: boolean }, callback: () => void): void {
+  run.on('end', () => {
+    if (run.phase !== 'aborted' || timer._destroyed !== false) return
+    clearTimeout(timer)
+    callback()
+  })
 }
 
 /** @param keepsFakeTimers whether timers and clocks that a test has replaced stay under the test's control */
@@ -139,8 +157,11 @@ export function installVirtualClock(patches: Patches, keepsFakeTimers: boolean):
 function wrapSetter(original: typeof setTimeout, repeats: boolean): typeof setTimeout {
   function setTimer(callback: (...args: unknown[]) => void, delay?: number, ...args: unknown[]): unknown {
     const context = typeof callback === 'function' ? findTimerContext(setTimer) : undefined
-    if (context === undefined) return original(callback, delay, ...args)
-    return new VirtualTimer(context, () => callback(...args), delay, repeats)
+    if (context !== undefined) return new VirtualTimer(context, () => callback(...args), delay, repeats)
+    const timer = original(callback, delay, ...args)
+    const run = currentContext()?.call.run
+    if (run !== undefined && poolTimeoutFiles.test(findCallerFile(setTimer))) fireOnAbort(run, timer, () => callback(...args))
+    return timer
   }
   const promisified: typeof timerPromises.setTimeout = (...args) => timerPromises.setTimeout(...args)
   return Object.assign(setTimer, repeats ? {} : { [promisify.custom]: promisified }) as unknown as typeof setTimeout
@@ -174,7 +195,8 @@ function patchPromiseTimers(patches: Patches): void {
       if (context === undefined) return original.call(AbortSignal, delay)
       const controller = new AbortController()
       const abort = (): void => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'))
-      new VirtualTimer(context, abort, delay, false).unref()
+      // It cannot be cancelled, and would abort a response that `check` has yet to read.
+      new VirtualTimer(context, abort, delay, false).isOptional = true
       return controller.signal
     }
     return timeout

@@ -36,7 +36,9 @@ export class ReplayStrategy implements SchedulingStrategy {
   }
 
   choose(steps: readonly StepChoice[]): number {
-    while (this.#tokens[0] === '!' || this.#tokens[0] === '.') this.#tokens.shift()
+    // Background work that a real timer starts need not occur again, and must not use up the turn of a call.
+    const skipped = steps.some(({ call }) => call < 0) ? /^[!.]/ : /^[!._]/
+    while (skipped.test(this.#tokens[0] ?? '')) this.#tokens.shift()
     const token = this.#tokens.shift() ?? ''
     const step = steps.filter((one) => letterOf(one) === token[0])[Number(token.slice(1))]
     return step === undefined ? 0 : steps.indexOf(step)

@@ -203,6 +203,19 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     expect(pool.idleCount).toBe(pool.totalCount)
   })
 
+  it('reports transactions that exhaust the pool of Knex, and returns their connections', async () => {
+    const db = knex({
+      client: 'pg',
+      connection: server.url,
+      pool: { min: 0, max: 2 },
+      acquireConnectionTimeout: 3_600_000,
+      log: { warn: () => {} },
+    })
+    const call = () => db.transaction(async () => db('counters').count())
+    await expect(checkRaces(twice(call))).rejects.toThrow('deadlock: a and b cannot finish')
+    await db.destroy()
+  })
+
   it('names notifications and submittable queries as uncontrolled, and restores the client', async () => {
     const { query } = pg.Client.prototype
     const stream = async (): Promise<void> => {
