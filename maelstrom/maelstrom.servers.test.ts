@@ -65,7 +65,9 @@ it('a version 1 schedule, whose nodes start at n1, replays to the same violation
   const folder = join(import.meta.dirname, '../released/4ef28b0')
   const document = readSchedule(readFileSync(join(folder, 'schedule.json'), 'utf8'), 'schedule.json')
   const again = await replayMaelstrom(document, { folder })
-  expect([document.maelstrom, again.verdict, again.document]).toEqual([1, 'violated', document])
+  // The explanation has been reworded since the schedule was saved.
+  const found = { kind: 'consistency', reason: expect.stringMatching(/^key 0: stale read: process c1 read 2, .* overwritten 2 with 8/) }
+  expect([document.maelstrom, again.verdict, again.document]).toEqual([1, 'violated', { ...document, found }])
 })
 
 describe('random numbers of nodes', () => {
