@@ -158,8 +158,9 @@ describe('virtual time', () => {
     expect((await checkRaces(later('atomic'))).exhausted).toBe(true)
   })
 
-  it('notes a timer that a call leaves behind and that never fires', async () => {
-    const { notes } = await checkRaces(twice(({ racy, atomic }) => setTimeout(racy, 2000) && atomic()))
+  it('is not exhaustive if a call leaves a timer behind that never fires', async () => {
+    const { notes, exhausted } = await checkRaces(twice(({ racy, atomic }) => setTimeout(racy, 2000) && atomic()))
+    expect(exhausted).toBe(false)
     expect(notes.join()).toContain('after the calls had returned never fired')
   })
 

@@ -71,6 +71,7 @@ class RaceSearch {
   readonly #notes: Set<string> = new Set()
   readonly #uncontrolled: Set<string> = new Set()
   #hasSchedulingPoint = false
+  #hasSkippedTimer = false
   /** The latest execution of a concurrent schedule. */
   #last: RaceExecution | undefined
 
@@ -138,7 +139,7 @@ class RaceSearch {
         ].join(' '),
       )
     const notes = [...this.#notes, ...ignored, ...this.#oracle.notes]
-    const exhausted = isExhausted && uncontrolled.length === 0
+    const exhausted = isExhausted && uncontrolled.length === 0 && !this.#hasSkippedTimer
     if (this.#options.requireExhaustive && !exhausted)
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
     return { schedules, exhausted, uncontrolled, notes }
@@ -150,6 +151,7 @@ class RaceSearch {
     for (const note of notes) this.#notes.add(note)
     for (const io of uncontrolled) this.#uncontrolled.add(io)
     this.#hasSchedulingPoint ||= trace.some(({ kind, call }) => kind !== 'start' && call >= 0)
+    this.#hasSkippedTimer ||= execution.run.hasSkippedTimer
     this.#last = execution
     const problem = await this.#oracle.findProblem(execution)
     return problem === null ? null : { execution, problem }

@@ -43,7 +43,7 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
 export interface RaceSearchResult {
   /** The number of concurrent schedules that were run. */
   readonly schedules: number
-  /** Whether they cover every schedule within `latency` and `maxPause`. It is false if any I/O was not controlled. */
+  /** Whether they cover every schedule within `latency` and `maxPause`. It is false if I/O was uncontrolled or a timeout never fired. */
   readonly exhausted: boolean
   /** The I/O whose order was not varied, such as `a socket to 127.0.0.1:27017`. */
   readonly uncontrolled: readonly string[]

@@ -121,7 +121,7 @@ export class SerialOracle {
    * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
   async findProblem(execution: RaceExecution): Promise<RaceProblem | null> {
-    const problem = this.#judge(execution)
+    const problem = this.#compare(execution)
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
     const { results, state, clock } = execution.outcome
     if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
@@ -129,10 +129,10 @@ export class SerialOracle {
       await waitForNext(1000)
     }
     await this.runSerialOrders()
-    return this.#judge(execution)
+    return this.#compare(execution)
   }
 
-  #judge({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
+  #compare({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
     // Otherwise a lost update of a counter would pass for the expiry of its key.
     const patterns = this.#listPatterns(run.hasExpiredKey)

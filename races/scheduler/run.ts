@@ -112,6 +112,8 @@ export class Run {
   epochMs = 0
   /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
   mayAwaitUnknownIo = false
+  /** Whether the run ended before a timeout of a call had fired, so that deferred work may not have run. */
+  hasSkippedTimer = false
   /** Whether a key has expired, early or when it was due. */
   hasExpiredKey = false
   #strategy: DelegatingStrategy | null = null
@@ -255,7 +257,8 @@ export class Run {
         finishedAtMs ??= this.nowMs
         const horizonMs = finishedAtMs + latencyMs
         if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) {
-          if (this.#pending.some(({ isOptional }) => !isOptional?.()))
+          this.hasSkippedTimer = this.#pending.some(({ isOptional }) => !isOptional?.())
+          if (this.hasSkippedTimer)
             this.notes.add(`A timer that was due over ${latencyMs} ms after the calls had returned never fired; raise latency to run it.`)
           return
         }
