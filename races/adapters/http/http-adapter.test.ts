@@ -201,7 +201,9 @@ describe('a request to a server in this process', () => {
         req.end()
       })
     const check = (_: unknown, results: { call: unknown }) => results.call === 'timed out'
-    expect(await checkRaces({ setup: reset, calls: { call }, check })).toMatchObject(exhaustive)
+    // The handler's timer is due long after the call has returned, and never fires.
+    const expected = { exhausted: false, uncontrolled: [], notes: expect.arrayContaining([expect.stringContaining('never fired')]) }
+    expect(await checkRaces({ setup: reset, calls: { call }, check })).toMatchObject(expected)
   })
 
   it('reorders requests that one call sends together', async () => {
