@@ -47,7 +47,7 @@ export interface RaceSearchResult {
   readonly exhausted: boolean
   /** The I/O whose order was not varied, such as `a socket to 127.0.0.1:27017`. */
   readonly uncontrolled: readonly string[]
-  /** What the search assumed or left out, as sentences. */
+  /** The assumptions and omissions of the search, as sentences. */
   readonly notes: readonly string[]
 }
 

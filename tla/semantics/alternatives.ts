@@ -26,7 +26,7 @@ export interface Alternative extends Formula {
   readonly guards: readonly Formula[]
 }
 
-/** What a disjunct inherits from the expressions that enclose it. */
+/** The context that a disjunct inherits from its enclosing expressions. */
 interface EnclosingPath extends Pick<Alternative, 'name' | 'args'>, Partial<Pick<Alternative, 'parameters' | 'inputs' | 'guards'>> {
   /** Set if an operator called from here may read a quantified name without receiving it as an argument, as a LET definition can. */
   readonly mayCapture?: boolean

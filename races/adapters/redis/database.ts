@@ -14,7 +14,7 @@ export class RedisDatabase implements LockMonitor {
   /** The footprint names of the whole server and of this database. */
   readonly serverResource: string
   readonly resource: string
-  /** What reports add to the names of keys, such as ` in database 2`. */
+  /** The suffix of key names in reports, such as ` in database 2`. */
   readonly suffix: string
   /** The client IDs of the blocking commands that have been sent and not answered. */
   readonly waiters: Map<ServerOperation, string> = new Map()

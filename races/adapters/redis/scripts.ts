@@ -19,7 +19,7 @@ export interface RedisClock {
   readonly parksKeys: boolean
 }
 
-/** What a script did to a key. */
+/** The effect of a script on a key. */
 export interface KeyAccess {
   readonly key: string
   /** The key's content before the script, as `readKeyScript` returns it. */

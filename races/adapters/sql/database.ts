@@ -1,4 +1,4 @@
-/** What the shared SQL code needs from a client library and its server. */
+/** The interface that each SQL client adapter implements for the shared SQL scheduler. */
 import type { SqlCatalog, SqlRelation } from './catalog.ts'
 
 /** The state of one of the application's connections, as its server reports it. */

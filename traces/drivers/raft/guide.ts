@@ -13,7 +13,7 @@ import type { NodeGreeting } from '../protocol.ts'
 import { requestBudgets } from './constants.ts'
 import { sendsWritesAtOnce } from './probe.ts'
 
-/** What the real nodes do for a step of the trace. A `local` phase is one action, and the others allow messages. */
+/** The counterpart of a trace step on the real nodes. A `local` phase is one action, and the others allow messages. */
 type RaftPhase = { readonly step: number } & (
   | { readonly is: 'local'; readonly action: string; readonly node: number; readonly value?: Json; readonly isOptional?: boolean }
   | { readonly is: 'vote'; readonly kind: string; readonly candidate: number; readonly voter: number; readonly isAnyVoter?: boolean }

@@ -10,7 +10,7 @@ export interface LibraryCase {
   readonly verdict: RealVerdict
   /** The first step of the trace at which the library differs from the model, or null if it never does. */
   readonly differsAt: number | null
-  /** What the library does, as a phrase for the table. */
+  /** The library's behaviour, as a phrase for the table. */
   readonly reason: string
 }
 
