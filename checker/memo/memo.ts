@@ -14,6 +14,7 @@
 import { isUserError, UserError } from '../../core/errors.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
+import { recordFailedCall } from './failed-call.ts'
 import type { Probes } from './projections.ts'
 import type { CoarseSlots, Tracker } from './tracking.ts'
 import { type Trie, wholeSlots } from './trie.ts'
@@ -221,7 +222,8 @@ export class MemoizedFunction<T> {
     try {
       return callModel(this.#host)
     } catch (error) {
-      throw blameModel(error, this.#where, () => this.#describeMissing(state))
+      const blamed = blameModel(error, this.#where, () => this.#describeMissing(state))
+      throw recordFailedCall(blamed, state, this.#memo.tracker)
     }
   }
 

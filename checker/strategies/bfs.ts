@@ -6,6 +6,7 @@
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Expander } from '../engine/expander.ts'
+import { attachErrorTrace } from '../search/error-trace.ts'
 import type { Limit } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search, type SearchRun, StateIntArray } from '../search/search.ts'
 import { Checkpointer } from './checkpointer.ts'
@@ -28,6 +29,7 @@ export function* bfs(search: Search): SearchRun {
   // The last saved level is the frontier, which the loop below counts again.
   const levels: number[] = saved?.levels.slice(0, -1) ?? []
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)
+  let head = levelEnd
 
   const storage = new StoragePolicy(search, parents, recorder?.states ?? null, (found, state) =>
     findings.addStateFindings(found, levels.length + 1, { state }),
@@ -52,7 +54,7 @@ export function* bfs(search: Search): SearchRun {
       if (limit !== null) break
     }
     let batchSize = 1
-    for (let head = levelEnd; head < space.table.size && !findings.enough; head += batchSize) {
+    for (; head < space.table.size && !findings.enough; head += batchSize) {
       const { size } = space.table
       if (head === levelEnd) {
         if (limit === null && recorder?.isDue) saveCheckpoint()
@@ -74,7 +76,11 @@ export function* bfs(search: Search): SearchRun {
     }
     if (limit === null && !findings.enough) saveCheckpoint()
   } catch (error) {
-    if (!isOutOfMemory(error)) throw error
+    if (!isOutOfMemory(error)) {
+      storage.stopCompiled()
+      yield* attachErrorTrace(error, search, { strategy: 'bfs', seed: null }, { parents, from: head, to: levelEnd })
+      throw error
+    }
     limit = 'memory'
   } finally {
     storage.stopCompiled()
