@@ -4,10 +4,12 @@
  *
  * Source of the definitions: Lamport, Specifying Systems, 2002, chapter 8.
  */
+import { memoize } from '../../core/collections.ts'
 import { sameJson } from '../../core/json.ts'
 import type { FairUnit, ProgramAction } from '../language/actions.ts'
 import { fairUnit } from '../language/fairness.ts'
-import { isLiveness, type LivenessProperty } from '../language/properties.ts'
+import { isLiveness, type LivenessProperty, type TemporalProperty } from '../language/properties.ts'
+import type { TemporalFormula } from '../language/temporal.ts'
 import type { TraceStep } from '../language/trace.ts'
 import type { Finding, Simulation, State } from './simulation.ts'
 
@@ -37,7 +39,9 @@ function isSameState(a: State | undefined, b: State | undefined): boolean {
 }
 
 /** Describes a fairness condition that the lasso violates, or returns `null` if the lasso is fair. */
-export function fairnessViolation(sim: Simulation, { states, steps, loop }: LassoRun): string | null {
+export function fairnessViolation(sim: Simulation, run: LassoRun): string | null {
+  const { states, steps, loop } = run
+  for (const [name, premise] of sim.program.premises) if (!satisfies(sim, name, premise, run)) return `it does not satisfy ${name}`
   const inLoop = states.slice(loop, Math.max(loop + 1, states.length - 1))
   const taken = new Set(
     steps.slice(loop).flatMap((step, i) => {
@@ -94,9 +98,12 @@ function unitsOf(sim: Simulation, { action, args }: Pick<TraceStep, 'action' | '
 function describeViolation(
   sim: Simulation,
   property: string,
-  { kind, from, check, step }: LivenessProperty,
-  { states, loop }: LassoRun,
+  definition: LivenessProperty | TemporalProperty,
+  run: LassoRun,
 ): string | null {
+  if (definition.kind === 'temporal') return satisfies(sim, property, definition.formula, run) ? null : 'false for this execution'
+  const { kind, from, check, step } = definition
+  const { states, loop } = run
   const takes = (before: State, after: State): boolean =>
     step !== null && !isSameState(before, after) && sim.testStep(before, after, property, step)
   if (states.slice(loop + 1).some((after, i) => takes(states[loop + i] as State, after))) return null
@@ -126,6 +133,36 @@ function describeViolation(
         : `false infinitely often, first ${describePosition(lapse)}`
     }
   }
+}
+
+/** Evaluates a temporal formula on a lasso. `name` appears in errors. */
+function satisfies(sim: Simulation, name: string, whole: TemporalFormula, { states, loop }: LassoRun): boolean {
+  // From a position inside the loop, the whole loop lies ahead.
+  const liesAhead = (values: readonly boolean[], wanted: boolean): boolean[] => {
+    const last = values.lastIndexOf(wanted)
+    return states.map((_, i) => last >= Math.min(i, loop))
+  }
+  const valuesOf = memoize((formula: TemporalFormula): readonly boolean[] => {
+    switch (formula.kind) {
+      case 'state':
+        return states.map((state) => sim.test(state, name, formula.test))
+      case 'occurs': {
+        const takes = (before: State, after: State): boolean => !isSameState(before, after) && sim.testStep(before, after, name, formula.test)
+        return liesAhead(states.slice(1).map((after, i) => takes(states[i] as State, after)), true)
+      }
+      case 'not':
+        return valuesOf(formula.body).map((value) => !value)
+      case 'and':
+        return states.map((_, i) => formula.parts.every((part) => valuesOf(part)[i]))
+      case 'or':
+        return states.map((_, i) => formula.parts.some((part) => valuesOf(part)[i]))
+      case 'always':
+        return liesAhead(valuesOf(formula.body), false).map((fails) => !fails)
+      case 'eventually':
+        return liesAhead(valuesOf(formula.body), true)
+    }
+  })
+  return valuesOf(whole)[0] === true
 }
 
 function describePosition(step: number): string {

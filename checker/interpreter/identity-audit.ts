@@ -100,7 +100,7 @@ export class IdentityAudit {
       void this.#compare(what, state, (at) => observe(at, what, test).result === true)
     if (done !== null) check('done', done)
     for (const [name, property] of properties) {
-      if (property.kind === 'step') continue
+      if (property.kind === 'step' || property.kind === 'temporal') continue
       const tests = isLiveness(property) ? [property.check, property.from] : Object.values(property.parts)
       for (const test of tests) if (test) check(`property ${name}`, test)
     }

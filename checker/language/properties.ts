@@ -6,6 +6,7 @@ import { UserError } from '../../core/errors.ts'
 import { kindOf, requireFunction } from './actions.ts'
 import type { FamilySlot } from './slots.ts'
 import type { Layout, StateObject, StateView } from './state.ts'
+import type { TemporalFormula } from './temporal.ts'
 
 /**
  * The result of a check: `true` if the property holds, a message that describes the violation, or `false` to report the property's own
@@ -108,9 +109,9 @@ export interface StepProperty {
   readonly isOfExits?: boolean
 }
 /** The kinds of properties that apply to whole executions and are decided on the state graph. */
-export type LivenessKind = 'eventually' | 'leadsTo' | 'alwaysEventually' | 'stabilizes' | 'remains'
+export type LivenessKind = 'eventually' | 'leadsTo' | 'alwaysEventually' | 'stabilizes' | 'remains' | 'temporal'
 export interface LivenessProperty {
-  readonly kind: LivenessKind
+  readonly kind: Exclude<LivenessKind, 'temporal'>
   readonly sentence: string
   /** For `leadsTo`, the trigger. For `eventually` and `remains`, restricts the initial states; `null` means all. */
   readonly from: ((s: StateObject) => unknown) | null
@@ -118,8 +119,14 @@ export interface LivenessProperty {
   /** An execution that takes such steps infinitely often satisfies the property. `null` if there are none. */
   readonly step: ((before: StateObject, after: StateObject) => unknown) | null
 }
+/** Every fair execution must satisfy the formula. Only the TLA+ front end creates such properties. */
+export interface TemporalProperty {
+  readonly kind: 'temporal'
+  readonly sentence: string
+  readonly formula: TemporalFormula
+}
 /** A property with its types erased. */
-export type Property = (StateProperty | StepProperty | LivenessProperty) & {
+export type Property = (StateProperty | StepProperty | LivenessProperty | TemporalProperty) & {
   /** If a formula was split into several properties, its name. Selecting that name selects them all. */
   readonly partOf?: string
 }
@@ -139,9 +146,9 @@ export const propertyBuilder: PropertyBuilder<Layout> = {
   stabilizes: (sentence, check, step) => livenessProperty('stabilizes', sentence, null, check, step),
 }
 
-export const livenessKinds: readonly LivenessKind[] = ['eventually', 'leadsTo', 'alwaysEventually', 'stabilizes', 'remains']
+export const livenessKinds: readonly LivenessKind[] = ['eventually', 'leadsTo', 'alwaysEventually', 'stabilizes', 'remains', 'temporal']
 
-export function isLiveness(property: Property): property is LivenessProperty {
+export function isLiveness(property: Property): property is LivenessProperty | TemporalProperty {
   return (livenessKinds as readonly string[]).includes(property.kind)
 }
 
@@ -159,7 +166,7 @@ function stepProperty(sentence: string, slot: string | null, check: unknown): St
 }
 
 function livenessProperty(
-  kind: LivenessKind,
+  kind: LivenessProperty['kind'],
   sentence: string,
   from: LivenessProperty['from'],
   check: LivenessProperty['check'],

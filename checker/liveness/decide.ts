@@ -1,11 +1,14 @@
 /**
- * Checks liveness properties (`eventually`, `leadsTo`, `alwaysEventually`, `stabilizes`, `remains`) on the complete state graph.
+ * Checks liveness properties on the state graph.
  *
  * A property is violated if and only if some fair execution leaves an obligation unmet forever. In a finite graph that is a lasso: a prefix
  * to a fair component, and a loop within it. Each property is checked in three steps:
  * 1. Compute the region of states in which the obligation is pending (`prefixes.ts`).
  * 2. Find the fair components of that region (`fair-components.ts`).
  * 3. If there is one, build a shortest prefix to it and a short fair loop through it (`loops.ts`).
+ *
+ * A general temporal formula, or any property of a model with premises, is negated and split into cases (`normal-form.ts`). The same steps
+ * then run on the product of the graph and the tableau of each case (`product.ts`).
  *
  * Fairness is that of TLA+ (Lamport, Specifying Systems, 2002, chapter 8): an execution may stutter forever in any state, unless that
  * starves a fairness unit.
@@ -16,14 +19,18 @@
  * (machine closure; Lamport, section 8.9.2). The outside is therefore modelled as one extra state that may stutter and satisfies nothing.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
-import { isLiveness, type LivenessKind, type LivenessProperty, requireJudgement, type StepProperty } from '../language/properties.ts'
+import type { Machine } from '../engine/machine.ts'
+import { isLiveness, type LivenessKind, type LivenessProperty, requireJudgement, type StepProperty, type TemporalProperty } from '../language/properties.ts'
+import { ltl, type StatePredicate, type StepPredicate, type TemporalFormula } from '../language/temporal.ts'
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration, Search } from '../search/search.ts'
 import { fairComponents } from './fair-components.ts'
 import { buildGraph, graphBytes, type StateGraph, type StepTest, withoutEdges } from './graph.ts'
 import { LoopBuilder } from './loops.ts'
+import { type FormulaCase, normalize } from './normal-form.ts'
 import { initialPhase, type PhaseMonitor, type Prefix, PrefixSearch } from './prefixes.ts'
+import { buildProduct, type PredicateValues } from './product.ts'
 
 /** A liveness counterexample: an initial state ID, then the action instances of the prefix and of the loop. */
 export interface Lasso {
@@ -67,7 +74,7 @@ export function* decideLiveness(
   const decided = new Map<string, Lasso | null>()
   const leaving = new Map<string, Prefix>()
   const unasked: string[] = []
-  const claims = claimsOf(search)
+  const claims = [...claimsOf(search), ...fairExecutionClaimOf(search)]
   let bytes = 0
   const result = (limit: Limit | null): Liveness => {
     const stays = decided.get(fairExecutionClaim) !== null
@@ -80,19 +87,17 @@ export function* decideLiveness(
       search,
       exploration,
       claims.flatMap(({ tests }) => tests),
-      claims.flatMap(({ step }) => step ?? []),
+      [...claims.flatMap(({ steps }) => steps), ...finiteStepsOf(search)],
       size,
     )
     if (typeof graph === 'string') return result(graph)
     bytes = graphBytes(graph)
     const { limits } = search
-    for (const [i, claim] of claims.entries()) {
-      const first = claims.slice(0, i).reduce((sum, { tests }) => sum + tests.length, 0)
-      const steps =
-        claim.step === null ? null : (graph.satisfying[claims.slice(0, i).filter(({ step }) => step !== null).length] as Uint8Array)
-      if (steps !== null) limits.reserve(graphBytes(graph))
-      const loopGraph = steps === null ? graph : withoutEdges(graph, steps)
-      const run = checkClaim(graph, loopGraph, claim, graph.satisfied.slice(first, first + claim.tests.length), limits.reserve)
+    const [satisfied, satisfying] = [[...graph.satisfied], [...graph.satisfying]]
+    const unfair = satisfying.slice(claims.reduce((sum, { steps }) => sum + steps.length, 0))
+    for (const claim of claims) {
+      const values = { satisfied: satisfied.splice(0, claim.tests.length), satisfying: satisfying.splice(0, claim.steps.length) }
+      const run = checkClaim(graph, claim, values, unfair, limits.reserve)
       for (let next = run.next(); ; next = run.next()) {
         const limit = limits.exceeded()
         if (limit !== null) return result(limit)
@@ -100,7 +105,7 @@ export function* decideLiveness(
           const { lasso, exit } = next.value
           decided.set(claim.property, lasso)
           if (exit !== null) leaving.set(claim.property, exit)
-          const isTriggered = claim.kind !== 'leadsTo' || (graph.satisfied[first] as Uint8Array).subarray(0, graph.outside).includes(1)
+          const isTriggered = claim.kind !== 'leadsTo' || claim.cases !== null || (values.satisfied[0] as Uint8Array).subarray(0, graph.outside).includes(1)
           if (lasso === null && exit === null && !isTriggered) unasked.push(claim.property)
           break
         }
@@ -119,50 +124,141 @@ export function* decideLiveness(
 interface LivenessClaim {
   readonly property: string
   readonly kind: LivenessKind
-  /** The state predicates: `[goal]` or `[trigger, goal]`. */
+  /** The cases of a violation, or `null` if the property is checked without a tableau. */
+  readonly cases: readonly FormulaCase[] | null
+  /** The state predicates. Without a tableau, they are `[goal]` or `[trigger, goal]`. */
   readonly tests: readonly MemoizedFunction<boolean>[]
-  /** A predicate for steps that a violating loop must not contain, or `null`. */
-  readonly step: StepTest | null
+  /** The step predicates. Without a tableau, a violating loop must not contain such a step. */
+  readonly steps: readonly StepTest[]
 }
 
 /** The name of a synthetic claim that every fair execution violates. It detects whether one exists. */
 const fairExecutionClaim = ''
 
-function claimsOf({ space: { machine, prunedCount: cut } }: Search): LivenessClaim[] {
-  const { properties, fairSteps, ignoreOutside } = machine.program
-  const stepTest = (label: string, check: unknown): StepTest =>
-    machine.successors.entries.actionProperties.memoizePredicate(label, check as StepProperty['check'])
-  const last = fairSteps.flatMap(({ name, strength, test }) => (strength === 'last' ? [stepTest(`fair steps ${name}`, test)] : []))
-  const withFinalSteps = (step: StepTest | null): StepTest | null =>
-    last.length === 0 ? step : (before, after) => last.some((isLast) => !isLast(before, after)) || step?.(before, after) === true
-  const never = (): LivenessClaim => {
-    const test = machine.predicate('fairness', () => false)
-    return { property: fairExecutionClaim, kind: 'alwaysEventually', tests: [test], step: withFinalSteps(null) }
-  }
-  const claims = [...properties].flatMap(([property, definition]): LivenessClaim[] => {
-    if (!isLiveness(definition)) return []
-    const { kind, from, check, step } = definition
-    const test = (predicate: LivenessProperty['check']): MemoizedFunction<boolean> =>
-      machine.predicate(`property ${property}`, () => requireJudgement(predicate(machine.view), kind) === true)
-    const stepPredicate = step === null ? null : stepTest(`property ${property}`, step)
-    return [{ property, kind, tests: from === null ? [test(check)] : [test(from), test(check)], step: withFinalSteps(stepPredicate) }]
+/** Repeated analyses of a growing graph share their memoized predicates. */
+const claimsByMachine = new WeakMap<Machine, readonly LivenessClaim[]>()
+
+/**
+ * Compiles the liveness properties of a search. Calling this before the search rejects an oversized formula early.
+ * @throws UserError `bad-model` if a formula has too many cases
+ */
+export function claimsOf({ space: { machine } }: Search): readonly LivenessClaim[] {
+  const claims =
+    claimsByMachine.get(machine) ??
+    [...machine.program.properties].flatMap(([name, definition]) => (isLiveness(definition) ? [compileClaim(machine, name, definition)] : []))
+  claimsByMachine.set(machine, claims)
+  return claims
+}
+
+/** Returns the synthetic claim, unless a fair execution is certain to exist. */
+function fairExecutionClaimOf({ space: { machine, prunedCount } }: Search): LivenessClaim[] {
+  const { fairSteps, premises, ignoreOutside } = machine.program
+  const mayBeVacuous = fairSteps.length > 0 || premises.size > 0 || (ignoreOutside !== null && prunedCount > 0)
+  const never = { kind: 'alwaysEventually', sentence: '', from: null, check: () => false, step: null } as const
+  return mayBeVacuous ? [compileClaim(machine, fairExecutionClaim, never)] : []
+}
+
+/** Returns a predicate for each kind of step that a fair execution takes only finitely often. */
+function finiteStepsOf({ space: { machine } }: Search): StepTest[] {
+  return machine.program.fairSteps.flatMap(({ name, strength, test }): StepTest[] => {
+    if (strength !== 'last') return []
+    const isLast = memoizeStep(machine, `fair steps ${name}`, test)
+    return [(before, after) => !isLast(before, after)]
   })
-  const mayBeVacuous = fairSteps.length > 0 || (ignoreOutside !== null && cut > 0)
-  return mayBeVacuous ? [...claims, never()] : claims
+}
+
+function memoizeStep(machine: Machine, label: string, test: StepPredicate): StepTest {
+  return machine.successors.entries.actionProperties.memoizePredicate(label, test as StepProperty['check'])
+}
+
+function compileClaim(machine: Machine, property: string, definition: LivenessProperty | TemporalProperty): LivenessClaim {
+  const { kind } = definition
+  const { premises } = machine.program
+  const label = labelOf(property)
+  const { states, steps, cases } =
+    definition.kind === 'temporal' || premises.size > 0
+      ? normalize(ltl.and([...premises.values(), ltl.not(formulaOf(definition))]), label)
+      : { states: [definition.from ?? [], definition.check].flat(), steps: [definition.step ?? []].flat(), cases: null }
+  const memoizeState = (test: StatePredicate): MemoizedFunction<boolean> =>
+    machine.predicate(label, () => requireJudgement(test(machine.view), kind) === true)
+  return { property, kind, cases, tests: states.map(memoizeState), steps: steps.map((test) => memoizeStep(machine, label, test)) }
+}
+
+function labelOf(property: string): string {
+  return property === fairExecutionClaim ? 'fairness' : `property ${property}`
+}
+
+/** Returns the temporal formula that a property stands for. */
+export function formulaOf(property: LivenessProperty | TemporalProperty): TemporalFormula {
+  if (property.kind === 'temporal') return property.formula
+  const { kind, from, check, step } = property
+  const [trigger, goal] = [from === null ? ltl.and([]) : ltl.state(from), ltl.state(check)]
+  const formula = {
+    eventually: ltl.implies(trigger, ltl.eventually(goal)),
+    remains: ltl.implies(trigger, ltl.always(goal)),
+    leadsTo: ltl.always(ltl.implies(trigger, ltl.eventually(goal))),
+    alwaysEventually: ltl.always(ltl.eventually(goal)),
+    stabilizes: ltl.eventually(ltl.always(goal)),
+  }[kind]
+  return step === null ? formula : ltl.or([formula, ltl.always(ltl.occurs(step))])
+}
+
+/** A counterexample, or else a path on which an obligation is pending when it leaves the boundary. */
+interface ClaimResult {
+  readonly lasso: Lasso | null
+  readonly exit: Prefix | null
 }
 
 /**
- * Checks one property. Returns a counterexample, or else a path on which its obligation is pending when it leaves the boundary.
- * @param loopGraph `graph` without the steps that a violating loop must not contain
- * @param satisfied the truth values of the claim's state predicates, per state
+ * Checks one property.
+ * @param unfair the edges that a fair loop must not contain, as 1s in any of the arrays
  */
 function* checkClaim(
   graph: StateGraph,
+  { property, kind, cases }: LivenessClaim,
+  values: PredicateValues,
+  unfair: readonly Uint8Array[],
+  reserve: (bytes: number) => void,
+): Generator<void, ClaimResult, void> {
+  const without = (whole: StateGraph, excluded: readonly Uint8Array[], origins?: Int32Array): StateGraph => {
+    if (excluded.length === 0) return whole
+    reserve(graphBytes(whole))
+    const marks = new Uint8Array(whole.targets.length)
+    for (const edges of excluded) for (let edge = 0; edge < marks.length; edge++) if (edges[origins?.[edge] ?? edge] === 1) marks[edge] = 1
+    return withoutEdges(whole, marks)
+  }
+  if (cases === null) {
+    const loopGraph = without(graph, [...unfair, ...values.satisfying])
+    return yield* findLasso(graph, loopGraph, { property, kind: kind as LivenessProperty['kind'] }, values.satisfied, reserve)
+  }
+  const lengthOf = ({ prefix, loop }: Lasso): number => prefix.length + loop.length
+  let shortest: Lasso | null = null
+  let firstExit: Prefix | null = null
+  for (const formulaCase of cases) {
+    const { graph: product, states, edges } = yield* buildProduct(graph, formulaCase, values, { label: labelOf(property), reserve })
+    const loopGraph = without(product, [...unfair, ...formulaCase.finiteSteps.map((step) => values.satisfying[step] as Uint8Array)], edges)
+    // Every fair execution of the product is a counterexample, as it is for `[]<>FALSE`.
+    const { lasso, exit } = yield* findLasso(product, loopGraph, { property, kind: 'alwaysEventually' }, [new Uint8Array(product.size)], reserve)
+    if (lasso !== null && (shortest === null || lengthOf(lasso) < lengthOf(shortest)))
+      shortest = { ...lasso, kind, initial: states[lasso.initial] as number }
+    if (exit !== null) firstExit ??= { ...exit, initial: states[exit.initial] ?? graph.outside }
+    yield
+  }
+  return { lasso: shortest, exit: shortest === null ? firstExit : null }
+}
+
+/**
+ * Searches for a counterexample to a property that needs no tableau.
+ * @param loopGraph `graph` without the steps that a violating loop must not contain
+ * @param satisfied the truth values of `[goal]` or `[trigger, goal]`, per state
+ */
+function* findLasso(
+  graph: StateGraph,
   loopGraph: StateGraph,
-  { property, kind }: LivenessClaim,
+  { property, kind }: { readonly property: string; readonly kind: LivenessProperty['kind'] },
   satisfied: readonly Uint8Array[],
   reserve: (bytes: number) => void,
-): Generator<void, { readonly lasso: Lasso | null; readonly exit: Prefix | null }, void> {
+): Generator<void, ClaimResult, void> {
   const { outside } = graph
   const goal = satisfied.at(-1) as Uint8Array
   const trigger = satisfied.length === 1 ? new Uint8Array(graph.size).fill(1) : (satisfied[0] as Uint8Array)
@@ -194,7 +290,7 @@ const maxLoopEntries = 8
 /**
  * Returns the monitor for a kind of property. Phase 1 means that an execution which stays in the region from here on can be a violation.
  */
-function monitorOf(kind: LivenessKind, goal: Uint8Array, trigger: Uint8Array): PhaseMonitor {
+function monitorOf(kind: LivenessProperty['kind'], goal: Uint8Array, trigger: Uint8Array): PhaseMonitor {
   switch (kind) {
     case 'eventually':
       return (phase, state) => (goal[state] === 1 || (phase === initialPhase && trigger[state] === 0) ? -1 : 1)

@@ -106,6 +106,7 @@ const kinds: Readonly<Record<PropertyKind, string>> = {
   alwaysEventually: 'liveness',
   stabilizes: 'liveness',
   remains: 'liveness',
+  temporal: 'liveness',
   deadlock: 'deadlock',
 }
 

@@ -118,7 +118,7 @@ describe('readTrace', () => {
     expect(readError(withField('model', undefined))).toBe(`trace.json: model: missing (expected string)${remedy}`)
     expect(readError(withField('constants', { nodes: [3] }))).toContain('trace.json: constants.nodes: ')
     expect(readError(withField('kind', 'never'))).toBe(
-      `trace.json: kind: expected one of "always"|"sometimes"|"step"|"deadlock"|"path"|"eventually"|"leadsTo"|"alwaysEventually"|"stabilizes"|"remains"${remedy}`,
+      `trace.json: kind: expected one of "always"|"sometimes"|"step"|"deadlock"|"path"|"eventually"|"leadsTo"|"alwaysEventually"|"stabilizes"|"remains"|"temporal"${remedy}`,
     )
     const steps = [...trace.steps.slice(1), { action: 'timeout', args: [1], process: 'one' }]
     expect(readError(withField('steps', steps))).toBe(`trace.json: steps[1].process: expected number, received string${remedy}`)
