@@ -14,6 +14,7 @@ const functionKeys = [
   'boundary',
   'symmetry',
   'alikeBy',
+  'premises',
   'roles',
   'calls',
   'itf',

@@ -9,6 +9,7 @@ import type { PropertyBuilder, PropertyRecord } from './properties.ts'
 import type { Call, Roles, StepTaken } from './roles.ts'
 import type { Layout, StateObject, StateView } from './state.ts'
 import type { Symmetry, SymmetrySpec } from './symmetry.ts'
+import type { TemporalFormula } from './temporal.ts'
 
 /** A known bug that a check can switch on. A plain string in `bugs` is short for `{ about }`. */
 export interface Bug {
@@ -179,6 +180,8 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
    * verify that the others behave alike.
    */
   readonly alikeBy?: (c: Constants<C>) => StateEquivalence
+  /** For the TLA+ front end: temporal formulas by name. Liveness properties apply only to the executions that satisfy them all. */
+  readonly premises?: (c: Constants<C>) => Readonly<Record<string, TemporalFormula>>
   /**
    * The lanes of diagrams, from left to right: the number of processes in each role, or `null` for a single unnumbered one. Process numbers
    * count through all roles unless an action names its role with `by`. Without roles, lanes are labelled with numbers.
@@ -229,6 +232,7 @@ export interface ErasedSpec {
   readonly symmetry?: (c: object, bug: (name: string) => boolean) => SymmetrySpec<Layout> | Symmetry
   readonly isReduced?: boolean
   readonly alikeBy?: (c: object) => StateEquivalence
+  readonly premises?: (c: object) => Readonly<Record<string, TemporalFormula>>
   readonly roles?: (c: object, bug: (name: string) => boolean) => Roles
   readonly calls?: (before: StateObject, after: StateObject, step: StepTaken, c: object) => unknown
   readonly internal?: InternalState

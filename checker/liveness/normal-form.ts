@@ -83,6 +83,7 @@ export function oversizedFormulaError(label: string, excess: string): UserError 
   )
 }
 
+const manyCases = 64
 const maxCases = 4096
 
 /** Creates simplified, interned formulas. */
@@ -144,8 +145,11 @@ function splitIntoCases(whole: NormalFormula, label: string): readonly FormulaCa
     if (kind === 'and')
       return parts.reduce<readonly FormulaCase[]>(
         (cases, part) => {
-          requireCount(cases.length * split(part).length)
-          return cases.flatMap((one) => split(part).map((other) => conjoin(one, other)))
+          // The first state decides a conjunct such as `P => WF(A)`, so many of them are cheaper in the tableau than as cases.
+          const isDeferred = cases.length >= manyCases && part.kind === 'or' && part.parts.some(({ isState }) => isState)
+          const choices = isDeferred ? [{ ...empty, remainder: [part] }] : split(part)
+          requireCount(cases.length * choices.length)
+          return cases.flatMap((one) => choices.map((other) => conjoin(one, other)))
         },
         [empty],
       )

@@ -1,17 +1,17 @@
 /**
- * Searches for lassos among the states visited by random walks. Each state is expanded in full, so its enabled actions are exact and a
+ * Searches for lassos among the states visited by random walks or by an unfinished search. Each state is expanded in full, so its enabled actions are exact and a
  * lasso in the sample is a real counterexample. Finding none proves nothing.
  */
 import { invariant } from '../../core/invariant.ts'
 import { Space } from '../engine/space.ts'
 import type { Trace } from '../language/trace.ts'
 import type { Limit, Progress } from '../search/result.ts'
-import { type Exploration, type Search, StateIntArray } from '../search/search.ts'
+import { type Exploration, ProgressTimer, type Search, StateIntArray } from '../search/search.ts'
 import type { SearchProvenance } from '../search/traces.ts'
 import { decideLiveness } from './decide.ts'
 import { lassoTrace } from './lasso-trace.ts'
 
-/** Describes the walks that produced the stored states. */
+/** Describes the search that produced the stored states. */
 export interface WalkSample {
   /** IDs of the visited initial states. */
   readonly initial: ReadonlySet<number>
@@ -25,10 +25,13 @@ export interface SampledLassos {
   readonly lassos: readonly Trace[]
 }
 
-/** Finds a counterexample for each liveness property that is violated within the stored states. */
-export function* findSampledLassos(search: Search, { initial, depth, how }: WalkSample): Generator<Progress, SampledLassos, void> {
+/** Finds a counterexample for each liveness property that is violated within the first `size` stored states. */
+export function* findSampledLassos(
+  search: Search,
+  { initial, depth, how }: WalkSample,
+  size: number = search.space.table.size,
+): Generator<Progress, SampledLassos, void> {
   const { space: walkedSpace, limits } = search
-  const { size } = walkedSpace.table
   // Copy the states to a separate space, since expanding them also stores their successors.
   const space = new Space(walkedSpace.machine, limits.reserve)
   limits.reserve(4 * size)
@@ -38,7 +41,10 @@ export function* findSampledLassos(search: Search, { initial, depth, how }: Walk
     parents.set(state, initial.has(state) ? -1 : 0)
   }
   let edges = 0
+  const timer = new ProgressTimer()
   for (let state = 0; state < size; state++) {
+    const limit = timer.due() ? limits.exceeded() : null
+    if (limit !== null) return { limit, lassos: [] }
     space.load(state)
     edges += space.revisit()
   }

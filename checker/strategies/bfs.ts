@@ -7,12 +7,14 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Expander } from '../engine/expander.ts'
 import { attachErrorTrace } from '../search/error-trace.ts'
+import type { Trace } from '../language/trace.ts'
 import type { Limit } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search, type SearchRun, StateIntArray } from '../search/search.ts'
 import { Checkpointer } from './checkpointer.ts'
 import { JavaScriptExpander, TieredExpander } from './expanders.ts'
 import { GrowthWatch } from './growth.ts'
 import { KnuthEstimator } from './knuth-estimator.ts'
+import { LassoWatch } from './lasso-watch.ts'
 import { estimateStateCount } from './size-estimate.ts'
 import { StoragePolicy } from './storage-policy.ts'
 
@@ -24,6 +26,8 @@ export function* bfs(search: Search): SearchRun {
   const timer = new ProgressTimer()
   const growth = new GrowthWatch(space)
   const paths = new KnuthEstimator(space, limits)
+  const lassoWatch = new LassoWatch(search)
+  let lassos: readonly Trace[] = []
   let limit: Limit | null = null
   const earlier = saved?.levels.reduce((sum, states) => sum + states, 0) ?? 0
   // The last saved level is the frontier, which the loop below counts again.
@@ -60,6 +64,9 @@ export function* bfs(search: Search): SearchRun {
         if (limit === null && recorder?.isDue) saveCheckpoint()
         levels.push(size - levelEnd)
         levelEnd = size
+        if (limit === null && size >= lassoWatch.dueAt)
+          lassos = yield* lassoWatch.check({ strategy: 'bfs', parents, size: head, generated: generated(), depth: levels.length })
+        if (lassos.length > 0) break
       }
       const depth = levels.length
       if (depth > limits.maxDepth) limit = 'depth'
@@ -74,7 +81,7 @@ export function* bfs(search: Search): SearchRun {
       if (limit !== null) break
       batchSize = expander.expand(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1))
     }
-    if (limit === null && !findings.enough) saveCheckpoint()
+    if (limit === null && !findings.enough && lassos.length === 0) saveCheckpoint()
   } catch (error) {
     if (!isOutOfMemory(error)) {
       storage.stopCompiled()
@@ -99,6 +106,6 @@ export function* bfs(search: Search): SearchRun {
     guarantee: null,
     parents,
     parentBytes: parents.bytes + storage.bytes,
-    lassos: [],
+    lassos,
   }
 }
