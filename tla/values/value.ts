@@ -259,15 +259,21 @@ export function textOf(value: Operand): string {
   if (typeof value === 'number') return String(value)
   if (value instanceof ModelValue) return value.name
   if (value instanceof LazySet) return value.about
-  value.text ??= write(value)
+  value.text ??= writeValue(value, textOf, ({ elements }) => elements)
   return value.text
 }
 
-function write(value: Composite): string {
-  if (value instanceof ListedSet) return `{${value.elements.map(textOf).join(', ')}}`
-  if (value.isSequence) return `<<${value.values.map(textOf).join(', ')}>>`
-  const entries = value.domain.elements.map((argument, i) => [argument, textOf(value.values[i] as TlaValue)] as const)
+/**
+ * Formats a set or function.
+ *
+ * @param format formats a component
+ * @param arrange returns the elements of a set or domain in the order in which they are written
+ */
+export function writeValue(value: Composite, format: (part: TlaValue) => string, arrange: (set: ListedSet) => readonly TlaValue[]): string {
+  if (value instanceof ListedSet) return `{${arrange(value).map(format).join(', ')}}`
+  if (value.isSequence) return `<<${value.values.map(format).join(', ')}>>`
+  const entries = arrange(value.domain).map((argument) => [argument, format(value.values[value.indexOf(argument)] as TlaValue)] as const)
   if (entries.every(([argument]) => typeof argument === 'string' && /^[A-Za-z_]\w*$/.test(argument)))
     return `[${entries.map(([argument, text]) => `${argument as string} |-> ${text}`).join(', ')}]`
-  return `(${entries.map(([argument, text]) => `${textOf(argument)} :> ${text}`).join(' @@ ')})`
+  return `(${entries.map(([argument, text]) => `${format(argument)} :> ${text}`).join(' @@ ')})`
 }
