@@ -19,6 +19,7 @@ const functionKeys = [
   'calls',
   'itf',
   'tlc',
+  'searchHooks',
 ] as const
 const dataKeys = [
   'name',

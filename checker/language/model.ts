@@ -7,6 +7,7 @@ import type { ConstantDecls, Constants } from './constants.ts'
 import type { FairSteps } from './fairness.ts'
 import type { PropertyBuilder, PropertyRecord } from './properties.ts'
 import type { Call, Roles, StepTaken } from './roles.ts'
+import type { SearchHooks } from './search-hooks.ts'
 import type { Layout, StateObject, StateView } from './state.ts'
 import type { Symmetry, SymmetrySpec } from './symmetry.ts'
 import type { TemporalFormula } from './temporal.ts'
@@ -77,8 +78,11 @@ export type BugSwitch<B> = (name: keyof B & string) => boolean
 export interface TlcFormat {
   readonly variables: (s: StateObject) => Readonly<Record<string, Json>>
   readonly action: (step: StepTaken) => Json
-  /** The configuration's ALIAS: extra text for each state of a trace, computed from it and the next state. */
-  readonly alias: { readonly name: string; readonly of: (now: StateObject, next: StateObject) => string } | null
+  /** The configuration's ALIAS: extra text for each state of a trace, computed from it, the next state and the states before it. */
+  readonly alias: {
+    readonly name: string
+    readonly of: (now: StateObject, next: StateObject, earlier?: () => readonly StateObject[]) => string
+  } | null
   /** Returns the groups of slots that a trace with these states shows as single variables. */
   readonly joined?: (states: readonly StateObject[]) => readonly JoinedSlots[]
   /** The values that an implementation of the specification needs, encoded in ITF instead of as TLA+ text. */
@@ -195,6 +199,8 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly itf?: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
   /** Set by TLA+ specifications, for traces in TLC's format. */
   readonly tlc?: (c: Constants<C>) => TlcFormat
+  /** Set by TLA+ specifications, for properties that are decided after the search. */
+  readonly searchHooks?: (c: Constants<C>) => SearchHooks
   /** Configurations with their expected results. */
   readonly instances?: readonly Instance[]
   /** The modelled aspects, one sentence each, for the model's documentation. */
@@ -238,6 +244,7 @@ export interface ErasedSpec {
   readonly internal?: InternalState
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
   readonly tlc?: (c: object) => TlcFormat
+  readonly searchHooks?: (c: object) => SearchHooks
 }
 
 /** Whether a value is a model, even one created by another copy of this package. */

@@ -145,6 +145,8 @@ function propertyDetail(name: string, property: PropertyResult): string {
   }
   if (kind === 'sometimes' && verdict === 'holds') return `(witness at depth ${depth})`
   if (kind === 'sometimes') return `(${message ?? 'no witness so far'})`
+  // A property of the whole search, such as a POSTCONDITION, has a message but no depth.
+  if (depth === null && message !== null) return `(${message})`
   if (verdict === 'violated' && part === null && message === defaultViolationMessage(property.sentence)) return `(depth ${depth})`
   return verdict === 'violated' ? `(depth ${depth}: ${findingText({ property: name, part, message: message ?? '' })})` : ''
 }

@@ -87,7 +87,8 @@ function renderAlias({ program: { tlc }, simulation, states }: Replay, width: nu
   const { name, of } = tlc.alias
   const textAt = (i: number): string => {
     try {
-      return of(simulation.view(states[i] as State), simulation.view((states[i + 1] ?? states[i]) as State))
+      const earlier = () => states.slice(0, i).map(simulation.view)
+      return of(simulation.view(states[i] as State), simulation.view((states[i + 1] ?? states[i]) as State), earlier)
     } catch (error) {
       return `cannot be evaluated: ${thrownText(error)}`
     }

@@ -1,0 +1,43 @@
+/** Lets a front end decide properties of a whole search, such as a POSTCONDITION of a TLA+ specification. */
+import type { StateObject } from './state.ts'
+import type { Strategy, Trace } from './trace.ts'
+
+/** The slot in which a TLA+ specification that depends on the search numbers its states. It is not a variable, so drawings omit it. */
+export const nodeSlot = '#state'
+
+export interface SearchHooks {
+  /**
+   * Called before the search starts.
+   * @throws UserError `bad-option` if the model cannot be checked in this way
+   */
+  readonly requireSupported: (search: { readonly strategy: Strategy; readonly hasCheckpoints: boolean }) => void
+  /** Called after the search, unless a limit ended it. Yields often, and is abandoned if a limit is reached meanwhile. */
+  readonly conclude: (search: FinishedSearch) => Generator<void, SearchConclusion, void>
+  /** The properties that `conclude` decides. The model declares each as an invariant that is always true. */
+  readonly properties: readonly string[]
+}
+
+export interface FinishedSearch {
+  /** The names of the selected properties. */
+  readonly properties: readonly string[]
+  readonly distinct: number
+  readonly generated: number
+  /** The number of states on each level of a breadth-first search. */
+  readonly levels: readonly number[]
+  readonly seconds: number
+  readonly usedSymmetry: boolean
+  /** The first counterexample and its states, or `null` if there is none. */
+  readonly counterexample: { readonly trace: Trace; readonly states: () => readonly StateObject[] } | null
+}
+
+export interface SearchConclusion {
+  /** The results of the selected `SearchHooks.properties`. */
+  readonly verdicts: ReadonlyMap<string, FinalVerdict>
+  /** If the model itself stopped the search before its end, the reason. The other properties are then undecided. */
+  readonly stopped: string | null
+}
+
+export interface FinalVerdict {
+  readonly verdict: 'holds' | 'violated' | 'inconclusive'
+  readonly message: string | null
+}
