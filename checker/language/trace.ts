@@ -43,4 +43,6 @@ export interface Trace {
   readonly loop?: number
   /** `false` if the check ignored the model's fairness assumptions; absent otherwise. */
   readonly fairness?: false
+  /** Present on a `path` if a model function threw in its last state or step. */
+  readonly endsInError?: true
 }

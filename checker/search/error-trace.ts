@@ -67,7 +67,8 @@ export function* attachErrorTrace(
       ...provenance,
       property: '',
       kind: 'path',
-      message: `evaluation fails in ${error.message}`,
+      message: `led to an error: ${error.message}`,
+      endsInError: true,
       initial: stateRecord(search, states[0] as Int32Array),
       steps: instances.map((instance) => stepOf(search, instance)),
     }

@@ -6,6 +6,7 @@ import { pick } from '../../core/collections.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
 import { findChangedFiles, type SourceDigests } from '../loading/source-digests.ts'
+import { parseSpecificationName } from '../loading/specification-name.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
 export interface SearchIdentity {
@@ -20,6 +21,8 @@ export interface SearchIdentity {
   readonly properties: readonly string[]
   readonly fairness: boolean
   readonly symmetry: boolean
+  /** Absent if false. */
+  readonly trustSymmetry?: true | undefined
   readonly maxViolations: number
 }
 
@@ -33,6 +36,7 @@ export function identifySearch(program: Program, request: CheckRequest, files: S
     properties: [...program.properties.keys()].sort(),
     fairness: program.fairness,
     symmetry: request.symmetry === true,
+    ...(parseSpecificationName(request.model)?.trustSymmetry && { trustSymmetry: true }),
     maxViolations: request.maxViolations ?? 1,
   }
 }
@@ -67,6 +71,7 @@ export function describeDifferences(saved: SearchIdentity, requested: SearchIden
     !sameJson(saved.properties, requested.properties) && `the properties were ${list(saved.properties)}`,
     saved.fairness !== requested.fairness && `fairness was ${saved.fairness ? 'on' : 'off'}`,
     saved.symmetry !== requested.symmetry && `--symmetry was ${saved.symmetry ? 'on' : 'off'}`,
+    saved.trustSymmetry !== requested.trustSymmetry && `--trust-symmetry was ${saved.trustSymmetry ? 'on' : 'off'}`,
     saved.maxViolations !== requested.maxViolations && `--max-violations was ${saved.maxViolations}`,
   ].flatMap((difference) => (difference === false ? [] : [visible(difference)]))
 }

@@ -2,26 +2,30 @@
 import { type Command as Commander, Option } from 'commander'
 import { programForCheck } from '../../checker/check.ts'
 import type { Strategy } from '../../checker/index.ts'
+import { traceOfError } from '../../checker/search/error-trace.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { findWorkersConflict, walkDefaults } from '../../checker/plan.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
-import { UserError } from '../../core/errors.ts'
+import { thrownText, UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import { visible } from '../../core/text/text.ts'
+import { replay } from '../../traces/document/replay.ts'
 import type { DriverSession } from '../../traces/drivers/session.ts'
+import { showTrace } from '../../traces/drawing/show.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { defaultThreadCount, freeCores, usableCores } from '../jobs/cores.ts'
 import type { CheckRunner } from '../jobs/outcome.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
-import { commandsAfterCheck } from '../output/next-commands.ts'
+import { commandLines, commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { headerText, strategyNames } from '../output/summary.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import type { ParallelRunOptions } from './run-tables.ts'
 import { search } from './search.ts'
@@ -60,7 +64,7 @@ interface CheckFlags extends DriverFlags {
 }
 
 export const defineCheck: Command = (command, io, end) => {
-  addConfigOption(command.optionsGroup('What to check:'), 'argument')
+  addSpecificationOptions(command.optionsGroup('What to check:'), 'argument')
   addDriverOptions(command, 'check real nodes of the protocol instead of the model; the shell command starts a node driver')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
@@ -118,7 +122,7 @@ export const defineCheck: Command = (command, io, end) => {
       if (flags.driver !== undefined)
         rejectOptions(
           command,
-          ['bug', 'table', 'sweep', 'seeds', 'queue', 'disk', 'resume', 'symmetry'],
+          ['bug', 'table', 'sweep', 'seeds', 'queue', 'disk', 'resume', 'symmetry', ...specificationOptions],
           'cannot be combined with --driver',
         )
       if (flags.table === undefined) {
@@ -283,7 +287,23 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const saving = flags.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
-  const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io)
+  const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io).catch((error: unknown) => {
+    const trace = session === undefined ? traceOfError(error) : null
+    if (trace === null) throw error
+    try {
+      if (!json) io.stdout.write(`\n${showTrace(loaded.model, trace, printing)}\n`)
+      if (request.out !== undefined) saving?.saveTrace(trace, request.out, io, loaded)
+      if (html !== undefined && pages !== null) {
+        const report = pages.traceReport(replay(loaded.model, trace), { command: reproduceCommand(request) })
+        saveText(pages.reportHtml(report), html, io, '--html')
+      }
+      if (!json) io.stdout.write(commandLines(commandsAfterCheck({ request, isFound: true, saved: request.out, html: '-' }).slice(0, 2)))
+    } catch (second) {
+      // The evaluation error is the result of the check, so a failure to show or save its trace must not replace it.
+      io.stderr.write(`warning: the trace to the error is unavailable: ${visible(thrownText(second))}\n`)
+    }
+    throw error
+  })
   const { minimal } = searched
   const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
   const confirmed = (await session?.confirmResult(searched.result)) ?? searched.result

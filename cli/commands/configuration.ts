@@ -1,28 +1,78 @@
-/**
- * The `--config` option. It is folded into the model name as `Spec.tla#file.cfg`, so traces, queue jobs and printed commands need no
- * separate field for it.
- */
-import { dirname, relative } from 'node:path'
+/** The options that affect how a TLA+ specification is loaded. They are folded into the model name; see `specification-name.ts`. */
+import { existsSync } from 'node:fs'
+import { dirname, relative, resolve } from 'node:path'
 import type { Command as Commander } from 'commander'
-import { UserError } from '../../core/errors.ts'
+import { badOption } from '../../core/errors.ts'
+import { modelNames } from '../../models/by-name.ts'
+import { addLoadOptions, formatSpecificationName, parseSpecificationName, type SpecificationName } from '../loading/specification-name.ts'
+import { collect } from './command.ts'
 
-/** Adds `--config` to a command. `model` states whether the command takes its model as the first argument or from `--model`, which takes precedence. */
-export function addConfigOption(command: Commander, model: 'argument' | 'option'): Commander {
-  return command
-    .option('--config <file>', 'TLA+ configuration file (default: the .cfg file next to the specification)')
-    .hook('preAction', () => {
-      const { config, model: modelName } = command.opts<{ config?: string; model?: string }>()
-      if (config === undefined) return
-      if (model === 'argument' && modelName === undefined) command.processedArgs[0] = appendConfiguration(command.processedArgs[0], config)
-      else if (modelName !== undefined) command.setOptionValue('model', appendConfiguration(modelName, config))
-      else throw new UserError('bad-option', '--config requires a TLA+ specification; add --model with the .tla file')
-    })
+export interface SpecificationFlags {
+  readonly config?: string
+  readonly strict?: boolean
+  readonly trustSymmetry?: boolean
+  readonly modulePath?: readonly string[]
 }
 
-/** Returns `name#configuration`, with the configuration's path relative to the specification. */
-function appendConfiguration(name: string | undefined, configuration: string): string {
-  if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} already includes a configuration; remove --config`)
-  if (name === undefined || !/\.tla$/i.test(name))
-    throw new UserError('bad-option', '--config applies only to TLA+ specifications (.tla files); remove it')
-  return `${name}#${relative(dirname(name), configuration)}`
+/** The attribute names of the options. */
+export const specificationOptions: readonly (keyof SpecificationFlags)[] = ['config', 'strict', 'trustSymmetry', 'modulePath']
+
+/**
+ * Adds the TLA+ options to a command.
+ * @param model whether the command takes its model as the first argument or from `--model`, which takes precedence
+ */
+export function addSpecificationOptions(command: Commander, model: 'argument' | 'option'): Commander {
+  return addModulePathOption(
+    command
+      .option('--config <file>', 'TLA+ configuration file (default: the .cfg file next to the specification)')
+      .option('--strict', 'reject a TLA+ specification that TLC rejects, instead of warning')
+      .option('--trust-symmetry', 'use the SYMMETRY of a TLA+ configuration without verifying it, as TLC does'),
+  ).hook('preAction', () => {
+    const flags = command.opts<SpecificationFlags & { readonly model?: string }>()
+    if (findGivenOption(flags) === undefined) return
+    const argument: string | undefined = command.processedArgs[0]
+    const hasModelOption = command.options.some(({ long }) => long === '--model')
+    if (flags.model !== undefined) command.setOptionValue('model', foldOptions(flags.model, flags))
+    else if (model === 'argument' && !(hasModelOption && isTraceFile(argument ?? '', '.')))
+      command.processedArgs[0] = foldOptions(argument, flags)
+    else if (flags.config !== undefined) throw badOption('--config requires a TLA+ specification; add --model with the .tla file')
+    else command.setOptionValue('model', formatSpecificationName(applyFlags(unnamed, flags)))
+  })
+}
+
+export function addModulePathOption(command: Commander): Commander {
+  return command.option('--module-path <folder>', 'also look for TLA+ modules here, before those in TLA_PATH (repeatable)', collect)
+}
+
+/** `--out` accepts any file name, so every file that is not a model counts as a trace. */
+export function isTraceFile(name: string, cwd: string): boolean {
+  if (/\.([cm]?[jt]s|tla(#.+)?)$/i.test(name) || modelNames.includes(name)) return false
+  return name === '-' || /\.(json|gz)$/i.test(name) || existsSync(resolve(cwd, name))
+}
+
+const unnamed: SpecificationName = { path: '', config: undefined, strict: false, trustSymmetry: false, modulePath: [] }
+
+/**
+ * Returns a model name that includes the options.
+ * @throws UserError if the model is not a TLA+ specification
+ */
+export function foldOptions(name: string | undefined, flags: SpecificationFlags): string {
+  const specification = parseSpecificationName(name ?? '')
+  if (specification === null) throw badOption(`${findGivenOption(flags)} applies only to TLA+ specifications (.tla files); remove it`)
+  if (flags.config !== undefined && specification.config !== undefined)
+    throw badOption(`${name} already includes a configuration; remove --config`)
+  return formatSpecificationName(applyFlags(specification, flags))
+}
+
+function applyFlags(specification: SpecificationName, flags: SpecificationFlags): SpecificationName {
+  const { config, strict = false, trustSymmetry = false, modulePath = [] } = flags
+  return {
+    ...addLoadOptions(specification, { strict, trustSymmetry, modulePath }),
+    ...(config !== undefined && { config: relative(dirname(specification.path), config) }),
+  }
+}
+
+/** Returns the first of the options that the user gave, as it is typed. */
+function findGivenOption(flags: SpecificationFlags): string | undefined {
+  return specificationOptions.find((name) => flags[name] !== undefined)?.replace(/^|[A-Z]/g, (letter) => `-${letter.toLowerCase() || '-'}`)
 }

@@ -20,7 +20,7 @@ import { commandText, type DriverFlags, driverOptions, modelOptions, shellQuote 
 import { warningsText } from '../output/warnings.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions, isTraceFile, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import { findUnusedName, loadModelOfTrace, readDocument, saveTrace } from './trace-file.ts'
 
@@ -36,7 +36,7 @@ interface Flags extends DriverFlags {
 }
 
 export const defineExplore: Command = (command, io, end) => {
-  addConfigOption(command, 'argument').option('--model <model>', 'model name or file of a trace (default: the model named in the trace)')
+  addSpecificationOptions(command, 'argument').option('--model <model>', 'model name or file of a trace (default: the model named in the trace)')
   addDriverOptions(command, 'step through real nodes of the protocol instead of the model; the shell command starts a node driver')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
@@ -80,19 +80,13 @@ interface ExploreRequest {
 function parseRequest(name: string, flags: Flags, command: Commander, io: Io): ExploreRequest {
   const { set = [], bug = [], property = [] } = flags
   const isTrace = isTraceFile(name, io.cwd)
-  if (flags.driver !== undefined) rejectOptions(command, ['bug', 'model', 'config'], 'cannot be combined with --driver')
+  if (flags.driver !== undefined) rejectOptions(command, ['bug', 'model', ...specificationOptions], 'cannot be combined with --driver')
   if (isTrace) rejectOptions(command, ['bug'], 'cannot be combined with a trace, which records its bugs')
   else rejectOptions(command, ['model'], `requires a trace, but ${name} is a model`)
   const hash = flags.at === undefined ? null : parseLinkFragment(flags.at)
   if (flags.out !== undefined) requireWritableFolder(flags.out, io.cwd)
   const selection = { constants: parseAssignments(set), bugs: [...new Set(bug)], properties: [...new Set(property)] }
   return { name, trace: isTrace ? readDocument(name, io.cwd) : null, selection, hash, flags }
-}
-
-/** `--out` accepts any file name, so every file that is not a model counts as a trace. */
-function isTraceFile(name: string, cwd: string): boolean {
-  if (/\.([cm]?[jt]s|tla(#.+)?)$/i.test(name) || modelNames.includes(name)) return false
-  return name === '-' || /\.(json|gz)$/i.test(name) || existsSync(resolve(cwd, name))
 }
 
 async function exploreModel(request: ExploreRequest, io: Io): Promise<number> {

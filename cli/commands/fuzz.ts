@@ -12,7 +12,7 @@ import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import { loadTarget } from './load-target.ts'
 import { targetOptions } from './replay-on.ts'
@@ -34,7 +34,7 @@ interface Flags extends DriverFlags {
 const statuses = { conforms: exitStatus.holds, diverged: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
 
 export const defineFuzz: Command = (command, io, end) => {
-  addConfigOption(command, 'argument')
+  addSpecificationOptions(command, 'argument')
     .option(
       '--on <target>',
       `system to test: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an implementation`,

@@ -16,7 +16,7 @@ import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { loadModel, looksLikeFile } from '../loading/load-model.ts'
 import { titleOf } from '../output/summary.ts'
 import type { Command } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions } from './configuration.ts'
 
 interface ModelDescription {
   readonly name: string
@@ -37,7 +37,7 @@ interface ModelDescription {
 }
 
 export const defineList: Command = (command, io, end) => {
-  addConfigOption(command, 'argument')
+  addSpecificationOptions(command, 'argument')
     .option('--json', 'print the result as a single JSON document')
     .addHelpText(
       'after',

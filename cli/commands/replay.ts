@@ -1,6 +1,8 @@
 /** `counterpoint replay`: re-executes a trace in its model, and reports whether its violation or witness still occurs. */
 
 import type { Command as Commander } from 'commander'
+import type { State } from '../../checker/index.ts'
+import { isLiveness } from '../../checker/language/properties.ts'
 import { findingText, type Replay, targets } from '../../api/traces.ts'
 import type { Verdict } from '../../checker/index.ts'
 import { badOption, UserError } from '../../core/errors.ts'
@@ -13,7 +15,7 @@ import { shellQuote } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { type Command, collect } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import type { NodeReplayFlags } from './replay-nodes.ts'
 import { replayOnTarget, type TargetFlags } from './replay-on.ts'
@@ -25,7 +27,7 @@ interface Flags extends TargetFlags, NodeReplayFlags {}
 const guidedSearchOptions = ['set', 'property', 'maxStates', 'time', 'memory']
 
 export const defineReplay: Command = (command, io, end) => {
-  addConfigOption(command, 'option')
+  addSpecificationOptions(command, 'option')
     .option('--model <model>', 'model name or file (default: the model named in the trace)')
     .option('--json', 'print the result as a single JSON document')
     .optionsGroup('On a real system:')
@@ -62,6 +64,7 @@ export const defineReplay: Command = (command, io, end) => {
           'bad-option',
           `--${targetOnlyFlag} requires a real system; select one with --on or --driver, or remove --${targetOnlyFlag}`,
         )
+      if (replayed.trace.endsInError) repeatEvaluation(replayed)
       io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, printing))
       end(exitStatus[verdictOf(replayed)])
     })
@@ -90,7 +93,7 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
         throw badOption(
           `${file} is a trace of the model in ${trace.file}, but a node driver ("driver": 1) accepts only traces of bundled models; replay it with an implementation driver ("implementation": 1), or test the nodes with counterpoint check MODEL --driver CMD`,
         )
-      rejectOptions(command, ['model', 'runs'], 'cannot be combined with a node driver')
+      rejectOptions(command, ['model', ...specificationOptions, 'runs'], 'cannot be combined with a node driver')
       const { replayOnNodes } = await import('./replay-nodes.ts')
       return replayOnNodes({ file, trace, process }, flags, io)
     }
@@ -105,8 +108,21 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
   return withDriver(flags, io, replayOnProcess)
 }
 
+/**
+ * Evaluates the boundary, the safety properties and the actions at the end of a trace.
+ * @throws UserError if the error that ended the trace still occurs
+ */
+function repeatEvaluation({ simulation, states }: Replay): void {
+  const [last, previous] = [states.at(-1) as State, states.at(-2)]
+  if (previous !== undefined) simulation.judgeStep(previous, last)
+  simulation.judge(last)
+  if (simulation.inside(last)) for (const { after } of simulation.transitions(last)) simulation.judgeStep(last, after)
+}
+
 /** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */
-function verdictOf({ trace, finding }: Replay): Verdict {
+function verdictOf({ trace, finding, program }: Replay): Verdict {
+  // Only a search evaluates a view, fairness and liveness properties.
+  if (trace.endsInError && (program.model.spec.alikeBy !== undefined || [...program.properties.values()].some(isLiveness))) return 'inconclusive'
   if (trace.kind === 'path') return 'holds'
   if (trace.kind === 'sometimes') return finding === null ? 'inconclusive' : 'holds'
   return finding === null ? 'holds' : 'violated'

@@ -11,12 +11,14 @@ import { traceMermaid } from '../../traces/document/mermaid.ts'
 import { traceTlc } from '../../traces/document/tlc.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
 import { exitStatus, textOptionsFor } from '../io.ts'
+import { chooseRecordedModel } from '../loading/load-model.ts'
+import { mapModelPath } from '../loading/specification-name.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandLines, commandsAfterShow } from '../output/next-commands.ts'
 import { commandText, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { rejectOptions } from './driver-options.ts'
 import { openDrawing, readDocument } from './trace-file.ts'
 
@@ -39,7 +41,7 @@ const exporters = {
 } as const
 
 export const defineShow: Command = (command, io, end) => {
-  addConfigOption(command, 'option')
+  addSpecificationOptions(command, 'option')
     .option('--model <model>', 'model name or file (default: the model named in the trace)')
     .option('--width <columns>', 'width of the diagram (default: the terminal width, or 80)', integerAtLeast(40))
     .option('--html <file>', 'export a self-contained HTML report')
@@ -53,7 +55,7 @@ export const defineShow: Command = (command, io, end) => {
     )
     .action(async (file: string, { model, width, inputs, ...flags }: Flags) => {
       if (inputs !== undefined) {
-        rejectOptions(command, ['model', 'width', ...Object.keys(exporters)], 'cannot be combined with --inputs')
+        rejectOptions(command, ['model', ...specificationOptions, 'width', ...Object.keys(exporters)], 'cannot be combined with --inputs')
         io.stdout.write(formatInputs(readDocument(file, io.cwd), inputs, file))
         return end(exitStatus.holds)
       }
@@ -121,8 +123,9 @@ function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string
   if (trace.driver !== undefined) return onDriver('replay', file)
   // A plain path violates and witnesses nothing, so no search would report it.
   if (kind === 'path') return `counterpoint replay ${shellQuote(file)}`
+  const recorded = trace.file === undefined ? trace.model : mapModelPath(trace.file, (path) => (file === '-' ? path : join(dirname(file), path)))
   return reproduceCommand({
-    model: model ?? (trace.file === undefined ? trace.model : file === '-' ? trace.file : join(dirname(file), trace.file)),
+    model: chooseRecordedModel(recorded, model, '.'),
     constants,
     bugs,
     ...(kind === 'sometimes' ? { witness: property } : { properties: [property] }),

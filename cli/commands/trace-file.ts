@@ -10,7 +10,8 @@ import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { selfContained, storedDrawable } from '../../traces/drawing/drawable.ts'
 import type { Io } from '../io.ts'
-import { type LoadedModel, loadBundledModel, loadModel } from '../loading/load-model.ts'
+import { chooseRecordedModel, type LoadedModel, loadBundledModel, loadModel } from '../loading/load-model.ts'
+import { mapModelPath, parseBareOptions } from '../loading/specification-name.ts'
 import { type InputFile, readText, resolveRelativeTo, saveText, validateOutputs } from '../output/files.ts'
 
 interface TraceInputs {
@@ -34,7 +35,7 @@ export async function openTrace(file: string, cwd: string, override: string | un
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
   if (trace.driver !== undefined && override !== undefined)
-    throw new UserError('bad-option', `${file} is a trace of real nodes, which has no model; remove --model`)
+    throw new UserError('bad-option', `${file} is a trace of real nodes, which has no model; remove ${parseBareOptions(override) === null ? '--model' : 'the TLA+ options'}`)
   const ofRealNodes = trace.driver === undefined ? null : storedDrawable(trace)
   if (ofRealNodes !== null) return { ...ofRealNodes, reads: [['trace', file]] }
   try {
@@ -80,7 +81,7 @@ export function saveTrace(
   { model, file: modelFile }: Pick<LoadedModel, 'model' | 'file'>,
 ): void {
   const folder = dirname(resolve(io.cwd, file))
-  const located = modelFile === null ? trace : { ...trace, file: relative(folder, modelFile).split(sep).join('/') }
+  const located = modelFile === null ? trace : { ...trace, file: mapModelPath(modelFile, (path) => relative(folder, path)).split(sep).join('/') }
   saveText(writeTrace(selfContained(replay(model, located))), file, io)
 }
 
@@ -125,10 +126,11 @@ export async function loadModelOfTrace(
       'bad-trace',
       `${file}: the trace was found on real nodes of ${trace.driver.name}; give the driver's command with --driver`,
     )
-  if (override !== undefined) return loadModel(override, cwd)
+  const name = chooseRecordedModel(trace.file === undefined ? '' : resolveRelativeTo(file, trace.file, cwd), override, cwd)
+  if (override !== undefined) return loadModel(name, cwd)
   try {
     if (trace.file === undefined) return await loadBundledModel(trace.model)
-    return await loadModel(resolveRelativeTo(file, trace.file, cwd), cwd)
+    return await loadModel(name, cwd)
   } catch (error) {
     throw isUserError(error)
       ? new UserError('bad-trace', `${file}: the trace's model cannot be loaded: ${error.message}; or specify the model file with --model`)

@@ -9,14 +9,15 @@ import { showValidation } from '../../traces/validation/show-validation.ts'
 import { validating } from '../../traces/validation/validate.ts'
 import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
-import { type LoadedModel, loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { chooseRecordedModel, type LoadedModel, loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { parseBareOptions } from '../loading/specification-name.ts'
 import { type OutputFile, readText, redirectForOutputs, resolveRelativeTo, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { formatSeconds, integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
-import { addConfigOption } from './configuration.ts'
+import { addSpecificationOptions } from './configuration.ts'
 import { saveTrace } from './trace-file.ts'
 
 interface Flags {
@@ -33,7 +34,7 @@ interface Flags {
 }
 
 export const defineValidate: Command = (command, io, end) => {
-  addConfigOption(command, 'option')
+  addSpecificationOptions(command, 'option')
     .option('--model <model>', 'model name or file (default: the model named in the log header)')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug (repeatable)', collect)
@@ -121,8 +122,8 @@ function resolveOptions(header: LogHeader, flags: Flags, where: string): Validat
 
 /** Loads the model from `--model`, or else from the header, whose path is relative to the log. */
 async function loadModelOfLog(file: string, header: LogHeader, flags: Flags, cwd: string): Promise<LoadedModel> {
-  if (flags.model !== undefined) return loadModel(flags.model, cwd)
+  if (flags.model !== undefined && parseBareOptions(flags.model) === null) return loadModel(flags.model, cwd)
   const { model } = header
   if (model === undefined) throw new UserError('bad-option', `${file}: the log has no header that names a model; specify one with --model`)
-  return loadModel(looksLikeFile(model) ? resolveRelativeTo(file, model, cwd) : model, cwd)
+  return loadModel(chooseRecordedModel(looksLikeFile(model) ? resolveRelativeTo(file, model, cwd) : model, flags.model, cwd), cwd)
 }

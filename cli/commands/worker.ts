@@ -10,17 +10,19 @@ import { OutageMonitor, openQueue, tryCleanup } from '../jobs/connection.ts'
 import { Consumer, type JobResult, type JobService } from '../jobs/consumer.ts'
 import { fitThreads, usableCores } from '../jobs/cores.ts'
 import { isolatedCapacity, needsIsolation, runIsolated } from '../jobs/isolated-check.ts'
-import { parseJobOptions } from '../jobs/job-options.ts'
+import { parseQueuePayload } from '../jobs/job-options.ts'
 import { runInThread } from '../jobs/job-runner.ts'
 import { type CheckOutcome, verdictOf } from '../jobs/outcome.ts'
 import { RunningJobs } from '../jobs/running-jobs.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
 import type { WorkerSource } from '../jobs/worker-source.ts'
 import { silentProgress } from '../output/progress.ts'
-import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
+import { reproduceCommand } from '../output/reproduce.ts'
 import { packageBuild } from '../package.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
+import { addModulePathOption, foldOptions } from './configuration.ts'
+import { parseSpecificationName } from '../loading/specification-name.ts'
 import { type HistoryJob, historyTopic } from './verify/queued.ts'
 import { type HistoryOutcome, parseHistoryJobOptions } from './verify/remote-job.ts'
 
@@ -28,10 +30,11 @@ interface Flags {
   readonly queue: string
   readonly histories?: boolean
   readonly workers?: number
+  readonly modulePath?: readonly string[]
 }
 
 export const defineWorker: Command = (command, io, end) => {
-  command
+  addModulePathOption(command)
     .requiredOption('--queue <url>', 'URL of the Redis or Valkey server that holds the queue')
     .option('--histories', 'also run `verify --queue` jobs that use the bundled specifications')
     .option('--workers <n>', 'maximum number of concurrent jobs per model (default: the number of cores)', integerAtLeast(1))
@@ -39,7 +42,15 @@ export const defineWorker: Command = (command, io, end) => {
       'after',
       '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nThe worker runs until interrupted, then returns unfinished jobs to the queue.\nSet COUNTERPOINT_QUEUE_PASSWORD to keep the password out of the URL.',
     )
-    .action(async (names: readonly string[], flags: Flags) => end(await runWorker(names, flags, io)))
+    .action(async (names: readonly string[], flags: Flags) => end(await runWorker(addModulePath(names, flags), flags, io)))
+}
+
+/** @throws UserError if there is a module path but no TLA+ specification */
+function addModulePath(names: readonly string[], { modulePath }: Flags): readonly string[] {
+  if (modulePath === undefined) return names
+  const specifications = names.filter((name) => parseSpecificationName(name) !== null)
+  if (specifications.length === 0) throw new UserError('bad-option', '--module-path applies only to TLA+ specifications (.tla files); remove it')
+  return names.map((name) => (specifications.includes(name) ? foldOptions(name, { modulePath }) : name))
 }
 
 async function runWorker(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
@@ -103,8 +114,7 @@ async function loadInThread(name: string): Promise<WorkerSource> {
 /** @param totalSlots how many jobs the worker runs at a time, of all kinds */
 function createCheckHandler(name: string, totalSlots: number): JobService['run'] {
   return async (payload, edition, signal) => {
-    // The submitter may use another name or path for the model.
-    const request: CheckRequest = { ...parseJobOptions(payload), model: name }
+    const request = parseQueuePayload(payload, name)
     const toResult = (outcome: CheckOutcome): JobResult => {
       const detail = 'result' in outcome ? verdictOf(outcome) : 'refused' in outcome ? outcome.refused : outcome.failed
       return { outcome, line: `${reproduceCommand(request)}: ${detail}`, hasVerdict: 'result' in outcome }

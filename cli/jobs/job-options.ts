@@ -1,6 +1,7 @@
 /** The check options that can be sent to a thread or a queue worker. */
 import { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
+import { formatSpecificationName, parseSpecificationName } from '../loading/specification-name.ts'
 import type { CheckRequest, DriverFlags } from '../output/reproduce.ts'
 
 /** A check request without its model, output files, and values that cannot be serialized. */
@@ -12,6 +13,30 @@ export type CheckJobOptions = Omit<
 export function toJobOptions(request: CheckRequest): CheckJobOptions {
   const { model: _, out: __, table: ___, signal: ____, journal: _____, walked: ______, workers: _______, ...options } = request
   return options
+}
+
+/** The TLA+ options that the submitter of a job chooses. The module path is the worker's own, as are the files. */
+interface QueuedLoadOptions {
+  readonly strict?: true
+  readonly trustSymmetry?: true
+}
+
+export function toQueuePayload(request: CheckRequest): CheckJobOptions & QueuedLoadOptions {
+  const { strict, trustSymmetry } = parseSpecificationName(request.model) ?? {}
+  return { ...toJobOptions(request), ...(strict && { strict }), ...(trustSymmetry && { trustSymmetry }) }
+}
+
+/**
+ * Returns the request for a job from the queue.
+ * @param model the worker's name for the model, since the submitter may use another path
+ * @throws UserError for an unknown option
+ */
+export function parseQueuePayload(payload: unknown, model: string): CheckRequest {
+  const specification = parseSpecificationName(model)
+  if (specification === null || typeof payload !== 'object' || payload === null) return { ...parseJobOptions(payload), model }
+  const { strict, trustSymmetry, ...options } = payload as QueuedLoadOptions
+  const name = formatSpecificationName({ ...specification, strict: strict === true, trustSymmetry: trustSymmetry === true })
+  return { ...parseJobOptions(options), model: name }
 }
 
 const request = z

@@ -4,10 +4,11 @@ import { basename } from 'node:path'
 import { UserError } from '../../core/errors.ts'
 import type { Io } from '../io.ts'
 import type { LoadedModel } from '../loading/load-model.ts'
+import { formatSpecificationName, parseSpecificationName } from '../loading/specification-name.ts'
 import { commandText } from '../output/reproduce.ts'
 import { packageBuild } from '../package.ts'
 import { openQueue } from './connection.ts'
-import { toJobOptions } from './job-options.ts'
+import { toQueuePayload } from './job-options.ts'
 import type { CheckOutcome, CheckRunner } from './outcome.ts'
 import type { Topic } from './queue.ts'
 import { takeSnapshot } from './snapshot.ts'
@@ -15,8 +16,9 @@ import { submit } from './submit.ts'
 
 /** Returns the queue topic of a model. A TLA+ specification has one topic for each configuration. */
 export function checkTopic({ model, file }: LoadedModel): Topic {
-  const [, name, configuration = `${name}.cfg`] = /([^\\/]+)\.tla(?:#(.+))?$/is.exec(file ?? '') ?? []
-  const parts = ['counterpoint', model.name, ...(name === undefined ? [] : [basename(configuration)])]
+  const specification = parseSpecificationName(file ?? '')
+  const configuration = specification && (specification.config ?? specification.path.replace(/\.tla$/i, '.cfg'))
+  const parts = ['counterpoint', model.name, ...(configuration === null ? [] : [basename(configuration)])]
   return { name: parts.map(encodeURIComponent).join('-'), noun: 'model' }
 }
 
@@ -32,9 +34,13 @@ export async function createQueueRunner(loaded: LoadedModel, url: string, io: Io
   const connection = await openQueue(url, io)
   return {
     run: (requests, signal, done) => {
-      const command = commandText('worker', [requests[0]?.model ?? ''], [])
+      const name = requests[0]?.model ?? ''
+      const specification = parseSpecificationName(name)
+      // Each job carries these two options, so a worker does not take them.
+      const workerName = specification === null ? name : formatSpecificationName({ ...specification, strict: false, trustSymmetry: false })
+      const command = commandText('worker', [workerName], [])
       const noWorkerHint = `no worker is available for ${loaded.model.name} yet; start one: ${command} --queue <url>`
-      return submit<CheckOutcome>(connection, { ...common, payloads: requests.map(toJobOptions), signal, done, noWorkerHint }, io)
+      return submit<CheckOutcome>(connection, { ...common, payloads: requests.map(toQueuePayload), signal, done, noWorkerHint }, io)
     },
     end: async () => connection.close(),
   }

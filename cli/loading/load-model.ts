@@ -11,11 +11,12 @@ import { modelNamed, modelNames } from '../../models/by-name.ts'
 import { addImport, sourceFilesOf } from './import-graph.ts'
 import { prepareLoading } from './install-hooks.ts'
 import { describeLoadFailure } from './load-failure.ts'
+import { formatSpecificationName, splitModelName, parseBareOptions, parseSpecificationName, addLoadOptions, type SpecificationName } from './specification-name.ts'
 import { userFiles } from './user-files.ts'
 
 export interface LoadedModel {
   readonly model: Model
-  /** The absolute path of the user's file, including any `#configuration` suffix; `null` for a bundled model. */
+  /** The absolute path of the user's file, with the suffix of a `SpecificationName`; `null` for a bundled model. */
   readonly file: string | null
   /** The absolute paths of all the model's files, main file first. Empty for a bundled model. */
   readonly parts: readonly string[]
@@ -28,25 +29,46 @@ export interface LoadedModel {
  * const { model } = await loadModel('Lease.tla#small.cfg', process.cwd())
  */
 export async function loadModel(name: string, cwd: string): Promise<LoadedModel> {
-  const [, specification, configuration] = /^(.+\.tla)(?:#(.+))?$/is.exec(name) ?? []
+  const specification = parseSpecificationName(name)
+  if (specification !== null) return loadSpecification(specification, cwd)
   const file = resolve(cwd, name)
-  if (specification !== undefined) return { ...(await loadSpecification(specification, configuration, cwd)), file }
   if (looksLikeFile(name)) return { model: await loadDefaultExport(name, cwd, modelKind), file, parts: sourceFilesOf(file) }
   return loadBundledModel(name)
 }
 
-async function loadSpecification(
-  shown: string,
-  configuration: string | undefined,
-  cwd: string,
-): Promise<Pick<LoadedModel, 'model' | 'parts'>> {
+/**
+ * Returns the model to load for a trace or log. Omits the recorded module directories that no longer exist, so that others can replace them.
+ * @param recorded the model that the file names, relative to `cwd`
+ * @param override the value of `--model`: another model, or only options for the recorded one
+ * @throws UserError if TLA+ options were given for another kind of model
+ */
+export function chooseRecordedModel(recorded: string, override: string | undefined, cwd: string): string {
+  const added = parseBareOptions(override)
+  if (override !== undefined && added === null) return override
+  const specification = parseSpecificationName(recorded)
+  if (specification === null) {
+    if (override === undefined) return recorded
+    throw new UserError('bad-option', `${splitModelName(override).options[0]} applies only to TLA+ specifications (.tla files); remove it`)
+  }
+  const modulePath = specification.modulePath.filter((directory) => existsSync(resolve(cwd, dirname(specification.path), directory)))
+  const existing = { ...specification, modulePath }
+  return formatSpecificationName(added === null ? existing : addLoadOptions(existing, added))
+}
+
+async function loadSpecification(specification: SpecificationName, cwd: string): Promise<LoadedModel> {
   const [{ loadTla }, { specificationFiles }] = await Promise.all([import('../../tla/index.ts'), import('../../tla/files.ts')])
-  const path = relative(process.cwd(), resolve(cwd, shown))
-  const options = configuration === undefined ? {} : { config: join(dirname(path), configuration) }
+  const { config, strict, trustSymmetry, modulePath } = specification
+  const absolute = resolve(cwd, specification.path)
+  const path = relative(process.cwd(), absolute)
+  const locate = (file: string): string => join(dirname(path), file)
+  const options = { ...(config !== undefined && { config: locate(config) }), strict, trustSymmetry, modulePath: modulePath.map(locate) }
   const model = loadTla(path, options)
-  const parts = specificationFiles(path, options.config).map((part) => resolve(part))
+  const parts = specificationFiles(path, options).map((part) => resolve(part))
   for (const part of parts) addImport(path, part)
-  return { model, parts }
+  // Include the directories of TLA_PATH that supplied modules, so that a saved trace opens without that variable.
+  const used = parts.slice(1).flatMap((part) => (part.endsWith('.tla') ? [relative(dirname(absolute), dirname(part))] : []))
+  const directories = [...new Set([...modulePath, ...used.filter((directory) => directory !== '')])]
+  return { model, parts, file: formatSpecificationName({ ...specification, path: absolute, modulePath: directories }) }
 }
 
 export async function loadBundledModel(name: string): Promise<LoadedModel> {
@@ -72,7 +94,7 @@ export interface ExportKind<T> {
 const modelKind: ExportKind<Model> = { is: isModel, noun: 'model', factory: 'defineModel' }
 
 export function looksLikeFile(name: string): boolean {
-  return /[\\/]/.test(name) || /\.([cm]?[jt]s|tla)$/.test(name)
+  return /[\\/]/.test(name) || /\.([cm]?[jt]s|tla(#.+)?)$/.test(name)
 }
 
 /**

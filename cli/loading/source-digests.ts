@@ -1,7 +1,7 @@
 /** Digests of a model's files. They ensure that a checkpoint or a queue worker uses the same model as the command. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { dirname, relative, sep } from 'node:path'
+import { basename, dirname, relative, sep } from 'node:path'
 import { groupBy } from '../../core/collections.ts'
 
 /** The digest of each file, by its path relative to the model's own file. All installed packages share one entry. */
@@ -24,9 +24,9 @@ export function digestSources(
   { keepLineEndings = false }: { readonly keepLineEndings?: boolean } = {},
 ): SourceDigests {
   const contents = parts.map((part, i) => {
-    const name = relative(dirname(parts[0] ?? ''), part)
-      .split(sep)
-      .join('/')
+    const [main = ''] = parts
+    // A TLA+ module is identified by its name, since the module path may differ between machines.
+    const name = isTlaModule(main) && isTlaModule(part) ? basename(part) : relative(dirname(main), part).split(sep).join('/')
     // Packages may be installed beside the model on one machine, and in a parent directory on another.
     const [, inPackages] = /(?:^|\/)node_modules\/(.+)$/s.exec(name) ?? []
     const bytes = readFileSync(part)
@@ -51,6 +51,10 @@ export function digestSources(
 /** Returns the keys whose digests differ, or that only one side has. */
 export function findChangedFiles(one: SourceDigests, other: SourceDigests): readonly string[] {
   return Object.keys({ ...one, ...other }).filter((name) => one[name] !== other[name])
+}
+
+function isTlaModule(file: string): boolean {
+  return /\.tla$/i.test(file)
 }
 
 /** Latin-1 maps bytes to characters one to one, so all other bytes are preserved. */

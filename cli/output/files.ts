@@ -7,6 +7,7 @@ import { decodeText } from '../../io/text-file.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import type { Io } from '../io.ts'
 import { importedFiles } from '../loading/import-graph.ts'
+import { mapModelPath } from '../loading/specification-name.ts'
 
 /** Resolves an input file argument to the path to open. */
 export function inputPath(file: string, cwd: string): string {
@@ -16,7 +17,7 @@ export function inputPath(file: string, cwd: string): string {
 /** Resolves a path that `file` contains against the folder of `file`, or against `cwd` for stdin. The result is relative to `cwd`. */
 export function resolveRelativeTo(file: string, named: string, cwd: string): string {
   const folder = file === '-' || file === '/dev/stdin' ? '' : dirname(file)
-  return relative(cwd, resolve(cwd, folder, named)) || named
+  return mapModelPath(named, (path) => relative(cwd, resolve(cwd, folder, path)) || path)
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Builds shell commands, in particular the one that reproduces a check. */
 import type { CheckOptions } from '../../checker/index.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
+import { splitModelName } from '../loading/specification-name.ts'
 
 /** The options that start a driver, as the user wrote them. */
 export interface DriverFlags {
@@ -72,12 +73,18 @@ export function driverOptions({ driver, driverTimeout }: DriverFlags): readonly 
 /** A flag and its value. `false` and `undefined` omit the flag; `true` prints it without a value. */
 export type CommandOption = readonly [flag: string, value: string | number | boolean | undefined]
 
-/** Formats a `counterpoint` command, quoted for a POSIX shell. */
+/** Formats a `counterpoint` command, quoted for a POSIX shell. The options that a TLA+ model name includes are written as flags. */
 export function commandText(name: string, args: readonly string[], options: readonly CommandOption[]): string {
-  const words = options.flatMap(([flag, value]) =>
-    value === undefined || value === false ? [] : value === true ? [flag] : [flag, `${value}`],
-  )
-  return ['counterpoint', name, ...args, ...words].map(shellQuote).join(' ')
+  const expandModel = (text: string, ...flag: string[]): readonly string[] => {
+    const { model, options } = splitModelName(text)
+    return model === '' ? options : [...flag, model, ...options]
+  }
+  const words = options.flatMap(([flag, value]) => {
+    if (value === undefined || value === false) return []
+    if (flag === '--model') return expandModel(`${value}`, flag)
+    return value === true ? [flag] : [flag, `${value}`]
+  })
+  return ['counterpoint', name, ...args.flatMap((arg) => expandModel(arg)), ...words].map(shellQuote).join(' ')
 }
 
 /** Quotes an argument for a POSIX shell. Control and invisible characters become `$'...'` escapes, so they cannot drive the terminal. */

@@ -1,7 +1,8 @@
 /** Structural diff of JSON values, so that a step can show `log[2]: + {term: 3}` instead of two complete logs. */
 import type { Json } from '../../checker/index.ts'
-import { sameJson } from '../../core/json.ts'
+import { canonicalKey, sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
+import { alignSequences } from './alignment.ts'
 import { literal, tagOf } from './literal.ts'
 
 /** A change at a path inside a value. `before` is absent for an addition and `after` for a removal. */
@@ -21,19 +22,23 @@ export function diff(before: Json, after: Json, path: string): ValueChange[] {
 
 // Arrays up to this width are easier to read whole than element by element.
 const maxWholeArrayWidth = 24
+// Beyond this width, a diagram could truncate the part of an array that changed.
+const maxUncutArrayWidth = 100
 
 function diffArrays(before: readonly Json[], after: readonly Json[], path: string): ValueChange[] {
   const whole = { path, before, after }
   if (literal(before).length <= maxWholeArrayWidth && literal(after).length <= maxWholeArrayWidth) return [whole]
   const shared = Math.min(before.length, after.length)
   const changed = Array.from({ length: shared }, (_, i) => i).filter((i) => !sameJson(before[i], after[i]))
-  if (before.length !== after.length && changed.length > 0) return [whole]
-  if (changed.length > Math.max(1, shared / 2)) return [whole]
-  return [
-    ...changed.flatMap((i) => diff(before[i] as Json, after[i] as Json, `${path}[${i}]`)),
-    ...before.slice(shared).map((gone, i) => ({ path: `${path}[${shared + i}]`, before: gone })),
-    ...after.slice(shared).map((come, i) => ({ path: `${path}[${shared + i}]`, after: come })),
-  ]
+  const isRearranged = changed.length > (before.length === after.length ? Math.max(1, shared / 2) : 0)
+  if (isRearranged && literal(before).length <= maxUncutArrayWidth && literal(after).length <= maxUncutArrayWidth) return [whole]
+  const keysOf = (elements: readonly Json[]): string[] => elements.map((element) => canonicalKey(element))
+  return alignSequences(keysOf(before), keysOf(after)).flatMap((edit): ValueChange[] => {
+    const [was, is] = [before[edit.before ?? -1] as Json, after[edit.after ?? -1] as Json]
+    const inside = `${path}[${edit.after ?? edit.before}]`
+    if (edit.before === undefined) return [{ path: inside, after: is }]
+    return edit.after === undefined ? [{ path: inside, before: was }] : diff(was, is, inside)
+  })
 }
 
 type JsonRecord = Readonly<Record<string, Json>>

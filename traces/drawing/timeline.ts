@@ -12,6 +12,7 @@ import { displayArguments } from './execution.ts'
 import { slotsOfLanes } from './lane-slots.ts'
 import { type Mailbox, mailboxes } from './mailboxes.ts'
 import { Parties } from './parties.ts'
+import { diffTlaValues } from './tla-diff.ts'
 
 export interface DrawnMessage {
   /** `m1`, `m2`, ... in sending order. Instantaneous calls are named `call 1`, `call 2`, ... */
@@ -74,7 +75,7 @@ export function buildTimeline(execution: Execution): TraceTimeline {
   const steps = execution.steps.map((step, i) => {
     tracker.step = i + 1
     const shown = { ...step, args: displayArguments(execution, step.args) }
-    return new TimelineStepBuilder(slots, tracker, networks, shown).build(states[i] as State, states[i + 1] as State)
+    return new TimelineStepBuilder(execution, tracker, networks, shown).build(states[i] as State, states[i + 1] as State)
   })
   const hidden = (slot: number): boolean => boxes.has(slot) || networkPart(slots[slot]?.name ?? '', networks) !== null
   const nodes = lanesOf(parties.count, execution.lanes, steps)
@@ -178,6 +179,7 @@ class MessageTracker {
 /** Builds one `TimelineStep` from an executed step. */
 class TimelineStepBuilder {
   readonly #slots: readonly ExecutedSlot[]
+  readonly #diff: typeof diff
   readonly #tracker: MessageTracker
   readonly #networks: ReadonlySet<string>
   readonly #step: ExecutedStep
@@ -190,8 +192,9 @@ class TimelineStepBuilder {
   #cut: readonly number[] | null | undefined
   #budget: number | null = null
 
-  constructor(slots: readonly ExecutedSlot[], tracker: MessageTracker, networks: ReadonlySet<string>, step: ExecutedStep) {
+  constructor({ slots, isTla }: Execution, tracker: MessageTracker, networks: ReadonlySet<string>, step: ExecutedStep) {
     this.#slots = slots
+    this.#diff = isTla ? diffTlaValues : diff
     this.#tracker = tracker
     this.#networks = networks
     this.#step = step
@@ -228,7 +231,7 @@ class TimelineStepBuilder {
 
   #write(name: string, before: Json, after: Json): void {
     const part = networkPart(name, this.#networks)
-    if (part === null) this.#changes.push(...diff(before, after, name))
+    if (part === null) this.#changes.push(...this.#diff(before, after, name))
     else if (sameJson(before, after)) return
     else if (part === 'side') this.#cut = after as readonly number[] | null
     else if (typeof after === 'number') this.#budget = after
