@@ -22,7 +22,7 @@ export interface SearchIdentity {
   readonly fairness: boolean
   readonly symmetry: boolean
   /** Absent if false. */
-  readonly trustSymmetry?: true | undefined
+  readonly trustSymmetry?: true
   readonly maxViolations: number
 }
 

@@ -66,7 +66,7 @@ const currentManifest = z.object({
     properties: names,
     fairness: z.boolean(),
     symmetry: z.boolean(),
-    trustSymmetry: z.literal(true).optional(),
+    trustSymmetry: z.literal(true).exactOptional(),
     maxViolations: count,
   } satisfies Record<keyof SearchIdentity, z.ZodType>),
   bytes: count,

@@ -131,6 +131,8 @@ function partitionsOf({ steps }: TraceTimeline, lanes: ReadonlyMap<number, numbe
 
 /** Evaluates every property along the trace. The trace's own property comes first. */
 function stripsOf({ trace, states, program: { model }, finding }: Replay): PropertyStrip[] {
+  // Evaluating the properties could throw the trace's error again.
+  if (trace.endsInError) return []
   const { constants, bugs, fairness = true } = trace
   const sim = simulation(program(model, { constants, bugs, fairness }))
   const strips = [...sim.program.properties].map(([name, property]) => {
