@@ -1,5 +1,6 @@
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
+import { nameModelFunction } from '../language/blame.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
 import type { SlotAccess } from '../language/slots.ts'
@@ -62,7 +63,7 @@ export class ActionPropertyChecker {
         memo.runs++
         return requireJudgement(check(...program.shape.buildStep(tracker, afterAccess, tracker.isUnchanged)), 'step')
       }
-      return new MemoizedFunction(pairContext, new MemoPolicy(true), `${label} of model ${program.model.name}`, run, Object.is)
+      return new MemoizedFunction(pairContext, new MemoPolicy(true), nameModelFunction(label, program), run, Object.is)
     }
     this.#checks = [...program.properties].flatMap(([property, definition]) => {
       if (definition.kind !== 'step' || definition.slot !== null) return []

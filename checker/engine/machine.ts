@@ -6,6 +6,7 @@
 import type { Json } from '../../core/json.ts'
 import { IdentityAudit } from '../interpreter/identity-audit.ts'
 import type { ProgramAction } from '../language/actions.ts'
+import { nameModelFunction } from '../language/blame.ts'
 import { Combinations } from '../language/combinations.ts'
 import { initialValues, type Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
@@ -143,7 +144,7 @@ export class Machine {
       this.memo.runs++
       return run()
     }
-    return new MemoizedFunction(this.memo, new MemoPolicy(true), `${name} of model ${this.program.model.name}`, counted, Object.is)
+    return new MemoizedFunction(this.memo, new MemoPolicy(true), nameModelFunction(name, this.program), counted, Object.is)
   }
 
   /** Creates a lookup table, which `adapt` resizes and `memoBytes` counts. */

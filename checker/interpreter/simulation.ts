@@ -8,7 +8,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain, type Reveal, revealed, sameJson } from '../../core/json.ts'
 import { checkEffectResult, type ProgramAction, requireBoolean, requireList } from '../language/actions.ts'
 import { type ArgumentBinding, bindArgument, type CellPath, resolveArgument, sortKeys } from '../language/arguments.ts'
-import { blame, blameModel } from '../language/blame.ts'
+import { blame, blameModel, nameModelFunction } from '../language/blame.ts'
 import { callModel } from '../language/call.ts'
 import { withChoices } from '../language/choices.ts'
 import { membersOf } from '../language/collection-views.ts'
@@ -111,7 +111,6 @@ export function simulation(program: Program): Simulation {
 export function createInterpreter(program: Program, references?: ReferenceHooks): Interpreter {
   const { shape } = program
   const { slots } = shape
-  const { name: model } = program.model
   let reads = new Set<number>()
   /** Interned elements by canonical key. An element is the same object in every collection that contains it. */
   const elements = new Map<string, Json>()
@@ -194,7 +193,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     try {
       return callModel({ isNative: true, run, rollBack: () => {}, isSame })
     } catch (error) {
-      throw blameModel(error, `${what} of model ${model}`)
+      throw blameModel(error, nameModelFunction(what, program))
     }
   }
   const look = <T>(at: State, what: string, f: (s: StateObject) => T): T => call(what, () => f(shape.build(readAccess(at))))

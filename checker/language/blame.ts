@@ -2,6 +2,24 @@
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { modelLocation } from './source-location.ts'
 
+/** The TLA+ terms for the functions of a model. */
+const tlaTerms: readonly (readonly [RegExp, string])[] = [
+  [/^(?:when|over|then) of /, ''],
+  [/^boundary$/, 'CONSTRAINT'],
+  [/^initially$/, 'the initial predicate'],
+  [/^done$/, 'the deadlock check'],
+  [/^fair steps /, 'fairness condition '],
+]
+
+/** Names a function of a model in an error, such as `when of action send of model raft`. Uses TLA+ terms for a specification. */
+export function nameModelFunction(
+  label: string,
+  { model, tlc }: { readonly model: { readonly name: string }; readonly tlc: object | null },
+): string {
+  if (tlc === null) return `${label} of model ${model.name}`
+  return tlaTerms.reduce((text, [pattern, term]) => text.replace(pattern, term), label)
+}
+
 /**
  * Like `blame`, but also prefixes the file, line and column in the model, and appends a hint for common mistakes.
  * @param missing describes a missing member that the function read, which may explain an `undefined`

@@ -2,24 +2,20 @@
 import { type Command as Commander, Option } from 'commander'
 import { programForCheck } from '../../checker/check.ts'
 import type { Strategy } from '../../checker/index.ts'
-import { traceOfError } from '../../checker/search/error-trace.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { findWorkersConflict, walkDefaults } from '../../checker/plan.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
-import { thrownText, UserError } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
-import { visible } from '../../core/text/text.ts'
-import { replay } from '../../traces/document/replay.ts'
 import type { DriverSession } from '../../traces/drivers/session.ts'
-import { showTrace } from '../../traces/drawing/show.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { defaultThreadCount, freeCores, usableCores } from '../jobs/cores.ts'
 import type { CheckRunner } from '../jobs/outcome.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
-import { commandLines, commandsAfterCheck } from '../output/next-commands.ts'
+import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand, shellQuote } from '../output/reproduce.ts'
 import { headerText, strategyNames } from '../output/summary.ts'
@@ -27,6 +23,7 @@ import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../qua
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
+import { reportErrorTrace } from './error-trace.ts'
 import type { ParallelRunOptions } from './run-tables.ts'
 import { search } from './search.ts'
 import type { SavedTraces } from './trace-file.ts'
@@ -287,21 +284,9 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const saving = flags.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
-  const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io).catch((error: unknown) => {
-    const trace = session === undefined ? traceOfError(error) : null
-    if (trace === null) throw error
-    try {
-      if (!json) io.stdout.write(`\n${showTrace(loaded.model, trace, printing)}\n`)
-      if (request.out !== undefined) saving?.saveTrace(trace, request.out, io, loaded)
-      if (html !== undefined && pages !== null) {
-        const report = pages.traceReport(replay(loaded.model, trace), { command: reproduceCommand(request) })
-        saveText(pages.reportHtml(report), html, io, '--html')
-      }
-      if (!json) io.stdout.write(commandLines(commandsAfterCheck({ request, isFound: true, saved: request.out, html: '-' }).slice(0, 2)))
-    } catch (second) {
-      // The evaluation error is the result of the check, so a failure to show or save its trace must not replace it.
-      io.stderr.write(`warning: the trace to the error is unavailable: ${visible(thrownText(second))}\n`)
-    }
+  const searchRequest = { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }
+  const searched = await search(loaded.model, searchRequest, json, io).catch(async (error: unknown) => {
+    if (session === undefined) await reportErrorTrace(error, { loaded, request, json, html }, io)
     throw error
   })
   const { minimal } = searched

@@ -1,6 +1,5 @@
 /** `counterpoint explore`: serves an interactive state space explorer to a browser. */
-import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import type { Command as Commander } from 'commander'
 import { type ProgramOptions, program } from '../../checker/index.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
@@ -8,7 +7,6 @@ import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { redactText } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
-import { modelNames } from '../../models/by-name.ts'
 import { exploreProcess } from '../../reports/explorer/driver-explorer.ts'
 import { type ExplorerOptions, openBrowser, type RunningExplorer, startExplorer } from '../../reports/explorer/index.ts'
 import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
@@ -36,7 +34,10 @@ interface Flags extends DriverFlags {
 }
 
 export const defineExplore: Command = (command, io, end) => {
-  addSpecificationOptions(command, 'argument').option('--model <model>', 'model name or file of a trace (default: the model named in the trace)')
+  addSpecificationOptions(command, 'argument').option(
+    '--model <model>',
+    'model name or file of a trace (default: the model named in the trace)',
+  )
   addDriverOptions(command, 'step through real nodes of the protocol instead of the model; the shell command starts a node driver')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)

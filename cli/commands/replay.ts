@@ -1,10 +1,9 @@
 /** `counterpoint replay`: re-executes a trace in its model, and reports whether its violation or witness still occurs. */
 
 import type { Command as Commander } from 'commander'
-import type { State } from '../../checker/index.ts'
-import { isLiveness } from '../../checker/language/properties.ts'
 import { findingText, type Replay, targets } from '../../api/traces.ts'
-import type { Verdict } from '../../checker/index.ts'
+import type { State, Verdict } from '../../checker/index.ts'
+import { isLiveness } from '../../checker/language/properties.ts'
 import { badOption, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
@@ -122,7 +121,8 @@ function repeatEvaluation({ simulation, states }: Replay): void {
 /** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */
 function verdictOf({ trace, finding, program }: Replay): Verdict {
   // Only a search evaluates a view, fairness and liveness properties.
-  if (trace.endsInError && (program.model.spec.alikeBy !== undefined || [...program.properties.values()].some(isLiveness))) return 'inconclusive'
+  if (trace.endsInError && (program.model.spec.alikeBy !== undefined || [...program.properties.values()].some(isLiveness)))
+    return 'inconclusive'
   if (trace.kind === 'path') return 'holds'
   if (trace.kind === 'sometimes') return finding === null ? 'inconclusive' : 'holds'
   return finding === null ? 'holds' : 'violated'

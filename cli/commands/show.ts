@@ -123,7 +123,8 @@ function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string
   if (trace.driver !== undefined) return onDriver('replay', file)
   // A plain path violates and witnesses nothing, so no search would report it.
   if (kind === 'path') return `counterpoint replay ${shellQuote(file)}`
-  const recorded = trace.file === undefined ? trace.model : mapModelPath(trace.file, (path) => (file === '-' ? path : join(dirname(file), path)))
+  const recorded =
+    trace.file === undefined ? trace.model : mapModelPath(trace.file, (path) => (file === '-' ? path : join(dirname(file), path)))
   return reproduceCommand({
     model: chooseRecordedModel(recorded, model, '.'),
     constants,

@@ -35,7 +35,10 @@ export async function openTrace(file: string, cwd: string, override: string | un
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
   if (trace.driver !== undefined && override !== undefined)
-    throw new UserError('bad-option', `${file} is a trace of real nodes, which has no model; remove ${parseBareOptions(override) === null ? '--model' : 'the TLA+ options'}`)
+    throw new UserError(
+      'bad-option',
+      `${file} is a trace of real nodes, which has no model; remove ${parseBareOptions(override) === null ? '--model' : 'the TLA+ options'}`,
+    )
   const ofRealNodes = trace.driver === undefined ? null : storedDrawable(trace)
   if (ofRealNodes !== null) return { ...ofRealNodes, reads: [['trace', file]] }
   try {
@@ -81,7 +84,15 @@ export function saveTrace(
   { model, file: modelFile }: Pick<LoadedModel, 'model' | 'file'>,
 ): void {
   const folder = dirname(resolve(io.cwd, file))
-  const located = modelFile === null ? trace : { ...trace, file: mapModelPath(modelFile, (path) => relative(folder, path)).split(sep).join('/') }
+  const located =
+    modelFile === null
+      ? trace
+      : {
+          ...trace,
+          file: mapModelPath(modelFile, (path) => relative(folder, path))
+            .split(sep)
+            .join('/'),
+        }
   saveText(writeTrace(selfContained(replay(model, located))), file, io)
 }
 

@@ -16,13 +16,13 @@ import { type CheckOutcome, verdictOf } from '../jobs/outcome.ts'
 import { RunningJobs } from '../jobs/running-jobs.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
 import type { WorkerSource } from '../jobs/worker-source.ts'
+import { parseSpecificationName } from '../loading/specification-name.ts'
 import { silentProgress } from '../output/progress.ts'
 import { reproduceCommand } from '../output/reproduce.ts'
 import { packageBuild } from '../package.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 import { addModulePathOption, foldOptions } from './configuration.ts'
-import { parseSpecificationName } from '../loading/specification-name.ts'
 import { type HistoryJob, historyTopic } from './verify/queued.ts'
 import { type HistoryOutcome, parseHistoryJobOptions } from './verify/remote-job.ts'
 
@@ -49,7 +49,8 @@ export const defineWorker: Command = (command, io, end) => {
 function addModulePath(names: readonly string[], { modulePath }: Flags): readonly string[] {
   if (modulePath === undefined) return names
   const specifications = names.filter((name) => parseSpecificationName(name) !== null)
-  if (specifications.length === 0) throw new UserError('bad-option', '--module-path applies only to TLA+ specifications (.tla files); remove it')
+  if (specifications.length === 0)
+    throw new UserError('bad-option', '--module-path applies only to TLA+ specifications (.tla files); remove it')
   return names.map((name) => (specifications.includes(name) ? foldOptions(name, { modulePath }) : name))
 }
 

@@ -11,7 +11,14 @@ import { modelNamed, modelNames } from '../../models/by-name.ts'
 import { addImport, sourceFilesOf } from './import-graph.ts'
 import { prepareLoading } from './install-hooks.ts'
 import { describeLoadFailure } from './load-failure.ts'
-import { formatSpecificationName, splitModelName, parseBareOptions, parseSpecificationName, addLoadOptions, type SpecificationName } from './specification-name.ts'
+import {
+  addLoadOptions,
+  formatSpecificationName,
+  parseBareOptions,
+  parseSpecificationName,
+  type SpecificationName,
+  splitModelName,
+} from './specification-name.ts'
 import { userFiles } from './user-files.ts'
 
 export interface LoadedModel {

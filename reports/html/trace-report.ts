@@ -68,7 +68,13 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
   const source = outdated === undefined ? [] : [{ name: 'drawn from the saved trace', value: outdated }]
   return {
     title: titleOf(trace),
-    tone: trace.endsInError ? 'bad' : kind === 'path' || (finding !== null && kind === 'sometimes') ? 'good' : finding === null ? 'unsure' : 'bad',
+    tone: trace.endsInError
+      ? 'bad'
+      : kind === 'path' || (finding !== null && kind === 'sometimes')
+        ? 'good'
+        : finding === null
+          ? 'unsure'
+          : 'bad',
     sentence:
       kind === 'path'
         ? `${isolateDirection(titleOf(trace))} allows these steps; ${trace.endsInError ? 'they ' : ''}${isolateDirection(message)}`

@@ -121,7 +121,10 @@ function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[]
   const walk = trace.seed === null ? '' : `, seed ${trace.seed}`
   const steps = `${lengthText(trace)} by ${strategyNames[trace.strategy]}${walk}`
   const fairness = trace.fairness === false ? ['fairness ignored'] : []
-  const kind = [...(trace.driver === undefined ? [] : ['real nodes']), ...(trace.kind === 'path' ? [trace.endsInError ? 'error' : 'valid path'] : [])]
+  const kind = [
+    ...(trace.driver === undefined ? [] : ['real nodes']),
+    ...(trace.kind === 'path' ? [trace.endsInError ? 'error' : 'valid path'] : []),
+  ]
   const about = ['', ...kind, ...trace.bugs.map((bug) => `bug ${bug}`), ...fairness, steps].join(' · ')
   const source = outdated === undefined ? '' : `drawn from the saved trace, because ${outdated}`
   const subtitles = [constants, source].filter((text) => text !== '').map((text) => [span('  '), span(visible(text), 'dim')])
@@ -248,7 +251,13 @@ function renderVerdict({ trace, finding, execution: { steps }, refused, sentence
         : trace.kind === 'step'
           ? `in step ${steps.length}`
           : `after step ${steps.length}`
-  if (trace.endsInError) return [[span('✗ ', ['bold', 'red']), span(`${steps.length === 0 ? 'the initial state' : `step ${steps.length}`} ${visible(trace.message)}`, 'bold')]]
+  if (trace.endsInError)
+    return [
+      [
+        span('✗ ', ['bold', 'red']),
+        span(`${steps.length === 0 ? 'the initial state' : `step ${steps.length}`} ${visible(trace.message)}`, 'bold'),
+      ],
+    ]
   if (trace.kind === 'path')
     return [
       trace.real === undefined

@@ -1,0 +1,67 @@
+import { afterEach, describe, expect, it } from 'vitest'
+import { replay } from '../../traces/document/replay.ts'
+import { type CheckOptions, cell, check, defineModel, isUserError, type Model, type Trace, traceOfError } from '../index.ts'
+import { tuning } from '../wasm/tuning.ts'
+
+type Counters = { readonly a: number; readonly b: number; readonly c: number }
+const places = ['when', 'then', 'always', 'step', 'boundary', 'eventually'] as const
+
+/** Three counters up to 6. The function at `place` throws only if they are 5, 4 and 3, which takes 12 steps. */
+function modelThatThrowsIn(place: (typeof places)[number]): Model {
+  const probe = (here: typeof place, { a, b, c }: Counters): true => {
+    if (here === place && a === 5 && b === 4 && c === 3) throw new Error('planted')
+    return true
+  }
+  return defineModel({
+    name: 'counters',
+    state: () => ({ a: cell(0), b: cell(0), c: cell(0) }),
+    actions: (on) => ({
+      a: on.action({ when: (s) => s.a < 6, then: (s) => void s.a++ }),
+      b: on.action({ when: (s) => s.b < 6, then: (s) => void s.b++ }),
+      c: on.action({ when: (s) => probe('when', s) && s.c < 6, then: (s) => void (probe('then', s) && s.c++) }),
+    }),
+    boundary: (s) => probe('boundary', s),
+    properties: (on) => ({
+      state: on.always('no error', (s) => probe('always', s)),
+      ...(place === 'step' && { step: on.step('no error', (_, after) => probe('step', after)) }),
+      ...(place === 'eventually' && { live: on.eventually('no error', (s) => probe('eventually', s)) }),
+    }),
+  })
+}
+
+function catchError(model: Model, options: CheckOptions): unknown {
+  try {
+    return check(model, options)
+  } catch (error) {
+    return error
+  }
+}
+
+const defaults = { ...tuning }
+afterEach(() => void Object.assign(tuning, defaults))
+
+describe.each(places)('an error in %s', (place) => {
+  const expectTrace = (options: CheckOptions): void => {
+    const model = modelThatThrowsIn(place)
+    const error = catchError(model, options)
+    expect(isUserError(error) && error.message).toContain('planted')
+    const { states } = replay(model, traceOfError(error) as Trace)
+    expect(states).toHaveLength(13)
+    expect(states.at(-1)).toEqual([5, 4, 3])
+  }
+
+  it.each(['bfs', 'dfs', 'random', 'pct'] as const)('has a shortest trace to the failing state under %s', (strategy) =>
+    expectTrace({ strategy }),
+  )
+
+  it('has a trace if WebAssembly expands the states', () => {
+    Object.assign(tuning, { from: 8, statesPerList: 0 })
+    expectTrace({})
+  })
+})
+
+it('an invalid option has no trace', () => {
+  const error = catchError(modelThatThrowsIn('when'), { properties: ['missing'] })
+  expect(isUserError(error)).toBe(true)
+  expect(traceOfError(error)).toBeNull()
+})
