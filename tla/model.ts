@@ -10,15 +10,14 @@ import { memoize } from '../core/collections.ts'
 import { badModel, UserError } from '../core/errors.ts'
 import { sameJson } from '../core/json.ts'
 import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
+import type { SpecificationSource } from './resolve/program.ts'
 import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
-import type { ReadModule } from './semantics/modules.ts'
 import type { Cells } from './semantics/store.ts'
 import { symmetryOf } from './semantics/symmetry.ts'
-import { Specification } from './specification.ts'
+import { Specification, type TlaSettings } from './specification.ts'
 import type { Subaction } from './subactions.ts'
-import { type ConfiguredValue, constantIn, type TlcConfiguration } from './syntax/configuration.ts'
-import type { Module } from './syntax/tree.ts'
+import { type ConfiguredValue, parseConstant, type TlcConfiguration } from './syntax/configuration.ts'
 import { itfOf } from './values/itf.ts'
 import { parseValueText } from './values/stored.ts'
 import { tlcOf } from './values/tlc.ts'
@@ -27,7 +26,8 @@ import { type Operand, textOf } from './values/value.ts'
 type ConstantOverride = number | boolean | string
 
 /** Builds the model of a parsed module. The specification is compiled lazily, once per assignment of constants. */
-export function modelOf(module: Module, read: ReadModule, configuration: TlcConfiguration, file: string): Model {
+export function modelOf(source: SpecificationSource, configuration: TlcConfiguration, settings: TlaSettings = {}): Model {
+  const { module, file } = source
   rejectUnsupported(configuration, file)
   const specifications = new Map<string, Specification>()
   const isLive = (specification: Specification): boolean =>
@@ -39,7 +39,7 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
     const key = JSON.stringify(c)
     const found =
       specifications.get(key) ??
-      new Specification(module, read, withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>))
+      new Specification(source, withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>), settings)
     specifications.set(key, found)
     return found
   })
@@ -74,6 +74,7 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
         ]),
       )
     },
+    warnings: (c) => at(c).diagnostics.warnings,
     roles: (c) => processesAt(at(c)).roles,
     fair: (c) => fairnessAt(at(c)).steps,
     properties: (on, c) => propertiesOf(on as PropertyBuilder<Layout>, at(c), configuration),
@@ -126,11 +127,12 @@ function aboutOf({ actionConstraints }: TlcConfiguration, file: string): string 
   return `The TLA+ specification ${file}${without}`
 }
 
-function rejectUnsupported({ postcondition, invariants, properties }: TlcConfiguration, file: string): void {
+function rejectUnsupported({ postconditions, possible, invariants, properties }: TlcConfiguration, file: string): void {
   // Results are objects keyed by property name, and `__proto__` is not usable as a key.
   if ([...invariants, ...properties].includes('__proto__'))
     throw new UserError('bad-file', `${file}: a property cannot be named __proto__; rename it`)
-  if (postcondition !== null)
+  const [postcondition] = [...postconditions, ...possible]
+  if (postcondition !== undefined)
     throw new UserError('bad-file', `${file}: POSTCONDITION ${postcondition} is not supported; remove it from the configuration`)
 }
 
@@ -151,10 +153,10 @@ function withConstants(configuration: TlcConfiguration, c: Readonly<Record<strin
       if (!isOverridable(constant.value)) return constant
       const given = c[constant.name] as ConstantOverride
       return {
-        name: constant.name,
+        ...constant,
         value: {
           ...constant.value,
-          value: typeof given === 'string' ? constantIn(given, `constant ${constant.name}`) : given,
+          value: typeof given === 'string' ? parseConstant(given, `constant ${constant.name}`) : given,
         },
       }
     }),
@@ -168,7 +170,8 @@ function constantsInItf({ constants }: TlcConfiguration): Readonly<Record<string
 
 /** Returns the arguments of a step in ITF. In `args`, a subaction's key precedes the outcome, and `actionOf` may omit either. */
 function argumentsInItf(subactions: readonly Subaction[], before: Cells, args: readonly Json[]): readonly unknown[] {
-  const hasOutcome = subactions.some(({ isChoice }) => isChoice)
+  const hasKey = subactions.length > 1 || subactions[0]?.args.length !== 0
+  const hasOutcome = args.length > Number(hasKey)
   const [key = []] = hasOutcome ? args.slice(0, -1) : args
   const subaction = subactions.find((one) => sameJson(subactionKey(one), key)) as Subaction
   return subaction.inputsOf(before, hasOutcome ? (args.at(-1) as readonly string[]) : []).map((text) => itfOf(parseValueText(text)))
@@ -234,7 +237,7 @@ function actionOf(on: { action(spec: object): Action }, subactions: readonly Sub
     : on.action({
         ...each,
         when: (s: Cells, one: unknown) => subactionFor(one).outcomes(s).length > 0,
-        then: (s: Cells, one: unknown) => subactionFor(one).take(s, []),
+        then: (s: Cells, one: unknown) => subactionFor(one).takeAny(s),
       })
   return { ...made, process }
 }

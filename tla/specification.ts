@@ -1,34 +1,46 @@
 /** Compiles a module and its configuration into initial states, actions and properties. */
 import type { StateEquivalence } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
+import { Diagnostics } from './diagnostics.ts'
+import type { ModuleFile } from './resolve/modules.ts'
+import { type ResolvedProgram, resolveProgram, type SpecificationSource } from './resolve/program.ts'
 import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { expandDefinition, expandInvariant } from './semantics/calls.ts'
 import { type Continuation, failure, tryEvaluate } from './semantics/code.ts'
+import { ProgramEnvironment } from './semantics/environment.ts'
 import { Compiler } from './semantics/expressions.ts'
 import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
 import { splitInvariant } from './semantics/invariants.ts'
 import { storeFromValues, TlaMachine } from './semantics/machine.ts'
-import { Modules, type ReadModule } from './semantics/modules.ts'
-import type { Formula } from './semantics/scope.ts'
+import type { Formula, Scope } from './semantics/scope.ts'
 import { isSyntacticallySymmetric } from './semantics/static-symmetry.ts'
 import { type Cells, Storage } from './semantics/store.ts'
 import { symmetrySetsOf } from './semantics/symmetry.ts'
 import { compileSubactions, type Subaction } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
-import type { Expression, Module, SourcePlace } from './syntax/tree.ts'
+import { type Expression, type Module, type SourcePlace, sourceName } from './syntax/tree.ts'
 import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
 
 type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 
+/** The options of `loadTla` that affect compilation. */
+export interface TlaSettings {
+  readonly strict?: boolean
+  readonly trustSymmetry?: boolean
+}
+
 export class Specification {
+  readonly settings: TlaSettings
+  readonly diagnostics: Diagnostics
   readonly storage: Storage
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
   readonly #machine = new TlaMachine()
   readonly #compiler: Compiler
   readonly #initial: readonly (readonly TlaValue[])[]
   readonly #search: ActionCompiler
-  readonly #modules: Modules
+  readonly #program: ResolvedProgram
+  readonly #root: Scope
   readonly #configuration: TlcConfiguration
   readonly #actionConstraints: readonly (() => boolean)[]
   /** The property conjuncts to check on steps that an ACTION_CONSTRAINT excludes. */
@@ -36,24 +48,21 @@ export class Specification {
   /** The conjuncts of the specification other than Init and [][Next]_vars. */
   readonly fairnessClaims: readonly FairnessClaim[]
 
-  constructor(module: Module, read: ReadModule, configuration: TlcConfiguration) {
+  constructor(source: SpecificationSource, configuration: TlcConfiguration, settings: TlaSettings) {
     this.#configuration = configuration
-    this.#modules = new Modules(this.#machine, read, configuration)
-    const modules = this.#modules
-    this.#compiler = new Compiler(this.#machine, {
+    this.settings = settings
+    this.diagnostics = new Diagnostics(settings.strict ?? false)
+    this.#program = resolveProgram(source, configuration, this.diagnostics)
+    const environment = new ProgramEnvironment(this.#program)
+    this.#root = environment.root
+    this.#machine.names.push(...this.#program.variables.map(sourceName))
+    this.#compiler = new Compiler(this.#machine, environment, {
       enabled: (action, scope) => ({ run: this.#compileActionTest(action, scope, true), level: 1, from: 0 }),
       taken: (action, scope) => ({ run: this.#compileActionTest(action, scope, false), level: 2, from: 0 }),
-      instance: (binding, args, scope, place) => modules.instance(binding, args, scope, place),
-      define: (definitions, scope) => {
-        const inner = scope.with([])
-        modules.define(definitions, inner)
-        return inner
-      },
     })
     this.#search = new ActionCompiler(this.#compiler)
-    modules.load(module)
     this.#checkAssumptions()
-    const { init, next, fairnessClaims: promises } = this.#behaviour(module)
+    const { init, next, fairnessClaims: promises } = this.#behaviour(source.module)
     this.fairnessClaims = promises
     const initial = this.#initialStates(init)
     this.#initial = initial
@@ -103,12 +112,12 @@ export class Specification {
   }
 
   get hasAssumptions(): boolean {
-    return this.#modules.assumptions.length > 0
+    return this.#program.assumptions.length > 0
   }
 
   #checkAssumptions(): void {
-    for (const { body, scope } of this.#modules.assumptions)
-      if (!this.#compiler.test(body, scope, 'now').run()) throw failure(body.place, 'this assumption is false for the configured constants')
+    for (const body of this.#program.assumptions)
+      if (!this.#compiler.test(body, this.#root, 'now').run()) throw failure(body.place, 'this assumption is false for the configured constants')
   }
 
   #behaviour(module: Module): {
@@ -117,9 +126,9 @@ export class Specification {
     readonly fairnessClaims: readonly FairnessClaim[]
   } {
     const { specification, init, next } = this.#configuration
-    const { root } = this.#modules
+    const root = this.#root
     const place: SourcePlace = { module: module.name, line: 1, column: 1 }
-    const named = (name: string): Formula => ({ body: { place, kind: 'name', name, args: [], path: [] }, scope: root, fresh: [] })
+    const named = (name: string): Formula => this.#named(name)
     // A module without variables or a behaviour only has its assumptions checked.
     if (specification === null && init === null && next === null && this.#machine.names.length === 0) {
       const nothing = (value: boolean): Formula => ({ body: { place, kind: 'literal', value }, scope: root, fresh: [] })
@@ -220,11 +229,12 @@ export class Specification {
   }
 
   #named(name: string): Formula {
-    return {
-      body: { place: { module: 'the configuration', line: 0, column: 0 }, kind: 'name', name, args: [], path: [] },
-      scope: this.#modules.root,
-      fresh: [],
-    }
+    return { body: this.#program.reference(name), scope: this.#root, fresh: [] }
+  }
+
+  /** The files of the specification, in the order in which TLC parses them. */
+  get sources(): readonly ModuleFile[] {
+    return this.#program.files
   }
 
   /** Compiles a formula to a predicate on model states. */
@@ -299,7 +309,7 @@ export class Specification {
 
   /** A predicate per subaction that checks its `Assert` calls, or null if there are none. */
   get asserts(): Readonly<Record<string, (s: Cells) => true | string>> | null {
-    if (!this.#modules.uses('Assert')) return null
+    if (!this.#program.uses('Assert')) return null
     const subactions = [...this.actions].flatMap(([name, all]) =>
       all.map((subaction) => [[name, ...subaction.args].join(' '), subaction.checkAsserts] as const),
     )
@@ -308,7 +318,8 @@ export class Specification {
 
   /** Returns the source text of a definition, shortened to fit a line. */
   sentence(name: string): string {
-    const binding = this.#modules.root.get(name)
+    const { body } = this.#named(name)
+    const binding = body.kind === 'name' ? this.#compiler.resolve(body, this.#root).binding : null
     const text = binding?.kind === 'operator' ? binding.text : name
     return text.length > sentenceMax ? `${text.slice(0, sentenceMax)} …` : text
   }

@@ -1,4 +1,5 @@
 /** Compiles the disjuncts of Next into subactions, which become the actions of the model. */
+import { choose } from '../checker/language/choices.ts'
 import type { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { type Continuation, FailedAssert, failure } from './semantics/code.ts'
@@ -16,11 +17,13 @@ export interface Subaction {
   readonly alternatives: readonly Alternative[]
   /** The source of the first alternative. */
   readonly written: Pick<Alternative, 'name' | 'body' | 'parameters'>
-  /** True if the subaction can have several successors in one state. */
+  /** True if its steps always have an argument for the outcome. Otherwise they have one only if there are several successors. */
   readonly isChoice: boolean
   /** Returns one label per successor, made of the choices that lead to it. `take` applies the successor with a given label. */
   outcomes(s: Cells): string[][]
   take(s: Cells, outcome: readonly string[]): void
+  /** Applies the only successor, or the one that `choose` selects. */
+  takeAny(s: Cells): void
   /** Returns the `inputs` of the alternative that produces an outcome, followed by the values that it chose, in TLA+ syntax. */
   inputsOf(s: Cells, outcome: readonly string[]): readonly string[]
   /** Returns the message of a failing `Assert`, or true if none fails. */
@@ -91,7 +94,7 @@ function compileSubaction(
     choices.made.length = 0
     found = () => {
       // Successors with identical choices get a numeric suffix.
-      const made = isChoice ? choices.made.map(textOf) : []
+      const made = choices.made.map(textOf)
       let outcome = made
       for (let time = 2; changes.has(keyOf(outcome)); time++) outcome = [...made, `#${time}`]
       outcomes.push(outcome)
@@ -102,9 +105,18 @@ function compileSubaction(
       go()
       return outcomes.length
     })
-    if (!isChoice && outcomes.length > 1) throw failure(alternatives[0]?.body.place, hiddenChoice)
+    const [only] = outcomes
+    if (!isChoice && outcomes.length === 1 && only !== undefined && only.length > 0) {
+      changes.set(keyOf([]), changes.get(keyOf(only)) as TlaMachine['next'])
+      outcomes[0] = []
+    }
     last = { reads: state.reads, outcomes, ends, changes }
     return last
+  }
+  /** Performs the same reads in the same order on a cache hit and on a miss. */
+  const apply = (s: Cells, select: (outcomes: string[][]) => readonly string[]): void => {
+    const { outcomes, changes } = last !== null && matchesReads(s, last.reads) ? last : computeSuccessors(s)
+    storage.write(s, changes.get(keyOf(select(outcomes))) as TlaMachine['next'])
   }
   return {
     args: alternatives[0]?.args ?? [],
@@ -133,18 +145,12 @@ function compileSubaction(
       }
       return true
     },
-    // Performs the same reads in the same order on a cache hit and on a miss.
-    take: (s, outcome) => {
-      const successors = last !== null && matchesReads(s, last.reads) ? last : computeSuccessors(s)
-      storage.write(s, successors.changes.get(keyOf(outcome)) as TlaMachine['next'])
-    },
+    take: (s, outcome) => apply(s, () => outcome),
+    takeAny: (s) => apply(s, (outcomes) => (outcomes.length === 1 ? [] : choose(outcomes))),
   }
 }
 
 const beyondAssert = 'the search cannot continue past it, so check without --property and --max-violations to get the trace'
-
-const hiddenChoice =
-  'a nondeterministic choice of next state is not supported on the right of =>, in a subexpression such as A!1, or deep in a recursion; move the choice outside, or replace => with IF'
 
 /** Joins with a newline, which the text of a value never contains. */
 function keyOf(outcome: readonly string[]): string {

@@ -20,6 +20,7 @@ const functionKeys = [
   'itf',
   'tlc',
   'searchHooks',
+  'warnings',
 ] as const
 const dataKeys = [
   'name',

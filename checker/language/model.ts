@@ -201,6 +201,8 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly tlc?: (c: Constants<C>) => TlcFormat
   /** Set by TLA+ specifications, for properties that are decided after the search. */
   readonly searchHooks?: (c: Constants<C>) => SearchHooks
+  /** Returns warnings about the model itself, as complete sentences. Called after a search, and added to its result. */
+  readonly warnings?: (c: Constants<C>) => readonly string[]
   /** Configurations with their expected results. */
   readonly instances?: readonly Instance[]
   /** The modelled aspects, one sentence each, for the model's documentation. */
@@ -245,6 +247,7 @@ export interface ErasedSpec {
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
   readonly tlc?: (c: object) => TlcFormat
   readonly searchHooks?: (c: object) => SearchHooks
+  readonly warnings?: (c: object) => readonly string[]
 }
 
 /** Whether a value is a model, even one created by another copy of this package. */

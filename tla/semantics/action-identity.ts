@@ -1,6 +1,7 @@
 /** Structural equality of actions: two are equal if their syntax trees match and their names resolve to equal definitions. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { Interner } from '../../core/interner.ts'
+import { sourceName } from '../syntax/tree.ts'
 import { textOf } from '../values/value.ts'
 import type { Alternative } from './alternatives.ts'
 import type { Binding, Scope } from './scope.ts'
@@ -38,12 +39,23 @@ export class ActionInterner {
 
   #shapeOf(tree: object): SyntaxShape {
     return getOrMake(this.#shapes, tree, () => {
-      const names = new Set<string>()
-      const text = JSON.stringify(tree, (key, value: unknown) => {
-        if (key === 'name' && typeof value === 'string') names.add(value)
-        return key === 'place' || key === 'end' ? undefined : value
-      })
-      return { number: this.#texts.id(text), names: [...names] }
+      const { text, names } = shapeOf(tree)
+      return { number: this.#texts.id(text), names }
     })
   }
+}
+
+/**
+ * Returns a syntax tree as text, without locations or the numbers in identifiers, and the identifiers in order of first appearance. Two
+ * copies of an expression have the same text, although their bound names have different identifiers.
+ */
+export function shapeOf(tree: object): { readonly text: string; readonly names: readonly string[] } {
+  const names = new Map<string, number>()
+  const rename = (id: string | readonly string[]): unknown =>
+    typeof id === 'string' ? `${sourceName(id)} ${getOrMake(names, id, () => names.size)}` : id.map(rename)
+  const text = JSON.stringify(tree, (key, value: unknown) => {
+    if (key === 'name' || key === 'names') return rename(value as string)
+    return key === 'place' || key === 'end' ? undefined : value
+  })
+  return { text, names: [...names.keys()] }
 }

@@ -1,23 +1,28 @@
 /**
  * Compiles actions to backtracking searches for next states, following TLC (Specifying Systems, section 14.2.6).
  *
- * Conjuncts run left to right. `x' = e` and `x' \in S` assign x' if it has no value yet, and are tests otherwise. Disjunctions and `\E`
- * branch. The code is in continuation-passing style: each part calls its continuation once per solution, and undoes its assignments when
+ * Conjuncts run left to right. If the left side of `=`, `\in` or `\subseteq` unfolds to a primed variable that has no value yet, that
+ * variable is assigned, and otherwise the formula is a test. Disjunctions and `\E` branch.
+ *
+ * The code is in continuation-passing style: each part calls its continuation once per solution, and undoes its assignments when
  * that returns.
  */
-import { type Expression, namesPart } from '../syntax/tree.ts'
+import { Level } from '../resolve/levels.ts'
+import { type Expression, type NameExpression, nameExpression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, materialize } from '../values/operators.ts'
-import type { TlaValue } from '../values/value.ts'
+import { type TlaValue, textOf } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
 import { bindArguments } from './calls.ts'
 import { type Continuation, failure, UnassignedReadError, withLocation } from './code.ts'
 import type { Compiler } from './expressions.ts'
-import { withClearedSlots } from './locals.ts'
-import { type TlaMachine, unchangedMarker } from './machine.ts'
-import { aliasedVariable, compilePatch } from './patches.ts'
+import { compileFunctionDefinition } from './functions.ts'
+import { newLocals, withClearedSlots } from './locals.ts'
+import { applyFunction, type TlaMachine, unchangedMarker } from './machine.ts'
+import { compilePatch } from './patches.ts'
 import { isUnrolling, unrollCall } from './recursion.ts'
-import { lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
+import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
+import { aliasedVariable, primedVariable } from './variables.ts'
 
 /** The nondeterministic choices on the current branch of the search. They distinguish the successors of one action. */
 export class Choices {
@@ -39,6 +44,10 @@ export class ActionCompiler {
   readonly choices: Choices = new Choices()
   /** The number of assignments to primed variables compiled so far. */
   #assignments = 0
+  /** The number of those that are in a region compiled by `#uncounted`. */
+  #uncountedAssignments = 0
+  /** The function definitions whose bodies are being compiled as actions. */
+  readonly #applying: Set<Binding> = new Set()
 
   constructor(compiler: Compiler) {
     this.#compiler = compiler
@@ -109,6 +118,8 @@ export class ActionCompiler {
             then,
           )
         return this.search({ place, kind: 'or', parts: [e.action, { place, kind: 'unchanged', body: e.variables }] }, scope, mode, then)
+      case 'apply':
+        return this.#application(e, scope, mode, then)
       case 'name':
         return this.#name(e, scope, mode, then)
       default:
@@ -121,7 +132,7 @@ export class ActionCompiler {
     const test = this.#test(e, scope, mode, then)
     if (this.#isPredicate(e, scope, mode)) return test
     const { locals } = this.#machine
-    const [{ count }, assigned] = [this.choices, this.#assignments]
+    const [{ count }, assigned, uncounted] = [this.choices, this.#assignments, this.#uncountedAssignments]
     const binder = bind(this.#compiler, e.bounds, scope, mode, conditionOf(e))
     /** A snapshot of the locals for each element, and the index of the next element. */
     let [elements, next]: [readonly (readonly unknown[])[], number] = [[], 0]
@@ -135,11 +146,7 @@ export class ActionCompiler {
       return shouldStop
     }
     const one = this.search(e.body, binder.scope, mode, onward)
-    if (this.#assignments === assigned) {
-      this.choices.count = count
-      return test
-    }
-    return withLocation(e.place, () => {
+    const search = withLocation(e.place, () => {
       const outer = [elements, next] as const
       const found: (readonly unknown[])[] = []
       binder.loop(() => {
@@ -151,6 +158,9 @@ export class ActionCompiler {
       ;[elements, next] = outer
       return shouldStop
     })
+    if (this.#assignments > assigned) return search
+    this.choices.count = count
+    return this.#uncountedAssignments === uncounted ? test : testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
   }
 
   /** Returns true if `e` has no primes. It is then evaluated as a boolean, without branching. */
@@ -163,23 +173,49 @@ export class ActionCompiler {
     return () => run() && then()
   }
 
-  #name(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
+  #name(e: NameExpression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const [left, right] = e.args
-    if (left !== undefined && right !== undefined && (e.name === '=' || e.name === '\\in') && e.path.length === 0) {
-      const variable = this.#assignmentTarget(left, scope, mode)
-      if (variable !== null)
-        return withLocation(
-          e.place,
-          e.name === '=' ? this.#assign(variable, right, scope, mode, then) : this.#choose(variable, right, scope, mode, then),
-        )
+    if (left !== undefined && right !== undefined && ['=', '\\in', '\\subseteq'].includes(e.name)) {
+      const variable = (mode === 'next' ? aliasedVariable : primedVariable)(this.#compiler, left, scope)
+      if (variable !== null) return withLocation(e.place, this.#assignment(e, variable, right, scope, mode, then))
     }
-    if (left !== undefined && right !== undefined && e.name === '=>' && e.path.length === 0)
-      return this.#implication(e, left, right, scope, mode, then)
-    if (namesPart(e.name)) return this.#uncounted(e, scope, mode, then, () => this.#resolvedName(e, scope, mode, then))
+    if (left !== undefined && right !== undefined && e.name === '=>') return this.#implication(e, left, right, scope, mode, then)
+    if (e.isSelection) return this.#uncounted(e, scope, mode, then, () => this.#resolvedName(e, scope, mode, then))
     return this.#resolvedName(e, scope, mode, then)
   }
 
-  #resolvedName(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
+  #assignment(e: NameExpression, variable: number, right: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
+    if (e.name === '=') return this.#assign(variable, right, scope, mode, then)
+    if (e.name === '\\in') return this.#choose(variable, right, scope, mode, then)
+    return this.#uncounted(e, scope, mode, then, () => this.#choose(variable, nameExpression(e.place, 'SUBSET', right), scope, mode, then))
+  }
+
+  /** Compiles `f[argument]` for a function definition whose body is an action. */
+  #application(e: Extract<Expression, { kind: 'apply' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
+    const compiler = this.#compiler
+    const f = e.function.kind === 'name' && e.function.args.length === 0 ? compiler.resolve(e.function, scope).binding : null
+    if (f?.kind !== 'function' || this.#applying.has(f) || compiler.levelOf(e.function, scope) !== Level.action) return this.#test(e, scope, mode, then)
+    const { bounds, body, place } = f.definition
+    const patterns = bounds.flatMap(({ names }) => names)
+    const names: [string, Binding][] = []
+    const assigns = patterns.map((pattern) => newLocals(compiler, pattern, names))
+    const { domain } = compileFunctionDefinition(compiler, f, mode)
+    const { run } = compiler.code(e.argument, scope, mode)
+    this.#applying.add(f)
+    const search = this.#uncounted(e, scope, mode, then, () => {
+      const inner = this.search(body, f.scope.with(names), mode, then)
+      return () => {
+        const argument = materialize(run())
+        if (!isIn(argument, domain())) throw failure(place, `${f.definition.name} is applied to ${textOf(argument)}, which is outside its domain`)
+        for (const [i, assign] of assigns.entries()) assign(assigns.length === 1 ? argument : applyFunction(argument, i + 1))
+        return inner()
+      }
+    })
+    this.#applying.delete(f)
+    return search
+  }
+
+  #resolvedName(e: NameExpression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const [left, right] = e.args
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
@@ -201,20 +237,21 @@ export class ActionCompiler {
   }
 
   /**
-   * Compiles a search without counting its choice points. Stored traces have no step argument for choices to the right of `=>` or inside a
-   * subexpression such as `Guard!1`.
+   * Compiles a search without counting its choice points. Constructs such as `=>` and `Guard!1` are usually tests, and their steps have an
+   * argument for the outcome only in states with several successors.
    */
   #uncounted(e: Expression, scope: Scope, mode: Mode, then: Continuation, searching: () => Continuation): Continuation {
     const [{ count }, assigned] = [this.choices, this.#assignments]
     const search = searching()
     this.choices.count = count
+    this.#uncountedAssignments += this.#assignments - assigned
     this.#assignments = assigned
     return testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
   }
 
   #call(
     operator: Operator,
-    { args, place }: Extract<Expression, { kind: 'name' }>,
+    { args, place }: NameExpression,
     scope: Scope,
     mode: Mode,
     then: Continuation,
@@ -227,16 +264,15 @@ export class ActionCompiler {
    * Compiles a call of a recursive operator. It is evaluated as a test if possible, because a search would also explore the disjunct after
    * the base case and never terminate.
    */
-  #recursive(operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
+  #recursive(operator: Operator, e: NameExpression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const { code, run: test } = this.#compiler.test(e, scope, mode)
     const isInner = isUnrolling()
     if (!isInner && code.level < 2) return () => test() && then()
     const [{ count }, assigned] = [this.choices, this.#assignments]
     const call = unrollCall(this.#compiler, operator, () => this.#call(operator, e, scope, mode, then))
-    if (!isInner && this.#assignments === assigned) {
-      this.choices.count = count
-      return () => test() && then()
-    }
+    if (!isInner && this.#assignments === assigned) this.choices.count = count
+    // A deeper call is compiled only when it runs, and may assign.
+    this.#uncountedAssignments++
     return testOrSearch(test, withLocation(e.place, call), then)
   }
 
@@ -270,15 +306,6 @@ export class ActionCompiler {
       choices.made.splice(0, choices.made.length, ...made)
       return shouldStop
     }
-  }
-
-  /** Returns the variable that `e` assigns (`x'`, or `x` in an initial predicate), or null. */
-  #assignmentTarget(e: Expression, scope: Scope, mode: Mode): number | null {
-    if (mode === 'next') return aliasedVariable(this.#compiler, e, scope)
-    if (e.kind === 'prime') return aliasedVariable(this.#compiler, e.body, scope)
-    // An operator argument may be a primed variable: Send(m, memory, memory').
-    const binding = e.kind === 'name' && e.args.length === 0 && e.path.length === 0 ? scope.get(e.name) : undefined
-    return binding?.kind === 'expression' ? this.#assignmentTarget(binding.body, binding.scope, mode) : null
   }
 
   #assign(variable: number, e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
@@ -329,11 +356,18 @@ export class ActionCompiler {
 
   #unchanged(e: Expression, scope: Scope, then: Continuation): Continuation {
     if (e.kind === 'tuple') return e.elements.reduceRight<Continuation>((go, element) => this.#unchanged(element, scope, go), then)
+    if (e.kind === 'let') {
+      const { scope: inner, fresh } = this.#compiler.define(e.definitions, scope)
+      return withClearedSlots(this.#machine, fresh, this.#unchanged(e.body, inner, then))
+    }
     if (e.kind === 'name') {
       const variable = aliasedVariable(this.#compiler, e, scope)
       if (variable !== null) return this.#assignUnchanged(variable, then)
       const { binding } = this.#compiler.resolve(e, scope)
-      if (binding.kind === 'operator' && binding.parameters.length === 0) return this.#unchanged(binding.body, binding.scope, then)
+      if (binding.kind === 'operator' && !binding.isRecursive) {
+        const { scope: inner, fresh } = bindArguments(this.#compiler, binding, e.args, scope, e.place)
+        return withClearedSlots(this.#machine, fresh, this.#unchanged(binding.body, inner, then))
+      }
       if (binding.kind === 'expression' || binding.kind === 'late') return this.#unchanged(binding.body, binding.scope, then)
     }
     return this.#test({ place: e.place, kind: 'unchanged', body: e }, scope, 'now', then)

@@ -1,9 +1,9 @@
 /** Splits the next-state action into its disjuncts, and expands `\E` over constant sets into one disjunct per element. */
-import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
+import { type Bound, type Expression, nameExpression, sourceName } from '../syntax/tree.ts'
 import { combinations, elementsOf, materialize } from '../values/operators.ts'
 import { type FunctionValue, type TlaValue, textOf } from '../values/value.ts'
 import { bindArguments } from './calls.ts'
-import { candidatesOf, flattenBounds, mentions, remainderOf } from './candidates.ts'
+import { candidatesOf, flattenBounds, remainderOf } from './candidates.ts'
 import { failure, noLocals, tryEvaluate } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
@@ -48,18 +48,17 @@ export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Fo
   const at = e.kind === 'and' ? e.parts.findIndex((part) => part.kind === 'exists' && compiler.code(part, scope, 'now').level === 2) : -1
   const quantified = e.kind === 'and' ? e.parts[at] : e
   if (quantified?.kind === 'exists') {
-    // Move the sibling conjuncts inside the quantifier: P /\ \E x : Q becomes \E x : P /\ Q.
-    const { parts: beside, scope: outer } = avoidCapture(quantified, e.kind === 'and' ? e.parts.toSpliced(at, 1) : [], scope)
+    // Move the sibling conjuncts inside the quantifier: P /\ \E x : Q becomes \E x : P /\ Q. Identifiers are unique, so none is captured.
     const around = (...inner: readonly Expression[]): Expression => {
       if (e.kind !== 'and') return inner.at(-1) as Expression
-      return { ...e, parts: beside.toSpliced(at, 0, ...inner.flatMap((part) => (part.kind === 'and' ? part.parts : [part]))) }
+      return { ...e, parts: e.parts.toSpliced(at, 1, ...inner.flatMap((part) => (part.kind === 'and' ? part.parts : [part]))) }
     }
-    const constant = tryEvaluate(() => constantBounds(compiler, quantified, outer))
+    const constant = tryEvaluate(() => constantBounds(compiler, quantified, scope))
     if (constant !== null)
       return constant.flatMap(({ inner, texts }) =>
         go(around(quantified.body), inner, [], { args: [...path.args, ...texts], inputs: [...inputs, ...texts] }),
       )
-    const expanded = tryEvaluate(() => expandQuantifier(compiler, quantified, quantified.body, outer))
+    const expanded = tryEvaluate(() => expandQuantifier(compiler, quantified, quantified.body, scope))
     if (expanded !== null && expanded.each.length <= candidatesMax) {
       const { within, body } = expanded
       const found = expanded.each.flatMap(({ inner, text }) => {
@@ -84,9 +83,10 @@ export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Fo
     const { binding } = compiler.resolve(e, scope)
     if (binding.kind === 'operator' && !binding.isRecursive) {
       const inner = bindArguments(compiler, binding, e.args, scope, e.place)
+      if (e.isSelection) return go(binding.body, inner.scope, inner.fresh)
       const parameters = binding.parameters.flatMap(({ name, arity }, i) => {
         const value = arity > 0 ? null : tryEvaluate(() => constantOf(compiler, e.args[i] as Expression, scope))
-        return value === null ? [] : [[name, value] as const]
+        return value === null ? [] : [[sourceName(name), value] as const]
       })
       const mayCapture = path.mayCapture || parameters.length < e.args.length || e.path.some(({ args }) => args.length > 0)
       return go(binding.body, inner.scope, inner.fresh, {
@@ -103,23 +103,6 @@ export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Fo
 
 function leaf(formula: Formula, { name, args, guards = [], parameters = [], inputs = [] }: EnclosingPath): Alternative {
   return { name, args, guards, parameters, inputs, ...formula }
-}
-
-/** Prepares conjuncts to move inside a quantifier without capturing its bound names. */
-function avoidCapture(
-  { bounds }: Extract<Expression, { kind: 'exists' | 'forall' }>,
-  conjuncts: readonly Expression[],
-  scope: Scope,
-): { readonly parts: readonly Expression[]; readonly scope: Scope } {
-  const hidden = bounds.flatMap(({ names }) => names.flat()).filter((name) => scope.get(name) !== undefined)
-  const inner = scope.with([])
-  const parts = conjuncts.map((body) => {
-    if (!hidden.some((name) => mentions(body, name))) return body
-    const name = `(conjunct ${inner.names.length})`
-    inner.set(name, { kind: 'expression', body, scope })
-    return nameExpression(body.place, name)
-  })
-  return { parts, scope: inner }
 }
 
 /** A quantifier over a state-dependent set, expanded into one instance per candidate element. */
@@ -179,10 +162,6 @@ function quantifyOverOthers<E extends Extract<Expression, { kind: 'exists' | 'fo
     inner: scope.with([[othersName, { kind: 'late', slot, code, body: set as Expression, scope }]]),
     slot,
   }
-}
-
-function nameExpression(place: SourcePlace, name: string): Expression {
-  return { place, kind: 'name', name, args: [], path: [] }
 }
 
 /** With more candidates than this, enumerating the set in each state is faster. */

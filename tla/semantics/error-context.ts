@@ -1,5 +1,5 @@
 /** Adds the values of variables to evaluation errors. */
-import type { Expression } from '../syntax/tree.ts'
+import { type Expression, sourceName } from '../syntax/tree.ts'
 import { textOf } from '../values/value.ts'
 import type { CompileContext } from './context.ts'
 import type { Mode, Scope } from './scope.ts'
@@ -15,7 +15,8 @@ export function describeBindings(compiler: CompileContext, expressions: readonly
     if (e.kind === 'name' && e.path.length === 0 && ['variable', 'local', 'late', 'value'].includes(scope.get(e.name)?.kind ?? '')) {
       try {
         const text = textOf(compiler.code(e, scope, mode).run())
-        if (text !== e.name) texts.set(e.name, `${e.name} = ${text.length > textMax ? `${text.slice(0, textMax)} …` : text}`)
+        const name = sourceName(e.name)
+        if (text !== name) texts.set(name, `${name} = ${text.length > textMax ? `${text.slice(0, textMax)} …` : text}`)
       } catch {
         // Omit a name that cannot be evaluated here.
       }

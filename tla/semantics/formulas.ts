@@ -1,8 +1,10 @@
 /** Decomposes temporal formulas into the forms that the checker supports: invariants, action properties and liveness properties. */
+import { Level } from '../resolve/levels.ts'
 import type { Expression } from '../syntax/tree.ts'
+import { shapeOf } from './action-identity.ts'
 import { constantBounds } from './alternatives.ts'
-import { bindArguments, expandDefinition, temporalInfixOperators } from './calls.ts'
-import { failure, tryEvaluate } from './code.ts'
+import { expandDefinition } from './calls.ts'
+import { failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
@@ -178,15 +180,11 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
  * instances.
  */
 function isSame(compiler: Compiler, one: Formula, other: Formula): boolean {
-  if (one.scope === other.scope && shapeOf(one.body) === shapeOf(other.body)) return true
+  if (one.scope === other.scope && shapeOf(one.body).text === shapeOf(other.body).text) return true
   const [a, b] = [one, other].map(({ body, scope }) =>
     body.kind === 'name' && body.args.length === 0 ? compiler.resolve(body, scope).binding : null,
   )
   return a !== null && a === b
-}
-
-function shapeOf(e: Expression): string {
-  return JSON.stringify(e, (key, value) => (key === 'place' || key === 'end' ? undefined : value))
 }
 
 function requireStatePredicate(compiler: Compiler, formula: Formula): Formula {
@@ -194,25 +192,6 @@ function requireStatePredicate(compiler: Compiler, formula: Formula): Formula {
   throw failure(formula.body.place, 'nested temporal formulas are not supported here; P and Q must be state predicates')
 }
 
-const temporal = ['always', 'eventually', 'fair', 'hidden', 'box', 'angle']
-
-export function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boolean {
-  const is = (one: Expression, at = scope): boolean => isTemporal(compiler, one, at)
-  if (temporal.includes(e.kind)) return true
-  if (e.kind === 'and' || e.kind === 'or') return e.parts.some((part) => is(part))
-  if (e.kind === 'if') return is(e.then) || is(e.else)
-  if (e.kind === 'forall' || e.kind === 'exists') {
-    const { bounds } = tryEvaluate(() => ({ bounds: constantBounds(compiler, e, scope, true) })) ?? { bounds: [] }
-    // If the set is empty or fails to evaluate, bind the names to a placeholder.
-    const names = e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, { kind: 'value', value: false }] as const)
-    return bounds !== null && is(e.body, bounds[0]?.inner ?? scope.with(names))
-  }
-  if (e.kind === 'let') return is(e.body, compiler.define(e.definitions, scope).scope)
-  if (e.kind !== 'name') return false
-  if (temporalInfixOperators.has(e.name)) return true
-  if (e.path.length === 0 && ['=>', '<=>', '~'].includes(e.name)) return e.args.some((arg) => is(arg))
-  const { binding } = compiler.resolve(e, scope)
-  if (binding.kind === 'expression') return is(binding.body, binding.scope)
-  if (binding.kind !== 'operator' || binding.isRecursive) return false
-  return is(binding.body, bindArguments(compiler, binding, e.args, scope, e.place).scope)
+function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boolean {
+  return compiler.levelOf(e, scope) >= Level.action
 }

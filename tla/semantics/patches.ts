@@ -9,6 +9,7 @@ import { newLocals, withClearedSlots } from './locals.ts'
 import type { Patch, SetPatch } from './machine.ts'
 import { partAt, type VariablePart } from './parts.ts'
 import type { Binding, Scope } from './scope.ts'
+import { aliasedVariable } from './variables.ts'
 
 /**
  * Compiles `x' = e` to a patch, or returns null if `e` has no suitable form. The compiled function returns null in states in which the
@@ -16,19 +17,6 @@ import type { Binding, Scope } from './scope.ts'
  */
 export function compilePatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | SetPatch | null) | null {
   return exceptPatch(compiler, variable, e, scope) ?? setPatch(compiler, variable, e, scope) ?? elementPatch(compiler, variable, e, scope)
-}
-
-/** Returns the index of the variable that `e` is an alias for, or null. */
-export function aliasedVariable(compiler: Compiler, e: Expression, scope: Scope): number | null {
-  if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
-  const { binding } = compiler.resolve(e, scope)
-  if (binding.kind === 'expression' && binding.mapped !== undefined)
-    return compiler.isFree(binding.mapped)
-      ? compiler.mappedVariable(binding, binding.mapped)
-      : aliasedVariable(compiler, binding.body, binding.scope)
-  if (binding.kind === 'late' || (binding.kind === 'operator' && binding.parameters.length === 0 && !binding.isRecursive))
-    return aliasedVariable(compiler, binding.body, binding.scope)
-  return binding.kind === 'variable' ? binding.index : null
 }
 
 /** Compiles `[x EXCEPT ![i] = ...]` to a patch. */

@@ -1,48 +1,48 @@
-/** What names stand for, and code made of expressions. */
+/** The compile-time environment: scopes, which map resolved identifiers to bindings, and the types of compiled code. */
 import type { Definition, Expression, ModuleInstance, Parameter } from '../syntax/tree.ts'
 import type { Operand, TlaValue } from '../values/value.ts'
 
-/** Whether variables mean the state or the next one. */
+/** Whether variables refer to the current state or the next one. */
 export type Mode = 'now' | 'next'
 
-/** The instances of modules that something is in, the outermost first. */
+/** The enclosing module instances, outermost first. */
 export type Instances = readonly symbol[]
 export const noInstances: Instances = []
 
-/** Stands for all that the code of a definition depends on besides its text, see `Compiler.variantOf`. */
+/** A cache key for the context in which a definition is compiled. See `Compiler.variantOf`. */
 export type CodeVariant = symbol
 
-/** An expression, ready to run. */
+/** A compiled expression. */
 export interface Code {
   readonly run: () => Operand
-  /** 0: a constant; 1: depends on the state; 2: on the next one, too. */
+  /** 0 for a constant, 1 if it reads the current state, 2 if it reads the next state. */
   readonly level: 0 | 1 | 2
-  /** The lowest local that it reads; infinite where it reads none. */
+  /** The lowest local slot that it reads, or infinity if it reads none. */
   readonly from: number
 }
 
-/** An expression with what its names stand for. */
+/** An expression with its scope. */
 export interface Formula {
   readonly body: Expression
   readonly scope: Scope
-  /** Locals to forget before each run. */
+  /** The slots of lazily evaluated locals, which must be cleared before each run. */
   readonly fresh: readonly number[]
 }
 
-/** An operator that was given as an argument. */
+/** An operator argument at run time. */
 export type Callable = (...args: readonly Operand[]) => Operand
 
-/** Built in: an argument that is an operator itself comes as a `Callable`. */
+/** A built-in operator. It receives operator arguments as `Callable`s. */
 export interface Native {
   readonly kind: 'native'
-  /** How many arguments each argument takes itself. */
+  /** The arity of each parameter. */
   readonly arities: readonly number[]
   readonly run: (...args: never[]) => Operand
-  /** Whether arguments come as tests, of which it runs only those that it needs. */
+  /** Whether the arguments are Boolean thunks, so that the operator can short-circuit. */
   readonly takesTests: boolean
 }
 
-/** @param arities how many arguments each argument takes itself; by default, all are values */
+/** Creates a built-in operator. `arities` has the arity of each parameter, and defaults to zeros. */
 export function plain(
   run: (...args: never[]) => Operand,
   arities: readonly number[] = Array.from({ length: run.length }, () => 0),
@@ -55,11 +55,11 @@ export interface Operator {
   readonly name: string
   readonly parameters: readonly Parameter[]
   readonly body: Expression
-  /** As it is written. */
+  /** The source of the body. */
   readonly text: string
   readonly scope: Scope
   readonly isRecursive: boolean
-  /** Of one without parameters. */
+  /** The compiled body, if there are no parameters. */
   readonly known: Map<CodeVariant, Code>
 }
 
@@ -70,47 +70,47 @@ export interface DefinedFunction {
   readonly known: Map<CodeVariant, AppliedFunction>
 }
 
-/** A function that is evaluated where it is applied, which may be in its own definition. */
+/** A compiled function definition. It is evaluated for one argument at a time, so it may be recursive. */
 export interface AppliedFunction {
   readonly domain: () => Operand
   readonly apply: (argument: TlaValue) => Operand
-  /** Its first local. */
+  /** Its first local slot. */
   readonly first: number
-  /** `null` while its definition is read. */
+  /** Null while the body is being compiled. */
   code: Code | null
 }
 
-/** A variable of an instance that stands for an expression. To an ENABLED inside of the instance, it is a variable all the same. */
+/** A variable of an instance for which an expression is substituted. An ENABLED inside the instance still treats it as a variable. */
 export interface MappedVariable {
   readonly instance: symbol
-  /** Its number; `null` before it is needed. */
+  /** Its variable index, or null until one is needed. */
   index: number | null
 }
 
 export type Binding =
   | { readonly kind: 'variable'; readonly index: number; readonly name: string }
   | { readonly kind: 'value'; readonly value: Operand }
-  /** `primed`: it stands for any argument, and tells where it is primed. */
+  /** `primed` marks a placeholder argument, and is called when that is compiled under a prime. */
   | { readonly kind: 'local'; readonly slot: number; readonly primed?: () => void }
   | { readonly kind: 'callable'; readonly slot: number; readonly arity: number; readonly primed?: () => void }
-  /** Evaluated in its own scope wherever it is used. */
+  /** An expression that is substituted at each use, and compiled in its own scope. */
   | { readonly kind: 'expression'; readonly body: Expression; readonly scope: Scope; readonly mapped?: MappedVariable }
-  /** The same, but evaluated once, when it is first used. */
+  /** An expression that is evaluated on first use, and cached in a slot. */
   | { readonly kind: 'late'; readonly slot: number; readonly code: Code; readonly body: Expression; readonly scope: Scope }
   | Operator
   | Native
   | DefinedFunction
   | { readonly kind: 'instance'; readonly definition: ModuleInstance; readonly scope: Scope; known: Scope | null }
-  | { readonly kind: 'missing'; readonly name: string }
+  | { readonly kind: 'missing'; readonly message: string }
 
-/** The operator that LAMBDA stands for. */
-export function unnamed({ parameters, body }: Extract<Expression, { kind: 'lambda' }>, scope: Scope): Operator {
+/** Returns the operator that a LAMBDA denotes. */
+export function bindLambda({ parameters, body }: Extract<Expression, { kind: 'lambda' }>, scope: Scope): Operator {
   return { kind: 'operator', name: 'LAMBDA', parameters, body, text: 'LAMBDA', scope, isRecursive: false, known: new Map() }
 }
 
-/** A name for an expression or LAMBDA, which is evaluated wherever the name is used. */
-export function standingFor(body: Expression, scope: Scope): Binding {
-  return body.kind === 'lambda' ? unnamed(body, scope) : { kind: 'expression', body, scope }
+/** Returns a binding that substitutes an expression or LAMBDA for a name. */
+export function bindExpression(body: Expression, scope: Scope): Binding {
+  return body.kind === 'lambda' ? bindLambda(body, scope) : { kind: 'expression', body, scope }
 }
 
 export class Scope {
@@ -132,7 +132,7 @@ export class Scope {
     return this.#bindings.get(name) ?? this.#outer?.get(name)
   }
 
-  /** Whether the name is bound here, whatever is outside. */
+  /** Returns true if this scope itself binds the name. */
   has(name: string): boolean {
     return this.#bindings.has(name)
   }
@@ -145,23 +145,19 @@ export class Scope {
     return new Scope(this, bindings)
   }
 
-  get own(): ReadonlyMap<string, Binding> {
-    return this.#bindings
-  }
-
-  get names(): readonly string[] {
-    return [...this.#bindings.keys(), ...(this.#outer?.names ?? [])]
+  /** The bindings of this scope and the enclosing ones. */
+  get bindings(): readonly Binding[] {
+    return [...this.#bindings.values(), ...(this.#outer?.bindings ?? [])]
   }
 }
 
-/** The locals that hold values of the present state, and that expressions in a scope can come to read. */
+/** Returns the slots that cache state-dependent values and are reachable from a scope. */
 export function lateLocals(scope: Scope): number[] {
   const [slots, seen] = [new Set<number>(), new Set([scope])]
   for (const at of seen)
-    for (const name of at.names) {
-      const binding = at.get(name)
-      if (binding?.kind === 'late' && binding.code.level > 0) slots.add(binding.slot)
-      if (binding !== undefined && 'scope' in binding) seen.add(binding.scope)
+    for (const binding of at.bindings) {
+      if (binding.kind === 'late' && binding.code.level > 0) slots.add(binding.slot)
+      if ('scope' in binding) seen.add(binding.scope)
     }
   return [...slots]
 }

@@ -2,9 +2,9 @@
  * A conservative syntactic check that formulas are invariant under permutations of model values. If it passes, symmetry need not be
  * verified state by state. It fails for formulas that name a permuted value or use CHOOSE or an order-dependent operator.
  */
+import { temporalInfixOperators } from '../syntax/lexicon.ts'
 import type { Bound, Expression } from '../syntax/tree.ts'
 import type { Operand } from '../values/value.ts'
-import { temporalInfixOperators } from './calls.ts'
 import { noLocals } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Binding, Formula, Scope } from './scope.ts'

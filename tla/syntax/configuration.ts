@@ -1,20 +1,31 @@
-/** TLC's configuration files: which parts of a module are checked, and the values of its constants. */
+/** Parses TLC configuration files, which name the formulas to check and give values to constants. */
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { modelValue, setOf, type TlaValue } from '../values/value.ts'
-import { placeText, type Token, tokensOf } from './tokens.ts'
+import { Cursor } from './cursor.ts'
+import { placeText, tokenize } from './tokens.ts'
+import type { SourcePlace } from './tree.ts'
 
-/** In one module only where it says so. */
-export type ConfiguredValue =
-  | { readonly kind: 'value'; readonly value: TlaValue; readonly module: string | null }
+/** `module` is set by the prefix `[Module]`, and selects a definition of that module. */
+export type ConfiguredValue = { readonly module: string | null } & (
+  | { readonly kind: 'value'; readonly value: TlaValue }
   /** `name <- other` */
-  | { readonly kind: 'operator'; readonly name: string; readonly module: string | null }
+  | { readonly kind: 'operator'; readonly name: string }
+  /** One case of an operator: `name(1, 2) = value`. */
+  | { readonly kind: 'case'; readonly args: readonly TlaValue[]; readonly value: TlaValue }
+)
+
+export interface ConfiguredConstant {
+  readonly name: string
+  readonly place: SourcePlace
+  readonly value: ConfiguredValue
+}
 
 export interface TlcConfiguration {
   readonly specification: string | null
   readonly init: string | null
   readonly next: string | null
-  readonly constants: readonly { readonly name: string; readonly value: ConfiguredValue }[]
+  readonly constants: readonly ConfiguredConstant[]
   readonly invariants: readonly string[]
   readonly properties: readonly string[]
   readonly constraints: readonly string[]
@@ -22,20 +33,25 @@ export interface TlcConfiguration {
   readonly symmetry: string | null
   readonly view: string | null
   readonly alias: string | null
-  readonly postcondition: string | null
+  readonly postconditions: readonly string[]
+  /** The predicates of `_POSSIBLE`, each of which some state or step must satisfy. */
+  readonly possible: readonly string[]
   readonly checkDeadlock: boolean
+  /** The location of each name in a statement other than CONSTANT. */
+  readonly places: ReadonlyMap<string, SourcePlace>
+  /** The text of the configuration. */
+  readonly text: string
 }
 
-const single = {
+const singleStatements = {
   SPECIFICATION: 'specification',
   INIT: 'init',
   NEXT: 'next',
   SYMMETRY: 'symmetry',
   VIEW: 'view',
   ALIAS: 'alias',
-  POSTCONDITION: 'postcondition',
 } as const
-const many = {
+const listStatements = {
   INVARIANT: 'invariants',
   INVARIANTS: 'invariants',
   PROPERTY: 'properties',
@@ -44,107 +60,124 @@ const many = {
   CONSTRAINTS: 'constraints',
   ACTION_CONSTRAINT: 'actionConstraints',
   ACTION_CONSTRAINTS: 'actionConstraints',
+  POSTCONDITION: 'postconditions',
+  POSTCONDITIONS: 'postconditions',
+  _POSSIBLE: 'possible',
 } as const
-const constants = ['CONSTANT', 'CONSTANTS']
-const statements = [...Object.keys(single), ...Object.keys(many), ...constants, 'CHECK_DEADLOCK']
+const statements = [...Object.keys(singleStatements), ...Object.keys(listStatements), 'CONSTANT', 'CONSTANTS', 'CHECK_DEADLOCK']
 
 export function parseConfiguration(text: string, file: string): TlcConfiguration {
-  // As Specifying Systems spells it.
-  return reading(text.replace(/\bACTION-CONSTRAINT/g, 'ACTION_CONSTRAINT'), file).configuration()
+  // Specifying Systems spells this keyword with a hyphen.
+  return { ...new ConfigurationParser(tokenize(text.replace(/\bACTION-CONSTRAINT/g, 'ACTION_CONSTRAINT'), file)).configuration(), text }
 }
 
-/** A value as configurations have them: a number, a string, TRUE, a name that equals itself only, or a set of these. */
-export function constantIn(text: string, where: string): TlaValue {
-  return reading(text, where).constant()
+/** Parses a value in the syntax of configurations: a number, string, Boolean or model value, or a set of these. */
+export function parseConstant(text: string, where: string): TlaValue {
+  const parser = new ConfigurationParser(tokenize(text, where))
+  const value = parser.value()
+  return parser.token.kind === 'end' ? value : parser.fail('the end of the value')
 }
 
-function reading(text: string, file: string): { readonly configuration: () => TlcConfiguration; readonly constant: () => TlaValue } {
-  const tokens = tokensOf(text, file)
-  let at = 0
-  const token = (): Token => tokens[at] as Token
-  const refuse = (why: string): never => {
-    throw new UserError('bad-file', `${placeText(token())}: ${why}`)
-  }
-  const fail = (expected: string): never => refuse(`expected ${expected}, found ${token().text}`)
-  const word = (): string => (token().kind === 'word' && !statements.includes(token().text) ? (tokens[at++] as Token).text : fail('a name'))
-  const skip = (sign: string): boolean => {
-    const found = token().kind !== 'string' && token().text === sign
-    if (found) at++
-    return found
-  }
-  const take = (sign: string): void => {
-    if (!skip(sign)) fail(sign)
-  }
-  const isName = (): boolean => token().kind === 'word' && !statements.includes(token().text)
-  const value = (): TlaValue => {
-    const { kind, text: written } = token()
-    if (kind === 'number' || kind === 'string') {
-      at++
-      return kind === 'number' ? Number(written) : written
-    }
-    if (skip('-')) return token().kind === 'number' ? -(value() as number) : fail('a number')
-    if (skip('{')) {
-      const elements: TlaValue[] = []
-      while (!skip('}')) {
-        elements.push(value())
-        skip(',')
-      }
-      return setOf(elements)
-    }
-    const name = word()
-    return name === 'TRUE' || name === 'FALSE' ? name === 'TRUE' : modelValue(name)
-  }
-  const constant = (): TlaValue => {
-    const given = value()
-    return token().kind === 'end' ? given : fail('the end of the value')
-  }
-  const configuration = (): TlcConfiguration => {
-    const result: { -readonly [K in keyof TlcConfiguration]: TlcConfiguration[K] } & {
-      constants: TlcConfiguration['constants'][number][]
-    } = {
+class ConfigurationParser extends Cursor {
+  configuration(): Omit<TlcConfiguration, 'text'> {
+    const singles: Record<(typeof singleStatements)[keyof typeof singleStatements], string | null> = {
       specification: null,
       init: null,
       next: null,
-      constants: [],
+      symmetry: null,
+      view: null,
+      alias: null,
+    }
+    const lists: Record<(typeof listStatements)[keyof typeof listStatements], string[]> = {
       invariants: [],
       properties: [],
       constraints: [],
       actionConstraints: [],
-      symmetry: null,
-      view: null,
-      alias: null,
-      postcondition: null,
-      checkDeadlock: true,
+      postconditions: [],
+      possible: [],
     }
-    while (token().kind !== 'end') {
-      const statement = token().text
-      if (!statements.includes(statement)) refuse(`unknown statement ${statement}${suggest(statement, statements)}`)
-      if (statement in single && result[single[statement as keyof typeof single]] !== null) refuse(`${statement} appears twice; remove one`)
-      at++
-      if (statement in single) result[single[statement as keyof typeof single]] = word()
-      else if (statement in many) {
-        const key = many[statement as keyof typeof many]
-        while (isName()) result[key] = [...result[key], word()]
+    const constants: ConfiguredConstant[] = []
+    const places = new Map<string, SourcePlace>()
+    const formulaName = (): string => {
+      places.set(this.token.text, this.place)
+      return this.#name()
+    }
+    let checkDeadlock = true
+    while (this.token.kind !== 'end') {
+      const { place } = this
+      const statement = this.token.text
+      if (!this.skip(...statements)) reject(place, `unknown statement ${statement}${suggest(statement, statements)}`)
+      if (statement in singleStatements) {
+        const key = singleStatements[statement as keyof typeof singleStatements]
+        if (singles[key] !== null) reject(place, `${statement} appears twice; remove one`)
+        singles[key] = formulaName()
+      } else if (statement in listStatements) {
+        while (this.#isName) lists[listStatements[statement as keyof typeof listStatements]].push(formulaName())
       } else if (statement === 'CHECK_DEADLOCK') {
-        result.checkDeadlock = skip('TRUE')
-        if (!result.checkDeadlock && !skip('FALSE')) fail('TRUE or FALSE')
-      } else
-        while (isName()) {
-          const first = at
-          const name = word()
-          const isOperator = skip('<-')
-          if (!isOperator) take('=')
-          const module = skip('[') ? word() : null
-          if (module !== null) take(']')
-          const given: ConfiguredValue = isOperator ? { kind: 'operator', name: word(), module } : { kind: 'value', value: value(), module }
-          if (result.constants.some((other) => other.name === name && other.value.module === module)) {
-            at = first
-            refuse(`${name} is assigned twice; remove one assignment`)
-          }
-          result.constants.push({ name, value: given })
-        }
+        checkDeadlock = this.skip('TRUE')
+        if (!checkDeadlock && !this.skip('FALSE')) this.fail('TRUE or FALSE')
+      } else while (this.#isName || this.#isSymbol) constants.push(this.#constant(constants))
     }
-    return result
+    return { ...singles, ...lists, constants, checkDeadlock, places }
   }
-  return { configuration, constant }
+
+  get #isName(): boolean {
+    return this.token.kind === 'word' && !statements.includes(this.token.text)
+  }
+
+  /** Whether the current token is an operator symbol that is being replaced, as in `++ <- Add`. */
+  get #isSymbol(): boolean {
+    return this.token.kind === 'symbol' && this.peek(1).text === '<-'
+  }
+
+  #name(): string {
+    return this.#isName ? this.word() : this.fail('a name')
+  }
+
+  #operatorName(): string {
+    return this.token.kind === 'symbol' ? (this.tokens[this.at++]?.text as string) : this.#name()
+  }
+
+  #constant(earlier: readonly ConfiguredConstant[]): ConfiguredConstant {
+    const { place } = this
+    const name = this.#operatorName()
+    const args = this.skip('(') ? this.list(() => this.value()) : []
+    if (args.length > 0) this.take(')')
+    const isOperator = args.length === 0 && this.skip('<-')
+    if (!isOperator) this.take('=')
+    const module = this.skip('[') ? this.#name() : null
+    if (module !== null) this.take(']')
+    const value: ConfiguredValue = isOperator
+      ? { kind: 'operator', name: this.#operatorName(), module }
+      : args.length > 0
+        ? { kind: 'case', args, value: this.value(), module }
+        : { kind: 'value', value: this.value(), module }
+    const conflicts = (other: ConfiguredValue): boolean =>
+      other.module === module && (other.kind !== 'case' || args.every((arg, i) => arg === other.args[i]))
+    if (earlier.some((other) => other.name === name && conflicts(other.value))) reject(place, `${name} is assigned twice; remove one assignment`)
+    return { name, place, value }
+  }
+
+  value(): TlaValue {
+    const { kind, text } = this.token
+    if (kind === 'number' || kind === 'string') {
+      this.at++
+      return kind === 'number' ? Number(text) : text
+    }
+    if (this.skip('-')) return this.token.kind === 'number' ? -(this.value() as number) : this.fail('a number')
+    if (this.skip('{')) {
+      const elements: TlaValue[] = []
+      while (!this.skip('}')) {
+        elements.push(this.value())
+        this.skip(',')
+      }
+      return setOf(elements)
+    }
+    const name = this.#name()
+    return name === 'TRUE' || name === 'FALSE' ? name === 'TRUE' : modelValue(name)
+  }
+}
+
+function reject(place: SourcePlace, message: string): never {
+  throw new UserError('bad-file', `${placeText(place)}: ${message}`)
 }

@@ -1,22 +1,22 @@
-/** Walks through the tokens of a module. Errors name the place, what stands there, and what was expected. */
+/** A position in a token list, with the primitives of a recursive-descent parser. */
 import { UserError } from '../../core/errors.ts'
 import { placeText, type Token } from './tokens.ts'
 import type { SourcePlace } from './tree.ts'
-import { keywords } from './words.ts'
+import { keywords } from './lexicon.ts'
 
 export class Cursor {
   readonly tokens: readonly Token[]
   at = 0
-  /** Columns up to which a token ends the item of a list that is being read. */
-  fence = 0
+  /** The column of the innermost bulleted list, or 0. A token at or left of it ends the current item. */
+  bulletColumn = 0
 
   constructor(tokens: readonly Token[]) {
     this.tokens = tokens
   }
 
-  /** Goes back where it fails or comes to nothing. */
+  /** Runs `read`, and backtracks if it returns null or finds a syntax error. */
   attempt<T>(read: () => T | null): T | null {
-    const at = this.at
+    const { at, bulletColumn } = this
     try {
       const found = read()
       if (found !== null) return found
@@ -24,12 +24,13 @@ export class Cursor {
       if (!(error instanceof UserError)) throw error
     }
     this.at = at
+    this.bulletColumn = bulletColumn
     return null
   }
 
   list<T>(read: () => T): T[] {
     const all = [read()]
-    while (!this.isFenced && this.skip(',')) all.push(read())
+    while (!this.endsItem && this.skip(',')) all.push(read())
     return all
   }
 
@@ -46,8 +47,8 @@ export class Cursor {
     return { module, line, column }
   }
 
-  get isFenced(): boolean {
-    return this.token.column <= this.fence
+  get endsItem(): boolean {
+    return this.token.column <= this.bulletColumn
   }
 
   get isFirstOfLine(): boolean {
@@ -85,16 +86,5 @@ export class Cursor {
     const { text, kind } = this.token
     const found = kind === 'end' ? text : kind === 'string' ? JSON.stringify(text) : text
     throw new UserError('bad-file', `${placeText(this.place)}: expected ${expected}, found ${found}`)
-  }
-
-  /** Adds a name to those of a module, a LET or a record, where it must be new. */
-  once(names: Set<string>, name: string, place: SourcePlace): void {
-    if (names.has(name)) throw new UserError('bad-file', `${placeText(place)}: ${name} is declared twice; remove or rename one`)
-    names.add(name)
-  }
-
-  /** The number of a step in a proof, as in <2>1. */
-  get isStep(): boolean {
-    return this.is('<') && this.isFirstOfLine && this.peek(1).isClose && this.peek(2).text === '>'
   }
 }

@@ -1,26 +1,27 @@
-/** Expressions as trees. */
+/** Parses expressions by precedence climbing. */
+import { UserError } from '../../core/errors.ts'
 import { Cursor } from './cursor.ts'
-import type { Bound, Definition, ExceptUpdate, Expression, Parameter, SelectorStep, SourcePlace } from './tree.ts'
-import { infix, keywords, type Precedence, postfix, prefix } from './words.ts'
-
-const prefixKinds = new Map([
-  ['[]', 'always'],
-  ['<>', 'eventually'],
-  ['ENABLED', 'enabled'],
-  ['UNCHANGED', 'unchanged'],
-] as const)
+import { infix, keywords, operatorKinds, type Precedence, postfix, prefix } from './lexicon.ts'
+import { placeText } from './tokens.ts'
+import {
+  type Bound,
+  type DeclaredName,
+  type Definition,
+  type ExceptUpdate,
+  type Expression,
+  isBare,
+  nameExpression,
+  type SelectorStep,
+  type SourcePlace,
+} from './tree.ts'
 
 export abstract class ExpressionParser extends Cursor {
   /** Index of the token that follows the most recent OTHER arm. */
   #afterOther = -1
 
-  /** One of those of LET. */
   abstract definition(): Definition
 
-  /** `x`, `Op(_, _)` or `_ + _`. */
-  abstract parameter(): Parameter
-
-  /** @param after the operator whose right side it is; it ends before an operator that binds no more tightly */
+  /** @param after the operator whose right operand this is; parsing stops before an operator that does not bind more tightly */
   expression(after?: string): Expression {
     const found = this.#expression(after)
     const { line, column, from, to } = this.peek(-1)
@@ -29,15 +30,15 @@ export abstract class ExpressionParser extends Cursor {
 
   #expression(after: string | undefined): Expression {
     const place = this.place
-    let left = this.#operand()
+    let left = this.#operand(after)
     for (;;) {
       const { text, kind } = this.token
-      const operator = kind === 'sign' && !this.isFenced && !this.isStep ? infix.get(text) : undefined
+      const operator = kind === 'symbol' && !this.endsItem ? infix.get(text) : undefined
       if (operator === undefined || (after !== undefined && this.#belongsLeft(after, text, operator))) return left
       this.at++
       if (text === '\\X') {
         const factors = [left, this.expression(text)]
-        while (this.skip('\\X')) factors.push(this.expression(text))
+        while (!this.endsItem && this.skip('\\X')) factors.push(this.expression(text))
         left = { place, kind: 'product', factors }
         continue
       }
@@ -47,18 +48,18 @@ export abstract class ExpressionParser extends Cursor {
     }
   }
 
-  /** Whether what stands between two operators is an operand of the first. In `a /\ b \/ c`, nothing says so. */
+  /** Returns true if the operand between two operators belongs to the first. Fails if that is ambiguous, as in `a /\ b \/ c`. */
   #belongsLeft(before: string, text: string, operator: Precedence): boolean {
     const first = (prefix.get(before) ?? infix.get(before)) as Precedence
-    if (first.loosest > operator.tightest || (before === text && operator.isChained)) return true
+    if (first.loosest > operator.tightest || (before === text && operator.isAssociative)) return true
     return first.tightest < operator.loosest ? false : this.fail(`parentheses to resolve a precedence conflict with ${before}`)
   }
 
-  #operand(): Expression {
-    let operand = this.#primary()
+  #operand(after: string | undefined): Expression {
+    let operand = this.#primary(after)
     for (;;) {
       const place = this.place
-      if (this.isFenced) return operand
+      if (this.endsItem) return operand
       if (this.skip("'")) operand = { place, kind: 'prime', body: operand }
       else if (this.skip('[')) {
         const indexes = this.list(() => this.expression())
@@ -72,31 +73,33 @@ export abstract class ExpressionParser extends Cursor {
       } else if (this.is('.') && this.peek(1).kind === 'word') {
         this.at++
         operand = { place, kind: 'apply', function: operand, argument: { place, kind: 'literal', value: this.word() } }
-      } else if (postfix.includes(this.token.text)) {
+      } else if (this.token.kind === 'symbol' && postfix.includes(this.token.text)) {
         operand = { place, kind: 'name', name: this.token.text, args: [operand], path: [] }
         this.at++
       } else return operand
     }
   }
 
-  #primary(): Expression {
+  #primary(after?: string): Expression {
     const place = this.place
     const { kind, text } = this.token
-    if (this.isFenced) this.fail('an expression')
+    if (this.endsItem) this.fail('an expression')
     if (kind === 'number') return this.#literal(Number(text))
     if (kind === 'string') return this.#literal(text)
+    if (kind === 'decimal') {
+      this.at++
+      return { place, kind: 'decimal', text }
+    }
     if (text === 'TRUE' || text === 'FALSE') return this.#literal(text === 'TRUE')
     if (text === '/\\' || text === '\\/') return this.#junction(text)
-    const sign = text === '-' ? '-.' : text
-    if (prefix.has(sign)) {
+    const call = this.#symbolCall()
+    if (call !== null) return call
+    const symbol = text === '-' ? '-.' : text
+    if (prefix.has(symbol)) {
       this.at++
-      const operand = this.expression(sign)
-      const own = prefixKinds.get(text as '[]')
-      if (own !== undefined) return { place, kind: own, body: operand }
-      // -1 is a number, whatever follows.
-      if (text === '-' && operand.kind === 'literal' && typeof operand.value === 'number')
-        return { place, kind: 'literal', value: -operand.value }
-      return { place, kind: 'name', name: sign, args: [operand], path: [] }
+      const operand = this.expression(symbol)
+      const own = operatorKinds.get(text)
+      return own === undefined ? nameExpression(place, symbol, operand) : { place, kind: own, body: operand }
     }
     if (/^[WS]F_/.test(text)) return this.#fair()
     this.at++
@@ -130,17 +133,11 @@ export abstract class ExpressionParser extends Cursor {
     if (text === 'CASE') return this.#cases(place)
     if (text === 'LET') {
       const definitions: Definition[] = []
-      const names = new Set<string>()
-      while (!this.skip('IN')) {
-        const at = this.place
-        const definition = this.definition()
-        if (definition.kind !== 'recursive' && definition.name !== null) this.once(names, definition.name, at)
-        definitions.push(definition)
-      }
+      while (!this.skip('IN')) definitions.push(this.definition())
       return { place, kind: 'let', definitions, body: this.expression() }
     }
     if (text === 'LAMBDA') {
-      const parameters = this.list(() => this.parameter())
+      const parameters = this.list(() => this.declaredName())
       this.take(':')
       return { place, kind: 'lambda', parameters, body: this.expression() }
     }
@@ -150,12 +147,26 @@ export abstract class ExpressionParser extends Cursor {
       const elements = this.is('>>') ? [] : this.list(() => this.expression())
       this.take('>>')
       if (!this.#isSubscript) return { place, kind: 'tuple', elements }
+      if (elements.length !== 1) this.fail('exactly one action in <<A>>_vars')
       return { place, kind: 'angle', action: elements[0] as Expression, variables: this.#subscript() }
     }
     if (text === '@') return { place, kind: 'name', name: '@', args: [], path: [] }
     this.at--
-    if (kind === 'word' && !keywords.has(text)) return this.#named(place, this.word())
+    if (kind === 'step' || (kind === 'word' && !keywords.has(text))) return this.#referenceOrLabel(place, after)
     return this.fail('an expression')
+  }
+
+  /** Parses an infix or postfix operator that is applied like a named one, as in `+(1, 2)`. Returns null for anything else. */
+  #symbolCall(): Expression | null {
+    const place = this.place
+    const { text } = this.token
+    const arity = infix.has(text) ? 2 : postfix.includes(text) ? 1 : 0
+    if (arity === 0 || this.peek(1).text !== '(') return null
+    return this.attempt(() => {
+      this.at++
+      const args = this.#arguments()
+      return args.length === arity ? nameExpression(place, text, ...args) : null
+    })
   }
 
   #literal(value: number | string | boolean): Expression {
@@ -164,18 +175,18 @@ export abstract class ExpressionParser extends Cursor {
     return { place, kind: 'literal', value }
   }
 
-  /** A list of `/\` or `\/` in one column. */
-  #junction(sign: string): Expression {
+  /** Parses a bulleted list: items that begin with `/\` or `\/` in the same column. */
+  #junction(bullet: string): Expression {
     const place = this.place
-    const outer = this.fence
+    const outer = this.bulletColumn
     const parts: Expression[] = []
-    while (this.token.column === place.column && this.is(sign) && (parts.length === 0 || this.isFirstOfLine)) {
+    while (this.token.column === place.column && this.is(bullet) && (parts.length === 0 || this.isFirstOfLine)) {
       this.at++
-      this.fence = place.column
+      this.bulletColumn = place.column
       parts.push(this.expression())
-      this.fence = outer
+      this.bulletColumn = outer
     }
-    return { place, kind: sign === '/\\' ? 'and' : 'or', parts }
+    return { place, kind: bullet === '/\\' ? 'and' : 'or', parts }
   }
 
   /**
@@ -194,7 +205,7 @@ export abstract class ExpressionParser extends Cursor {
       const test = this.expression()
       this.take('->')
       arms.push([test, this.expression()])
-    } while (!this.isFenced && this.skip('[]'))
+    } while (!this.endsItem && this.skip('[]'))
     return { place, kind: 'case', arms, other: null }
   }
 
@@ -230,8 +241,10 @@ export abstract class ExpressionParser extends Cursor {
     if (this.token.kind === 'word' && (next === '|->' || next === ':')) {
       const names = new Set<string>()
       const fields = this.list((): readonly [string, Expression] => {
-        this.once(names, this.token.text, this.place)
+        const at = this.place
         const name = this.word()
+        if (names.has(name)) throw new UserError('bad-file', `${placeText(at)}: ${name} is declared twice; remove or rename one`)
+        names.add(name)
         this.take(next)
         return [name, this.expression()]
       })
@@ -285,7 +298,14 @@ export abstract class ExpressionParser extends Cursor {
     const { text } = this.token
     const strength = text.startsWith('W') ? 'weak' : 'strong'
     this.at++
-    const variables = text.length > 3 ? this.#named(place, text.slice(3), false) : this.#primary()
+    // The last pair of parentheses holds the action, and earlier ones hold the arguments of the subscript.
+    const readArguments = (): readonly Expression[] =>
+      this.attempt(() => {
+        const args = this.#arguments()
+        return !this.endsItem && (this.is('(') || this.is('!')) ? args : null
+      }) ?? []
+    const isNamed = text.length > 3 || this.token.kind === 'word'
+    const variables = isNamed ? this.#reference(place, text.slice(3) || this.word(), readArguments) : this.#primary()
     this.take('(')
     const action = this.expression()
     this.take(')')
@@ -293,61 +313,86 @@ export abstract class ExpressionParser extends Cursor {
   }
 
   get #isSubscript(): boolean {
-    return this.token.isClose && this.token.text.startsWith('_')
+    return this.token.isAdjacent && this.token.text.startsWith('_')
   }
 
   #subscript(): Expression {
     const place = this.place
     const { text } = this.token
     this.at++
-    if (text === '_') return this.#primary()
-    return this.#named(place, text.slice(1), false)
+    return text === '_' ? this.#primary() : this.#reference(place, text.slice(1), () => this.#arguments())
   }
 
-  /**
-   * A name with its arguments, after the instances that it is in: `Inner(x)!Next(y)`. A number is a name for a part: `Inv!2`.
-   * @param takesArguments whether what stands in parentheses behind it belongs to it, unlike in `WF_vars(Next)`
-   */
-  #named(place: SourcePlace, first: string, takesArguments = true): Expression {
+  /** Parses the arguments and selectors after a name, as in `Inner(x)!Next(y)!2`. */
+  #reference(place: SourcePlace, first: string, readArguments: () => readonly Expression[]): Expression {
     const path: SelectorStep[] = []
-    const argumentsHere = (): readonly Expression[] => (takesArguments ? this.#arguments() : [])
-    let name = first
-    let args = argumentsHere()
-    // A label says nothing.
-    if (this.skip('::')) return this.expression()
-    // The formula of a theorem by its name, which is all there is to it.
-    if (this.is('!') && this.peek(1).text === ':') this.at += 2
-    while (this.is('!') && (['word', 'number'].includes(this.peek(1).kind) || infix.has(this.peek(1).text))) {
-      path.push({ name, args })
-      this.at++
-      name = this.token.text
-      this.at++
-      args = argumentsHere()
+    let last: SelectorStep = { name: first, args: readArguments() }
+    while (!this.endsItem && this.skip('!')) {
+      path.push(last)
+      const { kind, text } = this.token
+      if (this.is('(')) last = { name: '@', args: this.#arguments() }
+      else if (this.skip('<<', '>>', ':', '@')) last = { name: text, args: [] }
+      else if (kind === 'word' || kind === 'number' || this.isOperatorSymbol) {
+        this.at++
+        last = { name: text, args: kind === 'number' ? [] : readArguments() }
+      } else this.fail('a name or an operand number after !')
     }
-    return { place, kind: 'name', name, args, path }
+    return { place, kind: 'name', ...last, path }
+  }
+
+  /** Parses a reference, or a label with its expression. A label does not change how the operators around it associate. */
+  #referenceOrLabel(place: SourcePlace, after: string | undefined): Expression {
+    const reference = this.#reference(place, this.tokens[this.at++]?.text as string, () => this.#arguments())
+    if (reference.kind !== 'name' || !this.is('::')) return reference
+    const parameters = reference.args.map((arg) => (isBare(arg) ? arg.name : this.fail('only names as the parameters of a label')))
+    this.at++
+    return { place, kind: 'label', name: reference.name, parameters, body: this.expression(after) }
   }
 
   #arguments(): readonly Expression[] {
-    if (this.isFenced || !this.skip('(')) return []
+    if (this.endsItem || !this.skip('(')) return []
     const args = this.list(() => this.argument())
     this.take(')')
     return args
   }
 
+  get isOperatorSymbol(): boolean {
+    const { kind, text } = this.token
+    return kind !== 'string' && (infix.has(text) || prefix.has(text) || postfix.includes(text) || text === "'")
+  }
+
   /**
-   * An expression, or an operator by its sign alone.
-   * @param endsLine whether nothing need follow, as in `INSTANCE Sorting WITH Before <- <`
+   * Parses an expression, or an operator symbol without operands.
+   * @param mayEndLine whether the symbol may be the last token of its line, as in `INSTANCE Sorting WITH Before <- <`
    */
-  argument(endsLine = false): Expression {
-    const { text, kind } = this.token
-    const length = this.is('-') && this.peek(1).text === '.' ? 2 : 1
-    const next = this.peek(length)
-    if (kind !== 'string' && infix.has(text) && ([',', ')'].includes(next.text) || (endsLine && next.line > this.token.line))) {
-      const place = this.place
-      this.at += length
-      return { place, kind: 'name', name: length === 2 ? '-.' : text, args: [], path: [] }
+  argument(mayEndLine = false): Expression {
+    const { text, line } = this.token
+    const next = this.peek(1)
+    const isLast = (next.kind === 'symbol' && [',', ')'].includes(next.text)) || (mayEndLine && next.line > line && (!operatorKinds.has(text) || next.column === 1))
+    if (!this.isOperatorSymbol || !isLast) return this.expression()
+    const place = this.place
+    this.at++
+    const kind = operatorKinds.get(text)
+    if (kind === undefined) return nameExpression(place, text)
+    // The parameter is not a valid name, so it cannot shadow another.
+    const operand = '(operand)'
+    return { place, kind: 'lambda', parameters: [{ name: operand, arity: 0 }], body: { place, kind, body: nameExpression(place, operand) } }
+  }
+
+  /** Parses `x`, `Op(_, _)`, `_ + _`, `_ ^+` or `-. _`. */
+  declaredName(): DeclaredName {
+    const place = this.place
+    const hasLeftOperand = this.skip('_')
+    if (hasLeftOperand || (this.isOperatorSymbol && this.peek(1).text === '_')) {
+      const name = this.isOperatorSymbol ? this.token.text : this.fail('an operator symbol')
+      this.at++
+      return { place, name, arity: Number(hasLeftOperand) + Number(this.skip('_')) }
     }
-    return this.expression()
+    const name = this.name('a name')
+    if (!this.skip('(')) return { place, name, arity: 0 }
+    const arity = this.list(() => this.take('_')).length
+    this.take(')')
+    return { place, name, arity }
   }
 
   bounds(): readonly Bound[] {

@@ -1,164 +1,168 @@
-/** Modules as trees. */
-import { UserError } from '../../core/errors.ts'
-import { ExpressionParser } from './expressions.ts'
-import { moduleTokens, placeText, type Token } from './tokens.ts'
-import type { Definition, Expression, Module, ModuleInstance, Parameter, SourcePlace, Unit } from './tree.ts'
-import { infix, postfix, steps, theorems } from './words.ts'
+/** Parses modules, and finds the further modules and the configuration that a file may contain after its first module. */
+import { isUserError, UserError } from '../../core/errors.ts'
+import { infix, postfix, theoremKeywords } from './lexicon.ts'
+import { ProofParser } from './proofs.ts'
+import { placeText, tokenize } from './tokens.ts'
+import {
+  type DeclaredName,
+  type Definition,
+  type Expression,
+  type Module,
+  type ModuleInstance,
+  nameExpression,
+  type OperatorDefinition,
+  type Parameter,
+  type SourcePlace,
+  type Unit,
+} from './tree.ts'
 
+/** Parses the first module of a file. The text before and after it is ignored. */
 export function parseModule(text: string, file: string): Module {
-  return new ModuleParser(moduleTokens(text, file), text).module()
+  const start = /-{4,}[ \t]*MODULE/.exec(text)?.index
+  if (start === undefined)
+    throw new UserError('bad-file', `${file}: no module found; a module begins with a line such as ---- MODULE Name ----`)
+  return new ModuleParser(text, file, start).module()
 }
 
-/** What a unit declares or defines. RECURSIVE only announces that. */
-function namesOf(unit: Unit): readonly string[] {
-  if (unit.kind === 'local') return namesOf(unit.definition)
-  if (unit.kind === 'constants' || unit.kind === 'variables') return unit.names
-  return 'name' in unit && unit.name !== null ? [unit.name] : []
+/** Parses the module `name` of a file that may contain several. Returns null if there is none. */
+export function parseEmbeddedModule(text: string, file: string, name: string): Module | null {
+  const header = [...text.matchAll(/^[ \t]*-{4,}[ \t]*MODULE[ \t]+(\w+)/gm)].find(([, found]) => found === name)
+  return header === undefined ? null : new ModuleParser(text, file, header.index).module()
 }
 
-/** Whether an expression has a name in it, and does not bind that anywhere. */
-function uses(body: Expression, name: string): boolean {
-  let [isUsed, isBound] = [false, false]
-  const look = (node: unknown): void => {
-    if (typeof node !== 'object' || node === null) return
-    const {
-      kind,
-      name: own,
-      names,
-      path,
-    } = node as { kind?: string; name?: unknown; names?: readonly unknown[]; path?: readonly unknown[] }
-    if (own === name && kind === 'name') isUsed ||= path?.length === 0
-    else isBound ||= own === name || names?.flat().includes(name) === true
-    for (const part of Object.values(node)) look(part)
-  }
-  look(body)
-  return isUsed && !isBound
+/** Returns a file's `---- CONFIG Name ----` block, or null. Leading newlines preserve its line numbers. */
+export function extractConfiguration(text: string): string | null {
+  const [, before, block] = /^(.*?-{4,}[ \t]*CONFIG[ \t]+\w+[ \t]*-{4,})(.*?)(?:={4,}|$)/s.exec(text) ?? []
+  return before === undefined ? null : `${before.replace(/[^\n]/g, '')}${block}`
 }
 
-class ModuleParser extends ExpressionParser {
+const unitKeywords = [...theoremKeywords, ...'---- ==== CONSTANT CONSTANTS VARIABLE VARIABLES AXIOM ASSUMPTION LOCAL RECURSIVE'.split(' ')]
+
+class ModuleParser extends ProofParser {
   readonly #source: string
-  /** What RECURSIVE has announced. */
-  readonly #recursive: Set<string> = new Set()
 
-  constructor(tokens: readonly Token[], source: string) {
-    super(tokens)
+  constructor(source: string, file: string, start: number) {
+    super(tokenize(source, file, start))
     this.#source = source
   }
 
   module(): Module {
     this.take('----')
     this.take('MODULE')
+    const place = this.place
     const name = this.name('the name of the module')
     this.take('----')
     const extended = this.skip('EXTENDS') ? this.list(() => ({ place: this.place, name: this.name('the name of a module') })) : []
     const units: Unit[] = []
-    const names = new Set<string>()
+    const proofErrors: string[] = []
     while (!this.skip('====')) {
-      const place = this.place
       if (this.token.kind === 'end') this.fail('==== at the end of the module')
-      if (this.is('----') && this.peek(1).text === 'MODULE') units.push({ kind: 'module', module: this.module(), place })
-      else if (!this.skip('----')) {
-        const more = this.#unit()
-        for (const one of more.flatMap(namesOf)) this.once(names, one, place)
-        units.push(...more)
-      }
+      if (this.is('----') && this.peek(1).text === 'MODULE') units.push({ kind: 'module', module: this.module() })
+      else if ([...theoremKeywords, 'USE', 'HIDE'].some((keyword) => this.is(keyword))) this.#theorem(units, proofErrors)
+      else if (!this.skip('----')) units.push(...this.#unit())
     }
-    return { name, extends: extended, units }
+    return { name, place, extends: extended, units, proofErrors }
   }
 
   #unit(): Unit[] {
-    if (this.skip('CONSTANT', 'CONSTANTS')) return [{ kind: 'constants', names: this.list(() => this.parameter().name) }]
-    if (this.skip('VARIABLE', 'VARIABLES')) return [{ kind: 'variables', names: this.list(() => this.name('the name of a variable')) }]
-    if (this.skip('ASSUME', 'ASSUMPTION', 'AXIOM')) {
-      const place = this.place
-      if (this.peek(1).text !== '==') return [{ kind: 'assume', body: this.expression() }]
-      const name = this.word()
-      this.take('==')
-      const named: Definition = { kind: 'operator', name, parameters: [], ...this.#body() }
-      return [named, { kind: 'assume', body: { place, kind: 'name', name, args: [], path: [] } }]
+    if (this.skip('CONSTANT', 'CONSTANTS')) return [{ kind: 'constants', names: this.list(() => this.declaredName()) }]
+    if (this.skip('VARIABLE', 'VARIABLES')) {
+      const variable = (): DeclaredName => ({ place: this.place, name: this.name('the name of a variable'), arity: 0 })
+      return [{ kind: 'variables', names: this.list(variable) }]
     }
-    if (theorems.includes(this.token.text) || steps.includes(this.token.text)) {
-      return this.#theorem()
-    }
+    if (this.skip('ASSUME', 'ASSUMPTION')) return this.#assertion('assume', () => this.expression())
+    if (this.skip('AXIOM')) return this.#assertion('theorem', () => this.expression())
     return [this.skip('LOCAL') ? { kind: 'local', definition: this.definition() } : this.definition()]
   }
 
-  /** Theorems are for provers, and are read only for their names: what follows up to the next unit is a proof. */
-  #theorem(): Unit[] {
-    const { column } = this.token
-    const named = this.attempt((): Unit | null => {
-      this.at++
-      const name = this.word()
-      return this.skip('==') ? { kind: 'operator', name, parameters: [], ...this.#body() } : null
-    })
-    if (named !== null) this.at--
-    do this.at++
-    while (!(this.token.kind === 'end' || (this.isFirstOfLine && this.token.column <= column && !this.#isProof)))
-    return named === null ? [] : [named]
+  /** Parses an assumption or theorem after its keyword. If it has a name, the definition of that name is returned first. */
+  #assertion(kind: 'assume' | 'theorem', read: () => Expression): Unit[] {
+    const place = this.place
+    if (this.peek(1).text !== '==') return [{ kind, body: read() }]
+    const name = this.word()
+    this.take('==')
+    return [this.#operator(place, name, [], read), { kind, body: nameExpression(place, name) }]
   }
 
-  get #isProof(): boolean {
-    return steps.includes(this.token.text) || this.isStep
+  /** Parses a theorem with its proof, or USE or HIDE. After a syntax error, parsing resumes at the next unit. */
+  #theorem(units: Unit[], errors: string[]): void {
+    const { column } = this.token
+    const first = this.at
+    try {
+      if (this.skip('USE', 'HIDE')) this.facts()
+      else {
+        this.at++
+        units.push(...this.#assertion('theorem', () => this.statement()))
+        this.proof(-1)
+      }
+      if (!this.#isAtUnit && !this.is('USE') && !this.is('HIDE')) this.fail('a proof or the next definition')
+    } catch (error) {
+      if (!isUserError(error)) throw error
+      this.bulletColumn = 0
+      this.at = Math.max(first + 1, this.at - 1)
+      while (this.token.kind !== 'end' && !(this.isFirstOfLine && this.token.column <= column && this.#isAtUnit)) this.at++
+      errors.push(`${error.message}; the text from there to ${placeText(this.place)} is skipped`)
+    }
+  }
+
+  get #isAtUnit(): boolean {
+    return this.is('ASSUME') || unitKeywords.some((keyword) => this.is(keyword)) || this.isAtDefinition
+  }
+
+  override get isAtDefinition(): boolean {
+    const { at } = this
+    const found = this.is('INSTANCE') || this.attempt(() => this.#head()) !== null
+    this.at = at
+    return found
   }
 
   definition(): Definition {
     const place = this.place
-    if (this.skip('RECURSIVE')) {
-      const names = this.list(() => this.parameter().name)
-      for (const name of names) this.#recursive.add(name)
-      return { kind: 'recursive', names }
-    }
-    if (this.is('INSTANCE')) return this.#instance(null, [], place)
-    // -. a == ...
-    if (this.is('-') && this.peek(1).text === '.') {
-      this.at += 2
-      const parameter = { name: this.word(), arity: 0 }
+    if (this.skip('RECURSIVE')) return { kind: 'recursive', names: this.list(() => this.declaredName()) }
+    if (this.is('INSTANCE')) return this.#instance(place, null, [])
+    const head = this.#head()
+    if ('bounds' in head) return { kind: 'function', place, ...head, body: this.expression() }
+    if (this.is('INSTANCE')) return this.#instance(place, head.name, head.parameters)
+    return this.#operator(place, head.name, head.parameters, () => this.expression())
+  }
+
+  /** Parses a definition up to and including `==`. */
+  #head(): { readonly name: string } & ({ readonly parameters: readonly Parameter[] } | Pick<Extract<Definition, { kind: 'function' }>, 'bounds'>) {
+    const operand = (): DeclaredName => ({ place: this.place, name: this.name('a name'), arity: 0 })
+    const finish = <T>(head: T): T => {
       this.take('==')
-      return { kind: 'operator', name: '-.', parameters: [parameter], ...this.#body() }
+      return head
     }
-    // a^+ == ...
-    if (postfix.includes(this.peek(1).text) && this.peek(2).text === '==') {
-      const [{ text }, name] = [this.token, this.peek(1).text]
-      this.at += 3
-      return { kind: 'operator', name, parameters: [{ name: text, arity: 0 }], ...this.#body() }
-    }
-    // a ++ b == ...
-    const sign = this.peek(1)
-    if (this.token.kind === 'word' && sign.kind === 'sign' && infix.has(sign.text) && this.peek(3).text === '==') {
-      const parameters = [this.token, this.peek(2)].map(({ text }) => ({ name: text, arity: 0 }))
-      this.at += 4
-      return { kind: 'operator', name: sign.text, parameters, ...this.#body() }
+    if (this.skip('-.')) return finish({ name: '-.', parameters: [operand()] })
+    const symbol = this.peek(1)
+    const isInfix = infix.has(symbol.text) && this.peek(3).text === '=='
+    if (symbol.kind === 'symbol' && (isInfix || postfix.includes(symbol.text))) {
+      const left = operand()
+      this.at++
+      return finish({ name: symbol.text, parameters: isInfix ? [left, operand()] : [left] })
     }
     const name = this.name('a definition')
     if (this.skip('[')) {
       const bounds = this.bounds()
       this.take(']')
-      this.take('==')
-      return { kind: 'function', name, bounds, body: this.expression() }
+      return finish({ name, bounds })
     }
-    const parameters = this.skip('(') ? this.list(() => this.parameter()) : []
+    const parameters = this.skip('(') ? this.list(() => this.declaredName()) : []
     if (parameters.length > 0) this.take(')')
-    this.take('==')
-    if (this.is('INSTANCE')) return this.#instance(name, parameters, place)
-    const { body, text } = this.#body()
-    if (!this.#recursive.has(name) && !parameters.some((parameter) => parameter.name === name) && uses(body, name))
-      throw new UserError('bad-file', `${placeText(place)}: ${name} refers to itself; declare it with RECURSIVE`)
-    return { kind: 'operator', name, parameters, body, text }
+    return finish({ name, parameters })
   }
 
-  #body(): Pick<Extract<Definition, { kind: 'operator' }>, 'body' | 'text'> {
+  #operator(place: SourcePlace, name: string, parameters: readonly Parameter[], read: () => Expression): OperatorDefinition {
     const { from } = this.token
-    const body = this.expression()
-    return {
-      body,
-      text: this.#source
-        .slice(from, this.peek(-1).to)
-        .replace(/\\\*.*$|\(\*.*?\*\)/gms, ' ')
-        .replace(/\s+/g, ' '),
-    }
+    const body = read()
+    const text = this.#source
+      .slice(from, this.peek(-1).to)
+      .replace(/\\\*.*?$|\(\*.*?\*\)/gms, ' ')
+      .replace(/\s+/g, ' ')
+    return { kind: 'operator', place, name, parameters, body, text }
   }
 
-  #instance(name: string | null, parameters: readonly Parameter[], place: SourcePlace): ModuleInstance {
+  #instance(place: SourcePlace, name: string | null, parameters: readonly Parameter[]): ModuleInstance {
     this.take('INSTANCE')
     const module = this.name('the name of a module')
     const substitution = (): readonly [string, Expression] => {
@@ -168,20 +172,5 @@ class ModuleParser extends ExpressionParser {
       return [replaced, this.argument(true)]
     }
     return { kind: 'instance', name, parameters, module, substitutions: this.skip('WITH') ? this.list(substitution) : [], place }
-  }
-
-  /** `x`, `Op(_, _)` or `_ + _`. */
-  parameter(): Parameter {
-    if (this.skip('_')) {
-      const name = this.token.text
-      this.at++
-      if (!this.skip('_')) return { name, arity: 1 }
-      return { name, arity: 2 }
-    }
-    const name = this.name('a name')
-    if (!this.skip('(')) return { name, arity: 0 }
-    const arity = this.list(() => this.take('_')).length
-    this.take(')')
-    return { name, arity }
   }
 }

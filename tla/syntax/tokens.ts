@@ -1,20 +1,20 @@
-/** The tokens of a TLA+ module. Where they stand matters: lists of `/\` and `\/` are told apart by their columns. */
+/** The lexer. Tokens keep their columns, because alignment delimits bulleted lists of `/\` and `\/`. */
 import { UserError } from '../../core/errors.ts'
 import type { SourcePlace } from './tree.ts'
-import { infix } from './words.ts'
+import { infix } from './lexicon.ts'
 
 export interface Token extends SourcePlace {
-  readonly kind: 'word' | 'number' | 'string' | 'sign' | 'end'
+  readonly kind: 'word' | 'number' | 'string' | 'decimal' | 'symbol' | 'step' | 'end'
   readonly text: string
-  /** Whether it follows the token before it without a space. */
-  readonly isClose: boolean
-  /** Where it begins and ends in the text. */
+  /** Whether no space separates it from the previous token. */
+  readonly isAdjacent: boolean
+  /** The offsets of its first character and of the one after its last. */
   readonly from: number
   readonly to: number
 }
 
-/** Other spellings of the same. */
-const alike: ReadonlyMap<string, string> = new Map([
+/** Maps alternative spellings to the canonical one. */
+const synonyms: ReadonlyMap<string, string> = new Map([
   ['\\exists', '\\E'],
   ['\\forall', '\\A'],
   ['\\land', '/\\'],
@@ -29,6 +29,7 @@ const alike: ReadonlyMap<string, string> = new Map([
   ['\\intersect', '\\cap'],
   ['\\equiv', '<=>'],
   ['\\circ', '\\o'],
+  ['\\mod', '%'],
   ['\\times', '\\X'],
   ['\\oplus', '(+)'],
   ['\\ominus', '(-)'],
@@ -68,35 +69,78 @@ const alike: ReadonlyMap<string, string> = new Map([
   ['÷', '\\div'],
   ['⋅', '\\cdot'],
   ['‥', '..'],
+  ['…', '...'],
+  ['∷', '::'],
+  ['≔', ':='],
+  ['⩴', '::='],
+  ['⇸', '-+->'],
+  ['⟹', '=>'],
+  ['⟺', '<=>'],
+  ['⇝', '~>'],
+  ['〈', '<<'],
+  ['〉', '>>'],
+  ['⊂', '\\subset'],
+  ['⊃', '\\supset'],
+  ['⊇', '\\supseteq'],
+  ['⊏', '\\sqsubset'],
+  ['⊐', '\\sqsupset'],
+  ['⊒', '\\sqsupseteq'],
+  ['⊓', '\\sqcap'],
+  ['⊔', '\\sqcup'],
+  ['⊎', '\\uplus'],
+  ['≺', '\\prec'],
+  ['≻', '\\succ'],
+  ['⪯', '\\preceq'],
+  ['⪰', '\\succeq'],
+  ['≪', '\\ll'],
+  ['≫', '\\gg'],
+  ['∼', '\\sim'],
+  ['≃', '\\simeq'],
+  ['≈', '\\approx'],
+  ['≅', '\\cong'],
+  ['≍', '\\asymp'],
+  ['≐', '\\doteq'],
+  ['∝', '\\propto'],
+  ['≀', '\\wr'],
+  ['⊙', '(.)'],
+  ['⊘', '(/)'],
+  ['⊗', '(\\X)'],
+  ['◯', '\\bigcirc'],
+  ['●', '\\bullet'],
+  ['⋆', '\\star'],
+  ['⊢', '|-'],
+  ['⊣', '-|'],
+  ['⊨', '|='],
+  ['⫤', '=|'],
+  ['‖', '||'],
+  ['‼', '!!'],
+  ['⁇', '??'],
+  ['⁺', '^+'],
+  ['∃∃', '\\EE'],
+  ['∀∀', '\\AA'],
   ['ℕ', 'Nat'],
   ['ℤ', 'Int'],
   ['ℝ', 'Real'],
 ])
 
-/** Of more than one character, the longest first. `S\T` has three tokens, as no sign begins with `\T`. */
-const signs = [
-  ...['==', '|->', '->', '<-', '<<', '>>', '<>', '[]', '::', '^+', '^*', '^#', '\\E', '\\A', '\\EE', '\\AA'],
+/** The symbols of more than one character, longest first. `S\T` has three tokens, since no symbol begins with `\T`. */
+const symbols = [
+  ...['==', '|->', '->', '<-', '<<', '>>', '<>', '[]', '::', '-.', '^+', '^*', '^#', '\\E', '\\A', '\\EE', '\\AA'],
   ...infix.keys(),
-  ...alike.keys(),
+  ...synonyms.keys(),
 ].sort((a, b) => b.length - a.length)
 
-/** The tokens of a module: what stands before its first line is text. */
-export function moduleTokens(text: string, file: string): Token[] {
-  const start = /-{4,}[ \t]*MODULE/.exec(text)?.index
-  if (start === undefined)
-    throw new UserError('bad-file', `${file}: no module found; a module begins with a line such as ---- MODULE Name ----`)
-  return tokensOf(text, file, start)
-}
-
-export function tokensOf(text: string, file: string, start = 0): Token[] {
+/** Tokenizes `text` from offset `start`. If a module begins there, the text after its closing line is not read. */
+export function tokenize(text: string, file: string, start = 0): Token[] {
+  let openModules = 0
   const tokens: Token[] = []
   let at = start
   let line = text.slice(0, start).split('\n').length
   let lineStart = text.lastIndexOf('\n', start) + 1
   let end = -1
   const place = (): SourcePlace => ({ module: file, line, column: at - lineStart + 1 })
-  /** Columns are those of TLC, for which a tab ends at the next multiple of 8: what lists are made of depends on them. */
-  const pass = (): void => {
+  /** Skips one character. As in SANY, a tab advances to the next multiple of 8, which affects alignment. */
+  const advance = (): void => {
     if (text[at] === '\n') {
       line++
       lineStart = at + 1
@@ -105,7 +149,7 @@ export function tokensOf(text: string, file: string, start = 0): Token[] {
   }
   while (at < text.length) {
     if (/\s/.test(text[at] as string)) {
-      pass()
+      advance()
       continue
     }
     if (text.startsWith('\\*', at)) {
@@ -123,17 +167,19 @@ export function tokensOf(text: string, file: string, start = 0): Token[] {
         } else if (text.startsWith('*)', at)) {
           depth--
           at += 2
-        } else pass()
+        } else advance()
         if (at > text.length) throw new UserError('bad-file', `${placeText(from)}: unterminated comment; close it with *)`)
       } while (depth > 0)
       continue
     }
     const { kind, length, value } = tokenAt(text, at, place())
-    tokens.push({ ...place(), kind, text: value, isClose: end === at, from: at, to: at + length })
+    tokens.push({ ...place(), kind, text: value, isAdjacent: end === at, from: at, to: at + length })
     at += length
     end = at
+    if (kind === 'word' && value === 'MODULE' && tokens.at(-2)?.text === '----') openModules++
+    if (kind === 'symbol' && value === '====' && --openModules === 0) break
   }
-  tokens.push({ ...place(), kind: 'end', text: 'the end of the file', isClose: false, from: at, to: at })
+  tokens.push({ ...place(), kind: 'end', text: 'the end of the file', isAdjacent: false, from: at, to: at })
   return tokens
 }
 
@@ -143,6 +189,10 @@ function tokenAt(
   place: SourcePlace,
 ): { readonly kind: Token['kind']; readonly length: number; readonly value: string } {
   const rest = text.slice(at, at + 200)
+  const decimal = /^[0-9]+\.[0-9]+/.exec(rest)?.[0]
+  if (decimal !== undefined) return { kind: 'decimal', length: decimal.length, value: decimal }
+  const step = /^<(?:[0-9]+|[*+])>(?!>)\w*\.*/.exec(rest)?.[0]
+  if (step !== undefined) return { kind: 'step', length: step.length, value: step }
   const number = /^(?:[0-9]+|\\[bB][01]+|\\[oO][0-7]+|\\[hH][0-9a-fA-F]+)(?![A-Za-z0-9_])/.exec(rest)?.[0]
   if (number !== undefined) {
     const value = Number(number.replace('\\', '0').replace(/^0h/i, '0x'))
@@ -162,14 +212,13 @@ function tokenAt(
     }
   }
   const line = /^(?:-{4,}|={4,})/.exec(text.slice(at, at + 1000))?.[0]
-  if (line !== undefined) return { kind: 'sign', length: line.length, value: line.slice(0, 4) }
-  // Any other character may well stand behind the module, where nobody reads it.
-  const sign = signs.find((one) => rest.startsWith(one)) ?? (rest[0] as string)
-  const value = alike.get(sign) ?? sign
-  return { kind: /^[A-Za-z]/.test(value) ? 'word' : 'sign', length: sign.length, value }
+  if (line !== undefined) return { kind: 'symbol', length: line.length, value: line.slice(0, 4) }
+  // An unknown character becomes a token, so that the parser reports what it expected instead.
+  const symbol = symbols.find((one) => rest.startsWith(one)) ?? (rest[0] as string)
+  const value = synonyms.get(symbol) ?? symbol
+  return { kind: /^[A-Za-z]/.test(value) ? 'word' : 'symbol', length: symbol.length, value }
 }
 
 export function placeText({ module, line, column }: SourcePlace): string {
-  // Names in configurations have no line.
   return line === 0 ? module : `${module}:${line}:${column}`
 }

@@ -1,5 +1,6 @@
 import type { Model } from '../../checker/index.ts'
 import { modelOf } from '../model.ts'
+import type { TlaSettings } from '../specification.ts'
 import { parseConfiguration } from '../syntax/configuration.ts'
 import { parseModule } from '../syntax/parser.ts'
 
@@ -14,6 +15,7 @@ export function specification(
   configuration: string,
   others: Readonly<Record<string, string>> = {},
   extended: Readonly<Record<string, readonly string[]>> = {},
+  settings: TlaSettings = {},
 ): Model {
   const module = (name: string, text: string): string =>
     `---- MODULE ${name} ----\nEXTENDS ${['Integers, Sequences, FiniteSets, Bags, TLC', ...(extended[name] ?? [])].join(', ')}\n${text}\n====\n`
@@ -22,5 +24,5 @@ export function specification(
     return text === undefined ? null : { text: module(name, text), file: `${name}.tla` }
   }
   const text = module('Test', body)
-  return modelOf(parseModule(text, 'Test.tla'), read, parseConfiguration(configuration, 'Test.cfg'), 'Test.tla')
+  return modelOf({ module: parseModule(text, 'Test.tla'), read, text, file: 'Test.tla' }, parseConfiguration(configuration, 'Test.cfg'), settings)
 }

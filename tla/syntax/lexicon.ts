@@ -1,11 +1,11 @@
-/** The operators and words of the language. */
+/** The operators and keywords of TLA+. */
 
-/** How tightly an operator binds. Where this is no single number, it binds neither more nor less tightly than others within the range. */
+/** An operator's precedence range. Operators with overlapping ranges cannot be mixed without parentheses. */
 export interface Precedence {
   readonly loosest: number
   readonly tightest: number
-  /** Whether `a + b + c` needs no parentheses. */
-  readonly isChained: boolean
+  /** Whether the operator is left-associative. */
+  readonly isAssociative: boolean
 }
 
 /** Lamport, Specifying Systems, 2002, table 6. */
@@ -37,11 +37,11 @@ export const infix: ReadonlyMap<string, Precedence> = new Map(
       group
         .split(' ')
         .filter(Boolean)
-        .map((sign): [string, Precedence] => [sign, { loosest, tightest, isChained: i === 0 }]),
+        .map((sign): [string, Precedence] => [sign, { loosest, tightest, isAssociative: i === 0 }]),
     ),
   ),
 )
-/** As TLC reads them, which is not all as in that table. */
+/** The ranges that SANY uses, which differ in part from that table. */
 export const prefix: ReadonlyMap<string, Precedence> = new Map(
   (
     [
@@ -51,60 +51,25 @@ export const prefix: ReadonlyMap<string, Precedence> = new Map(
       [12, 12, '-.'],
     ] as const
   ).flatMap(([loosest, tightest, signs]) =>
-    signs.split(' ').map((sign): [string, Precedence] => [sign, { loosest, tightest, isChained: false }]),
+    signs.split(' ').map((sign): [string, Precedence] => [sign, { loosest, tightest, isAssociative: false }]),
   ),
 )
 export const postfix: readonly string[] = ['^+', '^*', '^#']
-export const theorems: readonly string[] = ['THEOREM', 'LEMMA', 'PROPOSITION', 'COROLLARY']
-export const steps: readonly string[] = [
-  'PROOF',
-  'BY',
-  'OBVIOUS',
-  'OMITTED',
-  'QED',
-  'USE',
-  'HIDE',
-  'DEFINE',
-  'PROVE',
-  'SUFFICES',
-  'DEF',
-  'DEFS',
-]
+export const theoremKeywords: readonly string[] = ['THEOREM', 'LEMMA', 'PROPOSITION', 'COROLLARY']
 export const keywords: ReadonlySet<string> = new Set([
-  ...theorems,
-  'ASSUME',
-  'ASSUMPTION',
-  'AXIOM',
-  'CASE',
-  'CHOOSE',
-  'CONSTANT',
-  'CONSTANTS',
-  'DOMAIN',
-  'ELSE',
-  'ENABLED',
-  'EXCEPT',
-  'EXTENDS',
-  'IF',
-  'IN',
-  'INSTANCE',
-  'LAMBDA',
-  'LET',
-  'LOCAL',
-  'MODULE',
-  'OTHER',
-  'RECURSIVE',
-  'SUBSET',
-  'THEN',
-  'UNCHANGED',
-  'UNION',
-  'VARIABLE',
-  'VARIABLES',
-  'WITH',
-  'BY',
-  'OBVIOUS',
-  'OMITTED',
-  'PROOF',
-  'QED',
-  'USE',
-  'HIDE',
+  ...theoremKeywords,
+  ...'ASSUME ASSUMPTION AXIOM CASE CHOOSE CONSTANT CONSTANTS DOMAIN ELSE ENABLED EXCEPT EXTENDS IF IN INSTANCE LAMBDA LET LOCAL'.split(' '),
+  ...'MODULE OTHER RECURSIVE SUBSET THEN UNCHANGED UNION VARIABLE VARIABLES WITH BY OBVIOUS OMITTED PROOF QED USE HIDE'.split(' '),
 ])
+
+/** The prefix and postfix operators that have their own kind of expression. */
+export const operatorKinds: ReadonlyMap<string, 'always' | 'eventually' | 'enabled' | 'unchanged' | 'prime'> = new Map([
+  ['[]', 'always'],
+  ['<>', 'eventually'],
+  ['ENABLED', 'enabled'],
+  ['UNCHANGED', 'unchanged'],
+  ["'", 'prime'],
+] as const)
+
+/** The infix temporal operators. They stay names in a resolved tree, but have no binding. */
+export const temporalInfixOperators: ReadonlySet<string> = new Set(['~>', '-+->'])

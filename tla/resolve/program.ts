@@ -1,0 +1,92 @@
+/** The front end: resolves a module, applies its configuration and checks levels. The compiler sees only the result. */
+import type { Diagnostics } from '../diagnostics.ts'
+import { failure } from '../semantics/code.ts'
+import type { TlcConfiguration } from '../syntax/configuration.ts'
+import { type Expression, type Module, nameExpression, type SourcePlace } from '../syntax/tree.ts'
+import type { GlobalDefinition } from './declarations.ts'
+import { countArguments } from './expressions.ts'
+import { Level, LevelChecker } from './levels.ts'
+import { type ModuleFile, ModuleResolver, type ReadModule } from './modules.ts'
+import { applyOverrides, findNamed } from './overrides.ts'
+
+/** A parsed root module with its file, and the means to read other modules. */
+export interface SpecificationSource extends ModuleFile {
+  readonly module: Module
+  readonly read: ReadModule
+}
+
+export interface ResolvedProgram {
+  /** The module-level definitions of all modules, by identifier. */
+  readonly definitions: ReadonlyMap<string, GlobalDefinition>
+  /** The overrides of the configuration. They take precedence over `definitions`, except in references through an instance. */
+  readonly replacements: ReadonlyMap<string, GlobalDefinition>
+  /** The identifiers of the root module's variables, in declaration order. */
+  readonly variables: readonly string[]
+  readonly assumptions: readonly Expression[]
+  readonly levels: LevelChecker
+  readonly files: readonly ModuleFile[]
+  /** Returns true if any module refers to the built-in operator with this name, and the configuration does not replace it. */
+  readonly uses: (builtin: string) => boolean
+  /** Returns a reference to a name that the configuration uses. */
+  readonly reference: (name: string) => Expression
+}
+
+const unknownPlace: SourcePlace = { module: 'the configuration', line: 0, column: 0 }
+
+export function resolveProgram(source: SpecificationSource, configuration: TlcConfiguration, diagnostics: Diagnostics): ResolvedProgram {
+  const resolver = new ModuleResolver(source.read, diagnostics)
+  const root = resolver.resolveRoot(source.module, source)
+  const { globals } = resolver.symbols
+  const replacements = applyOverrides(resolver, root, configuration.constants)
+  const levels = new LevelChecker(resolver.symbols, replacements, resolver.statements)
+  for (const assumption of root.assumptions)
+    if (levels.of(assumption).level > Level.constant) diagnostics.tolerate(assumption.place, 'an ASSUME must not depend on variables')
+  for (const { name, place, value } of configuration.constants) {
+    const declaration = root.names.get(name)
+    if (value.kind !== 'operator' || declaration?.kind !== 'constant' || declaration.arities?.length !== 0) continue
+    if (levels.of(nameExpression(place, declaration.id)).level > Level.constant)
+      throw failure(place, `constant ${name} is replaced by ${value.name}, which depends on variables; use a constant expression`)
+  }
+  const reference = (name: string): Expression => {
+    const place = configuration.places.get(name) ?? unknownPlace
+    const { id, arities } = findNamed(resolver, root, name, place)
+    if (arities !== null && arities.length > 0)
+      throw failure(place, `${name} takes ${countArguments(arities.length)}; the configuration can name only a definition without arguments`)
+    return nameExpression(place, id)
+  }
+  checkFormulaLevels(configuration, (name) => ({ ...reference(name), level: levels.of(reference(name)).level }), diagnostics)
+  const definitions = new Map(globals)
+  for (const operator of levels.implicitlyRecursive) definitions.set(operator.name, { ...operator, isRecursive: true })
+  const variables = [...root.parameters].flatMap(({ kind, id }) => (kind === 'variable' ? [id] : []))
+  const uses = (builtin: string): boolean => !replacements.has(builtin) && levels.referenced.has(builtin)
+  return { definitions, replacements, variables, uses, assumptions: [...root.assumptions], levels, files: resolver.files, reference }
+}
+
+/** Checks that each formula of the configuration has a level that suits its statement. */
+function checkFormulaLevels(
+  { init, next, view, symmetry, invariants, constraints, actionConstraints, properties }: TlcConfiguration,
+  describe: (name: string) => { readonly place: SourcePlace; readonly level: Level },
+  diagnostics: Diagnostics,
+): void {
+  const limits: readonly (readonly [statement: string, names: readonly (string | null)[], limit: Level, remedy: string])[] = [
+    ['INIT', [init], Level.state, 'use a state predicate'],
+    ['NEXT', [next], Level.action, 'use an action, or name the formula in SPECIFICATION'],
+    ['VIEW', [view], Level.state, 'use a state function'],
+    ['SYMMETRY', [symmetry], Level.constant, 'use a constant set of permutations'],
+    ['INVARIANT', invariants, Level.state, 'use a state predicate, or name a temporal formula in PROPERTY'],
+    ['CONSTRAINT', constraints, Level.state, 'use a state predicate, or name an action in ACTION_CONSTRAINT'],
+    ['ACTION_CONSTRAINT', actionConstraints, Level.action, 'use an action'],
+  ]
+  const problems = ['', 'depends on variables', 'contains primes', 'is a temporal formula']
+  for (const [statement, names, limit, remedy] of limits)
+    for (const name of names) {
+      const found = name === null ? null : describe(name)
+      if (found !== null && found.level > limit) diagnostics.tolerate(found.place, `${statement} ${name} ${problems[found.level]}; ${remedy}`)
+    }
+  for (const name of properties) {
+    const { place, level } = describe(name)
+    if (level === Level.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
+    if (level === Level.state)
+      diagnostics.warn(place, `PROPERTY ${name} is a state predicate, so it is checked in the initial states only; use INVARIANT to check it in all states`)
+  }
+}
