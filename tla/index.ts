@@ -38,7 +38,8 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
     return file === null ? null : { text: readText(file), file: basename(file) }
   }
   const module = parseModule(text, basename(path))
-  const configuration = embedded === null ? parseConfiguration(readText(config), basename(config)) : parseConfiguration(embedded, basename(path))
+  const configuration =
+    embedded === null ? parseConfiguration(readText(config), basename(config)) : parseConfiguration(embedded, basename(path))
   const mayHaveVariables = module.units.some(({ kind }) => kind === 'variables') || module.extends.some(({ name }) => read(name) !== null)
   if (/--(fair\s+)?algorithm\b/.test(text) && !mayHaveVariables && (configuration.specification ?? configuration.next) !== null)
     throw new UserError('bad-file', `${path}: its PlusCal algorithm has not been translated; run pcal.trans from the TLA+ tools on it`)

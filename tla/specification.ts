@@ -117,7 +117,8 @@ export class Specification {
 
   #checkAssumptions(): void {
     for (const body of this.#program.assumptions)
-      if (!this.#compiler.test(body, this.#root, 'now').run()) throw failure(body.place, 'this assumption is false for the configured constants')
+      if (!this.#compiler.test(body, this.#root, 'now').run())
+        throw failure(body.place, 'this assumption is false for the configured constants')
   }
 
   #behaviour(module: Module): {

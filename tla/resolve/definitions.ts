@@ -76,7 +76,10 @@ export abstract class DefinitionResolver extends ExpressionResolver {
     const isRecursive = earlier !== undefined && this.#announced.delete(earlier)
     if (!isRecursive) this.#checkNew(definition, block)
     else if (earlier.arities?.length !== arities.length)
-      this.symbols.diagnostics.tolerate(place, `${name} is declared RECURSIVE with ${countArguments(earlier.arities?.length ?? 0)}; use the same number here`)
+      this.symbols.diagnostics.tolerate(
+        place,
+        `${name} is declared RECURSIVE with ${countArguments(earlier.arities?.length ?? 0)}; use the same number here`,
+      )
     const id = isRecursive ? earlier.id : this.symbols.newId(name)
     const declaration: Declaration = { kind: 'definition', id, arities, place, home: block.module, source: null }
     const context = topLevel(block, target.context.isInExcept)

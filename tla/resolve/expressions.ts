@@ -159,7 +159,8 @@ export abstract class ExpressionResolver {
     const visible = block.lookup(name)
     if (visible !== undefined) return visible
     const { chain } = block
-    if (chain.some(({ unfinished }) => unfinished.has(name))) return this.missing(name, place, `${name} refers to itself; declare it with RECURSIVE`)
+    if (chain.some(({ unfinished }) => unfinished.has(name)))
+      return this.missing(name, place, `${name} refers to itself; declare it with RECURSIVE`)
     chain.find(({ pending }) => pending.has(name))?.pending.get(name)?.()
     const later = block.lookup(name)
     if (later === undefined) return this.deferName(name, place, block, advice)
@@ -196,8 +197,10 @@ export abstract class ExpressionResolver {
     const isKnown = callee.steps.every((step) => step.arities !== null)
     const title = written.map((step) => step.name).join('!')
     if (arity === 0 || given.length > 0) {
-      if (isKnown && given.length !== arities.length) diagnostics.tolerate(place, `${title} takes ${countArguments(arities.length)}, not ${given.length}`)
-      else if (arity !== null && arity > 0 && e.args.length > 0) diagnostics.tolerate(place, `expected an operator with ${countArguments(arity)}`)
+      if (isKnown && given.length !== arities.length)
+        diagnostics.tolerate(place, `${title} takes ${countArguments(arities.length)}, not ${given.length}`)
+      else if (arity !== null && arity > 0 && e.args.length > 0)
+        diagnostics.tolerate(place, `expected an operator with ${countArguments(arity)}`)
       const args = given.map((arg, i) => this.argument(arg, arities[i] ?? null, context))
       return foldNegation(attachArguments(e, callee, args))
     }
@@ -234,7 +237,8 @@ export abstract class ExpressionResolver {
         continue
       }
       const source = declaration.kind === 'definition' ? declaration.source : null
-      if (source === null) return fail(`${sourceName(declaration.id)} is neither an instance nor a finished definition, so ! cannot follow it`)
+      if (source === null)
+        return fail(`${sourceName(declaration.id)} is neither an instance nor a finished definition, so ! cannot follow it`)
       const part = defineSelection(this.symbols, source, rest.slice(i), place)
       return typeof part === 'string' ? fail(part) : { steps: [...steps, part], isSelection: rest.slice(i).some((one) => one.name !== ':') }
     }
@@ -254,7 +258,9 @@ function attachArguments(e: NameExpression, { steps, isSelection }: Callee, args
 /** Turns the built-in negation of a number into a literal. */
 function foldNegation(e: NameExpression): Expression {
   const [operand] = e.args
-  return e.name === '-.' && operand?.kind === 'literal' && typeof operand.value === 'number' ? { ...operand, place: e.place, value: 0 - operand.value } : e
+  return e.name === '-.' && operand?.kind === 'literal' && typeof operand.value === 'number'
+    ? { ...operand, place: e.place, value: 0 - operand.value }
+    : e
 }
 
 export function originalOf(declaration: Declaration): Declaration {

@@ -150,7 +150,10 @@ export class LevelChecker {
     }
     const definition = this.#find(name, e.path.length > 0)
     const isParameter = definition === undefined || this.#symbols.globals.get(name)?.kind === 'constant'
-    const own = join([definition === undefined ? ofLevel(Level.constant) : this.#summarize(definition), { level: 0, uses: isParameter ? [name] : [] }])
+    const own = join([
+      definition === undefined ? ofLevel(Level.constant) : this.#summarize(definition),
+      { level: 0, uses: isParameter ? [name] : [] },
+    ])
     const operator = this.#operatorBehind(definition)
     const title = sourceName(name)
     // The arguments belong to the caller's scope, so the substitutions of the instances do not apply to them.
@@ -164,12 +167,25 @@ export class LevelChecker {
       }
       inner = without(inner, parameters ?? [])
     }
-    pass(operator?.parameters.map((one) => one.name), e.args, definition?.kind === 'builtin' ? Level.action : undefined)
+    pass(
+      operator?.parameters.map((one) => one.name),
+      e.args,
+      definition?.kind === 'builtin' ? Level.action : undefined,
+    )
     for (const step of e.path.toReversed()) {
       const { substitutions, parameters } = this.#find(step.name, true) as ModuleInstance
       const used = substitutions.filter(([id]) => inner.uses.includes(id))
-      inner = join([without(inner, used.map(([id]) => id)), ...used.map(([, value]) => this.of(value))])
-      pass(parameters.map((one) => one.name), step.args)
+      inner = join([
+        without(
+          inner,
+          used.map(([id]) => id),
+        ),
+        ...used.map(([, value]) => this.of(value)),
+      ])
+      pass(
+        parameters.map((one) => one.name),
+        step.args,
+      )
     }
     return join([inner, ...fromCaller, ofLevel(name === '\\cdot' ? Level.action : Level.constant)])
   }

@@ -111,7 +111,8 @@ export class ModuleResolver extends DefinitionResolver {
     if (file !== null) this.files.push(file)
     const syntax = embedded ?? (file && parseModule(file.text, file.file))
     if (syntax === null) return null
-    if (syntax.name !== name) this.symbols.diagnostics.tolerate(syntax.place, `module ${syntax.name} is in the file of module ${name}; rename one`)
+    if (syntax.name !== name)
+      this.symbols.diagnostics.tolerate(syntax.place, `module ${syntax.name} is in the file of module ${name}; rename one`)
     const module = this.#resolve(syntax, this.#language)
     if (builtinModules.get(name)?.overridesFile) this.#overrideNatively(module, name)
     return module
@@ -164,7 +165,8 @@ export class ModuleResolver extends DefinitionResolver {
         module.exported.add(name)
         if (parent.parameters.has(declaration)) module.parameters.add(declaration)
       } else if (earlier === declaration) continue
-      else if (module.parameters.has(earlier) || parent.parameters.has(declaration)) this.#mergeParameters(name, earlier, declaration, place)
+      else if (module.parameters.has(earlier) || parent.parameters.has(declaration))
+        this.#mergeParameters(name, earlier, declaration, place)
       else ignored.push(name)
     }
     this.reportIgnored(ignored, parent, place)
@@ -246,7 +248,10 @@ export class ModuleResolver extends DefinitionResolver {
         : builtin !== null
           ? `${shown} is not in scope; add ${builtin.module} to the EXTENDS of module ${module.name}`
           : `${shown} is not defined; ${advice ?? (near === null ? 'define it, or extend the module that defines it' : `did you mean ${near}?`)}`
-    this.symbols.globals.set(id, target === undefined ? { kind: 'missing', message } : { kind: 'alias', target: nameExpression(place, target.id) })
+    this.symbols.globals.set(
+      id,
+      target === undefined ? { kind: 'missing', message } : { kind: 'alias', target: nameExpression(place, target.id) },
+    )
     const key = `${module.name} ${target === undefined ? name : (declared?.id ?? builtin?.module)}`
     if (!module.hasUnknownNames && !this.#reported.has(key)) this.symbols.diagnostics.tolerate(place, message)
     this.#reported.add(key)

@@ -59,7 +59,8 @@ function findInRoot(resolver: ModuleResolver, root: ResolvedModule, { name, plac
   const declaration = root.names.get(name)
   if (declaration?.kind === 'variable')
     throw failure(place, `the configuration assigns a value to ${name}, which is a variable; assign it in the initial predicate`)
-  if (declaration?.kind === 'instance') throw failure(place, `${name} is a module instance, and cannot be replaced; replace one of its definitions`)
+  if (declaration?.kind === 'instance')
+    throw failure(place, `${name} is a module instance, and cannot be replaced; replace one of its definitions`)
   if (declaration !== undefined) return declaration
   // `a = a` declares a model value, and needs no counterpart in the specification.
   if (value.kind === 'value' && value.value instanceof ModelValue && value.value.name === name) return null
@@ -71,11 +72,19 @@ function findInRoot(resolver: ModuleResolver, root: ResolvedModule, { name, plac
   const names = definedNames(root)
   if (value.kind === 'operator') throw failure(place, `the configuration replaces ${name}, which is not defined${suggest(name, names)}`)
   const near = nearest(name, names)
-  diagnostics.warn(place, `${name} is not declared in the specification, so its value has no effect; ${near === null ? 'remove it' : `is it a misspelling of ${near}`}`)
+  diagnostics.warn(
+    place,
+    `${name} is not declared in the specification, so its value has no effect; ${near === null ? 'remove it' : `is it a misspelling of ${near}`}`,
+  )
   return null
 }
 
-function findInModule(resolver: ModuleResolver, root: ResolvedModule, { name, place }: ConfiguredConstant, moduleName: string): Declaration | null {
+function findInModule(
+  resolver: ModuleResolver,
+  root: ResolvedModule,
+  { name, place }: ConfiguredConstant,
+  moduleName: string,
+): Declaration | null {
   const loaded = [...resolver.modules.values()].flatMap((one) => (one === null ? [] : [one, ...one.submodules.values()]))
   const module = loaded.find((one) => one.name === moduleName)
   const declaration = module?.names.get(name)
@@ -90,12 +99,18 @@ function findInModule(resolver: ModuleResolver, root: ResolvedModule, { name, pl
     throw failure(place, `module ${moduleName} is not used by ${root.name}${suggest(moduleName, names)}`)
   }
   const near = declaration === undefined ? nearest(name, definedNames(module)) : null
-  const hint = near === null ? 'name the module that defines it, or omit the module for a constant of the specification' : `did you mean "${near}"?`
+  const hint =
+    near === null ? 'name the module that defines it, or omit the module for a constant of the specification' : `did you mean "${near}"?`
   throw failure(place, `the configuration replaces ${name} in ${moduleName}, which has no such definition; ${hint}`)
 }
 
 /** Handles the override of a name that an unnamed INSTANCE imports. In TLC, the instance's own definitions keep using the original. */
-function replaceInsideInstance({ symbols }: ModuleResolver, { name, place }: ConfiguredConstant, original: Declaration, replacement: GlobalDefinition): void {
+function replaceInsideInstance(
+  { symbols }: ModuleResolver,
+  { name, place }: ConfiguredConstant,
+  original: Declaration,
+  replacement: GlobalDefinition,
+): void {
   const body = symbols.sources.get(original.id)?.definition.body
   const module = original.home?.name
   const message = `the replacement of ${name} does not apply inside module ${module}, which is instantiated; add [${module}] after = or <- to apply it there`
@@ -121,21 +136,30 @@ function buildReplacement(
     const body = build(nameExpression(place, symbols.addGlobal(name, valueOf(given))), args)
     return { kind: 'operator', name: declaration.id, place, parameters, body, text: name }
   }
-  const constantOf = (given: TlaValue): GlobalDefinition => (arities.length === 0 ? valueOf(given) : operatorOf(given, (reference) => reference))
+  const constantOf = (given: TlaValue): GlobalDefinition =>
+    arities.length === 0 ? valueOf(given) : operatorOf(given, (reference) => reference)
   if (value.kind === 'value') return constantOf(value.value)
   if (value.kind === 'case') {
-    if (value.args.length !== arities.length) throw failure(place, `${name} takes ${countArguments(arities.length)}, not ${value.args.length}`)
-    const cases = all.flatMap((one) => (one.name === name && one.value.kind === 'case' && one.value.module === value.module ? [one.value] : []))
+    if (value.args.length !== arities.length)
+      throw failure(place, `${name} takes ${countArguments(arities.length)}, not ${value.args.length}`)
+    const cases = all.flatMap((one) =>
+      one.name === name && one.value.kind === 'case' && one.value.module === value.module ? [one.value] : [],
+    )
     const table = functionOf(cases.map((one) => [sequence(one.args), one.value]))
     return operatorOf(table, (reference, argument) => ({ place, kind: 'apply', function: reference, argument }))
   }
   if (value.name === 'TRUE' || value.name === 'FALSE') return constantOf(value.name === 'TRUE')
   const target = findNamed(resolver, root, value.name, place)
   if (target.arities !== null && target.arities.length !== arities.length)
-    symbols.diagnostics.tolerate(place, `${name} takes ${countArguments(arities.length)}, but its replacement ${value.name} takes ${target.arities.length}`)
+    symbols.diagnostics.tolerate(
+      place,
+      `${name} takes ${countArguments(arities.length)}, but its replacement ${value.name} takes ${target.arities.length}`,
+    )
   if (target === declaration) return symbols.globals.get(target.id) as GlobalDefinition
   const replacementOf = (one: string): string | undefined =>
-    all.flatMap((other) => (other.name === one && other.value.kind === 'operator' && other.value.module === null ? [other.value.name] : []))[0]
+    all.flatMap((other) =>
+      other.name === one && other.value.kind === 'operator' && other.value.module === null ? [other.value.name] : [],
+    )[0]
   const chain = new Set([value.name])
   for (const one of chain) chain.add(replacementOf(one) ?? one)
   if (value.module === null && chain.has(name)) throw failure(place, `${[name, ...chain].join(' <- ')} is circular; remove one replacement`)
@@ -145,8 +169,10 @@ function buildReplacement(
 /** Returns the declaration of a name that the configuration uses. */
 export function findNamed(resolver: ModuleResolver, root: ResolvedModule, name: string, place: SourcePlace): Declaration {
   const declaration = root.names.get(name) ?? resolver.findInLanguage(name) ?? resolver.findBuiltin(name)?.declaration
-  if (declaration === undefined) throw failure(place, `the configuration names ${name}, which is not defined${suggest(name, definedNames(root))}`)
-  if (originalOf(declaration).kind === 'instance') throw failure(place, `${name} is a module instance; name a definition such as ${name}Spec == ${name}!Spec`)
+  if (declaration === undefined)
+    throw failure(place, `the configuration names ${name}, which is not defined${suggest(name, definedNames(root))}`)
+  if (originalOf(declaration).kind === 'instance')
+    throw failure(place, `${name} is a module instance; name a definition such as ${name}Spec == ${name}!Spec`)
   return declaration
 }
 

@@ -51,7 +51,10 @@ export function resolveProgram(source: SpecificationSource, configuration: TlcCo
     const place = configuration.places.get(name) ?? unknownPlace
     const { id, arities } = findNamed(resolver, root, name, place)
     if (arities !== null && arities.length > 0)
-      throw failure(place, `${name} takes ${countArguments(arities.length)}; the configuration can name only a definition without arguments`)
+      throw failure(
+        place,
+        `${name} takes ${countArguments(arities.length)}; the configuration can name only a definition without arguments`,
+      )
     return nameExpression(place, id)
   }
   checkFormulaLevels(configuration, (name) => ({ ...reference(name), level: levels.of(reference(name)).level }), diagnostics)
@@ -81,12 +84,16 @@ function checkFormulaLevels(
   for (const [statement, names, limit, remedy] of limits)
     for (const name of names) {
       const found = name === null ? null : describe(name)
-      if (found !== null && found.level > limit) diagnostics.tolerate(found.place, `${statement} ${name} ${problems[found.level]}; ${remedy}`)
+      if (found !== null && found.level > limit)
+        diagnostics.tolerate(found.place, `${statement} ${name} ${problems[found.level]}; ${remedy}`)
     }
   for (const name of properties) {
     const { place, level } = describe(name)
     if (level === Level.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
     if (level === Level.state)
-      diagnostics.warn(place, `PROPERTY ${name} is a state predicate, so it is checked in the initial states only; use INVARIANT to check it in all states`)
+      diagnostics.warn(
+        place,
+        `PROPERTY ${name} is a state predicate, so it is checked in the initial states only; use INVARIANT to check it in all states`,
+      )
   }
 }

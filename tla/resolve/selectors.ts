@@ -44,7 +44,10 @@ export function defineSelection(
     name += `!${selector.name}`
   }
   const { parameters, lets } = position
-  const body = lets.reduceRight<Expression>((inner, definitions) => ({ place, kind: 'let', definitions: [...definitions], body: inner }), position.body)
+  const body = lets.reduceRight<Expression>(
+    (inner, definitions) => ({ place, kind: 'let', definitions: [...definitions], body: inner }),
+    position.body,
+  )
   const id = symbols.newId(name)
   source.addSibling({ kind: 'operator', name: id, place, parameters, body, text: name })
   return { id, arities: parameters.map(({ arity }) => arity) }

@@ -194,7 +194,8 @@ export class ActionCompiler {
   #application(e: Extract<Expression, { kind: 'apply' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const compiler = this.#compiler
     const f = e.function.kind === 'name' && e.function.args.length === 0 ? compiler.resolve(e.function, scope).binding : null
-    if (f?.kind !== 'function' || this.#applying.has(f) || compiler.levelOf(e.function, scope) !== Level.action) return this.#test(e, scope, mode, then)
+    if (f?.kind !== 'function' || this.#applying.has(f) || compiler.levelOf(e.function, scope) !== Level.action)
+      return this.#test(e, scope, mode, then)
     const { bounds, body, place } = f.definition
     const patterns = bounds.flatMap(({ names }) => names)
     const names: [string, Binding][] = []
@@ -206,7 +207,8 @@ export class ActionCompiler {
       const inner = this.search(body, f.scope.with(names), mode, then)
       return () => {
         const argument = materialize(run())
-        if (!isIn(argument, domain())) throw failure(place, `${f.definition.name} is applied to ${textOf(argument)}, which is outside its domain`)
+        if (!isIn(argument, domain()))
+          throw failure(place, `${f.definition.name} is applied to ${textOf(argument)}, which is outside its domain`)
         for (const [i, assign] of assigns.entries()) assign(assigns.length === 1 ? argument : applyFunction(argument, i + 1))
         return inner()
       }
@@ -249,13 +251,7 @@ export class ActionCompiler {
     return testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
   }
 
-  #call(
-    operator: Operator,
-    { args, place }: NameExpression,
-    scope: Scope,
-    mode: Mode,
-    then: Continuation,
-  ): Continuation {
+  #call(operator: Operator, { args, place }: NameExpression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const { scope: inner, fresh } = bindArguments(this.#compiler, operator, args, scope, place)
     return withClearedSlots(this.#machine, fresh, this.search(operator.body, inner, mode, then))
   }

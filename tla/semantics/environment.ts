@@ -9,7 +9,7 @@ import { Level } from '../resolve/levels.ts'
 import type { ResolvedProgram } from '../resolve/program.ts'
 import { type Definition, type Expression, type NameExpression, type SourcePlace, sourceName } from '../syntax/tree.ts'
 import { failure } from './code.ts'
-import { type Binding, type Instances, noInstances, Scope, bindExpression } from './scope.ts'
+import { type Binding, bindExpression, type Instances, noInstances, Scope } from './scope.ts'
 
 class ModuleScope extends Scope {
   readonly #program: ResolvedProgram
@@ -57,7 +57,8 @@ export class ProgramEnvironment {
       const found = scope instanceof ModuleScope && scope !== caller ? scope.member(id) : scope.get(id)
       return found ?? { kind: 'missing', message: `${sourceName(id)} has no value here` }
     }
-    for (const step of path) scope = this.#instantiate(lookup(step.name) as Extract<Binding, { kind: 'instance' }>, step.args, caller, place)
+    for (const step of path)
+      scope = this.#instantiate(lookup(step.name) as Extract<Binding, { kind: 'instance' }>, step.args, caller, place)
     const binding = lookup(name)
     if (binding.kind !== 'expression' || binding.mapped !== undefined || binding.body.kind !== 'name' || binding.body.args.length > 0)
       return { binding, scope }
@@ -68,7 +69,8 @@ export class ProgramEnvironment {
   #instantiate(instance: Extract<Binding, { kind: 'instance' }>, args: readonly Expression[], caller: Scope, place: SourcePlace): Scope {
     if (instance.known !== null) return instance.known
     const { name, parameters, substitutions } = instance.definition
-    if (args.length !== parameters.length) throw failure(place, `${sourceName(name as string)} takes ${parameters.length} arguments, not ${args.length}`)
+    if (args.length !== parameters.length)
+      throw failure(place, `${sourceName(name as string)} takes ${parameters.length} arguments, not ${args.length}`)
     const outer = instance.scope.with(parameters.map((one, i) => [one.name, bindExpression(args[i] as Expression, caller)]))
     const identity = Symbol(name as string)
     const targets = substitutions.map(([id, body]) =>

@@ -57,7 +57,7 @@ export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly 
       case 'expression':
         return once(binding, binding.body, binding.scope)
       case 'function':
-        return once(binding, { place: e.place, ...binding.definition }, binding.scope)
+        return once(binding, binding.definition, binding.scope)
       case 'operator': {
         if (seen.has(binding)) return true
         if (binding.parameters.length === 0 && isFixedConstant(e, scope)) return true

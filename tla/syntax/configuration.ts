@@ -154,7 +154,8 @@ class ConfigurationParser extends Cursor {
         : { kind: 'value', value: this.value(), module }
     const conflicts = (other: ConfiguredValue): boolean =>
       other.module === module && (other.kind !== 'case' || args.every((arg, i) => arg === other.args[i]))
-    if (earlier.some((other) => other.name === name && conflicts(other.value))) reject(place, `${name} is assigned twice; remove one assignment`)
+    if (earlier.some((other) => other.name === name && conflicts(other.value)))
+      reject(place, `${name} is assigned twice; remove one assignment`)
     return { name, place, value }
   }
 

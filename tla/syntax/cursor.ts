@@ -1,8 +1,8 @@
 /** A position in a token list, with the primitives of a recursive-descent parser. */
 import { UserError } from '../../core/errors.ts'
+import { keywords } from './lexicon.ts'
 import { placeText, type Token } from './tokens.ts'
 import type { SourcePlace } from './tree.ts'
-import { keywords } from './lexicon.ts'
 
 export class Cursor {
   readonly tokens: readonly Token[]

@@ -368,7 +368,9 @@ export abstract class ExpressionParser extends Cursor {
   argument(mayEndLine = false): Expression {
     const { text, line } = this.token
     const next = this.peek(1)
-    const isLast = (next.kind === 'symbol' && [',', ')'].includes(next.text)) || (mayEndLine && next.line > line && (!operatorKinds.has(text) || next.column === 1))
+    const isLast =
+      (next.kind === 'symbol' && [',', ')'].includes(next.text)) ||
+      (mayEndLine && next.line > line && (!operatorKinds.has(text) || next.column === 1))
     if (!this.isOperatorSymbol || !isLast) return this.expression()
     const place = this.place
     this.at++

@@ -127,7 +127,10 @@ class ModuleParser extends ProofParser {
   }
 
   /** Parses a definition up to and including `==`. */
-  #head(): { readonly name: string } & ({ readonly parameters: readonly Parameter[] } | Pick<Extract<Definition, { kind: 'function' }>, 'bounds'>) {
+  #head(): { readonly name: string } & (
+    | { readonly parameters: readonly Parameter[] }
+    | Pick<Extract<Definition, { kind: 'function' }>, 'bounds'>
+  ) {
     const operand = (): DeclaredName => ({ place: this.place, name: this.name('a name'), arity: 0 })
     const finish = <T>(head: T): T => {
       this.take('==')

@@ -1,7 +1,7 @@
 /** The lexer. Tokens keep their columns, because alignment delimits bulleted lists of `/\` and `\/`. */
 import { UserError } from '../../core/errors.ts'
-import type { SourcePlace } from './tree.ts'
 import { infix } from './lexicon.ts'
+import type { SourcePlace } from './tree.ts'
 
 export interface Token extends SourcePlace {
   readonly kind: 'word' | 'number' | 'string' | 'decimal' | 'symbol' | 'step' | 'end'
@@ -29,7 +29,6 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ['\\intersect', '\\cap'],
   ['\\equiv', '<=>'],
   ['\\circ', '\\o'],
-  ['\\mod', '%'],
   ['\\times', '\\X'],
   ['\\oplus', '(+)'],
   ['\\ominus', '(-)'],

@@ -24,5 +24,9 @@ export function specification(
     return text === undefined ? null : { text: module(name, text), file: `${name}.tla` }
   }
   const text = module('Test', body)
-  return modelOf({ module: parseModule(text, 'Test.tla'), read, text, file: 'Test.tla' }, parseConfiguration(configuration, 'Test.cfg'), settings)
+  return modelOf(
+    { module: parseModule(text, 'Test.tla'), read, text, file: 'Test.tla' },
+    parseConfiguration(configuration, 'Test.cfg'),
+    settings,
+  )
 }
