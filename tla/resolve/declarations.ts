@@ -51,6 +51,8 @@ export interface ResolvedModule {
   readonly names: Map<string, Declaration>
   /** The names that are not LOCAL. */
   readonly exported: Set<string>
+  /** The built-in names that only some releases of the modules in use export. They apply only if no declaration does. */
+  readonly optionalNames: Map<string, Declaration>
   /** The constants and variables, including inherited ones. */
   readonly parameters: Set<Declaration>
   readonly assumptions: Set<Expression>

@@ -162,6 +162,7 @@ export abstract class DefinitionResolver extends ExpressionResolver {
   /** Brings the definitions of an unnamed instance into scope. As in SANY, a name that is already in scope keeps its meaning. */
   #importNames(module: ResolvedModule, via: string, place: SourcePlace, block: Block): readonly string[] {
     block.module.hasUnknownNames ||= module.hasUnknownNames
+    for (const [name, declaration] of module.optionalNames) block.module.optionalNames.set(name, declaration)
     const members = [...module.exported].map((name) => [name, module.names.get(name) as Declaration] as const)
     const definitions = members.filter(([, member]) => !module.parameters.has(member))
     const ignored: string[] = []

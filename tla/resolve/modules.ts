@@ -2,7 +2,9 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { nearest } from '../../core/names.ts'
 import type { Diagnostics } from '../diagnostics.ts'
-import { type BuiltinModule, builtinModules, languageOperators } from '../semantics/builtin-modules.ts'
+import { languageOperators } from '../library/language.ts'
+import type { BuiltinOperators } from '../library/module.ts'
+import { builtinModules, implicitModules } from '../library/modules.ts'
 import { failure } from '../semantics/code.ts'
 import type { Binding } from '../semantics/scope.ts'
 import { parseEmbeddedModule, parseModule } from '../syntax/parser.ts'
@@ -50,7 +52,7 @@ export class ModuleResolver extends DefinitionResolver {
     this.#read = read
     // Built-in names are declared first, so their identifiers are their names and the compiler can recognize them.
     const declared = new Map<Binding, Map<string, Declaration>>()
-    const declare = (operators: BuiltinModule['operators']): Map<string, Declaration> =>
+    const declare = (operators: BuiltinOperators): Map<string, Declaration> =>
       new Map(
         Object.entries(operators).map(([name, binding]) => [
           name,
@@ -62,7 +64,8 @@ export class ModuleResolver extends DefinitionResolver {
         ]),
       )
     this.#language = new Block(null, emptyModule(''), declare(languageOperators))
-    for (const [name, { operators }] of builtinModules) this.#builtins.set(name, declare(operators))
+    for (const [name, { operators, optional }] of builtinModules)
+      this.#builtins.set(name, declare({ ...operators, ...optional?.operators }))
   }
 
   #declareBuiltin(name: string, binding: Binding): Declaration {
@@ -98,7 +101,7 @@ export class ModuleResolver extends DefinitionResolver {
     if (known === null) throw failure(place, `module ${name} depends on itself; move the shared definitions to another module`)
     if (known !== undefined) return known
     this.modules.set(name, null)
-    const module = this.#loadFile(name) ?? this.#loadBuiltin(name, place, block)
+    const module = this.#loadFile(name) ?? this.#loadBuiltin(name, place)
     this.modules.set(name, module)
     return module
   }
@@ -127,19 +130,29 @@ export class ModuleResolver extends DefinitionResolver {
     }
   }
 
-  #loadBuiltin(name: string, place: SourcePlace, block: Block): ResolvedModule {
+  #loadBuiltin(name: string, place: SourcePlace): ResolvedModule {
     const builtin = builtinModules.get(name)
-    const module = emptyModule(name)
     if (builtin === undefined) {
-      if (proofLibrary.test(name)) return { ...module, hasUnknownNames: true }
+      if (proofLibrary.test(name)) return { ...emptyModule(name), hasUnknownNames: true }
       const near = nearest(name, [...builtinModules.keys()])
       const remedy = `put ${name}.tla beside the specification, or add its directory with --module-path`
       throw failure(place, `module ${name} not found; ${near === null ? remedy : `did you mean ${near}? Otherwise, ${remedy}`}`)
     }
-    for (const parent of builtin.extends) this.#extend(module, this.loadModule(parent, place, block), place)
-    for (const [operator, declaration] of this.#builtins.get(name) ?? []) {
-      module.names.set(operator, declaration)
-      module.exported.add(operator)
+    const header = builtin.extends.length === 0 ? '' : `EXTENDS ${builtin.extends.join(', ')}`
+    const module = this.#resolve(
+      parseModule(`---- MODULE ${name} ----\n${header}\n${builtin.source ?? ''}\n====`, `${name}.tla`),
+      this.#language,
+    )
+    const reachable = new Set([name])
+    for (const one of reachable) {
+      const { extends: always = [], optional } = builtinModules.get(one) ?? {}
+      for (const parent of [...always, ...(optional?.extends ?? [])]) reachable.add(parent)
+      for (const [operator, declaration] of this.#builtins.get(one) ?? []) {
+        if (one === name && Object.hasOwn(builtin.operators, operator)) {
+          module.names.set(operator, declaration)
+          module.exported.add(operator)
+        } else module.optionalNames.set(operator, declaration)
+      }
     }
     return module
   }
@@ -173,6 +186,7 @@ export class ModuleResolver extends DefinitionResolver {
     for (const assumption of parent.assumptions) module.assumptions.add(assumption)
     for (const ancestor of [parent, ...parent.ancestors]) module.ancestors.add(ancestor)
     for (const [name, submodule] of parent.submodules) module.submodules.set(name, submodule)
+    for (const [name, declaration] of parent.optionalNames) module.optionalNames.set(name, declaration)
     module.hasUnknownNames ||= parent.hasUnknownNames
   }
 
@@ -227,6 +241,8 @@ export class ModuleResolver extends DefinitionResolver {
   }
 
   override deferName(name: string, place: SourcePlace, block: Block, advice?: string): Declaration {
+    const [optional] = block.chain.flatMap(({ module }) => module.optionalNames.get(name) ?? [])
+    if (optional !== undefined) return optional
     const id = this.symbols.newId(name)
     this.#deferred.push({ id, name, place, block, advice })
     return { kind: 'unresolved', id, arities: null, place, home: null }
@@ -238,7 +254,7 @@ export class ModuleResolver extends DefinitionResolver {
     const descendants = [root, ...this.modules.values()].flatMap((other) => (other?.ancestors.has(module) ? [other] : []))
     const declared = [module, ...descendants].flatMap(({ names }) => names.get(name) ?? []).find(({ kind }) => kind !== 'builtin')
     const builtin = this.findBuiltin(name)
-    const target = declared ?? builtin?.declaration
+    const target = declared ?? (builtin !== null && implicitModules.has(builtin.module) ? builtin.declaration : undefined)
     const shown = name === '-.' ? 'the prefix operator -' : name
     const visible = block.chain.flatMap(({ names }) => [...names.keys()])
     const near = target === undefined && advice === undefined ? nearest(name, visible) : null
@@ -266,6 +282,7 @@ function emptyModule(name: string): ResolvedModule {
     name,
     names: new Map(),
     exported: new Set(),
+    optionalNames: new Map(),
     parameters: new Set(),
     assumptions: new Set(),
     ancestors: new Set(),

@@ -64,6 +64,8 @@ function findInRoot(resolver: ModuleResolver, root: ResolvedModule, { name, plac
   if (declaration !== undefined) return declaration
   // `a = a` declares a model value, and needs no counterpart in the specification.
   if (value.kind === 'value' && value.value instanceof ModelValue && value.value.name === name) return null
+  const optional = root.optionalNames.get(name)
+  if (optional !== undefined) return optional
   const builtin = resolver.findInLanguage(name) ?? resolver.findBuiltin(name)?.declaration
   if (builtin !== undefined) {
     diagnostics.tolerate(place, `the configuration replaces ${name}, which is not in scope in module ${root.name}; extend its module there`)

@@ -7,6 +7,8 @@
  * The code is in continuation-passing style: each part calls its continuation once per solution, and undoes its assignments when
  * that returns.
  */
+
+import { composition } from '../library/language.ts'
 import { Level } from '../resolve/levels.ts'
 import { type Expression, type NameExpression, nameExpression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, materialize } from '../values/operators.ts'
@@ -21,7 +23,6 @@ import { applyFunction, type TlaMachine, unchangedMarker } from './machine.ts'
 import { compilePatch } from './patches.ts'
 import { isUnrolling, unrollCall } from './recursion.ts'
 import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
-import { composition } from './standard.ts'
 import { aliasedVariable, primedVariable } from './variables.ts'
 
 /** The nondeterministic choices on the current branch of the search. They distinguish the successors of one action. */

@@ -40,6 +40,10 @@ export interface Native {
   readonly run: (...args: never[]) => Operand
   /** Whether the arguments are Boolean thunks, so that the operator can short-circuit. */
   readonly takesTests: boolean
+  /** True if the result may depend on the order or the names of values. */
+  readonly isAsymmetric?: boolean
+  /** Returns the warning that a call with these arguments adds to the result, if any. */
+  readonly warningFor?: (args: readonly Operand[]) => string | null
 }
 
 /** Creates a built-in operator. `arities` has the arity of each parameter, and defaults to zeros. */

@@ -2,32 +2,14 @@
  * A conservative syntactic check that formulas are invariant under permutations of model values. If it passes, symmetry need not be
  * verified state by state. It fails for formulas that name a permuted value or use CHOOSE or an order-dependent operator.
  */
+
+import { isBuiltinValue } from '../library/modules.ts'
 import { temporalInfixOperators } from '../syntax/lexicon.ts'
 import type { Bound, Expression } from '../syntax/tree.ts'
 import type { Operand } from '../values/value.ts'
 import { noLocals } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Binding, Formula, Scope } from './scope.ts'
-import { standard } from './standard.ts'
-
-/** Built-in operators whose results may depend on the internal order or the names of values. */
-const asymmetricBuiltins = [
-  'SetToSeq',
-  'SetToSortSeq',
-  'FoldSet',
-  'ReduceSet',
-  'FoldFunction',
-  'FoldFunctionOnSet',
-  'MapThenFoldSet',
-  'Inverse',
-  'AntiFunction',
-  'ToString',
-  'TLCGet',
-  'IOEnv',
-]
-const symmetricBuiltins: ReadonlySet<Binding> = new Set(
-  [...standard].flatMap(([name, binding]) => (asymmetricBuiltins.includes(name) ? [] : [binding])),
-)
 
 /**
  * Returns true if the formulas are provably symmetric.
@@ -50,9 +32,9 @@ export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly 
       case 'callable':
         return true
       case 'value':
-        return isFixed(binding.value) || symmetricBuiltins.has(binding)
+        return isFixed(binding.value) || isBuiltinValue(binding)
       case 'native':
-        return symmetricBuiltins.has(binding)
+        return binding.isAsymmetric !== true
       case 'late':
       case 'expression':
         return once(binding, binding.body, binding.scope)

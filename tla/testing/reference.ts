@@ -3,8 +3,9 @@
  * of states.
  */
 
+import { languageOperators } from '../library/language.ts'
+import { builtinModules } from '../library/modules.ts'
 import { applyFunction } from '../semantics/machine.ts'
-import { standard } from '../semantics/standard.ts'
 import { parseModule } from '../syntax/parser.ts'
 import type { Bound, Definition, Expression, Parameter } from '../syntax/tree.ts'
 import { applyExcept, elementsOf, equal, functionsFrom, isTrue, materialize, productOf, recordsOf } from '../values/operators.ts'
@@ -221,7 +222,7 @@ export class Reference {
             isTrue(this.#value(args[0] as Expression, names, now, between)) &&
             isTrue(this.#value(args[1] as Expression, names, between, next)),
         )
-      const known = standard.get(name)
+      const known = languageOperators[name] ?? [...builtinModules.values()].find(({ operators }) => name in operators)?.operators[name]
       if (known?.kind === 'value') return known.value
       if (known?.kind !== 'native') throw new Error(`${name} is not defined`)
       const operands = args.map(value)

@@ -1,0 +1,44 @@
+/** The operators that are part of the language and visible in every module. */
+import { type Native, plain } from '../semantics/scope.ts'
+import { asFunction, elementsOf, equal, isIn, isInfinite, setDifference, setIntersection, setUnion, subsets } from '../values/operators.ts'
+import { type Operand, setOf, TlaEvaluationError } from '../values/value.ts'
+import { type BuiltinOperators, constant, defineOperators, infiniteSet } from './module.ts'
+
+export function unionOf(sets: readonly Operand[]): Operand {
+  return sets.some(isInfinite) ? sets.reduce(setUnion) : setOf([...new Set(sets)].flatMap(elementsOf))
+}
+
+/** A placeholder for `A \cdot B`, which the action compiler recognizes. Evaluating it directly is an error. */
+export const composition: Native = plain((_a: Operand, _b: Operand): Operand => {
+  throw new TlaEvaluationError(
+    '\\cdot composes actions, and cannot be primed or passed as an argument; write the combined step as one action',
+  )
+})
+
+type Test = () => boolean
+
+/** Boolean operators take thunks, so that they can short-circuit. */
+const logical = (run: (a: Test, b: Test) => boolean): Native => ({ ...plain(run), takesTests: true })
+
+export const languageOperators: BuiltinOperators = defineOperators({
+  '=': equal,
+  '/=': (a: Operand, b: Operand) => !equal(a, b),
+  '\\in': isIn,
+  '\\notin': (a: Operand, b: Operand) => !isIn(a, b),
+  '\\subseteq': (a: Operand, b: Operand) => elementsOf(a).every((element) => isIn(element, b)),
+  '\\cup': setUnion,
+  '\\cap': setIntersection,
+  '\\': setDifference,
+  SUBSET: (set: Operand) => subsets(set),
+  UNION: (sets: Operand) => unionOf(elementsOf(sets)),
+  DOMAIN: (f: Operand) => asFunction(f).domain,
+  '~': logical((a) => !a()),
+  '=>': logical((a, b) => !a() || b()),
+  '<=>': logical((a, b) => a() === b()),
+  // Used only when passed as operator arguments. Otherwise these have their own expression kinds.
+  '/\\': logical((a, b) => a() && b()),
+  '\\/': logical((a, b) => a() || b()),
+  BOOLEAN: constant(setOf([false, true])),
+  STRING: infiniteSet('STRING', (value) => typeof value === 'string'),
+  '\\cdot': composition,
+})

@@ -1,0 +1,75 @@
+/**
+ * The module Randomization, and TLC's RandomElement. A sample is a function of the operator's arguments, because results are cached and
+ * traces must replay.
+ */
+import { type Random, seeded } from '../../core/random.ts'
+import type { Native } from '../semantics/scope.ts'
+import { elementsOf, isFinite, materialize, sizeOf } from '../values/operators.ts'
+import { type Operand, sequence, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { asymmetric, type BuiltinModule, defineModule } from './module.ts'
+import { asNatural, fingerprintOf } from './operands.ts'
+
+/** A set up to this size is enumerated before it is sampled, so that the sample does not depend on how the set was written. */
+const enumeratedMax = 4096
+
+function sizeOfFinite(set: Operand): number {
+  if (isFinite(set)) return sizeOf(set)
+  throw new TlaEvaluationError(`${textOf(set)} is infinite and cannot be sampled`)
+}
+
+const normalize = (set: Operand): Operand => (sizeOfFinite(set) <= enumeratedMax ? materialize(set) : set)
+const generatorFor = (...args: readonly Operand[]): Random => seeded(fingerprintOf(args.map((arg) => textOf(arg)).join(', ')))
+const drawElement = (set: Operand, random: Random): TlaValue => elementsOf(set)[random(elementsOf(set).length)] as TlaValue
+
+/** Creates an operator that warns when `omits` says that its result leaves out part of a set. */
+function sampling<Args extends Operand[]>(name: string, run: (...args: Args) => Operand, omits: (...args: Args) => boolean): Native {
+  const warning = `${name} took one fixed sample, and the result covers only that sample; use the whole set to check every case`
+  return { ...asymmetric(run as unknown as Native['run']), warningFor: (args) => (omits(...(args as Args)) ? warning : null) }
+}
+
+export const randomElement: Native = sampling(
+  'RandomElement',
+  (operand: Operand) => {
+    const set = normalize(operand)
+    if (sizeOf(set) === 0) throw new TlaEvaluationError('RandomElement of the empty set')
+    return drawElement(set, generatorFor(set))
+  },
+  (set) => sizeOf(set) > 1,
+)
+
+/** Returns `count` elements of a set, or the whole set if it has no more. */
+function sampleSubset(count: Operand, operand: Operand): Operand {
+  const [wanted, set] = [asNatural(count), normalize(operand)]
+  if (wanted >= sizeOf(set)) return set
+  const random = generatorFor(count, set)
+  // Drawing the smaller of the sample and its complement keeps repeated draws rare.
+  const isComplement = wanted > sizeOf(set) / 2
+  const drawn = new Set<TlaValue>()
+  while (drawn.size < (isComplement ? sizeOf(set) - wanted : wanted)) drawn.add(drawElement(set, random))
+  return setOf(isComplement ? elementsOf(set).filter((element) => !drawn.has(element)) : [...drawn])
+}
+
+/** Draws `count` subsets, which have `averageSize` elements on average and need not be distinct. */
+function sampleSubsets(count: Operand, averageSize: Operand, set: Operand, round = 1): TlaValue {
+  const [draws, average, elements] = [asNatural(count), asNatural(averageSize), elementsOf(set)]
+  if (draws > 2 ** elements.length) throw new TlaEvaluationError(`cannot draw ${draws} subsets of a set with ${elements.length} elements`)
+  if (average > elements.length)
+    throw new TlaEvaluationError(`the subsets of a set with ${elements.length} elements cannot have ${average} elements on average`)
+  const random = generatorFor(count, averageSize, materialize(set), round)
+  return setOf(Array.from({ length: draws }, () => setOf(elements.filter(() => random(elements.length) < average))))
+}
+
+export const randomization: BuiltinModule = defineModule({
+  overridesFile: true,
+  operators: {
+    RandomSubset: sampling('RandomSubset', sampleSubset, (count, set) => asNatural(count) < sizeOf(set)),
+    RandomSetOfSubsets: sampling(
+      'RandomSetOfSubsets',
+      (count: Operand, averageSize: Operand, set: Operand) => sampleSubsets(count, averageSize, set),
+      (count, averageSize, set) => sizeOf(sampleSubsets(count, averageSize, set)) < 2 ** sizeOf(set),
+    ),
+    TestRandomSetOfSubsets: asymmetric((count: Operand, averageSize: Operand, set: Operand) =>
+      sequence([1, 2, 3, 4, 5].map((round) => sizeOf(sampleSubsets(count, averageSize, set, round)))),
+    ),
+  },
+})
