@@ -74,7 +74,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
         ]),
       )
     },
-    warnings: (c) => at(c).diagnostics.warnings,
+    warnings: (c) => [...(settings.listFileWarnings?.() ?? []), ...at(c).diagnostics.warnings],
     roles: (c) => processesAt(at(c)).roles,
     fair: (c) => fairnessAt(at(c)).steps,
     properties: (on, c) => propertiesOf(on as PropertyBuilder<Layout>, at(c), configuration),

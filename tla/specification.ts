@@ -28,6 +28,8 @@ type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 export interface TlaSettings {
   readonly strict?: boolean
   readonly trustSymmetry?: boolean
+  /** Returns the warnings about the files that have been read. */
+  readonly listFileWarnings?: () => readonly string[]
 }
 
 export class Specification {

@@ -70,10 +70,12 @@ async function loadSpecification(specification: SpecificationName, cwd: string):
   const locate = (file: string): string => join(dirname(path), file)
   const options = { ...(config !== undefined && { config: locate(config) }), strict, trustSymmetry, modulePath: modulePath.map(locate) }
   const model = loadTla(path, options)
-  const parts = specificationFiles(path, options.config).map((part) => resolve(part))
+  const parts = specificationFiles(path, options.config, options.modulePath).map((part) => resolve(part))
   for (const part of parts) addImport(path, part)
   // Include the directories of TLA_PATH that supplied modules, so that a saved trace opens without that variable.
-  const used = parts.slice(1).flatMap((part) => (part.endsWith('.tla') ? [relative(dirname(absolute), dirname(part))] : []))
+  const used = parts.flatMap((part) =>
+    part.endsWith('.tla') && part !== resolve(options.config ?? path) ? [relative(dirname(absolute), dirname(part))] : [],
+  )
   const directories = [...new Set([...modulePath, ...used.filter((directory) => directory !== '')])]
   return { model, parts, file: formatSpecificationName({ ...specification, path: absolute, modulePath: directories }) }
 }

@@ -18,7 +18,7 @@ const modulePathPrefix = 'module-path='
 
 /** Returns `null` for the name of any other kind of model. */
 export function parseSpecificationName(name: string): SpecificationName | null {
-  const [, path, config, suffix = ''] = /^(.+\.tla|(?=#--))(?:#(?!--)(.+?))?((?:#--[^#]+)*)$/is.exec(name) ?? []
+  const [, path, config, suffix = ''] = /^((?=#--)|.+?\.tla)(?:#(?!--)(.+?))?((?:#--[^#]+)*)$/is.exec(name) ?? []
   if (path === undefined) return null
   const options = suffix.split('#--').slice(1)
   const directories = options.filter((option) => option.startsWith(modulePathPrefix))
