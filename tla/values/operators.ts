@@ -1,13 +1,23 @@
-/** The operations on TLA+ values: sets, functions and sequences. */
+/**
+ * The operations on TLA+ values: sets, functions and sequences.
+ *
+ * An operation on small operands returns an interned value. If an operand is large or infinite, the result is lazy too.
+ */
 import {
   compare,
   FunctionValue,
   functionOf,
   functionOn,
+  indexInDomain,
+  isLazy,
+  LazyFunction,
   LazySet,
   ListedSet,
   ModelValue,
+  materialize,
+  maxSizeOf,
   type Operand,
+  type SetStructure,
   sequence,
   setInOrder,
   setOf,
@@ -16,9 +26,26 @@ import {
   textOf,
 } from './value.ts'
 
-/** Enumerates a lazy set. Other values are returned as they are. */
-export function materialize(value: Operand): TlaValue {
-  return value instanceof LazySet ? value.listed : value
+export { materialize, sizeOf } from './value.ts'
+
+/** Operations enumerate a lazy set with up to this many elements, because interned results are faster to compare and to cache. */
+const smallMax = 4096
+
+/** Returns true if a value is interned, or is a lazy set that is cheap to enumerate. */
+export function isSmall(value: Operand): boolean {
+  if (!isLazy(value)) return true
+  if (value instanceof LazyFunction || value.list === null) return false
+  // A small filter or set of members is lazy only because it is expensive or impossible to enumerate.
+  return value.structure.kind !== 'filter' && value.structure.kind !== 'members' && maxSizeOf(value) <= smallMax
+}
+
+export function listIfSmall(value: Operand): Operand {
+  return isLazy(value) && isSmall(value) ? value.listed : value
+}
+
+/** Like `elementsOf`, but leaves lazy elements as they are, as in `{Nat, Int}`. */
+export function membersOf(set: Operand): readonly Operand[] {
+  return set instanceof LazySet && set.structure.kind === 'members' ? set.structure.members : elementsOf(set)
 }
 
 export function elementsOf(set: Operand): readonly TlaValue[] {
@@ -49,11 +76,13 @@ export function sumOf(numbers: readonly Operand[]): number {
 
 export function asFunction(value: Operand): FunctionValue {
   if (value instanceof FunctionValue) return value
+  if (value instanceof LazyFunction) return value.listed
   throw new TlaEvaluationError(`expected a function, found ${textOf(value)}`)
 }
 
 export function asSequence(value: Operand): readonly TlaValue[] {
   if (value instanceof FunctionValue && value.isSequence) return value.values
+  if (value instanceof LazyFunction) return asSequence(value.listed)
   throw new TlaEvaluationError(`expected a sequence, found ${textOf(value)}`)
 }
 
@@ -77,12 +106,43 @@ export function concatSequences(a: Operand, b: Operand): TlaValue {
   return typeof a === 'string' && typeof b === 'string' ? a + b : sequence([...asSequence(a), ...asSequence(b)])
 }
 
-function kindOf(value: Operand): string {
-  if (typeof value !== 'object') return typeof value
-  return value instanceof ModelValue ? 'model value' : value instanceof FunctionValue ? 'function' : 'set'
+export function domainOf(f: Operand): Operand {
+  return f instanceof LazyFunction ? f.domain : asFunction(f).domain
 }
 
-function requireComparable(a: Operand, b: Operand): void {
+/** Applies a lazy function. */
+export function applyLazily(f: LazyFunction, argument: TlaValue): Operand {
+  if (isIn(argument, f.domain)) return f.at(argument)
+  throw new TlaEvaluationError(`${textOf(f)} is applied to ${textOf(argument)}, which is outside its domain`)
+}
+
+/** Builds a record, tuple or function from values in domain order, without enumerating large ones. */
+export function functionOfOperands(domain: ListedSet, values: readonly Operand[]): Operand {
+  if (!values.some(isLazy)) return functionOn(domain, values as readonly TlaValue[])
+  if (values.every(isSmall)) return functionOn(domain, values.map(materialize))
+  return new LazyFunction(domain, (argument) => values[indexInDomain(domain, argument)] as Operand)
+}
+
+/** Builds a set without enumerating large elements. */
+export function setOfOperands(members: readonly Operand[]): Operand {
+  if (!members.some(isLazy)) return setOf(members as readonly TlaValue[])
+  if (members.every(isSmall)) return setOf(members.map(materialize))
+  return new LazySet(
+    () => `{${members.map(textOf).join(', ')}}`,
+    (value) => members.some((member) => equal(value, member)),
+    () => members.map(materialize),
+    () => members.length,
+    { kind: 'members', members },
+  )
+}
+
+function kindOf(value: Operand): string {
+  if (typeof value !== 'object') return typeof value
+  return value instanceof ModelValue ? 'model value' : value instanceof FunctionValue || value instanceof LazyFunction ? 'function' : 'set'
+}
+
+/** Throws unless the values are of the same kind or one is a model value. It does not look at their components. */
+export function requireComparable(a: Operand, b: Operand): void {
   const left = kindOf(a)
   const right = kindOf(b)
   if (left !== right && left !== 'model value' && right !== 'model value')
@@ -93,12 +153,40 @@ export function equal(a: Operand, b: Operand): boolean {
   if (a === b) return true
   if ((typeof a !== 'object' && typeof a === typeof b) || a instanceof ModelValue || b instanceof ModelValue) return false
   requireComparable(a, b)
-  return (a instanceof LazySet || b instanceof LazySet) && materialize(a) === materialize(b)
+  return (isLazy(a) || isLazy(b)) && equalLazily(a, b)
+}
+
+export function notEqual(a: Operand, b: Operand): boolean {
+  return !equal(a, b)
+}
+
+/** Compares two sets or two functions, at least one of which is lazy. */
+function equalLazily(a: Operand, b: Operand): boolean {
+  if (isSmall(a) && isSmall(b)) return materialize(a) === materialize(b)
+  if (kindOf(a) === 'function') {
+    const [domain, other] = [domainOf(a), domainOf(b)]
+    return equalComponents(domain, other) && elementsOf(domain).every((at) => equalComponents(valueAt(a, at), valueAt(b, at)))
+  }
+  const [left, right] = [knownSizeOf(a), knownSizeOf(b)]
+  if (left !== null && right !== null && left !== right) return false
+  const [small, large] = maxSizeOf(a) <= maxSizeOf(b) ? [a, b] : [b, a]
+  return isSubset(small, large) && isSubset(large, small)
+}
+
+/** Like `equal`, but values of different kinds are unequal, as they are inside interned values. */
+function equalComponents(a: Operand, b: Operand): boolean {
+  return kindOf(a) === kindOf(b) && equal(a, b)
+}
+
+function valueAt(f: Operand, argument: TlaValue): Operand {
+  if (f instanceof LazyFunction) return f.at(argument)
+  return asFunction(f).values[asFunction(f).indexOf(argument)] as TlaValue
 }
 
 export function isIn(value: Operand, set: Operand): boolean {
-  if (set instanceof LazySet) return set.has(materialize(value))
+  if (set instanceof LazySet) return isLazy(value) ? hasLazyElement(set, value) : set.has(value)
   if (!(set instanceof ListedSet)) throw new TlaEvaluationError(`expected a set after \\in, found ${textOf(set)}`)
+  if (!isSmall(value)) return set.elements.some((element) => equal(value, element))
   const element = materialize(value)
   if (set.has(element)) return true
   const [first] = set.elements
@@ -106,9 +194,99 @@ export function isIn(value: Operand, set: Operand): boolean {
   return false
 }
 
-export function sizeOf(set: Operand): number {
-  return set instanceof LazySet ? set.count() : elementsOf(set).length
+export function isNotIn(value: Operand, set: Operand): boolean {
+  return !isIn(value, set)
 }
+
+function hasLazyElement(set: LazySet, value: LazySet | LazyFunction): boolean {
+  const { structure } = set
+  const isFunction = value instanceof LazyFunction
+  const allValues = (test: (part: Operand, index: number) => boolean): boolean =>
+    elementsOf(domainOf(value)).every((argument, i) => test(valueAt(value, argument), i))
+  switch (structure.kind) {
+    case 'subsets':
+      return !isFunction && isSubset(value, structure.base)
+    case 'functions':
+      return isFunction && equal(value.domain, structure.from) && allValues((part) => isIn(part, structure.to))
+    case 'records':
+      return isFunction && equal(value.domain, structure.domain) && allValues((part, i) => isIn(part, structure.sets[i] as Operand))
+    case 'sequences':
+      return isFunction && !isInfinite(value.domain) && isOneToN(value.domain) && allValues((part) => isIn(part, structure.base))
+    case 'union':
+      return structure.sets.some((part) => isIn(value, part))
+    case 'intersection':
+      return structure.sets.every((part) => isIn(value, part))
+    case 'difference':
+      return isIn(value, structure.base) && !isIn(value, structure.removed)
+    case 'members':
+      return structure.members.some((member) => equal(value, member))
+    default:
+      return set.has(value.listed)
+  }
+}
+
+function isOneToN(set: Operand): boolean {
+  return elementsOf(set).every((element, i) => element === i + 1)
+}
+
+export function isSubset(a: Operand, b: Operand): boolean {
+  return (a instanceof LazySet ? decideSubset(a, b) : null) ?? membersOf(a).every((element) => isIn(element, b))
+}
+
+/** Decides `a \subseteq b` from the structure of the sets. Returns null if that takes enumerating `a`. */
+function decideSubset(a: LazySet, b: Operand): boolean | null {
+  if (a === b) return true
+  if (isSmall(a)) return null
+  const inner = a.structure
+  const outer: SetStructure = b instanceof LazySet ? b.structure : { kind: 'opaque' }
+  if (inner.kind === 'union') return inner.sets.every((part) => isSubset(part, b))
+  if (outer.kind === 'intersection') return outer.sets.every((part) => isSubset(a, part))
+  if (inner.kind === 'integers' && outer.kind === 'integers') return outer.from <= inner.from && inner.to <= outer.to
+  if (inner.kind === 'subsets' && outer.kind === 'subsets') return isSubset(inner.base, outer.base)
+  if (inner.kind === 'sequences' && outer.kind === 'sequences') return isSubset(inner.base, outer.base)
+  const size = knownSizeOf(a)
+  if (size === 0) return true
+  // The next two rules hold only if `a` is known not to be empty.
+  if (size !== null && inner.kind === 'functions' && outer.kind === 'functions')
+    return equal(inner.from, outer.from) && isSubset(inner.to, outer.to)
+  if (size !== null && inner.kind === 'records' && outer.kind === 'records')
+    return inner.domain === outer.domain && inner.sets.every((part, i) => isSubset(part, outer.sets[i] as Operand))
+  if (size !== null && size > (knownSizeOf(b) ?? size)) return false
+  if (outer.kind === 'union' && outer.sets.some((part) => decideSubset(a, part))) return true
+  const supersets = inner.kind === 'filter' || inner.kind === 'difference' ? [inner.base] : inner.kind === 'intersection' ? inner.sets : []
+  return supersets.some((superset) => superset instanceof LazySet && decideSubset(superset, b)) ? true : null
+}
+
+/** Returns the exact size of a set, which may be infinite, or null if it is not known without enumeration. */
+function knownSizeOf(set: Operand): number | null {
+  if (!(set instanceof LazySet)) return maxSizeOf(set)
+  let isKnown = set.isCountExact
+  const size = set.count((part) => {
+    const known = knownSizeOf(part)
+    isKnown &&= known !== null
+    return known ?? 0
+  })
+  return isKnown ? size : null
+}
+
+/** `Cardinality(set)`. */
+export function cardinalityOf(set: Operand): number {
+  return set instanceof LazySet && set.isCountExact && set.list !== null
+    ? requireSafeInteger(set.count(cardinalityOf))
+    : elementsOf(set).length
+}
+
+function infiniteSet(name: string, has: LazySet['has'], structure: SetStructure): LazySet {
+  return new LazySet(name, has, null, () => Number.POSITIVE_INFINITY, structure)
+}
+
+function integersFrom(name: string, from: number): LazySet {
+  return infiniteSet(name, (value) => typeof value === 'number' && value >= from, { kind: 'integers', from, to: Number.POSITIVE_INFINITY })
+}
+
+export const naturals: LazySet = integersFrom('Nat', 0)
+export const integers: LazySet = integersFrom('Int', Number.NEGATIVE_INFINITY)
+export const strings: LazySet = infiniteSet('STRING', (value) => typeof value === 'string', { kind: 'strings' })
 
 /** Caches of frequently built sets, so that each is enumerated only once. */
 const intervals = new Map<string, Operand>()
@@ -126,7 +304,7 @@ export function interval(from: number, to: number): Operand {
   }
   const size = Math.max(0, to - from + 1)
   const list = (): TlaValue[] => Array.from({ length: size }, (_, i) => from + i)
-  const made = size <= 64 ? setInOrder(list()) : new LazySet(key, has, list, () => size)
+  const made = size <= 64 ? setInOrder(list()) : new LazySet(key, has, list, () => size, { kind: 'integers', from, to })
   if (intervals.size < intervalsMax) intervals.set(key, made)
   return made
 }
@@ -141,17 +319,30 @@ export function permutations(elements: readonly TlaValue[]): TlaValue[][] {
   return elements.flatMap((first, i) => permutations(elements.toSpliced(i, 1)).map((rest) => [first, ...rest]))
 }
 
+/** Generates the subsets of a sorted list in ascending order: by size, then lexicographically. */
+export function* generateSubsets(elements: readonly TlaValue[]): Iterable<TlaValue[]> {
+  for (let size = 0; size <= elements.length; size++) {
+    const indexes = Array.from({ length: size }, (_, i) => i)
+    for (;;) {
+      yield indexes.map((index) => elements[index] as TlaValue)
+      let moved = size - 1
+      while (moved >= 0 && indexes[moved] === elements.length - size + moved) moved--
+      if (moved < 0) break
+      for (let i = moved, index = indexes[moved] as number; i < size; i++) indexes[i] = ++index
+    }
+  }
+}
+
 export function subsets(set: Operand): LazySet {
   const cached = subsetsOf.get(set as object)
   if (cached !== undefined) return cached
-  const all = (): TlaValue[] => {
-    const elements = elementsOf(set)
-    let some: TlaValue[][] = [[]]
-    for (const element of elements) some = [...some, ...some.map((one) => [...one, element])]
-    return some.map(setInOrder)
-  }
-  const has = (value: TlaValue): boolean => value instanceof ListedSet && value.elements.every((element) => isIn(element, set))
-  const made = new LazySet(`SUBSET ${textOf(set)}`, has, isInfinite(set) ? null : all, () => 2 ** sizeOf(set))
+  const made = new LazySet(
+    () => `SUBSET ${textOf(set)}`,
+    (value) => value instanceof ListedSet && value.elements.every((element) => isIn(element, set)),
+    isInfinite(set) ? null : () => Array.from(generateSubsets(elementsOf(set)), setInOrder),
+    (sizeOf) => 2 ** sizeOf(set),
+    { kind: 'subsets', base: set },
+  )
   if (set instanceof ListedSet) subsetsOf.set(set, made)
   return made
 }
@@ -160,11 +351,15 @@ export function isInfinite(set: Operand): boolean {
   return set instanceof LazySet && set.list === null
 }
 
-/** `IsFiniteSet(set)`. A set that cannot be enumerated may still be finite, such as `{} \X Nat`. */
+/** `IsFiniteSet(set)`. */
 export function isFinite(set: Operand): boolean {
-  const size = sizeOf(set)
-  if (Number.isNaN(size)) throw new TlaEvaluationError(`cannot determine from its definition whether ${textOf(set)} is finite`)
-  return !isInfinite(set) || size < Number.POSITIVE_INFINITY
+  if (!(set instanceof LazySet) || set.list !== null) return maxSizeOf(set) >= 0
+  const { structure } = set
+  if (structure.kind === 'union') return structure.sets.every(isFinite)
+  if (structure.kind === 'difference' && !isInfinite(structure.removed)) return isFinite(structure.base)
+  if (!set.isCountExact) throw new TlaEvaluationError(`cannot determine from its definition whether ${textOf(set)} is finite`)
+  // Capping the sizes of the parts keeps a large finite size from overflowing to infinity.
+  return set.count((part) => (isFinite(part) ? Math.min(2, cardinalityOf(part)) : Number.POSITIVE_INFINITY)) < Number.POSITIVE_INFINITY
 }
 
 export function functionsFrom(from: Operand, to: Operand): LazySet {
@@ -173,12 +368,13 @@ export function functionsFrom(from: Operand, to: Operand): LazySet {
   const domain = (): ListedSet => materialize(from) as ListedSet
   const all = (): TlaValue[] => combinations(domain().elements.map(() => elementsOf(to))).map((values) => functionOn(domain(), values))
   const has = (value: TlaValue): boolean =>
-    value instanceof FunctionValue && value.domain === domain() && value.values.every((one) => isIn(one, to))
+    value instanceof FunctionValue && equal(value.domain, from) && value.values.every((one) => isIn(one, to))
   const made = new LazySet(
-    `[${textOf(from)} -> ${textOf(to)}]`,
+    () => `[${textOf(from)} -> ${textOf(to)}]`,
     has,
-    isInfinite(from) || (isInfinite(to) && sizeOf(from) > 0) ? null : all,
-    () => sizeOf(to) ** sizeOf(from),
+    isInfinite(from) || (isInfinite(to) && maxSizeOf(from) > 0) ? null : all,
+    (sizeOf) => countFunctions(sizeOf(from), sizeOf(to)),
+    { kind: 'functions', from, to },
   )
   if (from instanceof ListedSet && to instanceof ListedSet) {
     const others = functionsBetween.get(from) ?? new WeakMap<object, LazySet>()
@@ -187,29 +383,34 @@ export function functionsFrom(from: Operand, to: Operand): LazySet {
   return made
 }
 
+/** JavaScript defines `1 ** Infinity` as NaN. */
+function countFunctions(domainSize: number, rangeSize: number): number {
+  return rangeSize === 1 ? 1 : rangeSize ** domainSize
+}
+
 export function recordsOf(fields: readonly (readonly [string, Operand])[]): LazySet {
   const sorted = [...fields].sort(([a], [b]) => (a < b ? -1 : 1))
-  const domain = setInOrder(sorted.map(([name]) => name))
-  const has = (value: TlaValue): boolean =>
-    value instanceof FunctionValue &&
-    value.domain === domain &&
-    value.values.every((one, i) => isIn(one, (sorted[i] as [string, Operand])[1]))
-  const all = (): TlaValue[] => combinations(sorted.map(([, set]) => elementsOf(set))).map((values) => functionOn(domain, values))
-  const about = `[${fields.map(([name, set]) => `${name}: ${textOf(set)}`).join(', ')}]`
-  return new LazySet(about, has, fields.some(([, set]) => isInfinite(set)) ? null : all, () =>
-    fields.reduce((n, [, set]) => n * sizeOf(set), 1),
+  return functionsInto(
+    () => `[${fields.map(([name, set]) => `${name}: ${textOf(set)}`).join(', ')}]`,
+    setInOrder(sorted.map(([name]) => name)),
+    sorted.map(([, set]) => set),
   )
 }
 
 export function productOf(factors: readonly Operand[]): LazySet {
-  const has = (value: TlaValue): boolean =>
-    value instanceof FunctionValue &&
-    value.isSequence &&
-    value.values.length === factors.length &&
-    value.values.every((one, i) => isIn(one, factors[i] as Operand))
-  const all = (): TlaValue[] => combinations(factors.map(elementsOf)).map(sequence)
-  return new LazySet(factors.map(textOf).join(' \\X '), has, factors.some(isInfinite) ? null : all, () =>
-    factors.reduce<number>((n, set) => n * sizeOf(set), 1),
+  return functionsInto(() => factors.map(textOf).join(' \\X '), setInOrder(factors.map((_, i) => i + 1)), factors)
+}
+
+/** Returns the set of functions that map each element of `domain` into the set with the same index. */
+function functionsInto(about: () => string, domain: ListedSet, sets: readonly Operand[]): LazySet {
+  const isEmpty = sets.some((set) => set instanceof ListedSet && set.elements.length === 0)
+  const all = (): TlaValue[] => (isEmpty ? [] : combinations(sets.map(elementsOf)).map((values) => functionOn(domain, values)))
+  return new LazySet(
+    about,
+    (value) => value instanceof FunctionValue && value.domain === domain && value.values.every((one, i) => isIn(one, sets[i] as Operand)),
+    !isEmpty && sets.some(isInfinite) ? null : all,
+    (sizeOf) => sets.map((set) => sizeOf(set)).reduce((product, size) => (product === 0 || size === 0 ? 0 : product * size), 1),
+    { kind: 'records', domain, sets },
   )
 }
 
@@ -217,8 +418,12 @@ export function sequencesOver(set: Operand): LazySet {
   const has = (value: TlaValue): boolean =>
     value instanceof FunctionValue && value.isSequence && value.values.every((one) => isIn(one, set))
   const isEmpty = set instanceof ListedSet && set.elements.length === 0
-  return new LazySet(`Seq(${textOf(set)})`, has, isEmpty ? () => [sequence([])] : null, () =>
-    sizeOf(set) === 0 ? 1 : Number.POSITIVE_INFINITY,
+  return new LazySet(
+    () => `Seq(${textOf(set)})`,
+    has,
+    isEmpty ? () => [sequence([])] : null,
+    (sizeOf) => (sizeOf(set) === 0 ? 1 : Number.POSITIVE_INFINITY),
+    { kind: 'sequences', base: set },
   )
 }
 
@@ -227,23 +432,41 @@ export function boundedSequences(set: Operand, length: number): LazySet {
   const all = sequencesOver(set)
   const lengths = Array.from({ length: length + 1 }, (_, n) => n)
   return new LazySet(
-    `BoundedSeq(${textOf(set)}, ${length})`,
+    () => `BoundedSeq(${textOf(set)}, ${length})`,
     (value) => all.has(value) && (value as FunctionValue).values.length <= length,
     isInfinite(set) ? null : () => lengths.flatMap((n) => combinations(lengths.slice(0, n).map(() => elementsOf(set))).map(sequence)),
-    () => lengths.reduce((sum, n) => sum + sizeOf(set) ** n, 0),
+    (sizeOf) => lengths.reduce((sum, n) => sum + sizeOf(set) ** n, 0),
   )
 }
 
 export function setUnion(a: Operand, b: Operand): Operand {
   if (a instanceof ListedSet && b instanceof ListedSet) return a.elements.length < b.elements.length ? mergeSets(b, a) : mergeSets(a, b)
-  if (!isInfinite(a) && !isInfinite(b) && (a instanceof ListedSet || b instanceof ListedSet))
-    return setOf([...elementsOf(a), ...elementsOf(b)])
-  const all = isInfinite(a) || isInfinite(b) ? null : (): TlaValue[] => [...elementsOf(a), ...elementsOf(b)]
+  return a instanceof LazySet && b instanceof LazySet ? lazyUnion([a, b]) : unionOf([a, b])
+}
+
+/** `UNION sets`. */
+export function unionOf(sets: readonly Operand[]): Operand {
+  const distinct = [...new Set(sets)]
+  if (!distinct.every(isSmall)) return lazyUnion(distinct)
+  const elements = distinct.flatMap(elementsOf)
+  try {
+    return setOf(elements)
+  } catch (error) {
+    // As in TLC, `SUBSET S \cup {"none"}` supports membership tests, although its elements cannot be sorted.
+    if (error instanceof TlaEvaluationError && distinct.some(isLazy)) return lazyUnion(distinct)
+    throw error
+  }
+}
+
+function lazyUnion(sets: readonly Operand[]): LazySet {
+  // A miss in one part is not an error, since another part may hold values of that kind.
+  const tests = sets.map((set) => (set instanceof LazySet || set instanceof ListedSet ? set : setInOrder(elementsOf(set))))
   return new LazySet(
-    `${textOf(a)} \\cup ${textOf(b)}`,
-    (value) => isIn(value, a) || isIn(value, b),
-    all,
-    () => sizeOf(a) + sizeOf(b),
+    () => sets.map(textOf).join(' \\cup '),
+    (value) => tests.some((set) => set.has(value)),
+    sets.some(isInfinite) ? null : () => sets.flatMap(elementsOf),
+    (sizeOf) => sets.reduce<number>((sum, set) => sum + sizeOf(set), 0),
+    { kind: 'union', sets },
   )
 }
 
@@ -264,19 +487,60 @@ function mergeSets(large: ListedSet, small: ListedSet): ListedSet {
 }
 
 export function setIntersection(a: Operand, b: Operand): Operand {
-  const [some, all] = isInfinite(a) ? [b, a] : [a, b]
-  return setInOrder(elementsOf(some).filter((element) => isIn(element, all)))
+  const [some, all] = isSmall(a) || (!isSmall(b) && maxSizeOf(a) <= maxSizeOf(b)) ? [a, b] : [b, a]
+  const list = (): TlaValue[] => elementsOf(some).filter((element) => isIn(element, all))
+  if (isSmall(some)) return setInOrder(list())
+  return new LazySet(
+    () => `${textOf(a)} \\cap ${textOf(b)}`,
+    (value) => isIn(value, a) && isIn(value, b),
+    isInfinite(some) ? null : list,
+    (sizeOf) => sizeOf(some),
+    { kind: 'intersection', sets: [a, b] },
+  )
 }
 
 export function setDifference(a: Operand, b: Operand): Operand {
-  if (isInfinite(a))
-    return new LazySet(
-      `${textOf(a)} \\ ${textOf(b)}`,
-      (value) => isIn(value, a) && !isIn(value, b),
-      null,
-      () => sizeOf(a) - sizeOf(b),
-    )
-  return setInOrder(elementsOf(a).filter((element) => !isIn(element, b)))
+  const list = (): TlaValue[] => elementsOf(a).filter((element) => !isIn(element, b))
+  // A recursion that removes one element at a time would otherwise build a long chain of lazy differences.
+  if (isSmall(a) || (a instanceof LazySet && a.structure.kind === 'difference' && maxSizeOf(a) <= chainedMax)) return setInOrder(list())
+  return new LazySet(
+    () => `${textOf(a)} \\ ${textOf(b)}`,
+    (value) => isIn(value, a) && !isIn(value, b),
+    isInfinite(a) ? null : list,
+    (sizeOf) => sizeOf(a),
+    { kind: 'difference', base: a, removed: b },
+  )
+}
+const chainedMax = 100_000
+
+/** `{x \in base : accepts(x)}` as a lazy set. */
+export function filterLazily(base: Operand, name: string, accepts: (element: Operand) => boolean): Operand {
+  if (base instanceof LazySet && base.structure.kind === 'members') return setOfOperands(base.structure.members.filter(accepts))
+  return new LazySet(
+    () => `{${name} \\in ${textOf(base)} : ...}`,
+    (value) => isIn(value, base) && accepts(value),
+    isInfinite(base) ? null : () => elementsOf(base).filter(accepts),
+    (sizeOf) => sizeOf(base),
+    { kind: 'filter', base },
+  )
+}
+
+/** Returns a random element of a non-empty set, with equal probabilities. `below(n)` must return a random integer in 0..n-1. */
+export function drawElement(set: Operand, below: (limit: number) => number): TlaValue {
+  const structure = set instanceof LazySet && set.list !== null ? set.structure : null
+  const draw = (part: Operand): TlaValue => drawElement(part, below)
+  switch (structure?.kind) {
+    case 'integers':
+      return structure.from + below(structure.to - structure.from + 1)
+    case 'subsets':
+      return setInOrder(elementsOf(structure.base).filter(() => below(2) === 1))
+    case 'functions':
+      return functionOf(elementsOf(structure.from).map((argument) => [argument, draw(structure.to)]))
+    case 'records':
+      return functionOn(structure.domain, structure.sets.map(draw))
+    default:
+      return elementsOf(set)[below(elementsOf(set).length)] as TlaValue
+  }
 }
 
 /** `f @@ g`: the union of two functions, in which `f` takes precedence. */
@@ -287,12 +551,34 @@ export function mergeFunctions(a: Operand, b: Operand): TlaValue {
   return functionOf([...entries(f), ...entries(g).filter(([argument]) => f.indexOf(argument) < 0)])
 }
 
-/** `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged. */
-export function applyExcept(value: Operand, path: readonly TlaValue[], change: (old: TlaValue) => TlaValue, from = 0): TlaValue {
+/**
+ * `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged.
+ *
+ * @param onMissing is called with the argument that is outside the domain
+ */
+export function applyExcept(
+  f: Operand,
+  path: readonly TlaValue[],
+  change: (old: Operand) => Operand,
+  onMissing?: (argument: TlaValue) => void,
+  from = 0,
+): Operand {
   const argument = path[from]
-  if (argument === undefined) return change(materialize(value))
-  const f = asFunction(value)
-  const index = f.indexOf(argument)
-  if (index < 0) return f
-  return functionOn(f.domain, f.values.with(index, applyExcept(f.values[index] as TlaValue, path, change, from + 1)))
+  if (argument === undefined) return change(f)
+  if (f instanceof LazyFunction) {
+    if (isIn(argument, f.domain)) {
+      const value = applyExcept(f.at(argument), path, change, onMissing, from + 1)
+      return new LazyFunction(f.domain, (other) => (other === argument ? value : f.at(other)))
+    }
+  } else {
+    const listed = asFunction(f)
+    const index = listed.indexOf(argument)
+    if (index >= 0) {
+      const value = applyExcept(listed.values[index] as TlaValue, path, change, onMissing, from + 1)
+      if (!isLazy(value)) return functionOn(listed.domain, listed.values.with(index, value))
+      return functionOfOperands(listed.domain, (listed.values as readonly Operand[]).with(index, value))
+    }
+  }
+  onMissing?.(argument)
+  return f
 }

@@ -2,8 +2,8 @@
  * The order in which CHOOSE and operators such as `SetToSeq` see the elements of a set. It belongs to one specification, whereas the
  * storage order of `value.ts` is shared by the process and appears in traces and checkpoints.
  */
-import { asFunction, elementsOf } from './operators.ts'
-import { compare, FunctionValue, LazySet, ListedSet, ModelValue, type Operand, type TlaValue, textOf, writeValue } from './value.ts'
+import { asFunction, elementsOf, generateSubsets, isInfinite, isSmall, listIfSmall } from './operators.ts'
+import { compare, FunctionValue, LazyFunction, LazySet, ListedSet, ModelValue, type Operand, setOf, type TlaValue, textOf, writeValue } from './value.ts'
 
 export class ValueOrder {
   /** The storage order, in which strings and model values are alphabetical. Traces that record no order were made with it. */
@@ -23,6 +23,12 @@ export class ValueOrder {
 
   elementsOf(set: Operand): readonly TlaValue[] {
     return this.sort(elementsOf(set))
+  }
+
+  /** Like `elementsOf`, but generates the elements of a large `SUBSET S` one at a time, since CHOOSE often needs only the first few. */
+  iterate(set: Operand): Iterable<TlaValue> {
+    const isLarge = set instanceof LazySet && !isSmall(set)
+    return isLarge && set.structure.kind === 'subsets' ? generateSets(this.elementsOf(set.structure.base)) : this.elementsOf(set)
   }
 
   /** Returns a function's arguments and values, sorted by argument. */
@@ -61,8 +67,10 @@ export class ValueOrder {
   }
 
   /** Formats a value in TLA+ syntax, with elements and fields in this order. */
-  textOf(value: Operand): string {
-    if (this.#listNames === null || value instanceof LazySet) return textOf(value)
+  textOf(operand: Operand): string {
+    const listed = operand instanceof LazyFunction && !isInfinite(operand.domain) ? operand.listed : operand
+    if (this.#listNames === null) return textOf(listed)
+    const value = listed instanceof LazySet && listed.structure.kind === 'integers' ? listed : listIfSmall(listed)
     if (!(value instanceof ListedSet || value instanceof FunctionValue)) return textOf(value)
     return writeValue(
       value,
@@ -92,4 +100,8 @@ export class ValueOrder {
     const last = this.#ranks.size
     return (this.#ranks.get(a) ?? last) - (this.#ranks.get(b) ?? last) || a.length - b.length || (a < b ? -1 : 1)
   }
+}
+
+function* generateSets(elements: readonly TlaValue[]): Iterable<TlaValue> {
+  for (const subset of generateSubsets(elements)) yield setOf(subset)
 }

@@ -60,36 +60,122 @@ export class FunctionValue {
   }
 }
 
+/** How a lazy set is built from its parts, which lets subset tests and type checks avoid enumerating it. */
+export type SetStructure =
+  /** The bounds are inclusive and may be infinite. */
+  | { readonly kind: 'integers'; readonly from: number; readonly to: number }
+  | { readonly kind: 'strings' }
+  | { readonly kind: 'subsets' | 'sequences' | 'filter'; readonly base: Operand }
+  | { readonly kind: 'functions'; readonly from: Operand; readonly to: Operand }
+  /** A set of records or a Cartesian product, with one set for each element of the domain. */
+  | { readonly kind: 'records'; readonly domain: ListedSet; readonly sets: readonly Operand[] }
+  | { readonly kind: 'union' | 'intersection'; readonly sets: readonly Operand[] }
+  | { readonly kind: 'difference'; readonly base: Operand; readonly removed: Operand }
+  /** A set such as `{Nat, Int}`, some of whose elements are lazy. They need not be distinct. */
+  | { readonly kind: 'members'; readonly members: readonly Operand[] }
+  | { readonly kind: 'opaque' }
+
 /** A set such as `SUBSET S` or `Nat` that tests membership by rule and is enumerated only on demand. */
 export class LazySet {
-  /** The set in TLA+ syntax, for messages. */
-  readonly about: string
   readonly has: (value: TlaValue) => boolean
   /** Enumerates the elements. Null if the set is treated as infinite. */
   readonly list: (() => readonly TlaValue[]) | null
-  readonly count: () => number
+  /**
+   * Computes the size from the sizes of the parts. For a union, intersection, difference, filter or set of members, the result is only an
+   * upper bound.
+   */
+  readonly count: (sizeOf: (part: Operand) => number) => number
+  readonly structure: SetStructure
+  readonly #about: string | (() => string)
   #listed: ListedSet | null = null
-  constructor(about: string, has: LazySet['has'], list: LazySet['list'], count: () => number) {
-    this.about = about
+  constructor(
+    about: string | (() => string),
+    has: LazySet['has'],
+    list: LazySet['list'],
+    count: LazySet['count'],
+    structure: SetStructure = { kind: 'opaque' },
+  ) {
+    this.#about = about
     this.has = has
     this.list = list
     this.count = count
+    this.structure = structure
+  }
+  /** The set in TLA+ syntax, for messages. */
+  get about(): string {
+    return typeof this.#about === 'string' ? this.#about : this.#about()
   }
   get listed(): ListedSet {
     if (this.#listed !== null) return this.#listed
     if (this.list === null) throw new TlaEvaluationError(`${this.about} is infinite and cannot be enumerated`)
-    const count = this.count()
+    // If the count is only an upper bound, the parts enforce the limit when they are enumerated.
+    const count = this.isCountExact ? this.count(sizeOf) : 0
     if (count > listedMax) throw new TlaEvaluationError(`${this.about} has ${count} elements; at most ${listedMax} can be enumerated`)
     this.#listed = setOf(this.list())
     return this.#listed
+  }
+  get isCountExact(): boolean {
+    return !['union', 'intersection', 'difference', 'filter', 'members'].includes(this.structure.kind)
   }
 }
 
 const listedMax = 10_000_000
 
+/** Returns an upper bound on the size of a set without enumerating it. The result may be infinite. */
+export function maxSizeOf(set: Operand): number {
+  return set instanceof LazySet ? set.count(maxSizeOf) : listedSizeOf(set)
+}
+
+/** Like `maxSizeOf`, but enumerates filters, differences and intersections if possible, since they can be far smaller than their bound. */
+export function sizeOf(set: Operand): number {
+  if (!(set instanceof LazySet)) return listedSizeOf(set)
+  if (set.isCountExact || set.structure.kind === 'union') return set.count(sizeOf)
+  try {
+    return set.listed.elements.length
+  } catch {
+    // The error is reported if the specification needs the elements.
+    return Number.POSITIVE_INFINITY
+  }
+}
+
+function listedSizeOf(set: Operand): number {
+  if (set instanceof ListedSet) return set.elements.length
+  throw new TlaEvaluationError(`expected a set, found ${textOf(set)}`)
+}
+
+/** A function such as `[n \in Nat |-> 2 * n]` or `[ids |-> Nat]`, whose values are computed when it is applied. */
+export class LazyFunction {
+  readonly domain: Operand
+  /** Returns the value for an argument, which must be in the domain. */
+  readonly at: (argument: TlaValue) => Operand
+  #listed: FunctionValue | null = null
+  constructor(domain: Operand, at: LazyFunction['at']) {
+    this.domain = domain
+    this.at = at
+  }
+  get listed(): FunctionValue {
+    if (this.#listed !== null) return this.#listed
+    const domain = materialize(this.domain) as ListedSet
+    this.#listed = functionOn(
+      domain,
+      domain.elements.map((argument) => materialize(this.at(argument))),
+    )
+    return this.#listed
+  }
+}
+
 export type TlaValue = number | string | boolean | ModelValue | ListedSet | FunctionValue
-/** The result of an expression: an interned value or a lazy set. */
-export type Operand = TlaValue | LazySet
+/** The result of an expression: an interned value, or a lazy one. Only interned values are stored in states. */
+export type Operand = TlaValue | LazySet | LazyFunction
+
+export function isLazy(value: Operand): value is LazySet | LazyFunction {
+  return typeof value === 'object' && (value instanceof LazySet || value instanceof LazyFunction)
+}
+
+/** Enumerates a lazy set or function. Other values are returned as they are. */
+export function materialize(value: Operand): TlaValue {
+  return isLazy(value) ? value.listed : value
+}
 
 const strings = new Map<string, number>()
 type Composite = ListedSet | FunctionValue
@@ -259,6 +345,7 @@ export function textOf(value: Operand): string {
   if (typeof value === 'number') return String(value)
   if (value instanceof ModelValue) return value.name
   if (value instanceof LazySet) return value.about
+  if (value instanceof LazyFunction) return `[x \\in ${textOf(value.domain)} |-> ...]`
   value.text ??= writeValue(value, textOf, ({ elements }) => elements)
   return value.text
 }
