@@ -203,6 +203,11 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly searchHooks?: (c: Constants<C>) => SearchHooks
   /** Returns warnings about the model itself, as complete sentences. Called after a search, and added to its result. */
   readonly warnings?: (c: Constants<C>) => readonly string[]
+  /**
+   * Set by TLA+ specifications whose CHOOSE uses TLC's order of values. Returns the same model with the alphabetical order, in which traces
+   * without a `valueOrder` are replayed.
+   */
+  readonly alphabetical?: () => Model
   /** Configurations with their expected results. */
   readonly instances?: readonly Instance[]
   /** The modelled aspects, one sentence each, for the model's documentation. */
@@ -246,6 +251,7 @@ export interface ErasedSpec {
   readonly internal?: InternalState
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
   readonly tlc?: (c: object) => TlcFormat
+  readonly alphabetical?: () => Model
   readonly searchHooks?: (c: object) => SearchHooks
   readonly warnings?: (c: object) => readonly string[]
 }

@@ -1,7 +1,7 @@
 import { UserError } from '../../core/errors.ts'
 import { checkLasso } from '../interpreter/check-lasso.ts'
 import { initialStateOf, type State, simulation } from '../interpreter/simulation.ts'
-import type { Trace } from '../language/trace.ts'
+import { type Trace, traceHeaderOf } from '../language/trace.ts'
 import type { Search } from '../search/search.ts'
 import { type SearchProvenance, stateRecord, stepOf } from '../search/traces.ts'
 import type { Lasso } from './decide.ts'
@@ -29,10 +29,7 @@ export function lassoTrace(lasso: Lasso, search: Search, provenance: SearchProve
   const violation = checkLasso(sim, lasso.property, { states, steps, loop })
   if ('refused' in violation) throw impureModelError(model.name, violation.refused)
   return {
-    schema: 1,
-    model: model.name,
-    constants,
-    bugs,
+    ...traceHeaderOf({ model, constants, bugs }),
     ...provenance,
     property: lasso.property,
     kind: lasso.kind,

@@ -7,7 +7,7 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import { isUserError, type UserError } from '../../core/errors.ts'
 import type { Machine } from '../engine/machine.ts'
-import type { Trace } from '../language/trace.ts'
+import { type Trace, traceHeaderOf } from '../language/trace.ts'
 import { type FailedCall, takeFailedCall } from '../memo/failed-call.ts'
 import type { Progress } from './result.ts'
 import { ProgressTimer, progressOf, type Search, type StateIntArray } from './search.ts'
@@ -58,12 +58,8 @@ export function* attachErrorTrace(
     // Step properties are also evaluated on stuttering steps, which no action takes.
     const instances = all.slice(1).flatMap((after, i) => findInstance(machine, all[i] as Int32Array, after) ?? [])
     if (instances.length < states.length - 1) return
-    const { model, constants, bugs } = machine.program
     const trace: Trace = {
-      schema: 1,
-      model: model.name,
-      constants,
-      bugs,
+      ...traceHeaderOf(machine.program),
       ...provenance,
       property: '',
       kind: 'path',

@@ -4,7 +4,7 @@
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
-import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
+import { type Strategy, type Trace, type TraceStep, traceHeaderOf } from '../language/trace.ts'
 import type { PathEnd, SearchFinding } from './findings.ts'
 import type { Search, StateIntArray } from './search.ts'
 
@@ -16,13 +16,9 @@ export interface SearchProvenance {
 
 export function traceOf(found: SearchFinding, search: Search, parents: StateIntArray | null, provenance: SearchProvenance): Trace {
   if (found.place.trace !== undefined) return found.place.trace
-  const { model, constants, bugs } = search.space.machine.program
   const { initial, instances } = pathTo(found.place, search, parents)
   return {
-    schema: 1,
-    model: model.name,
-    constants,
-    bugs,
+    ...traceHeaderOf(search.space.machine.program),
     ...provenance,
     property: found.property,
     kind: found.kind,

@@ -1,9 +1,10 @@
 /** Builds trace documents from paths through a model. */
 import type { Json, Program, TraceStep } from '../../checker/index.ts'
+import { traceHeaderOf } from '../../checker/language/trace.ts'
 import type { TraceDocument } from './format.ts'
 
 /** The fields of a trace document that record how the path was found and which property it concerns. */
-export type PathOrigin = Omit<TraceDocument, 'schema' | 'model' | 'constants' | 'bugs' | 'initial' | 'steps'>
+export type PathOrigin = Omit<TraceDocument, 'schema' | 'model' | 'constants' | 'bugs' | 'valueOrder' | 'initial' | 'steps'>
 
 /** The property fields of a trace that claims only that the model allows its steps. */
 export const noProperty = { property: '', kind: 'path' } as const
@@ -14,11 +15,11 @@ export const noProperty = { property: '', kind: 'path' } as const
  * @param initial The initial state, keyed by slot name.
  */
 export function pathDocument(
-  { model, constants, bugs }: Program,
+  instance: Program,
   origin: PathOrigin,
   initial: Readonly<Record<string, Json>>,
   steps: readonly TraceStep[],
 ): TraceDocument {
   const taken = steps.map(({ action, args, process }) => ({ action, args, process }))
-  return { schema: 1, model: model.name, constants, bugs, ...origin, initial, steps: taken }
+  return { ...traceHeaderOf(instance), ...origin, initial, steps: taken }
 }

@@ -20,6 +20,7 @@ import {
 import { initialStateOf } from '../../checker/interpreter/simulation.ts'
 import { deadlockProperty } from '../../checker/language/program.ts'
 import { livenessKinds } from '../../checker/language/properties.ts'
+import { modelForTrace } from '../../checker/language/trace.ts'
 import { sameJson } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import { literal } from '../drawing/literal.ts'
@@ -54,7 +55,7 @@ export interface Claim {
  * if (finding === null) console.log('the violation no longer occurs')
  */
 export function replay(model: Model, trace: TraceDocument): Replay {
-  const instance = programOf(model, trace)
+  const instance = programOf(modelForTrace(model, trace), trace)
   const sim = simulation(instance)
   const states = [initialState(sim, trace)]
   const transitions: Transition[] = []

@@ -65,7 +65,7 @@ export async function replayOnImplementation(
   requireOptions('replayOnImplementation', options, [...commandOptions, 'signal'], badOption)
   const replayed = replay(model, trace)
   return withDriverProcess(options, async (process) => {
-    const target = new DriverTarget(process, model)
+    const target = new DriverTarget(process, replayed.program.model)
     const { adapter } = await target.open({}, scenarioOf(target, replayed), replayed)
     const run = await replayWalk(target, { adapter, begin: () => adapter.setup() }, replayed, options.signal)
     return { ...withMappingNote(run), ...target.conclude() }
