@@ -516,13 +516,14 @@ const chainedMax = 100_000
 /** `{x \in base : accepts(x)}` as a lazy set. */
 export function filterLazily(base: Operand, name: string, accepts: (element: Operand) => boolean): Operand {
   if (base instanceof LazySet && base.structure.kind === 'members') return setOfOperands(base.structure.members.filter(accepts))
-  return new LazySet(
+  const made: LazySet = new LazySet(
     () => `{${name} \\in ${textOf(base)} : ...}`,
-    (value) => isIn(value, base) && accepts(value),
+    (value) => (made.isListed ? made.listed.has(value) : isIn(value, base) && accepts(value)),
     isInfinite(base) ? null : () => elementsOf(base).filter(accepts),
     (sizeOf) => sizeOf(base),
     { kind: 'filter', base },
   )
+  return made
 }
 
 /** Returns a random element of a non-empty set, with equal probabilities. `below(n)` must return a random integer in 0..n-1. */

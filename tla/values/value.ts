@@ -114,6 +114,9 @@ export class LazySet {
     this.#listed = setOf(this.list())
     return this.#listed
   }
+  get isListed(): boolean {
+    return this.#listed !== null
+  }
   get isCountExact(): boolean {
     return !['union', 'intersection', 'difference', 'filter', 'members'].includes(this.structure.kind)
   }
