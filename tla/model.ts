@@ -44,6 +44,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
     return found
   })
   const boundaryAt = memoize((specification: Specification) => specification.boundary)
+  let alphabetical: Model | undefined
   return defineModel({
     name: module.name,
     about: aboutOf(configuration, file),
@@ -92,6 +93,12 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
     }),
     ...(configuration.view !== null && {
       alikeBy: (c) => ({ name: `VIEW ${configuration.view}`, parts: at(c).view(configuration.view as string) }),
+    }),
+    ...(!settings.isAlphabetical && {
+      alphabetical: () => {
+        alphabetical ??= modelOf(source, configuration, { ...settings, isAlphabetical: true })
+        return alphabetical
+      },
     }),
     omits: {
       ...(configuration.view !== null && { [`VIEW ${configuration.view}`]: 'only one state is explored for each value of the view' }),

@@ -1,8 +1,8 @@
 /** Compiles a module and its configuration into initial states, actions and properties. */
 import type { StateEquivalence } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
+import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
-import type { ModuleFile } from './resolve/modules.ts'
 import { type ResolvedProgram, resolveProgram, type SpecificationSource } from './resolve/program.ts'
 import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
@@ -17,9 +17,11 @@ import type { Formula, Scope } from './semantics/scope.ts'
 import { isSyntacticallySymmetric } from './semantics/static-symmetry.ts'
 import { type Cells, Storage } from './semantics/store.ts'
 import { symmetrySetsOf } from './semantics/symmetry.ts'
+import { ValueRules } from './semantics/value-rules.ts'
 import { compileSubactions, type Subaction } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import { type Expression, type Module, type SourcePlace, sourceName } from './syntax/tree.ts'
+import { ValueOrder } from './values/order.ts'
 import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
 
 type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
@@ -27,6 +29,8 @@ type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 /** The options of `loadTla` that affect compilation. */
 export interface TlaSettings {
   readonly strict?: boolean
+  /** Orders strings and model values alphabetically instead of as TLC does, to replay a trace that was made so. */
+  readonly isAlphabetical?: boolean
   readonly trustSymmetry?: boolean
   /** Returns the warnings about the files that have been read. */
   readonly listFileWarnings?: () => readonly string[]
@@ -37,7 +41,7 @@ export class Specification {
   readonly diagnostics: Diagnostics
   readonly storage: Storage
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
-  readonly #machine = new TlaMachine()
+  readonly #machine: TlaMachine
   readonly #compiler: Compiler
   readonly #initial: readonly (readonly TlaValue[])[]
   readonly #search: ActionCompiler
@@ -54,6 +58,8 @@ export class Specification {
     this.#configuration = configuration
     this.settings = settings
     this.diagnostics = new Diagnostics(settings.strict ?? false)
+    const order = settings.isAlphabetical ? ValueOrder.alphabetical : new ValueOrder(() => listByAppearance(source, configuration))
+    this.#machine = new TlaMachine(new ValueRules(order, this.diagnostics.isStrict, (place, message) => this.diagnostics.warn(place, message)))
     this.#program = resolveProgram(source, configuration, this.diagnostics)
     const environment = new ProgramEnvironment(this.#program)
     this.#root = environment.root
@@ -233,11 +239,6 @@ export class Specification {
 
   #named(name: string): Formula {
     return { body: this.#program.reference(name), scope: this.#root, fresh: [] }
-  }
-
-  /** The files of the specification, in the order in which TLC parses them. */
-  get sources(): readonly ModuleFile[] {
-    return this.#program.files
   }
 
   /** Compiles a formula to a predicate on model states. */

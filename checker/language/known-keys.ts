@@ -19,6 +19,7 @@ const functionKeys = [
   'calls',
   'itf',
   'tlc',
+  'alphabetical',
   'searchHooks',
   'warnings',
 ] as const

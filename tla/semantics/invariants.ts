@@ -1,7 +1,7 @@
 /** Splits an invariant into conjuncts with small read sets, so that each cached result serves many states. */
 import { isUserError } from '../../core/errors.ts'
 import type { Expression } from '../syntax/tree.ts'
-import { isIn, materialize } from '../values/operators.ts'
+import { materialize } from '../values/operators.ts'
 import { type TlaValue, textOf } from '../values/value.ts'
 import { constantBounds, expandQuantifier } from './alternatives.ts'
 import { conditionOf } from './binders.ts'
@@ -80,6 +80,7 @@ export function splitInvariant(
     const whole = compiler.code(set, scope, 'now')
     if (binding.kind !== 'variable' || whole.level > 0 || whole.from < noLocals) return false
     const { machine } = compiler
+    const { isIn } = machine.rules
     const leaves = elementsWithin(compiler, partsOf(binding.index), { body: set, scope, fresh })
     if (leaves.length < 2) return false
     for (const { part, range } of leaves)

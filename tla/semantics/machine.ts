@@ -2,6 +2,7 @@
 import { isIn } from '../values/operators.ts'
 import {
   FunctionValue,
+  isLazy,
   type ListedSet,
   type Operand,
   setOf,
@@ -12,6 +13,7 @@ import {
 } from '../values/value.ts'
 import { type Changes, partAt, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
+import type { ValueRules } from './value-rules.ts'
 
 /** Read access to the variables of a state. The fine-grained methods keep read sets small. */
 export interface VariableStore {
@@ -66,11 +68,14 @@ export function storeFromValues(values: readonly TlaValue[]): VariableStore {
 }
 
 export class TlaMachine {
+  readonly rules: ValueRules
   readonly names: string[] = []
   /** The current values of substituted instance variables. Their indices follow those of `names`. */
   readonly mapped: (() => TlaValue)[] = []
   readonly locals: (Operand | Callable | undefined)[] = []
   slots = 0
+  /** If true, the next function constructor to run returns a lazy function, and clears this flag. */
+  defersFunction = false
   /** The expected range of elements of each set variable, if known. */
   readonly ranges: Map<number, Operand> = new Map()
   /** Incremented whenever the current state changes, to invalidate per-state caches. */
@@ -81,6 +86,10 @@ export class TlaMachine {
   next: (Next | undefined)[] = []
   /** Records the primed variables read during a `whileUnchanged` evaluation. */
   #consulted: Set<number> | null = null
+
+  constructor(rules: ValueRules) {
+    this.rules = rules
+  }
 
   get store(): VariableStore | null {
     return this.#store
@@ -163,7 +172,10 @@ export class TlaMachine {
       const [outer, consulted] = [this.#consulted, new Set<number>()]
       this.#consulted = consulted
       try {
-        cached = { value: run(), stateEpoch: this.stateEpoch, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
+        const value = run()
+        // A lazy value may read primed variables later, so its dependencies are unknown.
+        if (isLazy(value)) return value
+        cached = { value, stateEpoch: this.stateEpoch, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
         return cached.value
       } finally {
         this.#consulted = outer
@@ -223,7 +235,7 @@ export function setContains(machine: TlaMachine, variable: number, element: TlaV
   return at?.has(variable, element) ?? isIn(element, mode === 'now' ? machine.now(variable) : machine.nextOf(variable))
 }
 
-export function applyFunction(value: TlaValue, argument: TlaValue): TlaValue {
+export function applyFunction(value: Operand, argument: TlaValue): TlaValue {
   if (!(value instanceof FunctionValue))
     throw new TlaEvaluationError(`${textOf(value)} is applied to ${textOf(argument)}, but only a function can be applied`)
   const index = value.indexOf(argument)

@@ -1,5 +1,5 @@
 /** Splits function-valued variables recursively into one state slot per element. */
-import { applyExcept } from '../values/operators.ts'
+import { applyExcept, materialize } from '../values/operators.ts'
 import { FunctionValue, indexInDomain, type ListedSet, type TlaValue, textOf } from '../values/value.ts'
 
 /** A node in a variable's slot layout: the variable itself or a nested element. */
@@ -63,5 +63,5 @@ export function partAt(root: VariablePart, path: readonly TlaValue[]): VariableP
 export type Changes = ReadonlyMap<VariablePart, TlaValue>
 
 export function withChanges(value: TlaValue, changes: Changes): TlaValue {
-  return [...changes].reduce((old, [{ path }, part]) => applyExcept(old, path, () => part), value)
+  return [...changes].reduce((old, [{ path }, part]) => materialize(applyExcept(old, path, () => part)), value)
 }

@@ -1,6 +1,6 @@
 /** Compiles assignments that change only some elements of a variable to patches, so that the step does not read the rest. */
 import { contains, type ExceptUpdate, type Expression, isBare } from '../syntax/tree.ts'
-import { elementsOf, isInfinite, materialize } from '../values/operators.ts'
+import { elementsOf, isSmall, materialize } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { flattenBounds, mentions } from './candidates.ts'
 import type { Compiler } from './expressions.ts'
@@ -37,7 +37,7 @@ function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope:
       // The function may have a different domain in this state.
       const old = changes.get(part) ?? store.part(part)
       if (old === null) return null
-      changes.set(part, change(old, to.slice(part.path.length)))
+      changes.set(part, materialize(change(old, to.slice(part.path.length))))
     }
     return { changes }
   }
@@ -105,7 +105,7 @@ function setPatch(compiler: Compiler, variable: number, e: Expression, scope: Sc
   return () => {
     if ((machine.store?.has(variable, false) ?? null) === null) return null
     const operand = run()
-    if (isInfinite(operand)) return null
+    if (!isSmall(operand)) return null
     const elements = elementsOf(operand)
     return e.name === '\\' ? { added: [], removed: elements } : { added: elements, removed: [] }
   }

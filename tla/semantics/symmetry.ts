@@ -2,7 +2,7 @@
 import type { Json, Renaming } from '../../checker/index.ts'
 import type { Symmetry } from '../../checker/language/symmetry.ts'
 import { groupBy, memoize } from '../../core/collections.ts'
-import { FunctionValue, functionOf, LazySet, ListedSet, ModelValue, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
+import { FunctionValue, functionOf, isLazy, ListedSet, ModelValue, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
 import type { Storage, Stored } from './store.ts'
 
 /** Returns the sets S if `set` is a union of `Permutations(S)` for disjoint sets of model values. Otherwise returns null. */
@@ -50,7 +50,7 @@ export function symmetryOf(
       return exchange((number) => (number === one ? other : number === other ? one : number))
     }),
   )
-  const isFixed = (value: Operand): boolean => !(value instanceof LazySet) && transpositions.every((after) => after(value) === value)
+  const isFixed = (value: Operand): boolean => !isLazy(value) && transpositions.every((after) => after(value) === value)
   const renamed = (_: number, held: Json, to: Renaming): Json => storage.permute(held as Stored, exchange(to))
   return {
     ids: sets.map((values) => values.map(numberOf)),

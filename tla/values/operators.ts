@@ -36,7 +36,7 @@ export function isSmall(value: Operand): boolean {
   if (!isLazy(value)) return true
   if (value instanceof LazyFunction || value.list === null) return false
   // A small filter or set of members is lazy only because it is expensive or impossible to enumerate.
-  return value.structure.kind !== 'filter' && value.structure.kind !== 'members' && maxSizeOf(value) <= smallMax
+  return (value.isListed || (value.structure.kind !== 'filter' && value.structure.kind !== 'members')) && maxSizeOf(value) <= smallMax
 }
 
 export function listIfSmall(value: Operand): Operand {
@@ -501,8 +501,7 @@ export function setIntersection(a: Operand, b: Operand): Operand {
 
 export function setDifference(a: Operand, b: Operand): Operand {
   const list = (): TlaValue[] => elementsOf(a).filter((element) => !isIn(element, b))
-  // A recursion that removes one element at a time would otherwise build a long chain of lazy differences.
-  if (isSmall(a) || (a instanceof LazySet && a.structure.kind === 'difference' && maxSizeOf(a) <= chainedMax)) return setInOrder(list())
+  if (isSmall(a)) return setInOrder(list())
   return new LazySet(
     () => `${textOf(a)} \\ ${textOf(b)}`,
     (value) => isIn(value, a) && !isIn(value, b),
@@ -511,7 +510,6 @@ export function setDifference(a: Operand, b: Operand): Operand {
     { kind: 'difference', base: a, removed: b },
   )
 }
-const chainedMax = 100_000
 
 /** `{x \in base : accepts(x)}` as a lazy set. */
 export function filterLazily(base: Operand, name: string, accepts: (element: Operand) => boolean): Operand {

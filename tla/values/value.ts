@@ -126,7 +126,8 @@ const listedMax = 10_000_000
 
 /** Returns an upper bound on the size of a set without enumerating it. The result may be infinite. */
 export function maxSizeOf(set: Operand): number {
-  return set instanceof LazySet ? set.count(maxSizeOf) : listedSizeOf(set)
+  if (!(set instanceof LazySet)) return listedSizeOf(set)
+  return set.isListed ? set.listed.elements.length : set.count(maxSizeOf)
 }
 
 /** Like `maxSizeOf`, but enumerates filters, differences and intersections if possible, since they can be far smaller than their bound. */
