@@ -1,12 +1,8 @@
 /** The operators that are part of the language and visible in every module. */
 import { type Native, plain } from '../semantics/scope.ts'
-import { asFunction, elementsOf, equal, isIn, isInfinite, setDifference, setIntersection, setUnion, subsets } from '../values/operators.ts'
+import { domainOf, equal, isIn, isNotIn, isSubset, membersOf, notEqual, setDifference, setIntersection, setUnion, strings, subsets, unionOf } from '../values/operators.ts'
 import { type Operand, setOf, TlaEvaluationError } from '../values/value.ts'
-import { type BuiltinOperators, constant, defineOperators, infiniteSet } from './module.ts'
-
-export function unionOf(sets: readonly Operand[]): Operand {
-  return sets.some(isInfinite) ? sets.reduce(setUnion) : setOf([...new Set(sets)].flatMap(elementsOf))
-}
+import { type BuiltinOperators, constant, defineOperators } from './module.ts'
 
 /** A placeholder for `A \cdot B`, which the action compiler recognizes. Evaluating it directly is an error. */
 export const composition: Native = plain((_a: Operand, _b: Operand): Operand => {
@@ -22,16 +18,16 @@ const logical = (run: (a: Test, b: Test) => boolean): Native => ({ ...plain(run)
 
 export const languageOperators: BuiltinOperators = defineOperators({
   '=': equal,
-  '/=': (a: Operand, b: Operand) => !equal(a, b),
+  '/=': notEqual,
   '\\in': isIn,
-  '\\notin': (a: Operand, b: Operand) => !isIn(a, b),
-  '\\subseteq': (a: Operand, b: Operand) => elementsOf(a).every((element) => isIn(element, b)),
+  '\\notin': isNotIn,
+  '\\subseteq': isSubset,
   '\\cup': setUnion,
   '\\cap': setIntersection,
   '\\': setDifference,
   SUBSET: (set: Operand) => subsets(set),
-  UNION: (sets: Operand) => unionOf(elementsOf(sets)),
-  DOMAIN: (f: Operand) => asFunction(f).domain,
+  UNION: (sets: Operand) => unionOf(membersOf(sets)),
+  DOMAIN: domainOf,
   '~': logical((a) => !a()),
   '=>': logical((a, b) => !a() || b()),
   '<=>': logical((a, b) => a() === b()),
@@ -39,6 +35,6 @@ export const languageOperators: BuiltinOperators = defineOperators({
   '/\\': logical((a, b) => a() && b()),
   '\\/': logical((a, b) => a() || b()),
   BOOLEAN: constant(setOf([false, true])),
-  STRING: infiniteSet('STRING', (value) => typeof value === 'string'),
+  STRING: constant(strings),
   '\\cdot': composition,
 })

@@ -1,6 +1,6 @@
 /** The description of a built-in module, and constructors for its operators. */
 import { type Binding, type Native, plain } from '../semantics/scope.ts'
-import { LazySet, type Operand, TlaEvaluationError, type TlaValue } from '../values/value.ts'
+import { type Operand, TlaEvaluationError } from '../values/value.ts'
 
 /** Bindings of kind `native` or `value`, by name. */
 export type BuiltinOperators = Readonly<Record<string, Binding>>
@@ -56,10 +56,6 @@ export function asymmetric(run: Implementation, arities?: readonly number[]): Na
 
 export function constant(value: Operand): Binding {
   return { kind: 'value', value }
-}
-
-export function infiniteSet(name: string, has: (value: TlaValue) => boolean): Binding {
-  return constant(new LazySet(name, has, null, () => Number.POSITIVE_INFINITY))
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The modules Naturals, Integers, Reals, RealTime, Bitwise, Combinatorics and DyadicRationals. */
-import { integer, interval, requireSafeInteger } from '../values/operators.ts'
+import { integer, integers, integersFrom, interval, naturals, requireSafeInteger } from '../values/operators.ts'
 import { type Operand, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
-import { type BuiltinModule, constant, createStubs, defineModule, infiniteSet } from './module.ts'
+import { type BuiltinModule, constant, createStubs, defineModule } from './module.ts'
 import { asNatural, recordOf, valueAt } from './operands.ts'
 
 export function floorDivide(a: Operand, b: Operand): number {
@@ -17,7 +17,7 @@ export function remainderOf(a: Operand, b: Operand): number {
 export const naturals: BuiltinModule = defineModule({
   overridesFile: true,
   operators: {
-    Nat: infiniteSet('Nat', (value) => typeof value === 'number' && value >= 0),
+    Nat: constant(naturals),
     '+': (a: Operand, b: Operand) => requireSafeInteger(integer(a) + integer(b)),
     '-': (a: Operand, b: Operand) => requireSafeInteger(integer(a) - integer(b)),
     '*': (a: Operand, b: Operand) => requireSafeInteger(integer(a) * integer(b)),
@@ -39,7 +39,7 @@ export const integers: BuiltinModule = defineModule({
   overridesFile: true,
   extends: ['Naturals'],
   operators: {
-    Int: infiniteSet('Int', (value) => typeof value === 'number'),
+    Int: constant(integers),
     '-.': (a: Operand) => -integer(a),
   },
 })
@@ -48,7 +48,7 @@ export const reals: BuiltinModule = defineModule({
   overridesFile: true,
   extends: ['Integers'],
   operators: {
-    Real: infiniteSet('Real', (value) => typeof value === 'number'),
+    Real: constant(integersFrom('Real', Number.NEGATIVE_INFINITY)),
     '/': (a: Operand, b: Operand) => {
       const quotient = floorDivide(a, b)
       if (quotient * integer(b) === a) return quotient

@@ -4,8 +4,8 @@
  */
 import { type Random, seeded } from '../../core/random.ts'
 import type { Native } from '../semantics/scope.ts'
-import { elementsOf, isFinite, materialize, sizeOf } from '../values/operators.ts'
-import { type Operand, sequence, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { drawElement, elementsOf, isFinite, materialize, sizeOf } from '../values/operators.ts'
+import { LazySet, type Operand, sequence, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { asymmetric, type BuiltinModule, defineModule } from './module.ts'
 import { asNatural, fingerprintOf } from './operands.ts'
 
@@ -17,9 +17,8 @@ function sizeOfFinite(set: Operand): number {
   throw new TlaEvaluationError(`${textOf(set)} is infinite and cannot be sampled`)
 }
 
-const normalize = (set: Operand): Operand => (sizeOfFinite(set) <= enumeratedMax ? materialize(set) : set)
+const normalize = (set: Operand): Operand => (sizeOfFinite(set) <= enumeratedMax || (set instanceof LazySet && !set.isCountExact) ? materialize(set) : set)
 const generatorFor = (...args: readonly Operand[]): Random => seeded(fingerprintOf(args.map((arg) => textOf(arg)).join(', ')))
-const drawElement = (set: Operand, random: Random): TlaValue => elementsOf(set)[random(elementsOf(set).length)] as TlaValue
 
 /** Creates an operator that warns when `omits` says that its result leaves out part of a set. */
 function sampling<Args extends Operand[]>(name: string, run: (...args: Args) => Operand, omits: (...args: Args) => boolean): Native {

@@ -12,17 +12,16 @@ import {
   requireSafeInteger,
   setDifference,
   subsets,
-  sumOf,
+  sumOf, unionOf, cardinalityOf, membersOf,
 } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import { LazySet, type Operand, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
-import { unionOf } from './language.ts'
 import { type BuiltinModule, defineModule } from './module.ts'
 import { foldValues } from './operands.ts'
 
 export const finiteSets: BuiltinModule = defineModule({
   overridesFile: true,
-  operators: { Cardinality: (set: Operand) => elementsOf(set).length, IsFiniteSet: isFinite },
+  operators: { Cardinality: cardinalityOf, IsFiniteSet: isFinite },
 })
 
 function mapThenFoldSet(step: Callable, start: Operand, map: Callable, choose: Callable, set: Operand): Operand {
@@ -78,7 +77,7 @@ export const finiteSetsExt: BuiltinModule = defineModule({
     Min: (set: Operand) => findExtremum(set, Math.min),
     SumSet: sumSet,
     ProductSet: multiplySet,
-    FlattenSet: (sets: Operand) => unionOf(elementsOf(sets)),
+    FlattenSet: (sets: Operand) => unionOf(membersOf(sets)),
     kSubset: subsetsOfSize,
     SymDiff: (a: Operand, b: Operand) => setOf([...elementsOf(setDifference(a, b)), ...elementsOf(setDifference(b, a))]),
     Choices: (sets: Operand) => setOf(combinations(elementsOf(sets).map(elementsOf)).map((choice) => setOf(choice))),

@@ -1,7 +1,7 @@
 /** The modules TLC, TLCExt and Toolbox. */
 import { orderDependent } from '../semantics/order-dependent.ts'
 import { type Callable, plain } from '../semantics/scope.ts'
-import { asSequence, elementsOf, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
+import { infiniteSet, asSequence, elementsOf, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import {
   functionOf,
@@ -14,7 +14,7 @@ import {
   TlaEvaluationError,
   textOf,
 } from '../values/value.ts'
-import { asymmetric, type BuiltinModule, createStubs, defineModule, infiniteSet } from './module.ts'
+import { asymmetric, type BuiltinModule, constant, createStubs, defineModule } from './module.ts'
 import { asString, fingerprintOf, sortSequence } from './operands.ts'
 import { randomElement } from './randomization.ts'
 
@@ -32,7 +32,7 @@ export const tlc: BuiltinModule = defineModule({
     ToString: orderDependent((order: ValueOrder, value: Operand) => order.textOf(value)),
     TLCEval: (value: Operand) => materialize(value),
     RandomElement: randomElement,
-    Any: infiniteSet('ANY', () => true),
+    Any: constant(infiniteSet('ANY', () => true)),
     // The start of the process, in seconds. A running clock would make cached and recomputed results differ.
     JavaTime: () => Math.floor(performance.timeOrigin / 1000),
     Print: (_: Operand, value: Operand) => value,

@@ -186,11 +186,11 @@ export class Reference {
       case 'except':
         return e.updates.reduce(
           (whole, { path, value }) =>
-            applyExcept(
+            materialize(applyExcept(
               whole,
               path.map((key) => of(key)),
-              (old) => of(value, new Environment(names, [['@', { value: old }]])),
-            ),
+              (old) => of(value, new Environment(names, [['@', { value: materialize(old) }]])),
+            )),
           of(e.function),
         )
       case 'prime':

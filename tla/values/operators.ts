@@ -266,7 +266,7 @@ function knownSizeOf(set: Operand): number | null {
     isKnown &&= known !== null
     return known ?? 0
   })
-  return isKnown ? size : null
+  return isKnown && !Number.isNaN(size) ? size : null
 }
 
 /** `Cardinality(set)`. */
@@ -276,11 +276,11 @@ export function cardinalityOf(set: Operand): number {
     : elementsOf(set).length
 }
 
-function infiniteSet(name: string, has: LazySet['has'], structure: SetStructure): LazySet {
+export function infiniteSet(name: string, has: LazySet['has'], structure?: SetStructure): LazySet {
   return new LazySet(name, has, null, () => Number.POSITIVE_INFINITY, structure)
 }
 
-function integersFrom(name: string, from: number): LazySet {
+export function integersFrom(name: string, from: number): LazySet {
   return infiniteSet(name, (value) => typeof value === 'number' && value >= from, { kind: 'integers', from, to: Number.POSITIVE_INFINITY })
 }
 
@@ -357,7 +357,8 @@ export function isFinite(set: Operand): boolean {
   const { structure } = set
   if (structure.kind === 'union') return structure.sets.every(isFinite)
   if (structure.kind === 'difference' && !isInfinite(structure.removed)) return isFinite(structure.base)
-  if (!set.isCountExact) throw new TlaEvaluationError(`cannot determine from its definition whether ${textOf(set)} is finite`)
+  if (!set.isCountExact || Number.isNaN(maxSizeOf(set)))
+    throw new TlaEvaluationError(`cannot determine from its definition whether ${textOf(set)} is finite`)
   // Capping the sizes of the parts keeps a large finite size from overflowing to infinity.
   return set.count((part) => (isFinite(part) ? Math.min(2, cardinalityOf(part)) : Number.POSITIVE_INFINITY)) < Number.POSITIVE_INFINITY
 }

@@ -133,6 +133,7 @@ export function maxSizeOf(set: Operand): number {
 /** Like `maxSizeOf`, but enumerates filters, differences and intersections if possible, since they can be far smaller than their bound. */
 export function sizeOf(set: Operand): number {
   if (!(set instanceof LazySet)) return listedSizeOf(set)
+  if (Number.isNaN(maxSizeOf(set))) return Number.POSITIVE_INFINITY
   if (set.isCountExact || set.structure.kind === 'union') return set.count(sizeOf)
   try {
     return set.listed.elements.length
