@@ -98,7 +98,10 @@ function readModuleTexts(source: SpecificationSource, name: string): ModuleTexts
 }
 
 function listExtended(module: Module): string[] {
-  return [...module.extends.map(({ name }) => name), ...module.units.flatMap((unit) => (unit.kind === 'module' ? listExtended(unit.module) : []))]
+  return [
+    ...module.extends.map(({ name }) => name),
+    ...module.units.flatMap((unit) => (unit.kind === 'module' ? listExtended(unit.module) : [])),
+  ]
 }
 
 function listUnitLiterals(unit: Unit): string[] {

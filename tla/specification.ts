@@ -59,7 +59,9 @@ export class Specification {
     this.settings = settings
     this.diagnostics = new Diagnostics(settings.strict ?? false)
     const order = settings.isAlphabetical ? ValueOrder.alphabetical : new ValueOrder(() => listByAppearance(source, configuration))
-    this.#machine = new TlaMachine(new ValueRules(order, this.diagnostics.isStrict, (place, message) => this.diagnostics.warn(place, message)))
+    this.#machine = new TlaMachine(
+      new ValueRules(order, this.diagnostics.isStrict, (place, message) => this.diagnostics.warn(place, message)),
+    )
     this.#program = resolveProgram(source, configuration, this.diagnostics)
     const environment = new ProgramEnvironment(this.#program)
     this.#root = environment.root

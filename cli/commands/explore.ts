@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import type { Command as Commander } from 'commander'
 import { type ProgramOptions, program } from '../../checker/index.ts'
+import { modelForTrace } from '../../checker/language/trace.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { pick } from '../../core/collections.ts'
-import { modelForTrace } from '../../checker/language/trace.ts'
 import { UserError } from '../../core/errors.ts'
 import { redactText } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
@@ -103,7 +103,10 @@ async function exploreModel(request: ExploreRequest, io: Io): Promise<number> {
     fairness: trace.fairness ?? true,
   }
   const options = explorerOptionsOf(request, io, (found, file) => saveTrace(found, file, io, loaded))
-  const explorer = await startExplorer(program(trace === null ? model : modelForTrace(model, trace), { ...selection, ...recorded }), { ...options, ...(trace !== null && { trace }) })
+  const explorer = await startExplorer(program(trace === null ? model : modelForTrace(model, trace), { ...selection, ...recorded }), {
+    ...options,
+    ...(trace !== null && { trace }),
+  })
   await serveUntilInterrupt(explorer, model.name, request, io)
   return exitStatus.holds
 }

@@ -1,6 +1,20 @@
 /** The operators that are part of the language and visible in every module. */
 import { type Native, plain } from '../semantics/scope.ts'
-import { domainOf, equal, isIn, isNotIn, isSubset, membersOf, notEqual, setDifference, setIntersection, setUnion, strings, subsets, unionOf } from '../values/operators.ts'
+import {
+  domainOf,
+  equal,
+  isIn,
+  isNotIn,
+  isSubset,
+  membersOf,
+  notEqual,
+  setDifference,
+  setIntersection,
+  setUnion,
+  stringSet,
+  subsets,
+  unionOf,
+} from '../values/operators.ts'
 import { type Operand, setOf, TlaEvaluationError } from '../values/value.ts'
 import { type BuiltinOperators, constant, defineOperators } from './module.ts'
 
@@ -35,6 +49,6 @@ export const languageOperators: BuiltinOperators = defineOperators({
   '/\\': logical((a, b) => a() && b()),
   '\\/': logical((a, b) => a() || b()),
   BOOLEAN: constant(setOf([false, true])),
-  STRING: constant(strings),
+  STRING: constant(stringSet),
   '\\cdot': composition,
 })

@@ -1,5 +1,5 @@
 /** The modules Naturals, Integers, Reals, RealTime, Bitwise, Combinatorics and DyadicRationals. */
-import { integer, integers, integersFrom, interval, naturals, requireSafeInteger } from '../values/operators.ts'
+import { integer, integerSet, integersFrom, interval, naturalSet, requireSafeInteger } from '../values/operators.ts'
 import { type Operand, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { type BuiltinModule, constant, createStubs, defineModule } from './module.ts'
 import { asNatural, recordOf, valueAt } from './operands.ts'
@@ -17,7 +17,7 @@ export function remainderOf(a: Operand, b: Operand): number {
 export const naturals: BuiltinModule = defineModule({
   overridesFile: true,
   operators: {
-    Nat: constant(naturals),
+    Nat: constant(naturalSet),
     '+': (a: Operand, b: Operand) => requireSafeInteger(integer(a) + integer(b)),
     '-': (a: Operand, b: Operand) => requireSafeInteger(integer(a) - integer(b)),
     '*': (a: Operand, b: Operand) => requireSafeInteger(integer(a) * integer(b)),
@@ -39,7 +39,7 @@ export const integers: BuiltinModule = defineModule({
   overridesFile: true,
   extends: ['Naturals'],
   operators: {
-    Int: constant(integers),
+    Int: constant(integerSet),
     '-.': (a: Operand) => -integer(a),
   },
 })

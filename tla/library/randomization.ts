@@ -17,7 +17,8 @@ function sizeOfFinite(set: Operand): number {
   throw new TlaEvaluationError(`${textOf(set)} is infinite and cannot be sampled`)
 }
 
-const normalize = (set: Operand): Operand => (sizeOfFinite(set) <= enumeratedMax || (set instanceof LazySet && !set.isCountExact) ? materialize(set) : set)
+const normalize = (set: Operand): Operand =>
+  sizeOfFinite(set) <= enumeratedMax || (set instanceof LazySet && !set.isCountExact) ? materialize(set) : set
 const generatorFor = (...args: readonly Operand[]): Random => seeded(fingerprintOf(args.map((arg) => textOf(arg)).join(', ')))
 
 /** Creates an operator that warns when `omits` says that its result leaves out part of a set. */

@@ -2,6 +2,7 @@
 import { orderDependent } from '../semantics/order-dependent.ts'
 import { type Callable, plain } from '../semantics/scope.ts'
 import {
+  cardinalityOf,
   combinations,
   elementsOf,
   integer,
@@ -9,10 +10,12 @@ import {
   isIn,
   isTrue,
   materialize,
+  membersOf,
   requireSafeInteger,
   setDifference,
   subsets,
-  sumOf, unionOf, cardinalityOf, membersOf,
+  sumOf,
+  unionOf,
 } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import { LazySet, type Operand, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'

@@ -1,7 +1,7 @@
 /** The modules TLC, TLCExt and Toolbox. */
 import { orderDependent } from '../semantics/order-dependent.ts'
 import { type Callable, plain } from '../semantics/scope.ts'
-import { infiniteSet, asSequence, elementsOf, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
+import { asSequence, elementsOf, infiniteSet, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import {
   functionOf,

@@ -11,7 +11,11 @@ export interface CodeExtent extends Pick<Code, 'level' | 'from'> {
 }
 
 /** Returns a function that calls `run` with the outer locals and the state that the machine has now. */
-export function closeOver<A, R>(machine: TlaMachine, { level, from, first, last }: CodeExtent, run: (argument: A) => R): (argument: A) => R {
+export function closeOver<A, R>(
+  machine: TlaMachine,
+  { level, from, first, last }: CodeExtent,
+  run: (argument: A) => R,
+): (argument: A) => R {
   const { locals, store } = machine
   const start = Math.min(from, first)
   const captured = locals.slice(start, first)

@@ -186,11 +186,13 @@ export class Reference {
       case 'except':
         return e.updates.reduce(
           (whole, { path, value }) =>
-            materialize(applyExcept(
-              whole,
-              path.map((key) => of(key)),
-              (old) => of(value, new Environment(names, [['@', { value: materialize(old) }]])),
-            )),
+            materialize(
+              applyExcept(
+                whole,
+                path.map((key) => of(key)),
+                (old) => of(value, new Environment(names, [['@', { value: materialize(old) }]])),
+              ),
+            ),
           of(e.function),
         )
       case 'prime':

@@ -284,9 +284,9 @@ export function integersFrom(name: string, from: number): LazySet {
   return infiniteSet(name, (value) => typeof value === 'number' && value >= from, { kind: 'integers', from, to: Number.POSITIVE_INFINITY })
 }
 
-export const naturals: LazySet = integersFrom('Nat', 0)
-export const integers: LazySet = integersFrom('Int', Number.NEGATIVE_INFINITY)
-export const strings: LazySet = infiniteSet('STRING', (value) => typeof value === 'string', { kind: 'strings' })
+export const naturalSet: LazySet = integersFrom('Nat', 0)
+export const integerSet: LazySet = integersFrom('Int', Number.NEGATIVE_INFINITY)
+export const stringSet: LazySet = infiniteSet('STRING', (value) => typeof value === 'string', { kind: 'strings' })
 
 /** Caches of frequently built sets, so that each is enumerated only once. */
 const intervals = new Map<string, Operand>()

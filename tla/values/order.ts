@@ -3,7 +3,19 @@
  * storage order of `value.ts` is shared by the process and appears in traces and checkpoints.
  */
 import { asFunction, elementsOf, generateSubsets, isInfinite, isSmall, listIfSmall } from './operators.ts'
-import { compare, FunctionValue, LazyFunction, LazySet, ListedSet, ModelValue, type Operand, setOf, type TlaValue, textOf, writeValue } from './value.ts'
+import {
+  compare,
+  FunctionValue,
+  LazyFunction,
+  LazySet,
+  ListedSet,
+  ModelValue,
+  type Operand,
+  setOf,
+  type TlaValue,
+  textOf,
+  writeValue,
+} from './value.ts'
 
 export class ValueOrder {
   /** The storage order, in which strings and model values are alphabetical. Traces that record no order were made with it. */
