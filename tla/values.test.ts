@@ -96,31 +96,31 @@ describe('CHOOSE', () => {
 describe('strict mode', () => {
   it.each([
     String.raw`[slot |-> x] \notin {[slot |-> "3"]}`,
-    String.raw`<<x>> # <<"one">>`,
-    String.raw`{x} # {"one"}`,
+    '<<x>> # <<"one">>',
+    '{x} # {"one"}',
     String.raw`"one" \notin Nat`,
     String.raw`x \notin STRING`,
     String.raw`x \notin Seq(Nat)`,
     String.raw`x \notin [slot : Nat]`,
     String.raw`<<"one">> \notin [{1} -> Nat]`,
     String.raw`~({"one"} \subseteq Int)`,
-    String.raw`Cardinality({<<x>>, <<"one">>}) = 2`,
+    'Cardinality({<<x>>, <<"one">>}) = 2',
     String.raw`\A l \in Left, r \in Right : l # r`,
     String.raw`\A l \in Left : l # x`,
-    String.raw`2147483647 + x > 0`,
-    String.raw`65536 * 65536 > x`,
+    '2147483647 + x > 0',
+    '65536 * 65536 > x',
   ])('rejects %s, which otherwise holds', (formula) => {
     expect(verdictOf(formula)).toBe('holds')
     expect(() => verdictOf(formula, true)).toThrow(/Test.tla:7:\d+: .*(cannot be compared|overflows)/)
   })
 
   it.each([
-    String.raw`<<x, 1>> # <<2, "one">>`,
-    String.raw`<<x>> # <<"one", "two">>`,
+    '<<x, 1>> # <<2, "one">>',
+    '<<x>> # <<"one", "two">>',
     String.raw`[kind |-> "put", arg |-> x] \notin {[kind |-> "get", arg |-> "key"]}`,
     String.raw`Nil \notin Nat /\ Nil \in SUBSET Nat \cup {Nil} /\ <<Nil>> # <<x>>`,
     String.raw`\A l \in Left : l # Nil /\ \E k \in Left : k # l`,
-    String.raw`-2147483647 - x < 0`,
+    '-2147483647 - x < 0',
   ])('accepts %s', (formula) => {
     expect(verdictOf(formula, true)).toBe('holds')
   })

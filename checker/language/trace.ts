@@ -1,7 +1,6 @@
 /** The stored form of a trace: an initial state and a sequence of action calls. Replaying it rebuilds every state. */
 import type { Json } from '../../core/json.ts'
 import type { ConstantValue } from './constants.ts'
-import type { Model } from './model.ts'
 import type { LivenessKind } from './properties.ts'
 
 export type Strategy = 'bfs' | 'dfs' | 'random' | 'pct'
@@ -48,18 +47,4 @@ export interface Trace {
   readonly fairness?: false
   /** Present on a `path` if a model function threw in its last state or step. */
   readonly endsInError?: true
-}
-
-/** Returns the fields of a new trace that identify its model. */
-export function traceHeaderOf({
-  model,
-  constants,
-  bugs,
-}: Pick<Trace, 'constants' | 'bugs'> & { readonly model: Model }): Pick<Trace, 'schema' | 'model' | 'constants' | 'bugs' | 'valueOrder'> {
-  return { schema: 1, model: model.name, constants, bugs, ...(model.spec.alphabetical !== undefined && { valueOrder: 'tlc' }) }
-}
-
-/** Returns `model` with the order of values under which the trace was made. */
-export function modelForTrace(model: Model, { valueOrder }: Trace): Model {
-  return valueOrder === undefined ? (model.spec.alphabetical?.() ?? model) : model
 }

@@ -4,7 +4,8 @@
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
-import { type Strategy, type Trace, type TraceStep, traceHeaderOf } from '../language/trace.ts'
+import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
+import { traceHeaderOf } from '../language/trace-model.ts'
 import type { PathEnd, SearchFinding } from './findings.ts'
 import type { Search, StateIntArray } from './search.ts'
 

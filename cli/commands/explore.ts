@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Command as Commander } from 'commander'
 import { type ProgramOptions, program } from '../../checker/index.ts'
-import { modelForTrace } from '../../checker/language/trace.ts'
+import { modelForTrace } from '../../checker/language/trace-model.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'

@@ -1,0 +1,17 @@
+/** Links a trace to the model that it was made with. */
+import type { Model } from './model.ts'
+import type { Trace } from './trace.ts'
+
+/** Returns the fields of a new trace that identify its model. */
+export function traceHeaderOf({
+  model,
+  constants,
+  bugs,
+}: Pick<Trace, 'constants' | 'bugs'> & { readonly model: Model }): Pick<Trace, 'schema' | 'model' | 'constants' | 'bugs' | 'valueOrder'> {
+  return { schema: 1, model: model.name, constants, bugs, ...(model.spec.alphabetical !== undefined && { valueOrder: 'tlc' }) }
+}
+
+/** Returns `model` with the order of values under which the trace was made. */
+export function modelForTrace(model: Model, { valueOrder }: Trace): Model {
+  return valueOrder === undefined ? (model.spec.alphabetical?.() ?? model) : model
+}
