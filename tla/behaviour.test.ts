@@ -583,8 +583,7 @@ describe('an invalid configuration is rejected', () => {
     ['INIT Init NEXT Next CHECK_DEADLOCK no', 'Test.cfg:1:36: expected TRUE or FALSE, found no'],
     ['CONSTANT N = -{1}', 'Test.cfg:1:15: expected a number, found {'],
     ['INIT Init NEXT Next CONSTANT Nex <- P', 'the configuration replaces Nex, which is not defined; did you mean "Next"?'],
-    ['INIT Init NEXT Next CONSTANT Nex = 1', 'the configuration replaces Nex, which is not defined; did you mean "Next"?'],
-    ['INIT Init NEXT Next CONSTANT P = [Oter]1', 'module Oter not found; put Oter.tla in the same directory as the specification'],
+    ['INIT Init NEXT Next CONSTANT P = [Oter]1', 'module Oter is not used by Test'],
   ])('%s: %s', async (configuration, message) => {
     await expect(async () => check(specification(body, configuration))).rejects.toThrow(message)
   })

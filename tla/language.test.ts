@@ -231,12 +231,12 @@ describe('errors', () => {
     ['x == ENABLED TRUE = TRUE', '3:19: expected parentheses to resolve a precedence conflict with ENABLED, found ='],
     ['x == ~ <>TRUE = TRUE', '3:15: expected parentheses to resolve a precedence conflict with <>, found ='],
     ['x == 1\nx == 2', '4:1: x is declared twice'],
-    ['VARIABLE x\nLOCAL x == 2', '4:1: x is declared twice'],
+    ['VARIABLE x\nLOCAL x == 2', '4:7: x is declared twice'],
     ['x == LET y == 1 y == 2 IN y', '3:17: y is declared twice'],
     ['x == [a |-> 1, a |-> 2]', '3:16: a is declared twice'],
-    ['F(n) == F(n - 1)', '3:1: F refers to itself; declare it with RECURSIVE'],
+    ['F(n) == F(n - 1) ASSUME F(1)', '3:9: F refers to itself; declare it with RECURSIVE'],
     ['VARIABLE IF', '3:10: expected the name of a variable, found IF'],
   ])('parsing %s fails with a source location', (text, message) => {
-    expect(() => specification(text, '')).toThrow(`Test.tla:${message}`)
+    expect(() => check(specification(text, ''))).toThrow(`Test.tla:${message}`)
   })
 })

@@ -145,7 +145,7 @@ describe('invalid names are reported', () => {
 
   it('when two extended modules define a name differently, or a module is missing', () => {
     const extending = (...names: string[]) => check(specification(counter, 'SPECIFICATION Spec INVARIANT Inv', others, { Test: names }))
-    expect(() => extending('One', 'Other')).toThrow('Other.tla:3:8: Inv is already defined at One.tla:3:8')
+    expect(extending('One', 'Other').warnings).toContainEqual(expect.stringContaining('module Other defines Inv again'))
     expect(extending('One', 'Alike').verdict).toBe('violated')
     expect(() => extending('Nope')).toThrow('Test.tla:2:53: module Nope not found')
   })

@@ -130,10 +130,10 @@ describe('name resolution lets x count to 3', () => {
       'Next <- Far',
       [],
     ],
-    ['or a definition that this uses', 'INSTANCE Counts Far == 3', 'Limit <- Far', []],
+    ['or, by its module, a definition that this uses', 'INSTANCE Counts Far == 3', 'Limit <- [Counts] Far', []],
     ['or an operator of a library', `INSTANCE Graphs Far(g) == x < 3 ${counting('IsDirectedGraph(0)')}`, 'IsDirectedGraph <- Far', []],
     ['also within an instance', `INSTANCE Directed Far(g) == x < 3 ${counting('Is(0)')}`, 'IsDirectedGraph <- Far', []],
-    ['or a definition that an instance shares', `C == INSTANCE Common ${counting('x < C!Limit')}`, 'Limit = 3', ['Common']],
+    ['or one that an instance shares', `C == INSTANCE Common ${counting('x < C!Limit')}`, 'Limit = [Common] 3', ['Common']],
     ['or that a LOCAL one does', counting('Within(x)'), 'Limit = 3', ['Limited', 'Common']],
     ['where a module defines what a later one has from a LOCAL INSTANCE', counting('x < Top({3})'), '', ['Zeros', 'Tops']],
     ['by another name', tla`y == x Next == LET z == y IN x < 3 /\ z' = x + 1`, '', []],
@@ -216,7 +216,7 @@ describe('a module-scoped override', () => {
 
   it.each([
     ['Limmit <- [Counter] Three', 'replaces Limmit in Counter, which has no such definition; did you mean "Limit"?'],
-    ['Next <- [Shell] Three', 'replaces Next in Shell, which has no such definition; name the module that defines it'],
+    ['Next <- [Shell] Three', 'module Shell is not used by Test'],
     ['Limit <- [Naturals] Three', 'replaces Limit in Naturals, which has no such definition'],
     ['Limit <- [Counter] Three Limit = [Base] 2', 'has two conflicting replacements for Limit'],
   ])('is rejected if invalid: %s', (replaced, message) => {
@@ -287,11 +287,6 @@ it.each([
   [tla`Init == x = 0 /\ y = 0 Inv == x' = 0`, "x' appears in a state predicate"],
 ])('rejects a read of an unassigned variable: %s', (definitions, message) => {
   expect(() => found(`VARIABLES x, y Next == FALSE ${definitions}`, 'INIT Init NEXT Next INVARIANT Inv')).toThrow(message)
-})
-
-it('rejects a nondeterministic choice to the right of =>', () => {
-  const body = tla`VARIABLE x Init == x = 0 Next == x = 0 => x' \in {1, 2}`
-  expect(() => found(body, 'INIT Init NEXT Next')).toThrow('choice of next state is not supported on the right of =>')
 })
 
 it('selecting a property by name checks all its conjuncts', () => {

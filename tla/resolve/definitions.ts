@@ -87,7 +87,12 @@ export abstract class DefinitionResolver extends ExpressionResolver {
     if (definition.kind === 'function') {
       const { bounds, block: inner } = this.bounds(definition.bounds, context)
       block.names.set(name, declaration)
-      resolved = { ...definition, name: id, bounds, body: this.expression(definition.body, { ...context, block: inner }) }
+      resolved = {
+        ...definition,
+        name: id,
+        bounds,
+        body: this.expression(definition.body, { ...context, block: inner, bound: [...inner.names.keys()] }),
+      }
     } else {
       const { parameters, block: inner } = this.parameters(definition.parameters, place, block)
       if (isRecursive) block.names.set(name, declaration)

@@ -30,12 +30,14 @@ export interface ExpressionContext {
   readonly labels: Map<string, Label>
   /** The LETs entered since the enclosing label or definition. */
   readonly lets: Label['lets']
+  /** The names that quantifiers have bound since the enclosing label or definition. A label must list them. */
+  readonly bound: readonly string[]
   /** Whether `@` is defined. */
   readonly isInExcept: boolean
 }
 
 export function topLevel(block: Block, isInExcept = false): ExpressionContext {
-  return { block, labels: new Map(), lets: [], isInExcept }
+  return { block, labels: new Map(), lets: [], bound: [], isInExcept }
 }
 
 /** An operator, possibly inside of instances, before its arguments are attached. */
@@ -60,7 +62,8 @@ export abstract class ExpressionResolver {
 
   expression(e: Expression, context: ExpressionContext): Expression {
     const { place } = e
-    const inBlock = (block: Block, body: Expression): Expression => this.expression(body, { ...context, block })
+    const inBlock = (block: Block, body: Expression): Expression =>
+      this.expression(body, { ...context, block, bound: [...context.bound, ...block.names.keys()] })
     switch (e.kind) {
       case 'name':
         return this.#reference(e, 0, context)
@@ -93,9 +96,22 @@ export abstract class ExpressionResolver {
       }
       case 'sequent': {
         const block = context.block.nested()
-        // Nested sequents may reuse a name, so only the enclosing scope is checked for conflicts.
-        const symbols = e.symbols.map((symbol) => ({ ...symbol, name: this.#bind(symbol, place, block, false) }))
-        return { ...e, symbols, parts: e.parts.map((part) => inBlock(block, part)) }
+        const parts = e.parts.map((part, i) => {
+          for (const symbol of e.symbols) if (symbol.from === i) this.#bindSymbol(symbol, block)
+          // BY DEF names operators without their arguments, and `@` may stand for a side of the previous step.
+          return this.argument(part, null, { ...context, block, isInExcept: true })
+        })
+        return { ...e, parts }
+      }
+      case 'apply': {
+        const f = e.function.kind === 'name' && e.function.path.length === 0 ? context.block.lookup(e.function.name) : undefined
+        const definition = f?.kind === 'definition' ? f.source?.definition : undefined
+        const expected = definition?.kind === 'function' ? definition.bounds.flatMap(({ names }) => names) : null
+        // In `f[a, b]`, the tuple of arguments has the location of the bracket.
+        const count = e.argument.kind === 'tuple' && e.argument.place === place ? e.argument.elements.length : 1
+        if (expected !== null && count > 1 && count !== expected.length && (expected.length > 1 || typeof expected[0] === 'string'))
+          this.symbols.diagnostics.tolerate(place, `this function takes ${countArguments(expected.length)}, not ${count}`)
+        return mapChildren(e, (child) => this.expression(child, context))
       }
       case 'except':
         return {
@@ -139,13 +155,21 @@ export abstract class ExpressionResolver {
     return { bounds, block }
   }
 
-  #bind(parameter: Parameter | DeclaredName, fallback: SourcePlace, block: Block, isChecked = true): string {
+  #bind(parameter: Parameter | DeclaredName, fallback: SourcePlace, block: Block): string {
     const { name, arity } = parameter
     const place = 'place' in parameter ? parameter.place : fallback
-    if (isChecked) this.reportShadowing(name, place, block)
+    this.reportShadowing(name, place, block)
     const id = this.symbols.newId(name)
     block.names.set(name, { kind: 'bound', id, arities: new Array<number>(arity).fill(0), place, home: block.module })
     return id
+  }
+
+  /** Declares a name of a sequent or proof. A step name is left unresolved, so that any selector may follow it. */
+  #bindSymbol({ name, arity, place }: DeclaredName, block: Block): void {
+    const id = this.symbols.newId(name)
+    const isStep = name.startsWith('<') && name.includes('>')
+    const arities = isStep ? null : new Array<number>(arity).fill(0)
+    block.names.set(name, { kind: isStep ? 'unresolved' : 'bound', id, arities, place, home: block.module })
   }
 
   reportShadowing(name: string, place: SourcePlace, block: Block): void {
@@ -176,9 +200,14 @@ export abstract class ExpressionResolver {
 
   #label(e: Extract<Expression, { kind: 'label' }>, context: ExpressionContext): Expression {
     const labels = new Map<string, Label>()
-    const body = this.expression(e.body, { ...context, labels, lets: [] })
+    const body = this.expression(e.body, { ...context, labels, lets: [], bound: [] })
+    if (e.parameters.toSorted().join() !== context.bound.toSorted().join()) {
+      const form = context.bound.length === 0 ? e.name : `${e.name}(${context.bound.join(', ')})`
+      this.symbols.diagnostics.tolerate(e.place, `a label must list exactly the names that are bound around it; write ${form}`)
+    }
     const parameters = e.parameters.map((name) => this.lookup(name, e.place, context.block).id)
-    if (context.labels.has(e.name)) this.symbols.diagnostics.tolerate(e.place, `the label ${e.name} is used twice; rename one`)
+    if (context.labels.has(e.name) && !context.isInExcept)
+      this.symbols.diagnostics.tolerate(e.place, `the label ${e.name} is used twice; rename one`)
     else context.labels.set(e.name, { parameters, lets: context.lets, body, labels })
     return body
   }

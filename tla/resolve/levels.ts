@@ -108,6 +108,8 @@ export class LevelChecker {
       default: {
         const body = e.kind === 'exists' || e.kind === 'forall' ? e.body : null
         const parts = childrenOf(e).map((child) => (child === body ? this.of(child) : this.#require(child, Level.action, 'this operand')))
+        if (parts.at(-1)?.level === Level.temporal && parts.some(({ level }) => level === Level.action))
+          this.#diagnostics?.tolerate(place, 'a temporal formula cannot be quantified over a set that contains primes')
         return without(join(parts), boundsOf(e)?.flatMap(({ names }) => names.flat()) ?? [])
       }
     }
@@ -225,8 +227,15 @@ export class LevelChecker {
 
   #compute(definition: GlobalDefinition): LevelSummary {
     switch (definition.kind) {
-      case 'operator':
-        return this.of(definition.body)
+      case 'operator': {
+        const summary = this.of(definition.body)
+        if (definition.isRecursive && this.#primesParameter(definition))
+          this.#diagnostics?.tolerate(
+            definition.place,
+            `the recursive operator ${sourceName(definition.name)} primes one of its parameters`,
+          )
+        return summary
+      }
       case 'function':
         return this.of({ place: definition.place, kind: 'function', bounds: definition.bounds, body: definition.body })
       case 'alias': {
@@ -251,8 +260,25 @@ export class LevelChecker {
       const limit = isVariable(id) ? Level.state : hasVariables ? Level.constant : this.#limits.get(id)
       // An override may give a constant operator any level.
       const isConstant = value.kind === 'name' && value.args.length === 0 && this.#symbols.globals.get(value.name)?.kind === 'constant'
-      if (!isConstant) this.#require(value, limit, `the substitute for ${sourceName(id)}`)
+      if (isConstant) continue
+      const operator = this.#operatorArgument(value)
+      if (operator !== null && this.#primesParameter(operator))
+        this.#diagnostics?.tolerate(
+          value.place,
+          `the substitute for ${sourceName(id)} primes a parameter, which a constant operator cannot do`,
+        )
+      this.#require(value, limit, `the substitute for ${sourceName(id)}`)
     }
+  }
+
+  #primesParameter({ parameters }: Pick<OperatorDefinition, 'parameters'>): boolean {
+    return parameters.some(({ name }) => this.#limits.get(name) === Level.state)
+  }
+
+  /** Returns the LAMBDA or definition that an operator argument denotes, or null. */
+  #operatorArgument(e: Expression): Pick<OperatorDefinition, 'parameters'> | null {
+    if (e.kind === 'lambda') return e
+    return e.kind === 'name' && e.args.length === 0 ? this.#operatorBehind(this.#find(e.name, e.path.length > 0)) : null
   }
 }
 

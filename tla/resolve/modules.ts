@@ -89,6 +89,9 @@ export class ModuleResolver extends DefinitionResolver {
 
   resolveRoot(module: Module, file: ModuleFile): ResolvedModule {
     this.files.push(file)
+    // A different name changes nothing here, so it is not worth a warning.
+    if (this.symbols.diagnostics.isStrict && file.file.replace(/\.tla$/i, '') !== module.name)
+      throw failure(module.place, `module ${module.name} is in the file ${file.file}; rename the file to ${module.name}.tla`)
     this.modules.set(module.name, null)
     const root = this.#resolve(module, this.#language)
     this.modules.set(module.name, root)
@@ -212,7 +215,12 @@ export class ModuleResolver extends DefinitionResolver {
         if (unit.kind === 'assume') module.assumptions.add(body)
         break
       }
+      case 'proof':
+        this.expression(unit.body, topLevel(block))
+        break
       case 'module':
+        if (this.modules.has(unit.module.name))
+          this.symbols.diagnostics.tolerate(unit.module.place, `module ${unit.module.name} is already in use; rename this one`)
         module.submodules.set(unit.module.name, this.#resolve(unit.module, block))
         break
       case 'local':
@@ -257,7 +265,13 @@ export class ModuleResolver extends DefinitionResolver {
     const target = declared ?? (builtin !== null && implicitModules.has(builtin.module) ? builtin.declaration : undefined)
     const shown = name === '-.' ? 'the prefix operator -' : name
     const visible = block.chain.flatMap(({ names }) => [...names.keys()])
-    const near = target === undefined && advice === undefined ? nearest(name, visible) : null
+    const near =
+      target === undefined && advice === undefined
+        ? nearest(
+            name,
+            visible.filter((one) => /^\w/.test(one) === /^\w/.test(name)),
+          )
+        : null
     const message =
       declared !== undefined
         ? `${shown} is not in scope, but is ${describeOrigin(declared)}; move that declaration before this use`

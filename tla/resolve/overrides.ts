@@ -6,9 +6,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { nearest, suggest } from '../../core/names.ts'
+import { builtinModules } from '../library/modules.ts'
 import { failure } from '../semantics/code.ts'
 import type { ConfiguredConstant, ConfiguredValue } from '../syntax/configuration.ts'
-import { type Expression, nameExpression, type SourcePlace, sourceName } from '../syntax/tree.ts'
+import { contains, type Expression, nameExpression, type SourcePlace, sourceName } from '../syntax/tree.ts'
 import { functionOf, ModelValue, sequence, type TlaValue } from '../values/value.ts'
 import type { Declaration, GlobalDefinition, ResolvedModule } from './declarations.ts'
 import { countArguments, originalOf } from './expressions.ts'
@@ -92,7 +93,7 @@ function findInModule(
   const declaration = module?.names.get(name)
   if (declaration !== undefined && !module?.parameters.has(declaration)) return declaration
   const builtin = resolver.findBuiltin(name)
-  if (builtin !== null && (module !== undefined || builtin.module === moduleName)) {
+  if (builtin !== null && (module !== undefined || builtinModules.has(moduleName))) {
     resolver.symbols.diagnostics.tolerate(place, `${name} is not in scope in module ${moduleName}; extend ${builtin.module} there`)
     return builtin.declaration
   }
@@ -116,6 +117,8 @@ function replaceInsideInstance(
   const body = symbols.sources.get(original.id)?.definition.body
   const module = original.home?.name
   const message = `the replacement of ${name} does not apply inside module ${module}, which is instantiated; add [${module}] after = or <- to apply it there`
+  const isUse = (e: Expression): boolean => e.kind === 'name' && e.name === original.id && e.path.length === 0
+  if (![...symbols.sources.values()].some(({ definition }) => contains(definition.body, isUse))) return
   symbols.diagnostics.warn(place, message)
   // An unbounded CHOOSE cannot be evaluated, so its replacement is the only possible meaning.
   if (!symbols.diagnostics.isStrict && body?.kind === 'choose' && body.bound.set === null) symbols.globals.set(original.id, replacement)

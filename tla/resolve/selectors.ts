@@ -65,7 +65,7 @@ function select(symbols: SymbolTable, position: Position, selector: string): Pos
   if (selector === ':') return position
   const label = position.labels.get(selector)
   if (label !== undefined) return { ...label, parameters: withNames(label.parameters), lets: [...position.lets, ...label.lets] }
-  const bounds = boundsOf(body)
+  const bounds = body.kind === 'hidden' ? [body] : boundsOf(body)
   if (selector === '@')
     return (
       bounds && {

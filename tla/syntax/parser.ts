@@ -76,7 +76,7 @@ class ModuleParser extends ProofParser {
   }
 
   /** Parses an assumption or theorem after its keyword. If it has a name, the definition of that name is returned first. */
-  #assertion(kind: 'assume' | 'theorem', read: () => Expression): Unit[] {
+  #assertion(kind: 'assume' | 'theorem', read: () => Expression): [Unit & { readonly body: Expression }, ...Unit[]] {
     const place = this.place
     if (this.peek(1).text !== '==') return [{ kind, body: read() }]
     const name = this.word()
@@ -89,12 +89,11 @@ class ModuleParser extends ProofParser {
     const { column } = this.token
     const first = this.at
     try {
-      if (this.skip('USE', 'HIDE')) this.facts()
-      else {
-        this.at++
-        units.push(...this.#assertion('theorem', () => this.statement()))
-        this.proof(-1)
-      }
+      if (this.skip(...theoremKeywords)) {
+        const theorem = this.#assertion('theorem', () => this.statement())
+        units.push(...theorem)
+        units.push({ kind: 'proof', body: this.theoremProof(theorem[0].body) })
+      } else units.push({ kind: 'proof', body: this.useOrHide() })
       if (!this.#isAtUnit && !this.is('USE') && !this.is('HIDE')) this.fail('a proof or the next definition')
     } catch (error) {
       if (!isUserError(error)) throw error
@@ -144,6 +143,7 @@ class ModuleParser extends ProofParser {
       this.at++
       return finish({ name: symbol.text, parameters: isInfix ? [left, operand()] : [left] })
     }
+    if (this.is('TRUE') || this.is('FALSE')) this.fail('a definition')
     const name = this.name('a definition')
     if (this.skip('[')) {
       const bounds = this.bounds()

@@ -1,8 +1,14 @@
-/** Parses theorems and the proof language of TLA+2. Proofs are only checked for syntax, and produce no tree. */
+/**
+ * Parses theorems and the proof language of TLA+2. A proof is never evaluated, so it is reduced to nested sequents and LETs that have the
+ * same scoping. That is enough to resolve its names.
+ */
 import { ExpressionParser } from './expressions.ts'
-import type { DeclaredName, Expression } from './tree.ts'
+import { type Bound, type Definition, type Expression, type NewSymbol, nameExpression, type SourcePlace } from './tree.ts'
 
 const levelKeywords = ['CONSTANT', 'VARIABLE', 'STATE', 'ACTION', 'TEMPORAL']
+
+/** Wraps the later steps of a proof in the scope that one step opens. */
+type StepScope = (rest: Expression) => Expression
 
 export abstract class ProofParser extends ExpressionParser {
   /** Returns true if a definition begins at the current token. */
@@ -12,10 +18,11 @@ export abstract class ProofParser extends ExpressionParser {
   statement(): Expression {
     const place = this.place
     if (!this.#skipBoxed('ASSUME')) return this.expression()
-    const symbols: DeclaredName[] = []
-    const assumptions = this.list(() => this.#assumption(symbols))
+    const symbols: NewSymbol[] = []
+    const parts: Expression[] = []
+    this.list(() => parts.push(this.#assumption(symbols, parts.length)))
     if (!this.#skipBoxed('PROVE')) this.fail('PROVE')
-    return { place, kind: 'sequent', symbols, parts: [...assumptions, this.expression()] }
+    return { place, kind: 'sequent', symbols, parts: [...parts, this.expression()] }
   }
 
   /** Skips `keyword` or `[]keyword`. */
@@ -24,34 +31,44 @@ export abstract class ProofParser extends ExpressionParser {
     return this.skip(keyword)
   }
 
-  /** Parses one assumption. A NEW declaration is appended to `symbols`, and is represented by its set. */
-  #assumption(symbols: DeclaredName[]): Expression {
+  /** Parses the assumption at `index`. A NEW declaration is appended to `symbols`, and is represented by its set. */
+  #assumption(symbols: NewSymbol[], index: number): Expression {
     const place = this.place
-    if (this.peek(1).text === '::' && this.peek(2).text === 'ASSUME') this.at += 2
+    if (this.peek(1).text === '::' && this.peek(2).text === 'ASSUME') {
+      const name = this.word()
+      this.take('::')
+      return { place, kind: 'label', name, parameters: [], body: this.statement() }
+    }
     const isNew = this.skip('NEW')
     if (!this.skip(...levelKeywords) && !isNew) return this.statement()
-    symbols.push(this.declaredName())
-    return this.skip('\\in') ? this.expression() : { place, kind: 'literal', value: true }
+    symbols.push({ ...this.declaredName(), from: index + 1 })
+    return this.skip('\\in') ? this.expression() : sequent(place, [], [])
   }
 
-  /** Parses the proof of a statement at step level `level`, if there is one. A theorem has level -1. */
-  proof(level: number): void {
+  /** Parses the proof of a theorem, if it has one. */
+  theoremProof(statement: Expression): Expression {
+    return sequent(statement.place, symbolsOf(statement), [this.#proof(-1)])
+  }
+
+  /** Parses the proof of a statement at step level `level`. A missing proof is empty. */
+  #proof(level: number): Expression {
+    const place = this.place
     const isAnnounced = this.skip('PROOF')
-    if (this.skip('OBVIOUS', 'OMITTED')) return
-    if (this.skip('BY')) {
-      this.facts()
-      return
-    }
+    if (this.skip('OBVIOUS', 'OMITTED')) return sequent(place, [], [])
+    if (this.skip('BY')) return this.facts()
     const inner = this.#stepLevel(level, isAnnounced || level < 0)
-    if (inner === null || inner <= level) {
-      if (isAnnounced) this.fail('a proof')
-      return
-    }
+    if (inner === null || inner <= level) return isAnnounced ? this.fail('a proof') : sequent(place, [], [])
+    const scopes: StepScope[] = []
     for (let isLast = false; !isLast; ) {
+      if (scopes.length > 0 && this.#stepLevel(inner, false) !== inner)
+        this.fail(`a step of level ${inner}, since each proof ends with QED`)
+      const name: NewSymbol = { place: this.place, name: this.token.text.replace(/\.+$/, ''), arity: 0, from: 0 }
       this.at++
-      isLast = this.#step(inner)
-      if (!isLast && this.#stepLevel(inner, false) !== inner) this.fail(`a step of level ${inner}, since each proof ends with QED`)
+      isLast = this.is('QED')
+      const scope = this.#step(inner)
+      scopes.push((rest) => sequent(place, [name], [scope(rest)]))
     }
+    return scopes.reduceRight((rest, scope) => scope(rest), sequent(place, [], []))
   }
 
   /** Returns the level of the step at the current token, or null. `<*>` continues level `current`, unless it begins a proof. */
@@ -62,39 +79,72 @@ export abstract class ProofParser extends ExpressionParser {
     return text[1] === '*' ? current : Number.parseInt(text.slice(1), 10)
   }
 
-  /** Parses a step after its number, with its proof. Returns true for the QED step. */
-  #step(level: number): boolean {
-    const isLast = this.skip('QED')
-    if (isLast) this.proof(level)
-    else if (this.skip('USE', 'HIDE')) this.facts()
-    else if (this.skip('DEFINE') || this.isAtDefinition)
-      do this.definition()
+  /** Parses a step after its number, with its proof. */
+  #step(level: number): StepScope {
+    const place = this.place
+    /** `own` belongs to this step, and `declared` is in scope in the later ones. */
+    const scopeOf =
+      (own: readonly Expression[], declared: readonly NewSymbol[] = []): StepScope =>
+      (rest) =>
+        sequent(place, [], [...own, sequent(place, declared, [rest])])
+    if (this.skip('QED')) return scopeOf([this.#proof(level)])
+    if (this.is('USE') || this.is('HIDE')) return scopeOf([this.useOrHide()])
+    if (this.skip('DEFINE') || this.isAtDefinition) {
+      const definitions: Definition[] = []
+      do definitions.push(this.definition())
       while (this.isAtDefinition)
-    else {
-      this.#assertion()
-      this.proof(level)
+      return (body) => ({ place, kind: 'let', definitions, body })
     }
-    return isLast
+    if (this.skip('WITNESS')) return scopeOf(this.list(() => this.expression()))
+    const isPick = this.is('PICK')
+    if (this.skip('TAKE', 'PICK')) {
+      const bounds = this.bounds()
+      if (isPick) this.take(':')
+      const body = isPick ? this.expression() : sequent(place, [], [])
+      return scopeOf([{ place, kind: 'exists', bounds, body }, this.#proof(level)], boundSymbols(bounds, place))
+    }
+    const isSuffices = this.is('SUFFICES')
+    this.skip('HAVE', 'CASE', 'SUFFICES')
+    const statement = this.statement()
+    const proof = this.#proof(level)
+    return isSuffices
+      ? scopeOf([statement, proof], symbolsOf(statement))
+      : scopeOf([statement, sequent(place, symbolsOf(statement), [proof])])
   }
 
-  #assertion(): void {
-    if (this.skip('TAKE')) this.bounds()
-    else if (this.skip('WITNESS')) this.list(() => this.expression())
-    else if (this.skip('PICK')) {
-      this.bounds()
-      this.take(':')
-      this.expression()
-    } else {
-      this.skip('HAVE', 'CASE', 'SUFFICES')
-      this.statement()
-    }
+  useOrHide(): Expression {
+    const isHide = this.is('HIDE')
+    this.at++
+    return this.facts(isHide)
   }
 
   /** Parses the facts and definitions after BY, USE or HIDE. */
-  facts(): void {
+  facts(requiresNames = false): Expression {
+    const place = this.place
+    const parts: Expression[] = []
+    const readList = (read: () => Expression): unknown =>
+      this.list(() => (this.skip('MODULE') ? this.name('the name of a module') : parts.push(read())))
     this.skip('ONLY')
-    const item = (read: () => unknown): unknown => (this.skip('MODULE') ? this.name('the name of a module') : read())
-    if (!this.is('DEF') && !this.is('DEFS')) this.list(() => item(() => this.expression()))
-    if (this.skip('DEF', 'DEFS')) this.list(() => item(() => (this.isOperatorSymbol ? this.at++ : this.expression())))
+    if (!this.is('DEF') && !this.is('DEFS'))
+      readList(() => {
+        const isName = this.token.kind === 'step' || (this.token.kind === 'word' && !this.is('TRUE') && !this.is('FALSE'))
+        return requiresNames && !isName ? this.fail('the name of a theorem, assumption or step') : this.expression()
+      })
+    if (this.skip('DEF', 'DEFS'))
+      readList(() => (this.isOperatorSymbol ? nameExpression(this.place, this.tokens[this.at++]?.text as string) : this.expression()))
+    return sequent(place, [], parts)
   }
+}
+
+function sequent(place: SourcePlace, symbols: readonly NewSymbol[], parts: readonly Expression[]): Expression {
+  return { place, kind: 'sequent', symbols, parts }
+}
+
+/** Returns the NEW names of a statement, for use in another scope. */
+function symbolsOf(statement: Expression): NewSymbol[] {
+  return statement.kind === 'sequent' ? statement.symbols.map((symbol) => ({ ...symbol, from: 0 })) : []
+}
+
+function boundSymbols(bounds: readonly Bound[], place: SourcePlace): NewSymbol[] {
+  return bounds.flatMap(({ names }) => names.flat()).map((name) => ({ place, name, arity: 0, from: 0 }))
 }

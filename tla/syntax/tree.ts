@@ -31,6 +31,11 @@ export interface DeclaredName extends Parameter {
   readonly place: SourcePlace
 }
 
+/** A name that a sequent declares. It is in scope from the part with index `from`. */
+export interface NewSymbol extends DeclaredName {
+  readonly from: number
+}
+
 /** One clause of an EXCEPT, such as `![i].name = value`. */
 export interface ExceptUpdate {
   readonly path: readonly Expression[]
@@ -77,8 +82,8 @@ export type Expression = { readonly place: SourcePlace; readonly end?: Pick<Sour
   /** `[A]_v` and `<<A>>_v`. */
   | { readonly kind: 'box' | 'angle'; readonly action: Expression; readonly variables: Expression }
   | { readonly kind: 'fair'; readonly strength: 'weak' | 'strong'; readonly action: Expression; readonly variables: Expression }
-  /** `ASSUME ... PROVE ...` in a theorem. `symbols` are its NEW names, and `parts` its assumptions followed by its goal. */
-  | { readonly kind: 'sequent'; readonly symbols: readonly DeclaredName[]; readonly parts: readonly Expression[] }
+  /** `ASSUME ... PROVE ...`, whose `parts` are its assumptions followed by its goal. It also represents the scopes of a proof. */
+  | { readonly kind: 'sequent'; readonly symbols: readonly NewSymbol[]; readonly parts: readonly Expression[] }
 )
 
 export type NameExpression = Extract<Expression, { kind: 'name' }>
@@ -132,6 +137,8 @@ export type Unit =
   | { readonly kind: 'constants' | 'variables'; readonly names: readonly DeclaredName[] }
   /** An ASSUME, which is checked, or a theorem or AXIOM, which is not. A named one follows the definition of its name. */
   | { readonly kind: 'assume' | 'theorem'; readonly body: Expression }
+  /** A proof, USE or HIDE. */
+  | { readonly kind: 'proof'; readonly body: Expression }
   | { readonly kind: 'module'; readonly module: Module }
 
 export interface Module {
