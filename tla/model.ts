@@ -11,6 +11,9 @@ import { badModel, UserError } from '../core/errors.ts'
 import { sameJson } from '../core/json.ts'
 import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
 import type { SpecificationSource } from './resolve/program.ts'
+import { positionsOf } from './runtime/postconditions.ts'
+import { finalChecksOf, type TlaModelSpec, withRuntime } from './runtime/with-runtime.ts'
+import type { TraceStep } from '../checker/language/trace.ts'
 import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
 import type { Cells } from './semantics/store.ts'
@@ -45,7 +48,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
   })
   const boundaryAt = memoize((specification: Specification) => specification.boundary)
   let alphabetical: Model | undefined
-  return defineModel({
+  const model: TlaModelSpec = {
     name: module.name,
     about: aboutOf(configuration, file),
     constants: Object.fromEntries(
@@ -103,7 +106,10 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
     omits: {
       ...(configuration.view !== null && { [`VIEW ${configuration.view}`]: 'only one state is explored for each value of the view' }),
     },
-  })
+  }
+  const subactionOf = ({ actions }: Specification, { action, args }: TraceStep): Subaction =>
+    findSubaction(actions.get(action) as readonly Subaction[], args[0])
+  return defineModel(withRuntime({ configuration, at, subactionOf }, model))
 }
 
 function aliasAt(specification: Specification, name: string): TlcFormat['alias'] {
@@ -111,9 +117,11 @@ function aliasAt(specification: Specification, name: string): TlcFormat['alias']
   return {
     name,
     // Compile lazily, so that an unsupported ALIAS does not prevent checking.
-    of: (now, next) => {
+    of: (now, next, earlier) => {
       of ??= specification.alias(name)
-      return textOf(of(now as Cells, next as Cells))
+      const position = earlier && positionsOf([...earlier(), now] as Cells[]).at(-1)
+      const evaluate = (): string => textOf(of(now as Cells, next as Cells))
+      return position === undefined ? evaluate() : specification.runtime.within({ position }, evaluate)
     },
   }
 }
@@ -136,11 +144,8 @@ function aboutOf({ actionConstraints }: TlcConfiguration, file: string): string 
 
 function rejectUnsupported({ postconditions, possible, invariants, properties }: TlcConfiguration, file: string): void {
   // Results are objects keyed by property name, and `__proto__` is not usable as a key.
-  if ([...invariants, ...properties].includes('__proto__'))
+  if ([...invariants, ...properties, ...postconditions, ...possible].includes('__proto__'))
     throw new UserError('bad-file', `${file}: a property cannot be named __proto__; rename it`)
-  const [postcondition] = [...postconditions, ...possible]
-  if (postcondition !== undefined)
-    throw new UserError('bad-file', `${file}: POSTCONDITION ${postcondition} is not supported; remove it from the configuration`)
 }
 
 /** Module-scoped constants cannot be overridden from outside. */
@@ -252,8 +257,9 @@ function actionOf(on: { action(spec: object): Action }, subactions: readonly Sub
 function propertiesOf(
   on: PropertyBuilder<Layout>,
   specification: Specification,
-  { invariants, properties }: TlcConfiguration,
+  configuration: TlcConfiguration,
 ): Record<string, Property> {
+  const { invariants, properties } = configuration
   const all: Record<string, Property> = {}
   for (const name of invariants) all[name] = includeOutsideStates(on.always(specification.sentence(name), specification.invariant(name)))
   for (const name of properties) {
@@ -268,6 +274,10 @@ function propertiesOf(
       all[count === 0 ? name : `${name}.${count + 1}`] = { ...property, sentence, partOf: name }
     }
   }
+  // The search hooks replace the verdicts of these.
+  const { postconditions, possible } = finalChecksOf(configuration)
+  for (const [label, name] of possible) all[label] = on.always(`possible: ${specification.sentence(name)}`, () => true)
+  for (const [label, name] of postconditions) all[label] = on.always(`after the search: ${specification.sentence(name)}`, () => true)
   if (Object.keys(all).length === 0) {
     const { name, sentence, emptySentence } = assumptionsProperty
     all[name] = on.always(specification.hasAssumptions ? sentence : emptySentence, () => true)

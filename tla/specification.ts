@@ -4,6 +4,8 @@ import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { type ResolvedProgram, resolveProgram, type SpecificationSource } from './resolve/program.ts'
+import { dependsOnSearch, findEvaluationMode } from './runtime/evaluation-mode.ts'
+import { TlcRuntime } from './runtime/runtime.ts'
 import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { expandDefinition, expandInvariant } from './semantics/calls.ts'
@@ -22,7 +24,7 @@ import { compileSubactions, type Subaction } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import { type Expression, type Module, type SourcePlace, sourceName } from './syntax/tree.ts'
 import { ValueOrder } from './values/order.ts'
-import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
+import { functionOf, LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
 
 type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 
@@ -39,6 +41,7 @@ export interface TlaSettings {
 export class Specification {
   readonly settings: TlaSettings
   readonly diagnostics: Diagnostics
+  readonly runtime: TlcRuntime
   readonly storage: Storage
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
   readonly #machine: TlaMachine
@@ -66,20 +69,29 @@ export class Specification {
     const environment = new ProgramEnvironment(this.#program)
     this.#root = environment.root
     this.#machine.names.push(...this.#program.variables.map(sourceName))
+    this.runtime = new TlcRuntime(this.#machine, findEvaluationMode(this.#program, configuration), {
+      checksDeadlock: configuration.checkDeadlock,
+      evaluate: (name, mode) => this.#compiler.code(this.named(name).body, this.#root, mode).run(),
+      warn: (place, message) => this.diagnostics.warn(place, message),
+      textOf: (value) => this.#machine.rules.order.textOf(value),
+      recordOf: (s) => functionOf([...this.variables(s)]),
+    })
     this.#compiler = new Compiler(this.#machine, environment, {
       enabled: (action, scope) => ({ run: this.#compileActionTest(action, scope, true), level: 1, from: 0 }),
       taken: (action, scope) => ({ run: this.#compileActionTest(action, scope, false), level: 2, from: 0 }),
     })
     this.#search = new ActionCompiler(this.#compiler)
+    this.#checkConstants()
     this.#checkAssumptions()
     const { init, next, fairnessClaims: promises } = this.#behaviour(source.module)
     this.fairnessClaims = promises
     const initial = this.#initialStates(init)
     this.#initial = initial
     if (initial.length === 0) throw failure(init[0]?.body.place, 'there is no initial state')
-    this.#findRanges()
+    // A sequential search holds states as plain objects, which have no set slots.
+    if (this.runtime.mode === 'cached') this.#findRanges()
     this.storage = new Storage(this.#machine.names, initial, this.#machine.ranges)
-    this.#actionConstraints = configuration.actionConstraints.map((name) => this.#compiler.formula(this.#named(name)))
+    this.#actionConstraints = configuration.actionConstraints.map((name) => this.#compiler.formula(this.named(name)))
     const propertyNames = this.hasActionConstraints ? configuration.properties : []
     this.#claims = propertyNames.flatMap((name) => this.claims(name).map((claim) => this.#unconditional(claim)))
     this.actions = compileSubactions(next, {
@@ -88,11 +100,42 @@ export class Specification {
       storage: this.storage,
       shouldExplore: () => !this.#isConstrained || this.#shouldExploreStep(),
     })
+    this.runtime.context = null
+  }
+
+  initialCells(): Cells[] {
+    return this.#initial.map((values) => {
+      const cells: Cells = {}
+      this.storage.write(cells, values.map((value) => ({ value })))
+      return cells
+    })
+  }
+
+  /** Returns the successors of a state by one subaction, ignoring ACTION_CONSTRAINT. */
+  successorsOf(subaction: Subaction, s: Cells): ReturnType<Subaction['successors']> {
+    const wasConstrained = this.#isConstrained
+    this.#isConstrained = false
+    try {
+      return subaction.successors(s)
+    } finally {
+      this.#isConstrained = wasConstrained
+    }
+  }
+
+  /** Returns true if a definition contains primes. */
+  isAction(name: string): boolean {
+    return this.#compiler.code(this.named(name).body, this.#root, 'now').level === 2
+  }
+
+  /** Evaluates a predicate that must not read variables. */
+  holdsWithoutState(name: string): boolean {
+    Object.assign(this.#machine, { store: null, after: null, next: [] })
+    return this.#compiler.formula(this.named(name))()
   }
 
   /** Returns the symmetry sets of a SYMMETRY definition, or null if its form is unsupported. */
   symmetrySets(name: string): readonly (readonly ModelValue[])[] | null {
-    const { body, scope } = this.#named(name)
+    const { body, scope } = this.named(name)
     return symmetrySetsOf(this.#compiler.code(body, scope, 'now').run() as Operand)
   }
 
@@ -100,7 +143,7 @@ export class Specification {
   isSymmetric(isFixed: (value: Operand) => boolean): boolean {
     const { specification, init, next, invariants, properties, constraints, actionConstraints } = this.#configuration
     const names = [specification, init, next, ...invariants, ...properties, ...constraints, ...actionConstraints]
-    const formulas = names.flatMap((name) => (name === null ? [] : [this.#named(name)]))
+    const formulas = names.flatMap((name) => (name === null ? [] : [this.named(name)]))
     return isSyntacticallySymmetric(this.#compiler, formulas, isFixed)
   }
 
@@ -118,11 +161,22 @@ export class Specification {
       const value = code.level === 0 && code.from === Number.POSITIVE_INFINITY ? tryEvaluate(code.run) : null
       if (value instanceof ListedSet || value instanceof LazySet) this.#machine.ranges.set(binding.index, value)
     }
-    for (const name of this.#configuration.invariants) look(this.#named(name))
+    for (const name of this.#configuration.invariants) look(this.named(name))
   }
 
   get hasAssumptions(): boolean {
     return this.#program.assumptions.length > 0
+  }
+
+  /** TLC evaluates constants before the search starts, when registers and statistics have no values. */
+  #checkConstants(): void {
+    for (const { name, place, value } of this.#configuration.constants) {
+      if (value.kind !== 'operator') continue
+      const body = tryEvaluate(() => this.#program.reference(name))
+      if (body?.kind !== 'name' || this.#program.definitions.get(body.name)?.kind !== 'constant') continue
+      if (dependsOnSearch(this.#program, body) && tryEvaluate(this.#compiler.code(body, this.#root, 'now').run) === null)
+        this.diagnostics.tolerate(place, `constant ${name} is replaced by ${value.name}, which has no value before the search starts`)
+    }
   }
 
   #checkAssumptions(): void {
@@ -139,7 +193,7 @@ export class Specification {
     const { specification, init, next } = this.#configuration
     const root = this.#root
     const place: SourcePlace = { module: module.name, line: 1, column: 1 }
-    const named = (name: string): Formula => this.#named(name)
+    const named = (name: string): Formula => this.named(name)
     // A module without variables or a behaviour only has its assumptions checked.
     if (specification === null && init === null && next === null && this.#machine.names.length === 0) {
       const nothing = (value: boolean): Formula => ({ body: { place, kind: 'literal', value }, scope: root, fresh: [] })
@@ -239,7 +293,7 @@ export class Specification {
     }
   }
 
-  #named(name: string): Formula {
+  named(name: string): Formula {
     return { body: this.#program.reference(name), scope: this.#root, fresh: [] }
   }
 
@@ -266,12 +320,12 @@ export class Specification {
       const place = binding?.kind === 'variable' ? this.storage.layoutOf(binding.index) : null
       return place?.isSet === false ? place.part.slots : [this.#inState(this.#compiler.value({ ...inside, body }))]
     }
-    return partsOf(this.#named(name))
+    return partsOf(this.named(name))
   }
 
   /** The conjunction of the CONSTRAINTs. */
   get boundary(): (s: Cells) => boolean {
-    const keeps = this.#configuration.constraints.map((name) => this.#compiler.formula(this.#named(name)))
+    const keeps = this.#configuration.constraints.map((name) => this.#compiler.formula(this.named(name)))
     return this.#inState(() => keeps.every((test) => test()))
   }
 
@@ -324,7 +378,7 @@ export class Specification {
 
   /** Returns the source text of a definition, shortened to fit a line. */
   sentence(name: string): string {
-    const { body } = this.#named(name)
+    const { body } = this.named(name)
     const binding = body.kind === 'name' ? this.#compiler.resolve(body, this.#root).binding : null
     const text = binding?.kind === 'operator' ? binding.text : name
     return text.length > sentenceMax ? `${text.slice(0, sentenceMax)} …` : text
@@ -332,17 +386,19 @@ export class Specification {
 
   /** Compiles an invariant to named conjuncts with small read sets. */
   invariant(name: string): Readonly<Record<string, (s: Cells) => boolean>> {
+    // Splitting would change how often side effects happen.
+    if (this.runtime.mode !== 'cached') return { '': this.holds(this.named(name)) }
     const parts = [...this.#parts(name)].map(([part, test]) => [part, this.#inState(test)] as const)
     const [[, only] = [], ...others] = parts
     return only !== undefined && others.length === 0 ? { '': only } : Object.fromEntries(parts)
   }
 
   #parts(name: string): ReadonlyMap<string, () => boolean> {
-    return splitInvariant(this.#compiler, name, this.#named(name), (variable) => this.storage.partsOf(variable))
+    return splitInvariant(this.#compiler, name, this.named(name), (variable) => this.storage.partsOf(variable))
   }
 
   claims(name: string): TemporalClaim[] {
-    return claimsOf(this.#compiler, this.#named(name))
+    return claimsOf(this.#compiler, this.named(name))
   }
 
   holds(formula: Formula): (s: Cells) => boolean {
@@ -382,7 +438,7 @@ export class Specification {
 
   /** Compiles an ALIAS, which may refer to the next state through primed variables. */
   alias(name: string): (now: Cells, next: Cells) => TlaValue {
-    return this.#inStep(this.#compiler.value(this.#named(name)))
+    return this.#inStep(this.#compiler.value(this.named(name)))
   }
 
   #inStep<T>(evaluate: () => T): (before: Cells, after: Cells) => T {

@@ -24,6 +24,8 @@ export interface Subaction {
   take(s: Cells, outcome: readonly string[]): void
   /** Applies the only successor, or the one that `choose` selects. */
   takeAny(s: Cells): void
+  /** Evaluates the subaction exactly once, and returns its successors. `s` must be a plain object. */
+  successors(s: Cells): { readonly outcome: string[]; readonly cells: Cells }[]
   /** Returns the `inputs` of the alternative that produces an outcome, followed by the values that it chose, in TLA+ syntax. */
   inputsOf(s: Cells, outcome: readonly string[]): readonly string[]
   /** Returns the message of a failing `Assert`, or true if none fails. */
@@ -129,6 +131,14 @@ function compileSubaction(
       } catch (error) {
         throw error instanceof FailedAssert ? failure(undefined, `${error.message}; ${beyondAssert}`) : error
       }
+    },
+    successors: (s) => {
+      const { outcomes, changes } = computeSuccessors(s)
+      return outcomes.map((outcome) => {
+        const cells = { ...s }
+        storage.write(cells, changes.get(keyOf(outcome)) as TlaMachine['next'])
+        return { outcome, cells }
+      })
     },
     inputsOf: (s, outcome) => {
       const { outcomes, ends } = computeSuccessors(s)

@@ -14,7 +14,7 @@ import { relation } from './relation.ts'
 import { sequences, sequencesExt } from './sequences.ts'
 import { finiteSets, finiteSetsExt, folds, quorum } from './sets.ts'
 import { svg } from './svg.ts'
-import { tlc, tlcExt, toolbox } from './tlc.ts'
+import { possible, tlc, tlcExt, toolbox } from './tlc.ts'
 import { vectorClocks } from './vector-clocks.ts'
 
 export const builtinModules: ReadonlyMap<string, BuiltinModule> = new Map(
@@ -28,6 +28,7 @@ export const builtinModules: ReadonlyMap<string, BuiltinModule> = new Map(
     Bags: bags,
     TLC: tlc,
     TLCExt: tlcExt,
+    _Possible: possible,
     Toolbox: toolbox,
     Randomization: randomization,
     Json: json,

@@ -1,4 +1,5 @@
-/** The modules TLC, TLCExt and Toolbox. */
+/** The modules TLC, TLCExt, _Possible and Toolbox. */
+import { possibleOperators, tlcExtRuntimeOperators, tlcRuntimeOperators } from '../runtime/operators.ts'
 import { orderDependent } from '../semantics/order-dependent.ts'
 import { type Callable, plain } from '../semantics/scope.ts'
 import { asSequence, elementsOf, infiniteSet, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
@@ -11,7 +12,6 @@ import {
   type Operand,
   setOf,
   TlaAssertError,
-  TlaEvaluationError,
   textOf,
 } from '../values/value.ts'
 import { asymmetric, type BuiltinModule, constant, createStubs, defineModule } from './module.ts'
@@ -35,15 +35,7 @@ export const tlc: BuiltinModule = defineModule({
     Any: constant(infiniteSet('ANY', () => true)),
     // The start of the process, in seconds. A running clock would make cached and recomputed results differ.
     JavaTime: () => Math.floor(performance.timeOrigin / 1000),
-    Print: (_: Operand, value: Operand) => value,
-    PrintT: (_: Operand) => true,
-    TLCGet: asymmetric((key: Operand) => {
-      if (key === '-Dtlc2.tool.impl.Tool.cdot') return 'true'
-      throw new TlaEvaluationError(
-        `TLCGet(${textOf(key)}) is not supported: a specification cannot read the progress of the search; use --max-depth to bound it`,
-      )
-    }),
-    ...createStubs({ TLCSet: 2 }, 'store the value in a variable'),
+    ...tlcRuntimeOperators,
   },
 })
 
@@ -53,22 +45,11 @@ export const tlcExt: BuiltinModule = defineModule({
     TLCModelValue: asymmetric((name: Operand) => modelValue(asString(name))),
     TLCNoOp: (value: Operand) => value,
     TLCFP: asymmetric((value: Operand) => fingerprintOf(textOf(materialize(value)))),
-    ...createStubs({ Trace: 0, CounterExample: 0, ToTrace: 1 }, 'use --out to save a counterexample'),
-    ...createStubs(
-      {
-        AssertEq: 2,
-        AssertError: 2,
-        TLCGetOrDefault: 2,
-        TLCGetAndSet: [0, 2, 0, 0],
-        TLCDefer: 1,
-        PickSuccessor: 1,
-        TLCCache: 2,
-        TLCEvalDefinition: 1,
-      },
-      'remove it',
-    ),
+    ...tlcExtRuntimeOperators,
   },
 })
+
+export const possible: BuiltinModule = defineModule({ overridesFile: true, operators: possibleOperators })
 
 export const toolbox: BuiltinModule = defineModule({
   overridesFile: true,

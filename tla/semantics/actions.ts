@@ -61,19 +61,26 @@ export class ActionCompiler {
    * @param mode `next` for an initial predicate, in which unprimed variables are assigned
    */
   search(e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
+    if ((e.kind !== 'or' && e.kind !== 'exists') || !this.#isPredicate(e, scope, mode)) return this.#branch(e, scope, mode, then)
+    const test = this.#test(e, scope, mode, then)
+    if (!this.#machine.hasSideEffects) return test
+    // Until every variable is assigned, TLC continues once per true disjunct or witness. Registers can count the repetitions.
+    const branch = this.#branch(e, scope, mode, then)
+    return () => (this.#machine.next.includes(undefined) ? branch() : test())
+  }
+
+  #branch(e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const compiler = this.#compiler
     const { place } = e
     switch (e.kind) {
       case 'and':
         return e.parts.reduceRight<Continuation>((go, part) => this.search(part, scope, mode, go), then)
       case 'or': {
-        if (this.#isPredicate(e, scope, mode)) return this.#test(e, scope, mode, then)
         this.choices.count++
         const branches = e.parts.map((part) => this.search(part, scope, mode, then))
         return () => branches.some((way) => way())
       }
       case 'exists': {
-        if (this.#isPredicate(e, scope, mode)) return this.#test(e, scope, mode, then)
         const binder = bind(compiler, e.bounds, scope, mode, e.body)
         this.choices.count++
         const inner = this.search(e.body, binder.scope, mode, then)

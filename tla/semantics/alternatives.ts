@@ -45,7 +45,8 @@ export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Fo
   const go = (body: Expression, at = scope, more: readonly number[] = [], further: Partial<typeof path> = {}): Alternative[] =>
     alternativesOf(compiler, { body, scope: at, fresh: [...fresh, ...more] }, { ...path, ...further })
   if (e.kind === 'or') return e.parts.flatMap((part) => go(part))
-  const at = e.kind === 'and' ? e.parts.findIndex((part) => part.kind === 'exists' && compiler.code(part, scope, 'now').level === 2) : -1
+  const isMovable = e.kind === 'and' && !compiler.machine.hasSideEffects
+  const at = isMovable ? e.parts.findIndex((part) => part.kind === 'exists' && compiler.code(part, scope, 'now').level === 2) : -1
   const quantified = e.kind === 'and' ? e.parts[at] : e
   if (quantified?.kind === 'exists') {
     // Move the sibling conjuncts inside the quantifier: P /\ \E x : Q becomes \E x : P /\ Q. Identifiers are unique, so none is captured.

@@ -76,6 +76,8 @@ export class TlaMachine {
   slots = 0
   /** If true, the next function constructor to run returns a lazy function, and clears this flag. */
   defersFunction = false
+  /** True if evaluation may have side effects, so that the compiler must not duplicate a conjunct. */
+  hasSideEffects = false
   /** The expected range of elements of each set variable, if known. */
   readonly ranges: Map<number, Operand> = new Map()
   /** Incremented whenever the current state changes, to invalidate per-state caches. */

@@ -1,5 +1,5 @@
 /** The compile-time environment: scopes, which map resolved identifiers to bindings, and the types of compiled code. */
-import type { Definition, Expression, ModuleInstance, Parameter } from '../syntax/tree.ts'
+import type { Definition, Expression, ModuleInstance, Parameter, SourcePlace } from '../syntax/tree.ts'
 import type { Operand, TlaValue } from '../values/value.ts'
 
 /** Whether variables refer to the current state or the next one. */
@@ -44,6 +44,20 @@ export interface Native {
   readonly isAsymmetric?: boolean
   /** Returns the warning that a call with these arguments adds to the result, if any. */
   readonly warningFor?: (args: readonly Operand[]) => string | null
+  /** If present, it compiles direct calls, and `run` serves only where the operator is passed as an argument. */
+  readonly compile?: (call: NativeCall) => Code
+}
+
+/** A call of a built-in operator that evaluates its arguments on demand, or that is not pure. */
+export interface NativeCall {
+  /** Identifies the specification. The type is opaque here, because the machine's module imports this one. */
+  readonly machine: object
+  readonly place: SourcePlace
+  readonly mode: Mode
+  readonly args: readonly Expression[]
+  readonly codes: readonly Code[]
+  /** For each argument, a function that evaluates it, or that applies it if it is an operator. */
+  readonly thunks: readonly Callable[]
 }
 
 /** Creates a built-in operator. `arities` has the arity of each parameter, and defaults to zeros. */

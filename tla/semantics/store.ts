@@ -266,11 +266,11 @@ export class StoredState implements VariableStore {
   /** Cached query results and part values. */
   readonly #cache: Map<StateQuery | VariablePart, unknown> = new Map()
   readonly #storage: Storage
-  readonly #cells: Cells
+  readonly cells: Cells
 
   constructor(storage: Storage, cells: Cells) {
     this.#storage = storage
-    this.#cells = cells
+    this.cells = cells
   }
 
   whole(variable: number): TlaValue {
@@ -330,7 +330,7 @@ export class StoredState implements VariableStore {
   #query(question: StateQuery): unknown {
     const cached = this.#cache.get(question)
     if (cached !== undefined) return cached
-    const answer = question(this.#cells)
+    const answer = question(this.cells)
     this.#cache.set(question, answer)
     this.reads.questions.push(question)
     this.reads.answers.push(answer)

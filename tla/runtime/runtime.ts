@@ -1,0 +1,147 @@
+/** The state behind TLC's impure operators: registers, the position of the search, and printed output. */
+import type { TlaMachine } from '../semantics/machine.ts'
+import type { Mode } from '../semantics/scope.ts'
+import { type Cells, StoredState } from '../semantics/store.ts'
+import type { SourcePlace } from '../syntax/tree.ts'
+import { type Operand, TlaEvaluationError, type TlaValue } from '../values/value.ts'
+
+/**
+ * How a specification must be evaluated. The engine caches and repeats evaluations, which is correct only for pure formulas.
+ *
+ * - `cached`: the behaviour and properties are pure, so only the engine searches.
+ * - `observed`: they write registers, but do not depend on them. The engine skips the writes, and a `SequentialSearch` performs them
+ *   afterwards.
+ * - `sequential`: they depend on registers or on the search. Only a `SequentialSearch` evaluates them, and the engine reads its graph.
+ */
+export type EvaluationMode = 'cached' | 'observed' | 'sequential'
+
+/** A state, with the path by which the search reached it. */
+export interface SearchPosition {
+  readonly cells: Cells
+  /** Initial states have level 1. */
+  readonly level: number
+  readonly parent: SearchPosition | null
+}
+
+/** The fields of `TLCGet("stats")`. */
+export interface TlcStatistics {
+  readonly distinct: number
+  readonly generated: number
+  readonly initial: number
+  readonly queue: number
+  readonly diameter: number
+  /** In seconds. */
+  readonly duration: number
+}
+
+/** What TLCSet and TLCCache have stored. */
+export class Registers {
+  readonly values: Map<number | string, TlaValue>
+  /** The values of TLCCache, by the location of the call and its key. */
+  readonly cached: Map<string, Operand>
+  /** Set by `TLCSet("exit", TRUE)`. */
+  isExiting: boolean
+
+  constructor(original?: Registers) {
+    this.values = new Map(original?.values)
+    this.cached = new Map(original?.cached)
+    this.isExiting = original?.isExiting ?? false
+  }
+}
+
+/** What impure operators see during an evaluation. Those that need an absent field throw. */
+export interface RuntimeContext {
+  readonly registers?: Registers
+  /** Absent in ASSUME, Init and POSTCONDITION. */
+  readonly position?: SearchPosition
+  readonly statistics?: () => Partial<TlcStatistics>
+  readonly counterexample?: () => TlaValue
+}
+
+interface RuntimeHost {
+  readonly checksDeadlock: boolean
+  /** Evaluates a definition of the root module in the current state. */
+  readonly evaluate: (name: string, mode: Mode) => Operand
+  readonly warn: (place: SourcePlace, message: string) => void
+  /** Formats a value with its elements in TLC's order. */
+  readonly textOf: (value: Operand) => string
+  /** Returns a state as a record of its variables. */
+  readonly recordOf: (cells: Cells) => TlaValue
+}
+
+const runtimes = new WeakMap<object, TlcRuntime>()
+
+/** The number of printed lines that are remembered to suppress repetitions. */
+const printedMax = 100_000
+
+export class TlcRuntime {
+  readonly mode: EvaluationMode
+  /** The registers as ASSUME and Init leave them. Each search works on a copy. */
+  readonly initialRegisters: Registers = new Registers()
+  /** `null` while the engine evaluates, which it may do any number of times. */
+  context: RuntimeContext | null = { registers: this.initialRegisters }
+  /** Returns the context that a sequential search recorded for a state, or `null` if there is none. */
+  recall: (cells: Cells) => RuntimeContext | null = () => null
+  /** Set once `TLCGet("config")` has told the specification that the search is breadth-first. */
+  assumesBfs = false
+  /**
+   * A local that impure code claims to read. It precedes all other locals, so the compiler never folds or caches such code, or any code
+   * around it.
+   */
+  readonly slot: number
+  readonly host: RuntimeHost
+  readonly #machine: TlaMachine
+  readonly #printed = new Set<string>()
+
+  /** Must be called before anything is compiled for the machine. */
+  constructor(machine: TlaMachine, mode: EvaluationMode, host: RuntimeHost) {
+    this.#machine = machine
+    this.mode = mode
+    this.host = host
+    machine.hasSideEffects = mode !== 'cached'
+    this.slot = machine.newSlot()
+    runtimes.set(machine, this)
+  }
+
+  static of(machine: object): TlcRuntime {
+    return runtimes.get(machine) as TlcRuntime
+  }
+
+  within<T>(context: RuntimeContext, evaluate: () => T): T {
+    const outer = this.context
+    this.context = context
+    try {
+      return evaluate()
+    } finally {
+      this.context = outer
+    }
+  }
+
+  /** Returns the context of the current evaluation. For a liveness check, that is the one recorded for the current state. */
+  current(operator: string): RuntimeContext {
+    if (this.context !== null) return this.context
+    const machine = this.#machine
+    const { store, next, after } = machine
+    const locals = [...machine.locals]
+    const context = store instanceof StoredState ? this.recall(store.cells) : null
+    // `recall` may advance the search, which uses the same machine.
+    Object.assign(machine, { store, next, after })
+    Object.assign(machine.locals, locals)
+    if (context === null) throw unavailableError(operator)
+    return context
+  }
+
+  /** Writes a line to standard error. Where the engine repeats evaluations, repeated lines would mean nothing, so they are dropped. */
+  print(line: string): void {
+    if (this.context === null || (this.mode === 'observed' && this.context.position !== undefined)) {
+      if (this.mode === 'sequential' || this.#printed.has(line)) return
+      if (this.#printed.size >= printedMax) this.#printed.clear()
+      this.#printed.add(line)
+    }
+    process.stderr.write(`${line}\n`)
+  }
+}
+
+export function unavailableError(operator: string): TlaEvaluationError {
+  return new TlaEvaluationError(`${operator} has no value here; use it in an action, an invariant, a constraint or a POSTCONDITION`)
+}
