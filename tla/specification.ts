@@ -4,7 +4,7 @@ import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { type ResolvedProgram, resolveProgram, type SpecificationSource } from './resolve/program.ts'
-import { dependsOnSearch, findEvaluationMode } from './runtime/evaluation-mode.ts'
+import { dependsOnSearch, findEvaluationMode, findRandomStep } from './runtime/evaluation-mode.ts'
 import { TlcRuntime } from './runtime/runtime.ts'
 import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
@@ -22,7 +22,7 @@ import { symmetrySetsOf } from './semantics/symmetry.ts'
 import { ValueRules } from './semantics/value-rules.ts'
 import { compileSubactions, type Subaction } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
-import { type Expression, type Module, type SourcePlace, sourceName } from './syntax/tree.ts'
+import { type Expression, type Module, type NameExpression, type SourcePlace, sourceName } from './syntax/tree.ts'
 import { ValueOrder } from './values/order.ts'
 import { functionOf, LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
 
@@ -42,6 +42,8 @@ export class Specification {
   readonly settings: TlaSettings
   readonly diagnostics: Diagnostics
   readonly runtime: TlcRuntime
+  /** A call of a random operator in a step, which leaves the other draws unexplored. */
+  readonly randomStep: NameExpression | null
   readonly storage: Storage
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
   readonly #machine: TlaMachine
@@ -69,6 +71,7 @@ export class Specification {
     const environment = new ProgramEnvironment(this.#program)
     this.#root = environment.root
     this.#machine.names.push(...this.#program.variables.map(sourceName))
+    this.randomStep = findRandomStep(this.#program, configuration)
     this.runtime = new TlcRuntime(this.#machine, findEvaluationMode(this.#program, configuration), {
       checksDeadlock: configuration.checkDeadlock,
       evaluate: (name, mode) => this.#compiler.code(this.named(name).body, this.#root, mode).run(),
@@ -106,7 +109,10 @@ export class Specification {
   initialCells(): Cells[] {
     return this.#initial.map((values) => {
       const cells: Cells = {}
-      this.storage.write(cells, values.map((value) => ({ value })))
+      this.storage.write(
+        cells,
+        values.map((value) => ({ value })),
+      )
       return cells
     })
   }

@@ -1,11 +1,11 @@
 /** The modules IOUtils and CSV. */
 
 import { existsSync } from 'node:fs'
-import { orderDependent } from '../semantics/order-dependent.ts'
 import { asSequence, integer, isTrue, requireSafeInteger } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
-import { functionOf, type Operand, sequence, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { functionOf, LazyFunction, type Operand, sequence, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { readDataFile, writeDataFile } from './data-files.ts'
+import { accessingFiles } from './effects.ts'
 import { formatJsonLines, readJsonLines } from './json.ts'
 import { asymmetric, type BuiltinModule, createStubs, defineModule } from './module.ts'
 import { asString, recordOf, valueAt } from './operands.ts'
@@ -46,12 +46,13 @@ function deserialize(path: Operand, options: Operand): TlaValue {
 export const ioUtils: BuiltinModule = defineModule({
   overridesFile: true,
   operators: {
-    IOEnv: asymmetric(() => functionOf(Object.entries(process.env).map(([name, value]) => [name, value ?? '']))),
+    // A lazy function is printed without its values, so an error message does not reveal them.
+    IOEnv: asymmetric(() => new LazyFunction(setOf(Object.keys(process.env)), (name) => process.env[name as string] ?? '')),
     atoi: (text: Operand) => {
       if (typeof text === 'string' && /^[-+]?\d+$/.test(text)) return requireSafeInteger(Number(text))
       throw new TlaEvaluationError(`${textOf(text)} is not an integer`)
     },
-    Serialize: orderDependent(serialize),
+    Serialize: accessingFiles(serialize),
     Deserialize: deserialize,
     ...createStubs({ IOSerialize: 3, IODeserialize: 2 }, "its files are in TLC's binary format, so use the module Json instead"),
     ...createStubs(
@@ -88,7 +89,7 @@ function readLines(path: Operand): string[] {
 export const csv: BuiltinModule = defineModule({
   overridesFile: true,
   operators: {
-    CSVWrite: orderDependent((order: ValueOrder, template: Operand, values: Operand, path: Operand) =>
+    CSVWrite: accessingFiles((order: ValueOrder, template: Operand, values: Operand, path: Operand) =>
       appendLines(path, [
         fillTemplate(
           asString(template),
@@ -96,7 +97,7 @@ export const csv: BuiltinModule = defineModule({
         ),
       ]),
     ),
-    CSVWriteRecord: orderDependent((order: ValueOrder, record: Operand, delimiter: Operand, hasHeader: Operand, path: Operand) => {
+    CSVWriteRecord: accessingFiles((order: ValueOrder, record: Operand, delimiter: Operand, hasHeader: Operand, path: Operand) => {
       const fields = order.entriesOf(record)
       const header = isTrue(hasHeader) ? [fields.map(([name]) => asString(name))] : []
       const rows = [...header, fields.map(([, value]) => order.textOf(value))]
@@ -116,6 +117,6 @@ export const csv: BuiltinModule = defineModule({
         }),
       )
     },
-    CSVRecords: (path: Operand) => readLines(path).length,
+    CSVRecords: accessingFiles((_: ValueOrder, path: Operand) => readLines(path).length),
   },
 })

@@ -4,6 +4,7 @@ import { asFunction, asSequence, materialize } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import { FunctionValue, functionOf, ModelValue, type Operand, sequence, TlaEvaluationError, type TlaValue } from '../values/value.ts'
 import { readDataFile, writeDataFile } from './data-files.ts'
+import { accessingFiles } from './effects.ts'
 import { type BuiltinModule, defineModule } from './module.ts'
 import { asString } from './operands.ts'
 
@@ -75,7 +76,7 @@ export const json: BuiltinModule = defineModule({
     ),
     JsonDeserialize: (path: Operand) => parseJson(readDataFile(asString(path)), asString(path)),
     ndJsonDeserialize: readJsonLines,
-    JsonSerialize: orderDependent((order: ValueOrder, path: Operand, value: Operand) => save(path, formatJson(order, asFunction(value)))),
-    ndJsonSerialize: orderDependent((order: ValueOrder, path: Operand, values: Operand) => save(path, formatJsonLines(order, values))),
+    JsonSerialize: accessingFiles((order: ValueOrder, path: Operand, value: Operand) => save(path, formatJson(order, asFunction(value)))),
+    ndJsonSerialize: accessingFiles((order: ValueOrder, path: Operand, values: Operand) => save(path, formatJsonLines(order, values))),
   },
 })

@@ -1,8 +1,17 @@
 /** Accessors and constructors that several built-in modules share. */
 import { applyFunction } from '../semantics/machine.ts'
 import type { Callable } from '../semantics/scope.ts'
-import { asFunction, integer, isTrue, materialize } from '../values/operators.ts'
-import { type FunctionValue, functionOf, type Operand, sequence, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { applyLazily, asFunction, integer, isTrue, materialize } from '../values/operators.ts'
+import {
+  type FunctionValue,
+  functionOf,
+  LazyFunction,
+  type Operand,
+  sequence,
+  TlaEvaluationError,
+  type TlaValue,
+  textOf,
+} from '../values/value.ts'
 
 export function asString(value: Operand): string {
   if (typeof value === 'string') return value
@@ -16,7 +25,8 @@ export function asNatural(value: Operand): number {
 
 /** `f[argument]` */
 export function valueAt(f: Operand, argument: Operand): TlaValue {
-  return applyFunction(asFunction(f), materialize(argument))
+  const at = materialize(argument)
+  return f instanceof LazyFunction ? materialize(applyLazily(f, at)) : applyFunction(asFunction(f), at)
 }
 
 export function recordOf(fields: Readonly<Record<string, TlaValue>>): FunctionValue {

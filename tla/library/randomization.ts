@@ -6,6 +6,7 @@ import { type Random, seeded } from '../../core/random.ts'
 import type { Native } from '../semantics/scope.ts'
 import { drawElement, elementsOf, isFinite, materialize, sizeOf } from '../values/operators.ts'
 import { LazySet, type Operand, sequence, setOf, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import { sampling } from './effects.ts'
 import { asymmetric, type BuiltinModule, defineModule } from './module.ts'
 import { asNatural, fingerprintOf } from './operands.ts'
 
@@ -20,12 +21,6 @@ function sizeOfFinite(set: Operand): number {
 const normalize = (set: Operand): Operand =>
   sizeOfFinite(set) <= enumeratedMax || (set instanceof LazySet && !set.isCountExact) ? materialize(set) : set
 const generatorFor = (...args: readonly Operand[]): Random => seeded(fingerprintOf(args.map((arg) => textOf(arg)).join(', ')))
-
-/** Creates an operator that warns when `omits` says that its result leaves out part of a set. */
-function sampling<Args extends Operand[]>(name: string, run: (...args: Args) => Operand, omits: (...args: Args) => boolean): Native {
-  const warning = `${name} took one fixed sample, and the result covers only that sample; use the whole set to check every case`
-  return { ...asymmetric(run as unknown as Native['run']), warningFor: (args) => (omits(...(args as Args)) ? warning : null) }
-}
 
 export const randomElement: Native = sampling(
   'RandomElement',

@@ -4,6 +4,7 @@ import { asSequence, integer, materialize, mergeFunctions } from '../values/oper
 import type { ValueOrder } from '../values/order.ts'
 import { type Operand, sequence, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { writeDataFile } from './data-files.ts'
+import { accessingFiles } from './effects.ts'
 import { outcomeOf } from './io.ts'
 import { type BuiltinModule, createStubs, defineModule } from './module.ts'
 import { floorDivide } from './numbers.ts'
@@ -57,6 +58,7 @@ export const svg: BuiltinModule = defineModule({
   },
   optional: {
     operators: {
+      SVGElem: (name: Operand, attrs: Operand, children: Operand, text: Operand) => createElement(asString(name), attrs, children, text),
       Image: (x: Operand, y: Operand, width: Operand, height: Operand, link: Operand, attrs: Operand) =>
         createElement('image', withGeometry({ x, y, width, height }, mergeFunctions(recordOf({ 'xlink:href': materialize(link) }), attrs))),
       SVGDoc: (child: Operand, x: Operand, y: Operand, width: Operand, height: Operand, attrs: Operand) => {
@@ -67,7 +69,7 @@ export const svg: BuiltinModule = defineModule({
         })
         return createElement('svg', mergeFunctions(root, attrs), sequence([materialize(child)]))
       },
-      SVGSerialize: orderDependent((order: ValueOrder, element: Operand, prefix: Operand, frame: Operand) => {
+      SVGSerialize: accessingFiles((order: ValueOrder, element: Operand, prefix: Operand, frame: Operand) => {
         writeDataFile(`${asString(prefix)}${String(integer(frame)).padStart(3, '0')}.svg`, formatElement(order, element), 'replace')
         return outcomeOf(0, '', '')
       }),

@@ -4,16 +4,7 @@ import { orderDependent } from '../semantics/order-dependent.ts'
 import { type Callable, plain } from '../semantics/scope.ts'
 import { asSequence, elementsOf, infiniteSet, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
-import {
-  functionOf,
-  functionOn,
-  type ListedSet,
-  modelValue,
-  type Operand,
-  setOf,
-  TlaAssertError,
-  textOf,
-} from '../values/value.ts'
+import { functionOf, functionOn, type ListedSet, modelValue, type Operand, setOf, TlaAssertError, textOf } from '../values/value.ts'
 import { asymmetric, type BuiltinModule, constant, createStubs, defineModule } from './module.ts'
 import { asString, fingerprintOf, sortSequence } from './operands.ts'
 import { randomElement } from './randomization.ts'

@@ -1,8 +1,10 @@
 /** Finds the impure operators that the formulas of a configuration can reach. */
+import type { GlobalDefinition } from '../resolve/declarations.ts'
+import { Level } from '../resolve/levels.ts'
 import type { ResolvedProgram } from '../resolve/program.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
-import type { Expression } from '../syntax/tree.ts'
-import { effectOf, type RuntimeEffect } from './operators.ts'
+import type { Expression, NameExpression } from '../syntax/tree.ts'
+import { effectOf, isRandom, type RuntimeEffect } from './operators.ts'
 import type { EvaluationMode } from './runtime.ts'
 
 /** ASSUME, POSTCONDITION and ALIAS are evaluated outside the search, so they do not affect the mode. */
@@ -22,24 +24,61 @@ export function dependsOnSearch(program: ResolvedProgram, e: Expression): boolea
   return findEffects(program, [e]).has('reads')
 }
 
+/**
+ * Returns a call of a random operator that steps or constraints evaluate, or `null` if there is none. TLC draws anew in each evaluation,
+ * so one fixed sample could disable an action for good. A constant definition is drawn once in TLC too, so it does not count.
+ */
+export function findRandomStep(program: ResolvedProgram, configuration: TlcConfiguration): NameExpression | null {
+  const { specification, next, constraints, actionConstraints } = configuration
+  const references = (names: readonly (string | null)[]): Expression[] =>
+    names.flatMap((name) => (name === null ? [] : [program.reference(name)]))
+  const steps = references([next, ...constraints, ...actionConstraints])
+  visitReachable(program, references([specification]), (e) => {
+    if (e.kind === 'box') steps.push(e.action)
+    return e.kind !== 'box'
+  })
+  const calls: NameExpression[] = []
+  visitReachable(program, steps, (e, target) => {
+    if (e.kind !== 'name') return true
+    if (target?.kind === 'builtin' && isRandom(target.binding)) calls.push(e)
+    return !(target?.kind === 'operator' && target.parameters.length === 0 && program.levels.of(e).level === Level.constant)
+  })
+  return calls[0] ?? null
+}
+
 /** The arguments of a write are not searched, since what they read only flows into a register. */
-function findEffects({ definitions, replacements }: ResolvedProgram, roots: readonly Expression[]): ReadonlySet<RuntimeEffect> {
+function findEffects(program: ResolvedProgram, roots: readonly Expression[]): ReadonlySet<RuntimeEffect> {
   const effects = new Set<RuntimeEffect>()
+  visitReachable(program, roots, (e, target) => {
+    const effect = e.kind === 'name' && target?.kind === 'builtin' ? effectOf(target.binding, e.args) : 'none'
+    effects.add(effect)
+    return effect !== 'writes'
+  })
+  return effects
+}
+
+/**
+ * Visits the syntax nodes of `roots` and of the definitions that they use.
+ *
+ * @param visit receives a node and, for a name, its definition. It returns false to skip both the node's children and that definition.
+ */
+function visitReachable(
+  { definitions, replacements }: ResolvedProgram,
+  roots: readonly Expression[],
+  visit: (e: Expression, target: GlobalDefinition | undefined) => boolean,
+): void {
   // Iteration also visits the nodes that are added during it.
   const nodes = new Set<unknown>(roots)
   for (const node of nodes) {
     if (typeof node !== 'object' || node === null) continue
     const e = node as Expression
+    const target = e.kind === 'name' ? (replacements.get(e.name) ?? definitions.get(e.name)) : undefined
+    if (!visit(e, target)) continue
     if (e.kind === 'name') {
-      const target = replacements.get(e.name) ?? definitions.get(e.name)
-      const effect = target?.kind === 'builtin' ? effectOf(target.binding, e.args) : 'none'
-      effects.add(effect)
-      if (effect === 'writes') continue
       // A reference through an instance bypasses the override.
       const reached = [target, ...(e.path.length > 0 ? [e, ...e.path].map(({ name }) => definitions.get(name)) : [])]
       for (const definition of reached) if (definition?.kind !== 'builtin') nodes.add(definition)
     }
     for (const child of Object.values(node)) if (typeof child === 'object') nodes.add(child)
   }
-  return effects
 }

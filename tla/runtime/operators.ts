@@ -5,6 +5,7 @@ import type { Binding, Callable, Code, Mode, Native } from '../semantics/scope.t
 import { placeText } from '../syntax/tokens.ts'
 import type { Expression, SourcePlace } from '../syntax/tree.ts'
 import { equal, isTrue, materialize } from '../values/operators.ts'
+import type { ValueOrder } from '../values/order.ts'
 import { FunctionValue, functionOf, ListedSet, type Operand, sequence, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
 import { type Registers, type SearchPosition, TlcRuntime, unavailableError } from './runtime.ts'
 
@@ -16,6 +17,7 @@ export type RuntimeEffect = 'none' | 'writes' | 'reads'
 
 interface CallSite {
   readonly runtime: TlcRuntime
+  readonly order: ValueOrder
   readonly place: SourcePlace
   readonly mode: Mode
   /** The highest level of the arguments. */
@@ -30,6 +32,8 @@ interface Definition {
   readonly effect: (args: readonly Expression[]) => RuntimeEffect
   /** True if the value depends on the current state. */
   readonly readsState?: (args: readonly Expression[]) => boolean
+  /** True if TLC draws a new random value in each call. */
+  readonly isRandom?: boolean
   readonly evaluate: (site: CallSite, ...args: never[]) => Operand
 }
 
@@ -39,16 +43,21 @@ export function effectOf(binding: Binding, args: readonly Expression[]): Runtime
   return definitions.get(binding)?.effect(args) ?? 'none'
 }
 
-function define(definition: Definition, run: Native['run'] = rejectAsArgument): Native {
+export function isRandom(binding: Binding): boolean {
+  return definitions.get(binding)?.isRandom === true
+}
+
+export function defineImpure(definition: Definition, run: Native['run'] = rejectAsArgument): Native {
   const native: Native = {
     kind: 'native',
     arities: definition.arities,
     takesTests: false,
+    ...(definition.isRandom && { isAsymmetric: true }),
     run,
-    compile: ({ machine, place, mode, args, codes, thunks }) => {
+    compile: ({ machine, order, place, mode, args, codes, thunks }) => {
       const runtime = TlcRuntime.of(machine)
       const { level, from } = combineDependencies(codes)
-      const site: CallSite = { runtime, place, mode, level }
+      const site: CallSite = { runtime, order, place, mode, level }
       const ownLevel = definition.readsState?.(args) ? (mode === 'next' ? 2 : 1) : 0
       return {
         run: withLocation(place, () => definition.evaluate(site, ...(thunks as never[]))),
@@ -161,7 +170,7 @@ function possibleCounts({ runtime }: CallSite): Operand {
 }
 
 export const tlcRuntimeOperators: Readonly<Record<string, Native>> = {
-  Print: define({
+  Print: defineImpure({
     arities: [0, 0],
     effect: none,
     evaluate: ({ runtime }, output: Thunk, result: Thunk) => {
@@ -170,7 +179,7 @@ export const tlcRuntimeOperators: Readonly<Record<string, Native>> = {
       return value
     },
   }),
-  PrintT: define({
+  PrintT: defineImpure({
     arities: [0],
     effect: none,
     evaluate: ({ runtime }, output: Thunk) => {
@@ -178,13 +187,13 @@ export const tlcRuntimeOperators: Readonly<Record<string, Native>> = {
       return true
     },
   }),
-  TLCGet: define({
+  TLCGet: defineImpure({
     arities: [0],
     effect: (args) => (literalKey(args) === 'config' || isJavaProperty(literalKey(args)) ? 'none' : 'reads'),
     readsState: (args) => literalKey(args) === 'level',
     evaluate: (site, key: Thunk) => get(site, key()),
   }),
-  TLCSet: define({
+  TLCSet: defineImpure({
     arities: [0, 0],
     effect: (args) => (literalKey(args) === 'exit' ? 'reads' : 'writes'),
     evaluate: (site, key: Thunk, value: Thunk) => set(site, key(), value),
@@ -192,12 +201,12 @@ export const tlcRuntimeOperators: Readonly<Record<string, Native>> = {
 }
 
 export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
-  TLCGetOrDefault: define({
+  TLCGetOrDefault: defineImpure({
     arities: [0, 0],
     effect: reads,
     evaluate: (site, key: Thunk, fallback: Thunk) => getOrDefault(site, key(), fallback),
   }),
-  TLCGetAndSet: define({
+  TLCGetAndSet: defineImpure({
     arities: [0, 2, 0, 0],
     effect: reads,
     evaluate: (site, key: Thunk, combine: Callable, value: Thunk, fallback: Thunk) => {
@@ -207,7 +216,7 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
       return old
     },
   }),
-  Trace: define({
+  Trace: defineImpure({
     arities: [],
     effect: reads,
     readsState: () => true,
@@ -218,7 +227,7 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
       return traceTo(runtime, position)
     },
   }),
-  CounterExample: define({
+  CounterExample: defineImpure({
     arities: [],
     effect: reads,
     evaluate: ({ runtime }) => {
@@ -227,8 +236,8 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
       return counterexample()
     },
   }),
-  ToTrace: define({ arities: [0], effect: none, evaluate: (_, counterexample: Thunk) => toTrace(counterexample()) }, toTrace),
-  AssertEq: define({
+  ToTrace: defineImpure({ arities: [0], effect: none, evaluate: (_, counterexample: Thunk) => toTrace(counterexample()) }, toTrace),
+  AssertEq: defineImpure({
     arities: [0, 0],
     effect: none,
     evaluate: ({ runtime, place }, left: Thunk, right: Thunk) => {
@@ -238,7 +247,7 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
       return false
     },
   }),
-  AssertError: define({
+  AssertError: defineImpure({
     arities: [0, 0],
     effect: none,
     evaluate: ({ runtime, place }, _: Thunk, expression: Thunk) => {
@@ -253,16 +262,18 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
     },
   }),
   // A breadth-first search in TLC does not evaluate the argument either.
-  TLCDefer: define({ arities: [0], effect: none, evaluate: () => true }),
-  PickSuccessor: define({
+  TLCDefer: defineImpure({ arities: [0], effect: none, evaluate: () => true }),
+  PickSuccessor: defineImpure({
     arities: [0],
     effect: none,
     evaluate: (_, condition: Thunk) => {
       if (isTrue(condition())) return true
-      throw new TlaEvaluationError('PickSuccessor cannot ask which successor to take; remove it, and choose steps with counterpoint explore')
+      throw new TlaEvaluationError(
+        'PickSuccessor cannot ask which successor to take; remove it, and choose steps with counterpoint explore',
+      )
     },
   }),
-  TLCCache: define({
+  TLCCache: defineImpure({
     arities: [0, 0],
     effect: none,
     evaluate: ({ runtime, place, level }, expression: Thunk, closure: Thunk) => {
@@ -274,7 +285,7 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
       return value
     },
   }),
-  TLCEvalDefinition: define({
+  TLCEvalDefinition: defineImpure({
     arities: [0],
     // The definition is known only at run time, so it may depend on anything.
     effect: reads,
@@ -288,8 +299,8 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
 }
 
 export const possibleOperators: Readonly<Record<string, Native>> = {
-  _Counts: define({ arities: [], effect: reads, evaluate: possibleCounts }),
-  _PrintCounts: define({
+  _Counts: defineImpure({ arities: [], effect: reads, evaluate: possibleCounts }),
+  _PrintCounts: defineImpure({
     arities: [],
     effect: reads,
     evaluate: (site) => {

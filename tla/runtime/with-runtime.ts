@@ -1,9 +1,15 @@
 /** Adapts the model of a specification to its `EvaluationMode`, and adds the checks that follow the search. */
 import type { ConstantDecls } from '../../checker/language/constants.ts'
 import type { ModelSpec } from '../../checker/language/model.ts'
-import { type Property, propertyBuilder } from '../../checker/language/properties.ts'
 import { deadlockProperty } from '../../checker/language/program.ts'
-import { type FinalVerdict, type FinishedSearch, nodeSlot, type SearchConclusion, type SearchHooks } from '../../checker/language/search-hooks.ts'
+import { type Property, propertyBuilder } from '../../checker/language/properties.ts'
+import {
+  type FinalVerdict,
+  type FinishedSearch,
+  nodeSlot,
+  type SearchConclusion,
+  type SearchHooks,
+} from '../../checker/language/search-hooks.ts'
 import { cell } from '../../checker/language/slots.ts'
 import type { Layout } from '../../checker/language/state.ts'
 import type { TraceStep } from '../../checker/language/trace.ts'
@@ -12,6 +18,7 @@ import type { Cells } from '../semantics/store.ts'
 import type { Specification } from '../specification.ts'
 import type { Subaction } from '../subactions.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
+import { placeText } from '../syntax/tokens.ts'
 import { counterexampleValue, decidePossible, decidePostcondition } from './postconditions.ts'
 import { initialNodeId, RecordedGraph } from './recorded-graph.ts'
 import { Registers, type RuntimeContext } from './runtime.ts'
@@ -29,7 +36,7 @@ interface RuntimeInputs {
 /** The property that reports an Assert that fails in a step. */
 const assertProperty = 'Assert'
 
-const dependence = 'the specification uses TLCGet, TLCSet, Trace or _POSSIBLE'
+const dependence = 'the specification uses TLCGet, TLCSet, Trace or _POSSIBLE, or writes files in steps'
 
 /** Returns the property names of the postconditions and of the predicates under _POSSIBLE, each with the name of its definition. */
 export function finalChecksOf({ invariants, properties, postconditions, possible }: TlcConfiguration): {
@@ -98,7 +105,9 @@ export function withRuntime(inputs: RuntimeInputs, model: TlaModelSpec): TlaMode
     ...(symmetry && {
       symmetry: (c, bug) => {
         if (graphAt(c) === null) return symmetry(c, bug)
-        throw badModel('symmetry cannot be used, because the behaviour or a property depends on TLCGet or Trace; check without symmetry')
+        throw badModel(
+          'symmetry cannot be used, because the behaviour or a property depends on TLCGet, Trace or written files; check without symmetry',
+        )
       },
     }),
     searchHooks: (c) =>
@@ -107,6 +116,11 @@ export function withRuntime(inputs: RuntimeInputs, model: TlaModelSpec): TlaMode
         return graphAt(c)?.search ?? new SequentialSearch(at(c), { configuration, properties, usesSymmetry: finished.usedSymmetry })
       }),
   }
+}
+
+function explainRandomStep({ randomStep: call }: Specification): string | null {
+  if (call === null) return null
+  return `${placeText(call.place)}: ${call.name} in a step always gives the same sample, so other draws were not explored; use \\E over the whole set`
 }
 
 function createHooks(
@@ -144,12 +158,11 @@ function createHooks(
         counterexampleValue(specification, counterexample, configuration.alias, (step) => subactionOf(specification, step)),
     }
     const verdicts = new Map<string, FinalVerdict>()
-    for (const [label, name] of possible)
-      if (search !== null) verdicts.set(label, decidePossible(specification, name, search, isComplete))
+    for (const [label, name] of possible) if (search !== null) verdicts.set(label, decidePossible(specification, name, search, isComplete))
     for (const [label, name] of postconditions)
       if (finished.properties.includes(label))
         verdicts.set(label, decidePostcondition(specification, name, context, counterexample !== null))
-    return { verdicts, stopped: search?.isCutShort ? 'TLCSet("exit", TRUE) stopped the search' : null }
+    return { verdicts, stopped: search?.isCutShort ? 'TLCSet("exit", TRUE) stopped the search' : explainRandomStep(specification) }
   }
 
   return {
@@ -159,7 +172,7 @@ function createHooks(
       if (hasCheckpoints && runtime.mode !== 'cached')
         throw badOption(`--disk and --resume cannot be used, because ${dependence}; check without --disk`)
       const needsBfs =
-        (runtime.mode === 'sequential' && 'the behaviour or a property depends on TLCGet or Trace') ||
+        (runtime.mode === 'sequential' && 'the behaviour or a property depends on TLCGet, Trace or written files') ||
         (runtime.assumesBfs && 'the specification reads TLCGet("config"), which describes a breadth-first search') ||
         (strategy === 'dfs' && postconditions.size > 0 && 'a POSTCONDITION sees the statistics of a breadth-first search')
       if (strategy !== 'bfs' && needsBfs) throw badOption(`the strategy ${strategy} cannot be used, because ${needsBfs}; use bfs`)

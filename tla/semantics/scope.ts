@@ -1,5 +1,6 @@
 /** The compile-time environment: scopes, which map resolved identifiers to bindings, and the types of compiled code. */
 import type { Definition, Expression, ModuleInstance, Parameter, SourcePlace } from '../syntax/tree.ts'
+import type { ValueOrder } from '../values/order.ts'
 import type { Operand, TlaValue } from '../values/value.ts'
 
 /** Whether variables refer to the current state or the next one. */
@@ -42,8 +43,6 @@ export interface Native {
   readonly takesTests: boolean
   /** True if the result may depend on the order or the names of values. */
   readonly isAsymmetric?: boolean
-  /** Returns the warning that a call with these arguments adds to the result, if any. */
-  readonly warningFor?: (args: readonly Operand[]) => string | null
   /** If present, it compiles direct calls, and `run` serves only where the operator is passed as an argument. */
   readonly compile?: (call: NativeCall) => Code
 }
@@ -52,6 +51,7 @@ export interface Native {
 export interface NativeCall {
   /** Identifies the specification. The type is opaque here, because the machine's module imports this one. */
   readonly machine: object
+  readonly order: ValueOrder
   readonly place: SourcePlace
   readonly mode: Mode
   readonly args: readonly Expression[]
