@@ -60,11 +60,13 @@ describe('planSearch', () => {
     ['liveness', 'many walks', manyWalks, 'random none memory 1', ['workers']],
     ['liveness', 'a readable journal', disk, 'bfs none checkpointed 1', ['disk']],
     ['VIEW', 'workers', { workers: 4 }, 'bfs view memory 1', ['workers']],
+    ['VIEW', 'a journal', disk, 'bfs view spillable 1', []],
+    ['VIEW', 'symmetry', { symmetry: true }, 'bfs symmetry memory 1', []],
     ['VIEW', 'dfs', { strategy: 'dfs' }, 'dfs none memory 1', ['view']],
     ['SYMMETRY', 'no options', {}, 'bfs symmetry memory 1', []],
     ['SYMMETRY', 'symmetry turned off', { symmetry: false }, 'bfs none memory 1', []],
     ['SYMMETRY', 'dfs', { strategy: 'dfs' }, 'dfs none memory 1', ['symmetry']],
-    ['SYMMETRY', 'a journal', disk, 'bfs none spillable 1', ['symmetry']],
+    ['SYMMETRY', 'a journal', disk, 'bfs symmetry spillable 1', []],
     ['SYMMETRY', 'a journal and explicit symmetry', { ...disk, symmetry: true }, 'bfs symmetry spillable 1', []],
     ['SYMMETRY with liveness', 'workers', { workers: 4 }, 'bfs none memory 4', ['symmetry']],
   ])('plans a %s program with %s', (name, _, options, summary, downgrades) => {
@@ -75,8 +77,6 @@ describe('planSearch', () => {
 
   it.each<[ProgramName, string, CheckOptions]>([
     ['safety', 'require --strategy bfs', { ...disk, strategy: 'dfs' }],
-    ['VIEW', 'do not support VIEW Flags', disk],
-    ['VIEW', 'cannot be combined with VIEW Flags', { symmetry: true }],
     ['asymmetric', 'declares no `symmetry`', { symmetry: true }],
     ['safety', 'needs the strategy bfs', { symmetry: true, strategy: 'pct' }],
     ['liveness', 'cannot decide live', { symmetry: true }],

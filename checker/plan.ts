@@ -37,6 +37,8 @@ export type ReductionPlan =
       readonly kind: 'symmetry'
       /** True if the model requested it and the user did not. If the search then fails, it restarts without symmetry. */
       readonly isOptional: boolean
+      /** If present, states are equal if a permutation maps the view of one to the view of the other. */
+      readonly view?: StateEquivalence
     }
 
 /** `checkpointed` saves checkpoints but holds all states in memory. `spillable` may also evict the states that it has saved. */
@@ -143,9 +145,7 @@ export function downgradeReason({ downgrades }: SearchPlan, option: Downgrade['o
  * @throws UserError `bad-option` if the search does not support checkpoints
  */
 export function planCheckpoints(program: Program, strategy: Strategy = 'bfs'): Exclude<StoragePlan, 'memory'> {
-  const view = program.alikeBy
   if (strategy !== 'bfs') throw badOption('--disk and --resume require --strategy bfs')
-  if (view !== null) throw badOption(`--disk and --resume do not support ${view.name}; remove it, or check without --disk`)
   // The liveness graph takes more memory than the states do, so spilling them would gain little.
   return hasLiveness(program) ? 'checkpointed' : 'spillable'
 }
@@ -181,8 +181,6 @@ function planReduction(
   const isOptional = options.symmetry === undefined && program.model.spec.isReduced === true
   if (options.symmetry !== true && !isOptional) return withoutSymmetry(false)
   if (isOptional && symmetryFailure !== null) return withoutSymmetry(symmetryFailure)
-  // A search with checkpoints cannot start over if the model turns out not to be symmetric.
-  if (isOptional && options.journal !== undefined) return withoutSymmetry('with --disk, it is used only if --symmetry is given')
 
   const reject = (message: string) => {
     if (isOptional) return withoutSymmetry(messageWithoutFix(badOption(message)))
@@ -194,16 +192,19 @@ function planReduction(
   }
   const conflict = findSymmetryConflict(program, strategy)
   if (conflict !== null) return reject(conflict)
-  return { reduction: { kind: 'symmetry', isOptional }, symmetryDropped: false }
+  const saved = options.journal?.saved?.checkpoint
+  if (isOptional && saved !== undefined && saved.symmetry === undefined) return withoutSymmetry('the checkpoint was saved without it')
+  return { reduction: { kind: 'symmetry', isOptional, ...(view !== null && { view }) }, symmetryDropped: false }
 }
 
 /** Returns an error message if symmetry reduction would be unsound or is not implemented for this search. */
 function findSymmetryConflict({ model, properties, unchecked, alikeBy }: Program, strategy: Strategy): string | null {
-  if (alikeBy !== null) return `symmetry cannot be combined with ${alikeBy.name}; check without symmetry`
   if (strategy !== 'bfs') return `symmetry needs the strategy bfs, not ${strategy}`
   const [part] = [...properties].find(([, { partOf }]) => partOf !== undefined && unchecked.includes(partOf)) ?? []
   if (part !== undefined)
     return `symmetry cannot decide ${part} without the other parts of its formula; check them all, or check without symmetry`
+  // A view leaves liveness undecided, with or without symmetry.
+  if (alikeBy !== null) return null
   const [liveness] = [...properties].find(([, property]) => isLiveness(property)) ?? []
   if (liveness !== undefined)
     return `symmetry cannot decide ${liveness} of model ${model.name}: liveness depends on the identity of each process along an execution; check the other properties alone, or check without symmetry`

@@ -7,7 +7,7 @@ import type { LivenessProperty, PropertyBuilder, StateProperty, StepProperty } f
 import type { Layout } from '../checker/language/state.ts'
 import type { Symmetry } from '../checker/language/symmetry.ts'
 import { memoize } from '../core/collections.ts'
-import { badModel, UserError } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import { sameJson } from '../core/json.ts'
 import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
 import type { SpecificationSource } from './resolve/program.ts'
@@ -17,14 +17,13 @@ import type { TraceStep } from '../checker/language/trace.ts'
 import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
 import type { Cells } from './semantics/store.ts'
-import { symmetryOf } from './semantics/symmetry.ts'
 import { Specification, type TlaSettings } from './specification.ts'
 import type { Subaction } from './subactions.ts'
 import { type ConfiguredValue, parseConstant, type TlcConfiguration } from './syntax/configuration.ts'
 import { itfOf } from './values/itf.ts'
 import { parseValueText } from './values/stored.ts'
 import { tlcOf } from './values/tlc.ts'
-import { type Operand, textOf } from './values/value.ts'
+import { textOf } from './values/value.ts'
 
 type ConstantOverride = number | boolean | string
 
@@ -91,7 +90,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
       ignoreOutside: `the state space is constrained by ${configuration.constraints.join(' and ')}, as in TLC`,
     }),
     ...(configuration.symmetry !== null && {
-      symmetry: (c) => buildSymmetry(at(c), processesAt(at(c)), configuration.symmetry as string),
+      symmetry: (c) => at(c).describeSymmetry?.((value) => processesAt(at(c)).numberOf(textOf(value))) as Symmetry,
       isReduced: true,
     }),
     ...(configuration.view !== null && {
@@ -124,16 +123,6 @@ function aliasAt(specification: Specification, name: string): TlcFormat['alias']
       return position === undefined ? evaluate() : specification.runtime.within({ position }, evaluate)
     },
   }
-}
-
-function buildSymmetry(specification: Specification, processes: Processes, name: string): Symmetry {
-  const sets = specification.symmetrySets(name)
-  const isCertain = (isFixed: (value: Operand) => boolean): boolean => specification.isSymmetric(isFixed)
-  if (sets !== null)
-    return symmetryOf(sets, specification.storage, (value) => processes.numberOf(textOf(value)), isCertain, 'check without symmetry')
-  throw badModel(
-    `SYMMETRY ${name} is not supported, because it is not a union of Permutations(S) over disjoint sets of model values; check without symmetry`,
-  )
 }
 
 /** Returns the model's description, which mentions any action constraints. */

@@ -1,5 +1,6 @@
 /** Compiles a module and its configuration into initial states, actions and properties. */
 import type { StateEquivalence } from '../checker/language/model.ts'
+import type { Symmetry } from '../checker/language/symmetry.ts'
 import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
@@ -16,15 +17,14 @@ import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
 import { splitInvariant } from './semantics/invariants.ts'
 import { storeFromValues, TlaMachine } from './semantics/machine.ts'
 import type { Formula, Scope } from './semantics/scope.ts'
-import { isSyntacticallySymmetric } from './semantics/static-symmetry.ts'
 import { type Cells, Storage } from './semantics/store.ts'
-import { symmetrySetsOf } from './semantics/symmetry.ts'
 import { ValueRules } from './semantics/value-rules.ts'
 import { compileSubactions, type Subaction } from './subactions.ts'
+import { DeclaredSymmetry } from './symmetry.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import { type Expression, type Module, type NameExpression, type SourcePlace, sourceName } from './syntax/tree.ts'
 import { ValueOrder } from './values/order.ts'
-import { functionOf, LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
+import { functionOf, LazySet, ListedSet, type ModelValue, sequence, type TlaValue } from './values/value.ts'
 
 type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 
@@ -46,6 +46,8 @@ export class Specification {
   readonly randomStep: NameExpression | null
   readonly storage: Storage
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
+  /** Describes the SYMMETRY, given the process number of each model value. `null` if the configuration has none. */
+  readonly describeSymmetry: ((numberOf: (value: ModelValue) => number) => Symmetry) | null
   readonly #machine: TlaMachine
   readonly #compiler: Compiler
   readonly #initial: readonly (readonly TlaValue[])[]
@@ -84,6 +86,8 @@ export class Specification {
       taken: (action, scope) => ({ run: this.#compileActionTest(action, scope, false), level: 2, from: 0 }),
     })
     this.#search = new ActionCompiler(this.#compiler)
+    const symmetry =
+      configuration.symmetry === null ? null : new DeclaredSymmetry(configuration.symmetry, this.#compiler, (name) => this.named(name))
     this.#checkConstants()
     this.#checkAssumptions()
     const { init, next, fairnessClaims: promises } = this.#behaviour(source.module)
@@ -103,6 +107,16 @@ export class Specification {
       storage: this.storage,
       shouldExplore: () => !this.#isConstrained || this.#shouldExploreStep(),
     })
+    this.describeSymmetry =
+      symmetry?.describe.bind(symmetry, {
+        configuration,
+        storage: this.storage,
+        next,
+        actions: this.actions,
+        isTrusted: settings.trustSymmetry === true,
+        concernsSteps: (name) => this.claims(name).some(({ kind }) => kind !== 'always' && kind !== 'begins'),
+        inState: (evaluate) => this.#inState(evaluate),
+      }) ?? null
     this.runtime.context = null
   }
 
@@ -137,20 +151,6 @@ export class Specification {
   holdsWithoutState(name: string): boolean {
     Object.assign(this.#machine, { store: null, after: null, next: [] })
     return this.#compiler.formula(this.named(name))()
-  }
-
-  /** Returns the symmetry sets of a SYMMETRY definition, or null if its form is unsupported. */
-  symmetrySets(name: string): readonly (readonly ModelValue[])[] | null {
-    const { body, scope } = this.named(name)
-    return symmetrySetsOf(this.#compiler.code(body, scope, 'now').run() as Operand)
-  }
-
-  /** Returns true if the behaviour, properties and constraints are all syntactically symmetric. */
-  isSymmetric(isFixed: (value: Operand) => boolean): boolean {
-    const { specification, init, next, invariants, properties, constraints, actionConstraints } = this.#configuration
-    const names = [specification, init, next, ...invariants, ...properties, ...constraints, ...actionConstraints]
-    const formulas = names.flatMap((name) => (name === null ? [] : [this.named(name)]))
-    return isSyntacticallySymmetric(this.#compiler, formulas, isFixed)
   }
 
   /** Infers the ranges of set variables from type invariants such as `open \subseteq Clients`. */

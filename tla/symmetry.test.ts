@@ -69,18 +69,31 @@ describe('SYMMETRY', () => {
   })
 
   it.each([
-    ['Known', true],
-    ['Few', true],
-    ['Paired', true],
-    // The syntactic check cannot prove these symmetric.
-    ['Counted', false],
-    ['Sized', false],
-    ['Listed', false],
-    ['Spelt', false],
-    ['InTurn', false],
-    ['FromFirst', false],
-  ])('the syntactic check on %s returns %s', (invariant, isCertain) => {
-    expect(program(asked(`SYMMETRY All INVARIANT ${invariant}`)).symmetry?.().isCertain).toBe(isCertain)
+    ['Known', 'never'],
+    ['Few', 'never'],
+    ['Paired', 'never'],
+    ['Counted', 'after a tie'],
+    ['Sized', 'now'],
+    ['Spelt', 'now'],
+    ['InTurn', 'now'],
+    ['FromFirst', 'now'],
+  ])('after a search, the invariant %s needs verification %s', (name, expected) => {
+    const model = asked(`SYMMETRY All INVARIANT ${name}`)
+    check(model)
+    const isSuspect = program(model).symmetry?.().ofValues?.watch({ kind: 'property', name })
+    expect(isSuspect === null ? 'never' : isSuspect?.() ? 'now' : 'after a tie').toBe(expected)
+  })
+
+  it('accepts a set of permutations that generates only part of the full group', () => {
+    const model = asked('SYMMETRY Round INVARIANT Known', 'p1, p2, p3')
+    const { distinct, symmetry } = check(model)
+    expect(symmetry?.states).toBe(check(model, { symmetry: false }).distinct)
+    expect(distinct).toBeGreaterThan(check(asked('SYMMETRY All INVARIANT Known', 'p1, p2, p3')).distinct)
+  })
+
+  it('accepts a function that is initially defined for only some of the values', () => {
+    const [partly, whole] = ['Partly', 'Init'].map((init) => check(asked('SYMMETRY All INVARIANT Known Sized', 'p1, p2, p3', init)))
+    expect(partly).toMatchObject({ verdict: 'holds', distinct: whole?.distinct, symmetry: { isLowerBound: true } })
   })
 
   it('yields shortest counterexamples that replay', () => {
@@ -91,11 +104,11 @@ describe('SYMMETRY', () => {
   })
 
   it('is disabled, with a reason, for an asymmetric specification or a liveness property', () => {
-    const [wrong, whole] = [asked('SYMMETRY All', 'p1, p2, p3', 'Partly'), asked('SYMMETRY All PROPERTY Answered')]
+    const [wrong, whole] = [asked('SYMMETRY All INVARIANT InTurn'), asked('SYMMETRY All PROPERTY Answered')]
     expect(check(wrong)).toMatchObject({
       distinct: check(wrong, { symmetry: false }).distinct,
       symmetry: null,
-      unreduced: 'symmetry: last initially has a value at p2, but not at p3',
+      unreduced: expect.stringContaining('property InTurn behaves differently when p1 and p2 are swapped; --trust-symmetry') as string,
     })
     expect(check(whole)).toMatchObject({
       verdict: 'violated',
@@ -109,18 +122,15 @@ describe('SYMMETRY', () => {
   it.each([
     // No representative state violates this invariant.
     ['an invariant names a model value', 'SYMMETRY All INVARIANT InTurn', 'property InTurn behaves differently when p1 and p2'],
-    ['an invariant names a model value in the range of a set', 'SYMMETRY All INVARIANT FromFirst', 'the declared elements of sent include'],
     [
-      'a function is initially defined for only some of the values',
-      'SYMMETRY All',
-      'last initially has a value at p2, but not at p3',
-      'Partly',
+      'an invariant names a model value in the range of a set',
+      'SYMMETRY All INVARIANT FromFirst',
+      'property FromFirst behaves differently',
     ],
-    ['it has some permutations only', 'SYMMETRY Round', 'SYMMETRY Round is not supported'],
     ['it is not about model values', 'SYMMETRY Strings', 'SYMMETRY Strings is not supported'],
     ['it is not a set', 'SYMMETRY Seven', 'SYMMETRY Seven is not supported'],
     ['there is none', '', 'model Test declares no SYMMETRY'],
-  ])('is rejected when %s', (_, configuration, message, init = 'Init') => {
-    expect(refusal(asked(configuration, 'p1, p2, p3', init))).toContain(message)
+  ])('is rejected when %s', (_, configuration, message) => {
+    expect(refusal(asked(configuration, 'p1, p2, p3'))).toContain(message)
   })
 })

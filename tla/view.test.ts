@@ -1,7 +1,9 @@
 /** Compares VIEW with a plain breadth-first search that follows TLC's semantics. */
 import { describe, expect, it } from 'vitest'
-import { check, program } from '../checker/index.ts'
-import { planCheckpoints } from '../checker/plan.ts'
+import { check } from '../checker/index.ts'
+import { checkWithResumes, comparableResult } from '../checker/testing/memory-journal.ts'
+import { setForTest } from '../checker/testing/settings.ts'
+import { tuning } from '../checker/wasm/tuning.ts'
 import { replay } from '../traces/document/replay.ts'
 import { specification } from './testing/specification.ts'
 
@@ -132,18 +134,10 @@ Values == [f |-> f, s |-> s]`
     expect(check(model, { strategy: 'dfs' })).toMatchObject({ verdict: 'holds', alikeBy: null })
   })
 
-  it('rejects checkpointing when the configuration has a VIEW', () => {
+  it.each([false, true])('resumes from a checkpoint with the same result (states on disk: %s)', (isOnDisk) => {
     const model = specification(clock, `${given(12)} SPECIFICATION Spec VIEW Hands`)
-    expect(() => planCheckpoints(program(model))).toThrow('--disk and --resume do not support VIEW Hands')
-  })
-
-  it('disables SYMMETRY and reports the reason', () => {
-    const configuration = `${given(12)} SPECIFICATION Spec VIEW Hands`
-    const { distinct } = check(specification(clock, configuration))
-    expect(check(specification(clock, `${configuration} SYMMETRY All`))).toMatchObject({
-      distinct,
-      symmetry: null,
-      unreduced: 'symmetry cannot be combined with VIEW Hands',
-    })
+    const expected = comparableResult(check(model))
+    setForTest(tuning, { windowStates: 1 })
+    expect(comparableResult(checkWithResumes(model, {}, [1, 5], isOnDisk))).toEqual(expected)
   })
 })

@@ -36,6 +36,8 @@ class ElementSlots {
 export interface ExpandedShape extends StateShape {
   /** Reassembles the value of a model slot from the engine's slots. */
   readonly gather: (slot: number, valueOf: (slot: number) => Json) => Json
+  /** The inverse of `gather`: returns the values of the engine's slots, given those of the model's. */
+  readonly scatter: (values: readonly Json[]) => readonly Json[]
   /** The number of model slots. The element slots follow them. */
   readonly modelSlotCount: number
   /** Extends a symmetry over the model's slots to the element slots. */
@@ -73,6 +75,15 @@ export function expandSets(shape: StateShape): ExpandedShape {
         byElement(after),
         (slot) => isUnchanged(slot) && (sets.get(slot)?.all ?? []).every((bit) => isUnchanged(bit.slot)),
       ),
+    scatter: (values) => {
+      const all = slots.map((_, slot) => (slot < values.length ? (values[slot] as Json) : false))
+      for (const [slot, bits] of sets) {
+        const elements = values[slot] as readonly Json[]
+        all[slot] = sorted(elements.filter((element) => bits.of(element) === undefined))
+        for (const bit of elements.map((element) => bits.of(element))) if (bit !== undefined) all[bit.slot] = true
+      }
+      return all
+    },
     gather: (slot, valueOf) => {
       const bits = sets.get(slot)
       return bits === undefined ? valueOf(slot) : members(bits, valueOf(slot), (bit) => valueOf(bit) === true)
@@ -87,6 +98,7 @@ function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: Read
     nameOf: (id) => symmetry.nameOf(id),
     remedy: symmetry.remedy,
     isCertain: symmetry.isCertain === true,
+    ...(symmetry.ofValues !== undefined && { ofValues: symmetry.ofValues }),
     findUnusedAnnotations: () => symmetry.findUnusedAnnotations?.() ?? [],
     slot: (slot, to) => {
       const origin = elementSlots.get(slot)

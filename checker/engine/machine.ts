@@ -126,6 +126,13 @@ export class Machine {
     return Object.fromEntries(slots.slice(0, own).map(({ name }, slot) => [name, gather(slot, valueOf)]))
   }
 
+  /** The inverse of `record`. */
+  encode(record: Readonly<Record<string, Json>>): Int32Array {
+    this.values.fresh = true
+    const values = this.#shape.scatter(this.given.shape.slots.map(({ name }) => record[name] as Json))
+    return Int32Array.from(values, (value, slot) => this.values.intern(slot, value))
+  }
+
   /** Returns the number of distinct values that each slot or family has had. Sets that are spread over several slots are omitted. */
   distinctValues(): Record<string, number> {
     const { slots, modelSlotCount: own } = this.#shape

@@ -11,6 +11,7 @@ import { nearest, suggest } from '../../core/names.ts'
 import { requireOptions } from '../../core/options.ts'
 import { kindOf } from './actions.ts'
 import type { FlatSlot, Layout } from './state.ts'
+import type { ValueSymmetry } from './value-symmetry.ts'
 
 /** A permutation of process IDs. It maps any other number to itself. */
 export type Renaming = (number: number) => number
@@ -52,6 +53,8 @@ export interface Symmetry {
   readonly remedy: string
   /** Whether symmetry is already established, so that the engine need not verify it. */
   readonly isCertain?: boolean
+  /** Present if the permutations are defined on values, which allows views, asymmetric layouts and a weaker verification. */
+  readonly ofValues?: ValueSymmetry
   /** Returns the slot to which a permutation moves this slot's value. Slots of one family move to one family. */
   slot(slot: number, to: Renaming): number
   /** Applies a permutation to a slot's value. For collections, the engine calls `element` instead. */

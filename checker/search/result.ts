@@ -69,7 +69,12 @@ export interface CheckResult {
   /** Structurally different states reached, initial ones included. */
   readonly distinct: number
   /** With symmetry reduction: the number of orbits explored, which equals `distinct`, and the total number of states in them. */
-  readonly symmetry: { readonly orbits: number; readonly states: number } | null
+  readonly symmetry: {
+    readonly orbits: number
+    readonly states: number
+    /** Set if the orbits may contain unreachable states, as when a CHOOSE breaks a tie. `states` then counts one state per orbit. */
+    readonly isLowerBound?: true
+  } | null
   /** Why symmetry reduction was not used although the model requests it; otherwise `null`. */
   readonly unreduced: string | null
   /** The name of the VIEW by which states were compared, or `null` if whole states were compared. */

@@ -43,6 +43,22 @@ export class DiskCanonicalSet extends CanonicalSet {
   }
 }
 
+/**
+ * Creates a set that starts with the states of `store`, or empty and in memory if there is no store.
+ * @param recycled an index whose memory is reused
+ */
+export function createCanonicalSet(
+  canonicalizer: Canonicalizer,
+  layout: StateLayout,
+  store: ExternalStateLog | null,
+  reserve: (bytes: number) => void,
+  recycled: FingerprintIndex | null = null,
+): CanonicalSet {
+  return store === null
+    ? CanonicalSet.inMemory(canonicalizer, layout, reserve)
+    : new DiskCanonicalSet(canonicalizer, layout, store, reserve, recycled)
+}
+
 /** Whether this is one of the JavaScript sets that are backed by a `ExternalStateLog`. */
 export function isDiskSet(table: VisitedSet): table is DiskVisitedSet | DiskCanonicalSet {
   return table.isExternal && !table.isCompiled

@@ -34,6 +34,12 @@ export class Checkpointer {
    * @param trySpill returns true if it has arranged for the states to stay in the journal
    */
   restore({ checkpoint, states }: NonNullable<Journal['saved']>, trySpill: () => boolean): void {
+    const { reduction } = this.#search
+    if (checkpoint.symmetry !== undefined && reduction === undefined)
+      throw badOption('the checkpoint was saved with symmetry reduction; resume without --no-symmetry, or start a new search')
+    if (checkpoint.symmetry === 'trusted' && reduction?.isTrusted === false)
+      throw badOption('the checkpoint was saved without verifying the symmetry; resume with --trust-symmetry, or start a new search')
+    reduction?.resume(checkpoint.levels.at(-1) ?? 0)
     try {
       this.states.restore(states, trySpill)
     } catch (error) {
@@ -45,7 +51,7 @@ export class Checkpointer {
   }
 
   save(at: Pick<Checkpoint, 'levels' | 'generated' | 'terminal'>): void {
-    const { space, findings } = this.#search
+    const { space, findings, reduction } = this.#search
     const { machine } = space
     const saved = (found: SearchFinding): SavedFound => {
       const { state, instance } = found.place
@@ -61,6 +67,7 @@ export class Checkpointer {
       effective: [...machine.successors.entries.effectiveActions],
       fairSteps: machine.actions.fairSteps,
       modelRuns: machine.memo.runs,
+      ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
       findings: {
         statesThen: findings.statesThen,
         violations: findings.violations.map(saved),

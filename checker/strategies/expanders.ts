@@ -31,10 +31,9 @@ export class JavaScriptExpander implements Expander {
     const { space, reduction } = search
     const depth = this.#currentDepth()
     space.load(from)
-    reduction?.check(space.values)
     const firstNew = space.table.size
     const count = space.expand()
-    reduction?.checkPruned()
+    reduction?.checkExpanded()
     this.generated += count
     if (count === 0) {
       this.terminal++

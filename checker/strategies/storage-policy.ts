@@ -11,8 +11,7 @@ import type { StateEquivalence } from '../language/model.ts'
 import type { SymmetryReduction } from '../reduction/symmetry/reduction.ts'
 import { ViewCanonicalizer } from '../reduction/view.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
-import { CanonicalSet } from '../store/canonical-set.ts'
-import { isDiskSet } from '../store/disk-canonical-set.ts'
+import { createCanonicalSet, isDiskSet } from '../store/disk-canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
@@ -58,7 +57,7 @@ export class StoragePolicy {
     const { machine, boundary, table } = space
     if (symmetry !== null) space.replaceVisitedSet(symmetry.createVisitedSet(table.layout))
     else if (view !== null)
-      space.replaceVisitedSet(CanonicalSet.inMemory(new ViewCanonicalizer(machine, boundary, view), table.layout, reserve))
+      space.replaceVisitedSet(createCanonicalSet(new ViewCanonicalizer(machine, boundary, view), table.layout, null, reserve))
   }
 
   constructor(search: Search, parents: StateIntArray, journalStates: BlockStateLog | null, onFinding: WasmExpanderOptions['found']) {
@@ -174,14 +173,22 @@ export class StoragePolicy {
 
   /** Evicts states once they fill a window, switching to a disk-backed set first if necessary. An external WebAssembly set evicts its own. */
   #spillInJavaScript(size: number): void {
-    const { space, reduction, limits } = this.#search
+    const { space } = this.#search
     const { table } = space
     const store = this.#disk
     const fillsWindow = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
     if (isDiskSet(table) && fillsWindow(table.index.states.recent)) table.flush()
     if (table.isExternal || !fillsWindow(size) || store === null) return
     store.flush()
-    const layout = table.layout.wider()
-    space.replaceVisitedSet(reduction?.createVisitedSet(layout, store) ?? new DiskVisitedSet(layout, store, limits.reserve, null))
+    space.replaceVisitedSet(this.#createDiskSet(table.layout.wider(), store))
+  }
+
+  #createDiskSet(layout: StateLayout, store: ExternalStateLog): VisitedSet {
+    const { space, reduction, alikeBy, limits } = this.#search
+    const { machine, boundary } = space
+    if (reduction !== undefined) return reduction.createVisitedSet(layout, store)
+    const view = alikeBy === undefined ? null : machine.program.alikeBy
+    if (view === null) return new DiskVisitedSet(layout, store, limits.reserve, null)
+    return createCanonicalSet(new ViewCanonicalizer(machine, boundary, view), layout, store, limits.reserve)
   }
 }

@@ -57,6 +57,12 @@ export class MemoryJournal extends MemoryBlockStore implements Journal {
     this.#savedBlocks = this.blocks.length
   }
 
+  clear(): void {
+    this.#checkpoint = null
+    this.blocks.length = 0
+    this.queue.clear()
+  }
+
   override add({ values, ...block }: JournalStates): void {
     this.blocks.push({ ...block, values: JSON.parse(JSON.stringify(values)) as typeof values })
   }

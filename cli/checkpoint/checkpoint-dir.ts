@@ -4,7 +4,7 @@
  * A checkpoint that this version cannot trust is never modified: the search restarts in a subdirectory `restart-N`, which later runs resume.
  * Revalidating the old states instead would mean expanding each of them again, which is the same work.
  */
-import { existsSync, mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { memoryUsage } from 'node:process'
 import type { Program } from '../../checker/index.ts'
@@ -220,8 +220,11 @@ function openJournal({ location, manifest, identity }: Start, lock: DirectoryLoc
     for (const part of late) digested.add(part)
     if (late.length > 0) files = { ...digestSources([main as string, ...late]), ...files }
   }
+  let saved = manifest && { checkpoint: manifest.checkpoint, states: log.restore(manifest.bytes) }
   return {
-    saved: manifest && { checkpoint: manifest.checkpoint, states: log.restore(manifest.bytes) },
+    get saved() {
+      return saved
+    },
     save: (blocks, checkpoint) => {
       for (const block of blocks) log.add(block)
       log.sync()
@@ -229,6 +232,12 @@ function openJournal({ location, manifest, identity }: Start, lock: DirectoryLoc
         addLateFiles()
         writeManifest(join(location.path, 'search.json'), { search: { ...identity, files }, bytes: log.bytes, checkpoint })
       })
+    },
+    clear: () => {
+      // The manifest goes first, so that it never describes states that are missing.
+      guard.write(() => rmSync(join(location.path, 'search.json'), { force: true }))
+      log.clear()
+      saved = null
     },
     store: log,
   }

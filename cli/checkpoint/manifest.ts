@@ -51,6 +51,7 @@ const checkpoint = z.object({
   effective: counts,
   fairSteps: z.array(z.object({ action: count, args: z.array(z.custom<Json>()) })),
   modelRuns: count,
+  symmetry: z.enum(['verified', 'trusted']).optional(),
   findings: z.object({ statesThen: count.nullable(), violations: found, first: found }),
 } satisfies Record<keyof Checkpoint, z.ZodType>)
 

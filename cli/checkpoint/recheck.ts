@@ -16,7 +16,7 @@ const timeMs = 2000
 const savedKinds: readonly string[] = ['always', 'sometimes', 'step', 'deadlock']
 
 /** Describes the first disagreement between the model and the checkpoint, or returns null if none is found. */
-export function findDisagreement(model: Model, request: CheckRequest, { levels, findings }: Checkpoint): string | null {
+export function findDisagreement(model: Model, request: CheckRequest, { levels, findings, symmetry }: Checkpoint): string | null {
   let total = 0
   const depth = levels.filter((states) => {
     total += states
@@ -26,7 +26,7 @@ export function findDisagreement(model: Model, request: CheckRequest, { levels, 
   // Expands every level but the last, as the saved search had done when it reached this depth.
   const result = check(model, {
     ...pick(request, ['constants', 'bugs', 'properties', 'fairness', 'witness', 'maxViolations', 'checkPurity']),
-    symmetry: request.symmetry === true,
+    symmetry: request.symmetry === true || symmetry !== undefined,
     maxDepth: depth - 1,
     timeMs,
   })

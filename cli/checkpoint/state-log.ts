@@ -24,7 +24,7 @@ interface BlockLocation {
 export class StateLog implements JournalStore {
   readonly queue: FileQueue
   readonly #fd: number
-  readonly #file: ChecksummedFile
+  #file: ChecksummedFile
   readonly #guard: StorageGuard
   readonly #blocks: BlockLocation[] = []
 
@@ -43,6 +43,14 @@ export class StateLog implements JournalStore {
   truncate(length: number): void {
     if (fstatSync(this.#fd).size < length) throw this.#guard.damaged()
     this.#guard.write(() => ftruncateSync(this.#fd, length))
+  }
+
+  /** Discards all blocks. */
+  clear(): void {
+    this.truncate(0)
+    this.#file = new ChecksummedFile(this.#fd, this.#guard)
+    this.#blocks.length = 0
+    this.queue.clear()
   }
 
   /** Verifies and yields the blocks in the first `length` bytes. Must run to its end before any other block is added or read. */

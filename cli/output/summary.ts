@@ -76,7 +76,9 @@ export function summaryText(
 export function verdictReason(result: CheckResult): string {
   const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
   const held = describeBuiltInChecks(result) ?? (result.unchecked.length === 0 ? 'every property holds' : 'every checked property holds')
-  const [seen, orbits] = [statesSeen(result), result.symmetry === null ? '' : `, as ${plural(result.symmetry.orbits, 'orbit')}`]
+  const seen = statesSeen(result)
+  const orbits =
+    result.symmetry === null ? '' : result.symmetry.isLowerBound ? ', up to symmetry' : `, as ${plural(result.symmetry.orbits, 'orbit')}`
   const apart = viewQualifier(result)
   const why = match(result)
     .with({ verdict: 'holds', witness: P.string }, ({ witness }) => `${witness} has a witness; ${plural(seen, 'state')} explored${orbits}`)
@@ -159,7 +161,13 @@ function coverageLines(result: CheckResult, program: Program, stopped: boolean):
   const { strategy, symmetry, generated, depth, levels, terminal, outside, walks, limit } = result
   const lines: string[] = []
   const walked = walks === null ? '' : ` in ${plural(walks, 'walk')}`
-  const states = `${symmetry === null ? '' : `${plural(symmetry.orbits, 'orbit')} of `}${plural(statesSeen(result), 'distinct state')}`
+  const distinct = plural(statesSeen(result), 'distinct state')
+  const states =
+    symmetry === null
+      ? distinct
+      : symmetry.isLowerBound
+        ? `${distinct} up to symmetry`
+        : `${plural(symmetry.orbits, 'orbit')} of ${distinct}`
   lines.push(`${states}${walked}, ${formatCount(generated)} generated, depth ${formatCount(depth)}`)
   if (result.alikeBy !== null) lines.push(`states are deduplicated by ${result.alikeBy}; only the first with each value is explored`)
   if (symmetry !== null) lines.push('all other counts include only one representative state per orbit')

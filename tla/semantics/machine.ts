@@ -13,6 +13,7 @@ import {
 } from '../values/value.ts'
 import { type Changes, partAt, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
+import type { TieDetector } from './ties.ts'
 import type { ValueRules } from './value-rules.ts'
 
 /** Read access to the variables of a state. The fine-grained methods keep read sets small. */
@@ -82,6 +83,8 @@ export class TlaMachine {
   readonly ranges: Map<number, Operand> = new Map()
   /** Incremented whenever the current state changes, to invalidate per-state caches. */
   stateEpoch = 0
+  /** Present if the configuration has a SYMMETRY. */
+  ties: TieDetector | null = null
   #store: VariableStore | null = null
   /** The complete next state when a given step is being checked, or null while successors are being generated. */
   after: VariableStore | null = null

@@ -1,22 +1,29 @@
 /**
- * A conservative syntactic check that formulas are invariant under permutations of model values. If it passes, symmetry need not be
- * verified state by state. It fails for formulas that name a permuted value or use CHOOSE or an order-dependent operator.
+ * A conservative syntactic check that formulas commute with permutations of model values. They do unless they name a permuted value, use an
+ * order-dependent operator, or break a tie with CHOOSE. Only the last needs a test at run time; see ties.ts.
  */
 
+import { getOrMake } from '../../core/get-or-make.ts'
 import { isBuiltinValue } from '../library/modules.ts'
 import { temporalInfixOperators } from '../syntax/lexicon.ts'
-import type { Bound, Expression } from '../syntax/tree.ts'
+import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
 import type { Operand } from '../values/value.ts'
-import { noLocals } from './code.ts'
+import { noLocals, tryEvaluate } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Binding, Formula, Scope } from './scope.ts'
 
 /**
- * Returns true if the formulas are provably symmetric.
+ * Returns the CHOOSE expressions in the formulas, which are symmetric in every evaluation in which none of these has a tie. Returns
+ * `'unknown'` if the formulas may be asymmetric for another reason.
  *
  * @param isFixed returns true if every permutation maps the value to itself
  */
-export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly Formula[], isFixed: (value: Operand) => boolean): boolean {
+export function findOrderDependence(
+  compiler: Compiler,
+  formulas: readonly Formula[],
+  isFixed: (value: Operand) => boolean,
+): readonly SourcePlace[] | 'unknown' {
+  const choices = new Set<SourcePlace>()
   const seen = new Set<Binding>()
   /** Checks a definition once, which also ends recursion. */
   const once = (binding: Binding, body: Expression, scope: Scope): boolean => {
@@ -77,6 +84,8 @@ export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly 
           areSymmetric([e.args, e.path.map(({ args }) => args)], scope) && (temporalInfixOperators.has(e.name) || isNameSymmetric(e, scope))
         )
       case 'choose':
+        choices.add(e.place)
+        return isBinderSymmetric([e.bound], e.body, scope)
       case 'hidden':
         return false
       case 'lambda':
@@ -104,7 +113,33 @@ export function isSyntacticallySymmetric(compiler: Compiler, formulas: readonly 
       }
     }
   }
-  return formulas.every(({ body, scope }) => isSymmetric(body, scope))
+  return tryEvaluate(() => formulas.every(({ body, scope }) => isSymmetric(body, scope))) ? [...choices] : 'unknown'
+}
+
+/**
+ * Returns the parts of a next-state action on which each named action depends. It descends as `alternativesOf` does, but leaves quantifiers
+ * unexpanded, since an alternative for one model value is not symmetric by itself. A disjunct counts for every operator that encloses it,
+ * and the quantified sets and arguments on the way count for all actions.
+ */
+export function splitNextByAction(compiler: Compiler, next: Formula): ReadonlyMap<string, readonly Formula[]> {
+  const shared: Formula[] = []
+  const byName = new Map<string, Formula[]>()
+  const visit = (e: Expression, scope: Scope, names: readonly string[]): void => {
+    const share = (parts: readonly Expression[]): number => shared.push(...parts.map((body) => ({ body, scope, fresh: [] })))
+    const binding = e.kind === 'name' ? tryEvaluate(() => compiler.resolve(e, scope).binding) : null
+    if (e.kind === 'or') for (const part of e.parts) visit(part, scope, names)
+    else if (e.kind === 'let') visit(e.body, compiler.define(e.definitions, scope).scope, names)
+    else if (e.kind === 'exists') {
+      share(e.bounds.flatMap(({ set }) => set ?? []))
+      visit(e.body, scope.with(e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, boundPlaceholder])), names)
+    } else if (e.kind === 'name' && binding?.kind === 'operator' && !binding.isRecursive) {
+      share([...e.args, ...e.path.flatMap(({ args }) => args)])
+      visit(binding.body, binding.scope.with(binding.parameters.map(({ name }) => [name, boundPlaceholder])), [...names, binding.name])
+    } else if (binding?.kind === 'expression') visit(binding.body, binding.scope, names)
+    else for (const name of names) getOrMake(byName, name, () => []).push({ body: e, scope, fresh: [] })
+  }
+  visit(next.body, next.scope, ['Next'])
+  return new Map([...byName].map(([name, own]) => [name, [...shared, ...own]]))
 }
 
 /** A placeholder for bound names. Their sets are checked at the binder. */

@@ -8,7 +8,7 @@
  * If a split function later changes its domain, each of its slots holds the array `[text, '', ...]` instead, with one empty string per
  * argument in the function's path. The array's length thus identifies the level that is stored whole.
  */
-import type { Slot } from '../../checker/index.ts'
+import type { Json, Slot } from '../../checker/index.ts'
 import type { JoinedSlots } from '../../checker/language/model.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
 import { badModel } from '../../core/errors.ts'
@@ -133,6 +133,18 @@ export class Storage {
     if (!Array.isArray(held)) return encodeValue(after(decodeValue(held)))
     const [whole, ...signs] = held as readonly string[]
     return [storedText(after(decodeValue(whole as string))), ...signs]
+  }
+
+  /** Applies a permutation of model values to a state in which sets are arrays. The layout need not be symmetric. */
+  permuteState(state: Cells, after: (value: TlaValue) => TlaValue): Record<string, Json> {
+    const variables = this.of(state)
+    const image: Record<string, Json> = Object.create(null) as Record<string, Json>
+    for (const [variable, { name, part, isSet }] of this.#layouts.entries()) {
+      const value = after(variables.whole(variable))
+      if (isSet) image[name] = this.#elements(value)
+      else this.#put(image, part, value)
+    }
+    return image
   }
 
   /** Returns the outermost split functions that are stored whole in any of `states`, with their value in each state. */

@@ -1,73 +1,112 @@
-/** Implements TLC's SYMMETRY: permutations of model values and their effect on states. */
-import type { Json, Renaming } from '../../checker/index.ts'
-import type { Symmetry } from '../../checker/language/symmetry.ts'
-import { groupBy, memoize } from '../../core/collections.ts'
-import { FunctionValue, functionOf, isLazy, ListedSet, ModelValue, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
-import type { Storage, Stored } from './store.ts'
+/** The group of permutations of model values that a SYMMETRY generates, and its effect on values. */
+import { groupBy } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import {
+  FunctionValue,
+  functionOn,
+  indexInDomain,
+  ListedSet,
+  ModelValue,
+  type Operand,
+  setOf,
+  type TlaValue,
+  textOf,
+} from '../values/value.ts'
 
-/** Returns the sets S if `set` is a union of `Permutations(S)` for disjoint sets of model values. Otherwise returns null. */
-export function symmetrySetsOf(set: Operand): readonly (readonly ModelValue[])[] | null {
-  const all = set instanceof ListedSet ? set.elements : null
-  if (!all?.every((one) => one instanceof FunctionValue && setOf(one.values) === one.domain)) return null
-  const byDomain = Object.values(groupBy(all as readonly FunctionValue[], ({ domain }) => domain.id))
-  const sets = byDomain.map((permutations) => (permutations[0] as FunctionValue).domain.elements)
-  const isWhole = byDomain.every(({ length }, i) => length === factorial((sets[i] as readonly TlaValue[]).length))
-  const values = sets.flat()
-  if (!isWhole || !values.every((value) => value instanceof ModelValue) || new Set(values).size < values.length) return null
-  return sets as readonly (readonly ModelValue[])[]
+type MovableTest = (value: TlaValue) => boolean
+
+export class ModelValuePermutation {
+  readonly #members: readonly ModelValue[]
+  readonly #isMovable: MovableTest
+  readonly #cache: Map<TlaValue, TlaValue>
+
+  constructor(members: readonly ModelValue[], images: readonly ModelValue[], isMovable: MovableTest) {
+    this.#members = members
+    this.#isMovable = isMovable
+    this.#cache = new Map(members.map((member, i) => [member, images[i] as ModelValue]))
+  }
+
+  /** Completes "when ..." in a message. */
+  get description(): string {
+    const moved = this.#members.filter((member) => this.apply(member) !== member)
+    if (moved.length === 2) return `${moved.map(textOf).join(' and ')} are swapped`
+    return `${moved.map(textOf).join(', ')} are replaced by ${moved.map(this.apply).map(textOf).join(', ')}`
+  }
+
+  readonly apply = (value: TlaValue): TlaValue => {
+    if (typeof value !== 'object') return value
+    let image = this.#cache.get(value)
+    if (image !== undefined) return image
+    if (!this.#isMovable(value)) return value
+    image = value instanceof ListedSet ? setOf(value.elements.map(this.apply)) : this.#applyToFunction(value as FunctionValue)
+    this.#cache.set(value, image)
+    return image
+  }
+
+  #applyToFunction({ domain, values }: FunctionValue): FunctionValue {
+    if (!this.#isMovable(domain)) return functionOn(domain, values.map(this.apply))
+    const image = this.apply(domain) as ListedSet
+    const moved = values.slice()
+    for (const [i, argument] of domain.elements.entries())
+      moved[indexInDomain(image, this.apply(argument))] = this.apply(values[i] as TlaValue)
+    return functionOn(image, moved)
+  }
+}
+
+export class PermutationGroup {
+  /** The model values that the group permutes. */
+  readonly members: readonly ModelValue[]
+  /** The sets S if the declaration is a union of `Permutations(S)` for disjoint sets, and otherwise `null`. */
+  readonly factors: readonly (readonly ModelValue[])[] | null
+  /** With `factors`, the transpositions of adjacent members of each. Otherwise the declared permutations. */
+  readonly generators: readonly ModelValuePermutation[]
+  readonly #isMovable: MovableTest
+  readonly #permutations: Map<string, ModelValuePermutation> = new Map()
+
+  /** Returns the group that a set generates, or `null` if it is not a set of permutations of model values. */
+  static generatedBy(set: Operand, isMovable: MovableTest): PermutationGroup | null {
+    const isPermutation = (one: TlaValue): one is FunctionValue =>
+      one instanceof FunctionValue && one.values.every((value) => value instanceof ModelValue) && setOf(one.values) === one.domain
+    return set instanceof ListedSet && set.elements.every(isPermutation) ? new PermutationGroup(set.elements, isMovable) : null
+  }
+
+  private constructor(declared: readonly FunctionValue[], isMovable: MovableTest) {
+    const byDomain = Object.values(groupBy(declared, ({ domain }) => domain.id))
+    const sets = byDomain.map((permutations) => (permutations[0] as FunctionValue).domain.elements as readonly ModelValue[])
+    const isWhole = byDomain.every(({ length }, i) => length === factorial((sets[i] as readonly ModelValue[]).length))
+    this.#isMovable = isMovable
+    this.members = [...new Set(sets.flat())]
+    this.factors = isWhole && this.members.length === sets.flat().length ? sets : null
+    this.generators =
+      this.factors?.flatMap((factor) => factor.slice(1).map((other, i) => this.#transposition(factor[i] as ModelValue, other))) ??
+      declared.map((one) => this.permutation((member) => (one.values[one.indexOf(member)] ?? member) as ModelValue))
+  }
+
+  /** Returns the permutation with these images. Equal permutations are one object, so that they share their cache. */
+  permutation(imageOf: (member: ModelValue) => ModelValue): ModelValuePermutation {
+    const images = this.members.map(imageOf)
+    return getOrMake(
+      this.#permutations,
+      images.map(({ id }) => id).join(),
+      () => new ModelValuePermutation(this.members, images, this.#isMovable),
+    )
+  }
+
+  /** Returns all permutations of the group, or `null` if there are more than `max`. */
+  list(max: number): readonly ModelValuePermutation[] | null {
+    const all = new Set([this.permutation((member) => member)])
+    for (const first of all) {
+      if (all.size > max) return null
+      for (const second of this.generators) all.add(this.permutation((member) => second.apply(first.apply(member)) as ModelValue))
+    }
+    return [...all]
+  }
+
+  #transposition(one: ModelValue, other: ModelValue): ModelValuePermutation {
+    return this.permutation((member) => (member === one ? other : member === other ? one : member))
+  }
 }
 
 function factorial(n: number): number {
   return n < 2 ? 1 : n * factorial(n - 1)
-}
-
-/**
- * Builds the engine's description of a symmetry.
- *
- * @param numberOf returns the process number of a model value
- * @param isCertain returns true if the specification is provably symmetric, given a test for values that all permutations fix
- */
-export function symmetryOf(
-  sets: readonly (readonly ModelValue[])[],
-  storage: Storage,
-  numberOf: (value: ModelValue) => number,
-  isCertain: (isFixed: (value: Operand) => boolean) => boolean,
-  remedy: string,
-): Symmetry {
-  const byNumber = new Map(sets.flat().map((value) => [numberOf(value), value]))
-  const valueAt = (number: number): ModelValue => byNumber.get(number) as ModelValue
-  const numbers = new Map([...byNumber].map(([number, value]): [TlaValue, number] => [value, number]))
-  const exchange = (to: Renaming): ((value: TlaValue) => TlaValue) => {
-    const after = memoize((value: TlaValue): TlaValue => {
-      const number = numbers.get(value)
-      return number === undefined ? mapComponents(value, after) : valueAt(to(number))
-    })
-    return after
-  }
-  const transpositions = sets.flatMap((values) =>
-    values.slice(1).map((value, i) => {
-      const [one, other] = [numberOf(values[i] as ModelValue), numberOf(value)]
-      return exchange((number) => (number === one ? other : number === other ? one : number))
-    }),
-  )
-  const isFixed = (value: Operand): boolean => !isLazy(value) && transpositions.every((after) => after(value) === value)
-  const renamed = (_: number, held: Json, to: Renaming): Json => storage.permute(held as Stored, exchange(to))
-  return {
-    ids: sets.map((values) => values.map(numberOf)),
-    nameOf: (number) => valueAt(number).name,
-    remedy,
-    isCertain: isCertain(isFixed),
-    slot: (slot, to) => storage.permutedSlot(slot, exchange(to), remedy),
-    value: renamed,
-    element: renamed,
-    collection: (slot) => (storage.isSet(slot) ? 'unordered' : null),
-  }
-}
-
-/** Applies a function to the direct components of a set or function. */
-function mapComponents(value: TlaValue, after: (part: TlaValue) => TlaValue): TlaValue {
-  if (value instanceof ListedSet) return setOf(value.elements.map(after))
-  if (!(value instanceof FunctionValue)) return value
-  if (value.isSequence) return sequence(value.values.map(after))
-  return functionOf(value.domain.elements.map((argument, i) => [after(argument), after(value.values[i] as TlaValue)]))
 }

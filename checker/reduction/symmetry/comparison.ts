@@ -45,6 +45,8 @@ export class ImageComparison {
   readonly #trie: Trie = new Trie()
   /** The number of recorded evaluations. The tries store each one's sequence number. */
   #count = 0
+  /** The result for each evaluation that belongs to a failed comparison, by sequence number. */
+  readonly #failures: Map<number, Transposition> = new Map()
 
   constructor(transpositions: Transpositions) {
     this.#transpositions = transpositions
@@ -56,9 +58,12 @@ export class ImageComparison {
 
   /** Returns a transposition that breaks the symmetry somewhere in the orbit of `state`, or `null` if there is none. */
   findAsymmetry(part: ComparedPart, state: Int32Array): Transposition | null {
-    if (part.root !== 0 && this.#trie.find(part.root, state) >= 0) return null
+    const known = part.root === 0 ? -1 : this.#trie.find(part.root, state)
+    if (known >= 0) return this.#failures.get(known) ?? null
+    const first = this.#count
     let found = this.#compareAll(part, state)
     while (found === 'again') found = this.#compareAll(part, state)
+    if (found !== null) for (let sequence = first; sequence < this.#count; sequence++) this.#failures.set(sequence, found)
     return found
   }
 
@@ -73,6 +78,8 @@ export class ImageComparison {
         // Transposing only the slots in the read set is enough for the lookup.
         this.#transpositions.applyToSlots(current.part.slots, transposition, current.state, after)
         const sequence = other.root === 0 ? -1 : this.#trie.find(other.root, after)
+        const failure = this.#failures.get(sequence)
+        if (failure !== undefined) return failure
         let evaluation = sequence < 0 ? null : evaluations[sequence - first]
         if (!evaluation) {
           const whole = new Int32Array(state.length)

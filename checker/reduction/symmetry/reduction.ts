@@ -1,39 +1,81 @@
 /** Symmetry reduction: supplies visited sets that store one state per orbit, and verifies during the search that the model is symmetric. */
 
-import { badModel } from '../../../core/errors.ts'
+import { badModel, badOption, isUserError } from '../../../core/errors.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { Space } from '../../engine/space.ts'
-import { CanonicalSet } from '../../store/canonical-set.ts'
-import { DiskCanonicalSet } from '../../store/disk-canonical-set.ts'
+import type { Symmetry } from '../../language/symmetry.ts'
+import type { ValueSymmetry } from '../../language/value-symmetry.ts'
+import type { Canonicalizer, CanonicalSet } from '../../store/canonical-set.ts'
+import { createCanonicalSet } from '../../store/disk-canonical-set.ts'
 import type { ExternalStateLog } from '../../store/disk-set.ts'
 import type { FingerprintIndex } from '../../store/fingerprint-index.ts'
 import type { StateLayout } from '../../store/layout.ts'
 import type { VisitedSet } from '../../store/visited-set.ts'
+import { ViewCanonicalizer } from '../view.ts'
 import { PermutationImages } from './images.ts'
+import { OrbitCheck } from './orbit-check.ts'
 import { OrbitCanonicalizer } from './orbits.ts'
-import { SymmetryCheck } from './symmetry-check.ts'
-import { Transpositions } from './transpositions.ts'
+import { permuteBySlots, permuteByValues, type StatePermutation } from './state-images.ts'
+import { SymmetryCheck, type SymmetryVerifier } from './symmetry-check.ts'
+import { blameSymmetry } from './symmetry-error.ts'
+import { Transpositions, tuning } from './transpositions.ts'
+
+/** See `CheckResult.symmetry`. */
+interface OrbitCounts {
+  readonly orbits: number
+  readonly states: number
+  readonly isLowerBound?: true
+}
 
 export class SymmetryReduction {
-  readonly #space: Space
-  readonly #exchanges: Transpositions
-  /** `null` if the model is symmetric by construction. */
-  readonly #check: SymmetryCheck | null
-  readonly #reserve: (bytes: number) => void
-  /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate. */
+  /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate, or they do not act on slots. */
   readonly orbits: CompiledSymmetry | null
+  readonly #space: Space
+  readonly #symmetry: Symmetry
+  readonly #generators: readonly StatePermutation[]
+  readonly #createCanonicalizer: (layout: StateLayout) => Canonicalizer
+  /** `null` if the model is symmetric by construction, or is trusted to be. */
+  readonly #check: SymmetryVerifier | null
+  /** Present for every symmetry of values, even if it is not used for verification. */
+  readonly #orbitCheck: OrbitCheck | null
+  readonly #reserve: (bytes: number) => void
+  #areInitialStatesSymmetric = true
 
-  constructor(space: Space, reserve: (bytes: number) => void) {
+  /** @throws SymmetryError if the declaration is invalid or not supported */
+  static create(space: Space, reserve: (bytes: number) => void): SymmetryReduction {
+    return blameSymmetry(() => new SymmetryReduction(space, reserve))
+  }
+
+  private constructor(space: Space, reserve: (bytes: number) => void) {
+    const { machine } = space
     // The machine's program, unlike the planned one, covers inferred network symmetry and the slots of set elements.
-    const { symmetry } = space.machine.program
-    invariant(symmetry !== null, 'symmetry reduction is planned only for models that declare a symmetry')
-    const exchanges = new Transpositions(symmetry(), space.machine.values)
+    invariant(machine.program.symmetry !== null, 'symmetry reduction is planned only for models that declare a symmetry')
+    const symmetry = machine.program.symmetry()
+    const { ofValues } = symmetry
     this.#space = space
-    this.#exchanges = exchanges
+    this.#symmetry = symmetry
     this.#reserve = reserve
-    this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
+
+    const transpositions = findTranspositions(space, symmetry)
+    const generators = transpositions ? permuteBySlots(transpositions) : permuteByValues(machine, ofValues?.generators ?? [])
+    this.#generators = generators
+    const bySlots = machine.program.alikeBy === null ? transpositions : null
+    if (bySlots !== null) this.#createCanonicalizer = (layout) => new OrbitCanonicalizer(bySlots, machine.values, layout.wider())
+    else {
+      const byValues = canonicalizeByValues(space, ofValues)
+      this.#createCanonicalizer = () => byValues
+    }
+
+    if (ofValues === undefined) {
+      this.#orbitCheck = null
+      this.#check = transpositions === null || symmetry.isCertain === true ? null : new SymmetryCheck(machine, transpositions)
+    } else {
+      const canonicalizer = this.#createCanonicalizer(space.table.layout)
+      this.#orbitCheck = new OrbitCheck(machine, { symmetry: ofValues, generators, transpositions, canonicalizer })
+      this.#check = ofValues.isTrusted || this.#orbitCheck.isNeedless ? null : this.#orbitCheck
+    }
     if (this.#check !== null) space.prunedStates = []
-    const images = PermutationImages.of(exchanges, space.machine.values)
+    const images = bySlots && PermutationImages.of(bySlots, machine.values)
     this.orbits = images && { images, check: this.#check, createVisitedSet: (...args) => this.createVisitedSet(...args) }
   }
 
@@ -42,40 +84,58 @@ export class SymmetryReduction {
     return this.#check?.bytes ?? 0
   }
 
+  get isTrusted(): boolean {
+    return this.#symmetry.ofValues?.isTrusted === true
+  }
+
   get warnings(): readonly string[] {
-    return this.#exchanges.symmetry.findUnusedAnnotations?.() ?? []
+    return [...(this.isTrusted ? [trustWarning] : []), ...(this.#symmetry.findUnusedAnnotations?.() ?? [])]
   }
 
-  /** The total size of the explored orbits. */
-  get represented(): number {
+  get counts(): OrbitCounts {
     const { represented, size } = this.#space.table
-    return represented ?? size
+    const check = this.#orbitCheck
+    const isApproximate = check !== null && (check.isApproximate || (this.isTrusted && check.hasSuspectAction))
+    if (isApproximate || !this.#areInitialStatesSymmetric) return { orbits: size, states: size, isLowerBound: true }
+    return { orbits: size, states: represented ?? size }
   }
 
-  /** @throws UserError `bad-model` if the set of initial states is not closed under permutations */
-  requireInitial(initial: Iterable<readonly number[]>): void {
+  /**
+   * Tests whether the set of initial states is closed under permutations. A symmetry of values does not need that, but for one that a
+   * model declares slot by slot, it reveals a wrong annotation.
+   * @throws SymmetryError if the set is not closed, and the symmetry is not one of values
+   */
+  checkInitial(initial: Iterable<readonly number[]>): void {
+    const { program, values } = this.#space.machine
     const all = new Set([...initial].map((state) => state.join()))
-    for (const state of initial) {
-      for (const exchange of this.#exchanges.neighbours) {
-        const other = new Int32Array(state.length)
-        this.#exchanges.apply(exchange, Int32Array.from(state), other)
-        if (all.has(other.join())) continue
-        const slot = other.findIndex((value, at) => value !== state[at])
-        throw badModel(
-          `symmetry of model ${this.#space.machine.program.model.name}: the initial values of ${this.#space.machine.values.nameOf(slot)} change when ${this.#exchanges.namesOf(exchange)} are swapped; ${this.#exchanges.symmetry.remedy}`,
-        )
-      }
-    }
+    blameSymmetry(() => {
+      for (const state of initial)
+        for (const { apply, description } of this.#generators) {
+          const other = apply(Int32Array.from(state))
+          if (all.has(other.join())) continue
+          this.#areInitialStatesSymmetric = false
+          if (this.#symmetry.ofValues !== undefined) return
+          const slot = other.findIndex((value, at) => value !== state[at])
+          throw badModel(
+            `symmetry of model ${program.model.name}: the initial values of ${values.nameOf(slot)} change when ${description}; ${this.#symmetry.remedy}`,
+          )
+        }
+    })
   }
 
-  /** @throws UserError `bad-model` if the model is not symmetric in this state */
-  check(state: Int32Array): void {
-    this.#check?.check(state)
+  /** Call before the first expansion of a resumed search, with the number of its unexpanded states. */
+  resume(frontier: number): void {
+    this.#orbitCheck?.resume(frontier)
   }
 
-  /** Checks symmetry for the successors that the boundary pruned in the last expansion. */
-  checkPruned(): void {
-    for (const state of this.#space.prunedStates ?? []) this.#check?.checkPruned(state)
+  /**
+   * Verifies the symmetry in the state that was just expanded, and in the successors that the boundary pruned.
+   * @throws SymmetryError if the model is not symmetric there
+   */
+  checkExpanded(): void {
+    if (this.#check === null) return
+    this.#check.check(this.#space.values)
+    for (const state of this.#space.prunedStates ?? []) this.#check.checkPruned(state)
   }
 
   /**
@@ -83,18 +143,41 @@ export class SymmetryReduction {
    * @param recycled an index whose memory is reused
    */
   createVisitedSet(layout: StateLayout, store: ExternalStateLog | null = null, recycled: FingerprintIndex | null = null): CanonicalSet {
-    const forms = new OrbitCanonicalizer(this.#exchanges, this.#space.machine.values, layout.wider())
-    return store === null
-      ? CanonicalSet.inMemory(forms, layout, this.#reserve)
-      : new DiskCanonicalSet(forms, layout, store, this.#reserve, recycled)
+    return createCanonicalSet(this.#createCanonicalizer(layout), layout, store, this.#reserve, recycled)
   }
+}
+
+const trustWarning =
+  'SYMMETRY was trusted without verification (--trust-symmetry). If the specification is not symmetric, states and violations may have been missed.'
+
+/** Returns `null` for a symmetry of values that the slots cannot express: part of a product group, or slots that only some processes have. */
+function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositions | null {
+  if (symmetry.ofValues?.isProduct === false) return null
+  try {
+    return new Transpositions(symmetry, machine.values)
+  } catch (error) {
+    if (symmetry.ofValues !== undefined && isUserError(error)) return null
+    throw error
+  }
+}
+
+function canonicalizeByValues({ machine, boundary }: Space, symmetry: ValueSymmetry | undefined): Canonicalizer {
+  const view = machine.program.alikeBy
+  const name = view?.name ?? 'the state'
+  if (symmetry === undefined) throw badOption(`symmetry cannot be combined with ${name}; check without symmetry`)
+  const group = symmetry.listGroup(tuning.othersMax)
+  if (group === null)
+    throw badOption(
+      `symmetry: there are more than ${tuning.othersMax.toLocaleString('en')} permutations, too many to apply to ${name}; check fewer processes, or check without symmetry`,
+    )
+  return new ViewCanonicalizer(machine, view && boundary, { name, parts: symmetry.components }, group)
 }
 
 /** The parts of a symmetry reduction that an external WebAssembly set needs. */
 export interface CompiledSymmetry {
   readonly images: PermutationImages
-  /** `null` if the model is symmetric by construction. */
-  readonly check: SymmetryCheck | null
+  /** `null` if the model is symmetric by construction, or is trusted to be. */
+  readonly check: SymmetryVerifier | null
   /** Creates the equivalent JavaScript set, as a fallback. */
   createVisitedSet(layout: StateLayout, store: ExternalStateLog | null, recycled: FingerprintIndex | null): VisitedSet
 }

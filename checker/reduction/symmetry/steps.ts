@@ -1,6 +1,6 @@
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
-import { transpose } from '../../language/symmetry.ts'
+import { type Symmetry, transpose } from '../../language/symmetry.ts'
 import { ComparedPart, type ImageComparison, type PartResult } from './comparison.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'
 
@@ -119,7 +119,9 @@ export class ActionSymmetry {
     const changes: Change[] = []
     for (const instance of instances) {
       if (!actions.isEnabled(instance, state, probes)) continue
-      actions.eachOutcome(instance, state, probes, (chosen, done) => changes.push(this.#change(chosen, done, state, reads, isWhole)))
+      actions.eachOutcome(instance, state, probes, (chosen, done) =>
+        changes.push(describeChange(this.#machine, chosen, done, state, reads, isWhole ? null : this.#transpositions.symmetry)),
+      )
     }
     for (const slot of memo.probes.slotsOf(probes)) reads.push(slot)
     return { text: this.#serialize(changes, null), after: (transposition) => this.#serialize(changes, transposition) }
@@ -139,33 +141,6 @@ export class ActionSymmetry {
   #compareAsWhole(): void {
     this.#fixed = [new StepsPart(this, null, null, true)]
     this.#sourceMembers = []
-  }
-
-  #change(
-    instance: number,
-    { writes, operations }: { readonly writes: Pairs; readonly operations: Pairs },
-    state: Int32Array,
-    reads: number[],
-    isWhole: boolean,
-  ): Change {
-    const { actions, successors, values } = this.#machine
-    const after = new Map(writes)
-    const unapplied: Change['operations'][number][] = []
-    for (const [slot, operation] of operations) {
-      const { name, argument } = values.operationAt(operation)
-      if (!isWhole && this.#transpositions.symmetry.collection(slot) !== null) unapplied.push({ slot, name, argument })
-      else after.set(slot, actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
-    }
-    for (const [slot, value] of after) {
-      reads.push(slot)
-      if (value === state[slot]) after.delete(slot)
-    }
-    const { steps, actionProperties: wholeSteps } = successors.entries
-    const changes = [...after]
-    const whole = isWhole && wholeSteps.hasProperties && changes.length > 0 ? wholeSteps.check(state, changes, reads) : []
-    // The probes can be dropped, because every changed slot is already in `reads`.
-    const failed = steps.failures[steps.check(changes, state, whole, [])] ?? []
-    return { writes: after, operations: unapplied, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
   }
 
   /** Serializes a set of changes canonically, after applying `transposition` if there is one. */
@@ -199,6 +174,52 @@ export class ActionSymmetry {
     }
     return runs.map((run) => run.sort().join('+')).join('+')
   }
+}
+
+/** Returns the steps of an action from a state, each with the sorted, comma-separated names of the step properties that it violates. */
+export function listSteps(
+  machine: Machine,
+  action: number,
+  state: Int32Array,
+): { readonly target: Int32Array; readonly violated: string }[] {
+  const { actions } = machine
+  const changes: Change[] = []
+  for (const instance of actions.instancesOf(actions.membersOf(action), state, []))
+    if (actions.isEnabled(instance, state, []))
+      actions.eachOutcome(instance, state, [], (chosen, done) => changes.push(describeChange(machine, chosen, done, state, [], null)))
+  return changes.map(({ writes, violated }) => {
+    const target = state.slice()
+    for (const [slot, value] of writes) target[slot] = value
+    return { target, violated }
+  })
+}
+
+/** @param partial the symmetry whose collections keep their operations unapplied, or `null` to apply them all and check the whole step */
+function describeChange(
+  { actions, successors, values }: Machine,
+  instance: number,
+  { writes, operations }: { readonly writes: Pairs; readonly operations: Pairs },
+  state: Int32Array,
+  reads: number[],
+  partial: Symmetry | null,
+): Change {
+  const after = new Map(writes)
+  const unapplied: Change['operations'][number][] = []
+  for (const [slot, operation] of operations) {
+    const { name, argument } = values.operationAt(operation)
+    if (partial !== null && partial.collection(slot) !== null) unapplied.push({ slot, name, argument })
+    else after.set(slot, actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
+  }
+  for (const [slot, value] of after) {
+    reads.push(slot)
+    if (value === state[slot]) after.delete(slot)
+  }
+  const { steps, actionProperties: wholeSteps } = successors.entries
+  const changes = [...after]
+  const whole = partial === null && wholeSteps.hasProperties && changes.length > 0 ? wholeSteps.check(state, changes, reads) : []
+  // The probes can be dropped, because every changed slot is already in `reads`.
+  const failed = steps.failures[steps.check(changes, state, whole, [])] ?? []
+  return { writes: after, operations: unapplied, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
 }
 
 function processAfter(process: number | null, transposition: Transposition): number | null {

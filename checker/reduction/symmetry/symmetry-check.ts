@@ -2,10 +2,21 @@ import { groupBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { isLiveness, requireJudgement } from '../../language/properties.ts'
+import type { SymmetrySubject } from '../../language/value-symmetry.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
 import { ComparedPart, ImageComparison, type PartResult } from './comparison.ts'
 import { ActionSymmetry } from './steps.ts'
+import { SymmetryError } from './symmetry-error.ts'
 import { type Transposition, type Transpositions, tuning } from './transpositions.ts'
+
+/** Verifies a symmetry during the search. Both methods throw a `SymmetryError` that names the asymmetric property or action. */
+export interface SymmetryVerifier {
+  readonly bytes: number
+  /** Verifies the symmetry on the orbit of a state that has been expanded. */
+  check(state: Int32Array): void
+  /** Verifies that the whole orbit of a pruned state is outside the boundary. */
+  checkPruned(state: Int32Array): void
+}
 
 /**
  * Verifies a model's declared symmetry during the search. For every explored state s and permutation p:
@@ -17,7 +28,7 @@ import { type Transposition, type Transpositions, tuning } from './transposition
  * Parts of the model are first checked one by one. After `tuning.statesAlone` states, those with the same read set are merged to save
  * lookups. If a merged check fails, the parts are checked one by one again, to name the asymmetric one.
  */
-export class SymmetryCheck {
+export class SymmetryCheck implements SymmetryVerifier {
   readonly #machine: Machine
   readonly #transpositions: Transpositions
   readonly #comparison: ImageComparison
@@ -31,31 +42,13 @@ export class SymmetryCheck {
     this.#machine = machine
     this.#transpositions = transpositions
     this.#comparison = new ImageComparison(transpositions)
-    const { properties, done, boundary } = machine.program
-    const { view } = machine
-    this.#predicates = [
-      ...[...properties].flatMap(([name, property]) => {
-        if (property.kind === 'step' || isLiveness(property)) return []
-        const parts = Object.values(property.parts)
-        return [
-          new SymmetricPredicate(machine, `property ${name}`, () =>
-            parts.every((part) => requireJudgement(part(view), property.kind) === true),
-          ),
-        ]
-      }),
-      ...(done === null ? [] : [new SymmetricPredicate(machine, 'done', () => done(view))]),
-      ...(boundary === null ? [] : [new SymmetricPredicate(machine, 'boundary', () => boundary(view))]),
-    ]
+    this.#predicates = listPredicates(machine)
   }
 
   get bytes(): number {
     return this.#comparison.bytes
   }
 
-  /**
-   * Verifies the symmetry on the orbit of an explored state.
-   * @throws UserError `bad-model`, naming the asymmetric property or action
-   */
   check(state: Int32Array): void {
     const comparison = this.#comparison
     this.#steps ??= this.#machine.program.actions.map((_, action) => new ActionSymmetry(this.#machine, this.#transpositions, action, state))
@@ -78,7 +71,6 @@ export class SymmetryCheck {
     )
   }
 
-  /** Verifies that the whole orbit of a pruned state is outside the boundary. */
   checkPruned(state: Int32Array): void {
     const boundary = this.#predicates.find(({ name }) => name === 'boundary')
     if (boundary !== undefined) this.#requireSymmetric(boundary.name, this.#comparison.findAsymmetry(boundary, state))
@@ -86,27 +78,54 @@ export class SymmetryCheck {
 
   #requireSymmetric(label: string, difference: Transposition | null): void {
     if (difference === null) return
-    throw badModel(
-      `symmetry of model ${this.#machine.program.model.name}: ${label} behaves differently when ${this.#transpositions.namesOf(difference)} are swapped; ${this.#transpositions.symmetry.remedy}`,
+    throw new SymmetryError(
+      badModel(
+        `symmetry of model ${this.#machine.program.model.name}: ${label} behaves differently when ${this.#transpositions.namesOf(difference)} are swapped; ${this.#transpositions.symmetry.remedy}`,
+      ),
     )
   }
 }
 
+/** Returns the state properties, `done` and the boundary of a model. */
+export function listPredicates(machine: Machine): SymmetricPredicate[] {
+  const { properties, done, boundary } = machine.program
+  const { view } = machine
+  return [
+    ...[...properties].flatMap(([name, property]) => {
+      if (property.kind === 'step' || isLiveness(property)) return []
+      const parts = Object.values(property.parts)
+      return [
+        new SymmetricPredicate(machine, { kind: 'property', name }, () =>
+          parts.every((part) => requireJudgement(part(view), property.kind) === true),
+        ),
+      ]
+    }),
+    ...(done === null ? [] : [new SymmetricPredicate(machine, { kind: 'done' }, () => done(view))]),
+    ...(boundary === null ? [] : [new SymmetricPredicate(machine, { kind: 'boundary' }, () => boundary(view))]),
+  ]
+}
+
 /** A state predicate that must be invariant under permutations. */
-class SymmetricPredicate extends ComparedPart {
+export class SymmetricPredicate extends ComparedPart {
+  readonly subject: SymmetrySubject
   readonly name: string
   readonly #memoized: MemoizedFunction<boolean>
 
-  constructor({ memo, program }: Machine, name: string, test: () => boolean) {
+  constructor({ memo, program }: Machine, subject: SymmetrySubject, test: () => boolean) {
     super(null)
-    this.name = name
+    this.subject = subject
+    this.name = 'name' in subject ? `${subject.kind} ${subject.name}` : subject.kind
     // Never stop memoizing, because the read set is only tracked while memoization is on.
     const always = new MemoPolicy(true, Number.POSITIVE_INFINITY)
     const counted = (): boolean => {
       memo.runs++
       return test()
     }
-    this.#memoized = new MemoizedFunction(memo, always, `${name} of model ${program.model.name}`, counted, Object.is)
+    this.#memoized = new MemoizedFunction(memo, always, `${this.name} of model ${program.model.name}`, counted, Object.is)
+  }
+
+  ask(state: Int32Array): boolean {
+    return this.#memoized.ask(state)
   }
 
   evaluate(state: Int32Array, reads: number[]): PartResult {

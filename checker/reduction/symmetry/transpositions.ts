@@ -4,6 +4,7 @@ import { extended } from '../../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../../core/json.ts'
 import type { SlotValues } from '../../engine/slot-values.ts'
 import { type Symmetry, transpose } from '../../language/symmetry.ts'
+import { SymmetryError } from './symmetry-error.ts'
 
 /** A swap of two processes, with its cached effect on slots and values. */
 export interface Transposition {
@@ -147,10 +148,12 @@ export const tuning: { othersMax: number; statesAlone: number; imagesMax: number
   imagesMax: 144,
 }
 
-/** @throws UserError `bad-option` if `imageCount` exceeds `tuning.othersMax` */
+/** @throws SymmetryError if `imageCount` exceeds `tuning.othersMax` */
 export function requireSmallOrbit(imageCount: number): void {
   if (imageCount <= tuning.othersMax) return
-  throw badOption(
-    `symmetry: a state has more than ${tuning.othersMax.toLocaleString('en')} distinct permutations, too many to compare; check fewer processes, or check without symmetry`,
+  throw new SymmetryError(
+    badOption(
+      `symmetry: a state has more than ${tuning.othersMax.toLocaleString('en')} distinct permutations, too many to compare; check fewer processes, or check without symmetry`,
+    ),
   )
 }

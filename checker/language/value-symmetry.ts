@@ -1,0 +1,34 @@
+/** Symmetries that are defined on values instead of slots, as TLC's SYMMETRY is. Values are interned, so equal ones are identical. */
+import type { Json } from '../../core/json.ts'
+import type { StateObject } from './state.ts'
+
+export interface ValuePermutation {
+  /** Completes "when ..." in a message, as in "a and b are swapped". */
+  readonly description: string
+  apply(value: unknown): unknown
+  /** Permutes a whole state, given and returned as the values of its slots by name. */
+  applyToState(state: Readonly<Record<string, Json>>): Record<string, Json>
+}
+
+/** A function of a model whose symmetry can be verified separately. */
+export type SymmetrySubject =
+  | { readonly kind: 'action' | 'property'; readonly name: string }
+  | { readonly kind: 'done' | 'boundary' | 'view' }
+
+export interface ValueSymmetry {
+  /** Whether the user has asked to skip the verification. */
+  readonly isTrusted: boolean
+  /** Whether the group consists of all permutations within the lists `ids` of the enclosing `Symmetry`. */
+  readonly isProduct: boolean
+  /** Permutations whose products form the group. */
+  readonly generators: readonly ValuePermutation[]
+  /** Returns the whole group, or `null` if it has more than `max` permutations. */
+  listGroup(max: number): readonly ValuePermutation[] | null
+  /** The values that identify a state: the components of the VIEW if there is one, and otherwise the variables. */
+  readonly components: readonly ((s: StateObject) => unknown)[]
+  /**
+   * Returns `null` if the subject is symmetric by construction. Otherwise returns a test that is false as long as all evaluations of the
+   * subject so far are known to commute with the permutations. Once the test is true, it stays true.
+   */
+  watch(subject: SymmetrySubject): (() => boolean) | null
+}
