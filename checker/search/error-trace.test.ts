@@ -14,6 +14,7 @@ function modelThatThrowsIn(place: (typeof places)[number]): Model {
   }
   return defineModel({
     name: 'counters',
+    about: 'Three counters with a planted error',
     state: () => ({ a: cell(0), b: cell(0), c: cell(0) }),
     actions: (on) => ({
       a: on.action({ when: (s) => s.a < 6, then: (s) => void s.a++ }),

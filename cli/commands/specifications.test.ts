@@ -72,6 +72,19 @@ Swaps == Permutations(P)`
     const specification = writeModule('Symmetric', body, `CONSTANT P = {a, b} ${steps} SYMMETRY Swaps`)
     expect((await runCli(['check', specification, '--symmetry'])).stdout).toContain('step 2 led to an error')
   })
+
+  it('under SYMMETRY is reported without repeating the search unreduced', async () => {
+    const body = `EXTENDS Naturals, TLC
+CONSTANT P
+VARIABLE n
+Init == n = [p \\in P |-> 0]
+Next == \\E p \\in P : n[p] < 3 /\\ n' = [n EXCEPT ![p] = @ + 1]
+Fails == (\\A p \\in P : n[p] = 3) => <<>>[1]
+Swaps == Permutations(P)`
+    const specification = writeModule('Reduced', body, `CONSTANT P = {a, b, c} ${steps} INVARIANT Fails SYMMETRY Swaps`)
+    // There are 20 orbits and 64 states.
+    expect((await runCli(['check', specification, '--max-states', '30'])).stdout).toContain('step 9 led to an error')
+  })
 })
 
 describe('a module path', () => {

@@ -1,6 +1,7 @@
 import { groupBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'
+import { nameModelFunction } from '../../language/blame.ts'
 import { isLiveness, requireJudgement } from '../../language/properties.ts'
 import type { SymmetrySubject } from '../../language/value-symmetry.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
@@ -121,7 +122,7 @@ export class SymmetricPredicate extends ComparedPart {
       memo.runs++
       return test()
     }
-    this.#memoized = new MemoizedFunction(memo, always, `${this.name} of model ${program.model.name}`, counted, Object.is)
+    this.#memoized = new MemoizedFunction(memo, always, nameModelFunction(this.name, program), counted, Object.is)
   }
 
   ask(state: Int32Array): boolean {
