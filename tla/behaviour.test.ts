@@ -548,7 +548,7 @@ Mixed == [](P => M!Stays)`
   const of = (property: string): Model =>
     specification(body, `INIT Init NEXT Next PROPERTY ${property}`, { Other: 'VARIABLE x\nP == x = 1\nStays == []P' })
   expect(check(of('Same')).verdict).toBe('holds')
-  expect(() => check(of('Mixed'))).toThrow('Test.tla:9:13: this formula is not supported under []')
+  expect(check(of('Mixed')).verdict).toBe('violated')
 })
 
 it('properties and fairness quantified over an empty set are true', async () => {
@@ -571,9 +571,8 @@ describe('an invalid configuration is rejected', () => {
     ['INIT Init NEXT Next POSTCONDITION x', 'Test.tla: POSTCONDITION x is not supported'],
     [
       'INIT Init NEXT Next PROPERTY Q',
-      'Test.tla:8:22: ~> is a temporal operator and cannot be part of an expression; an enclosing quantifier',
+      'a quantifier around a temporal formula must range over a small constant set',
     ],
-    ['INIT Init NEXT Next PROPERTY P', 'Test.tla:6:10: nested temporal formulas are not supported here'],
     ['INIT Init', 'the configuration specifies no behaviour; add SPECIFICATION Spec, or INIT and NEXT'],
     ['INIT Init NEXT Next INVARIANTS', "Test.tla:5:9: this action does not assign a value to y'"],
     ['SPECIFICATION Spec', 'Test.tla:7:25: Spec allows y to change arbitrarily; the subscript of [Next]_ must include all variables'],

@@ -80,6 +80,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
     warnings: (c) => [...(settings.listFileWarnings?.() ?? []), ...at(c).diagnostics.warnings],
     roles: (c) => processesAt(at(c)).roles,
     fair: (c) => fairnessAt(at(c)).steps,
+    premises: (c) => Object.fromEntries(at(c).premises.map((claim, i) => [`premise ${i + 1}`, at(c).temporalFormula(claim)])),
     properties: (on, c) => propertiesOf(on as PropertyBuilder<Layout>, at(c), configuration),
     ...(configuration.checkDeadlock &&
       (configuration.specification !== null || configuration.next !== null) && {
@@ -299,10 +300,7 @@ function conditionalProperty(
   if (then.kind === 'always') return on.remains(specification.sentence(name), from, specification.holds(then))
   if (then.kind === 'eventually')
     return { ...(on.eventually(specification.sentence(name), specification.holds(then)) as LivenessProperty), from }
-  throw failure(
-    condition.body.place,
-    `${name} depends on a condition that only some initial states satisfy; check it with an INIT that has this condition`,
-  )
+  return { kind: 'temporal', sentence: specification.sentence(name), formula: specification.temporalFormula({ kind: 'from', condition, then }) }
 }
 
 function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, name: string, claim: TemporalClaim): Property {
@@ -334,7 +332,8 @@ function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, n
         : on.stabilizes(sentence, isDisabled, takes as never)
     }
     case 'last':
-      throw failure(claim.body.place, '<>[][A]_v is supported only in SPECIFICATION; use a state predicate instead, as in <>[]P')
+    case 'temporal':
+      return { kind: 'temporal', sentence, formula: specification.temporalFormula(claim) }
     default:
       return on[claim.kind](sentence, specification.holds(claim))
   }

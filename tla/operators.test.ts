@@ -114,11 +114,6 @@ describe('liveness', () => {
     const model = specification(`${counter}Both(p, q) == p /\\ q\nS == ${spec}\nP == ${property}`, 'SPECIFICATION S PROPERTY P')
     expect(check(model).verdict).toBe(verdict)
   })
-
-  it('rejects a specification whose fairness depends on the initial state', () => {
-    const model = specification(`${counter}S == Safe /\\ (x = 0 => WF_x(Next))`, 'SPECIFICATION S')
-    expect(() => check(model)).toThrow('Test.tla:9:15: S may contain only Init, [][Next]_vars and fairness conditions')
-  })
 })
 
 it('accepts a module with translated PlusCal and theorems', () => {

@@ -1,6 +1,7 @@
 /** Compiles a module and its configuration into initial states, actions and properties. */
 import type { StateEquivalence } from '../checker/language/model.ts'
 import type { Symmetry } from '../checker/language/symmetry.ts'
+import type { StatePredicate, StepPredicate, TemporalFormula } from '../checker/language/temporal.ts'
 import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
@@ -18,6 +19,7 @@ import { splitInvariant } from './semantics/invariants.ts'
 import { storeFromValues, TlaMachine } from './semantics/machine.ts'
 import type { Formula, Scope } from './semantics/scope.ts'
 import { type Cells, Storage } from './semantics/store.ts'
+import { TemporalTranslator } from './semantics/temporal.ts'
 import { ValueRules } from './semantics/value-rules.ts'
 import { compileSubactions, type Subaction } from './subactions.ts'
 import { DeclaredSymmetry } from './symmetry.ts'
@@ -58,8 +60,10 @@ export class Specification {
   readonly #actionConstraints: readonly (() => boolean)[]
   /** The property conjuncts to check on steps that an ACTION_CONSTRAINT excludes. */
   readonly #claims: readonly TemporalClaim[]
-  /** The conjuncts of the specification other than Init and [][Next]_vars. */
+  /** The conjuncts of the specification that are fairness conditions. */
   readonly fairnessClaims: readonly FairnessClaim[]
+  /** Its other conjuncts, except Init and [][Next]_vars. As in TLC, only liveness properties assume them. */
+  readonly premises: readonly TemporalClaim[]
 
   constructor(source: SpecificationSource, configuration: TlcConfiguration, settings: TlaSettings) {
     this.#configuration = configuration
@@ -90,8 +94,9 @@ export class Specification {
       configuration.symmetry === null ? null : new DeclaredSymmetry(configuration.symmetry, this.#compiler, (name) => this.named(name))
     this.#checkConstants()
     this.#checkAssumptions()
-    const { init, next, fairnessClaims: promises } = this.#behaviour(source.module)
+    const { init, next, fairnessClaims: promises, premises = [] } = this.#behaviour(source.module)
     this.fairnessClaims = promises
+    this.premises = premises
     const initial = this.#initialStates(init)
     this.#initial = initial
     if (initial.length === 0) throw failure(init[0]?.body.place, 'there is no initial state')
@@ -195,6 +200,7 @@ export class Specification {
     readonly init: readonly Formula[]
     readonly next: Formula
     readonly fairnessClaims: readonly FairnessClaim[]
+    readonly premises?: readonly TemporalClaim[]
   } {
     const { specification, init, next } = this.#configuration
     const root = this.#root
@@ -223,16 +229,17 @@ export class Specification {
         step.body.variables.place,
         `${specification} allows ${free} to change arbitrarily; the subscript of [Next]_ must include all variables`,
       )
-    const other = claims.find(({ kind }) => !['begins', 'steps', 'fair', 'last'].includes(kind))
-    if (other !== undefined)
+    const restriction = claims.find(({ kind }) => kind === 'always')
+    if (restriction?.kind === 'always')
       throw failure(
-        (other.kind === 'from' ? other.condition : other.kind === 'leadsTo' ? other.from : other).body.place,
-        `${specification} may contain only Init, [][Next]_vars and fairness conditions; express this conjunct with WF or SF, or remove it`,
+        restriction.body.place,
+        `${specification} cannot have a conjunct []P for a state predicate P; add P to Init and P' to Next, or make P a CONSTRAINT`,
       )
     return {
       init: claims.flatMap((claim) => (claim.kind === 'begins' ? [claim] : [])),
       next: { body: step.body.action, scope: step.scope, fresh: step.fresh },
       fairnessClaims: claims.flatMap((claim) => (claim.kind === 'fair' || claim.kind === 'last' ? [claim] : [])),
+      premises: claims.filter(({ kind }) => !['begins', 'steps', 'fair', 'last'].includes(kind)),
     }
   }
 
@@ -405,6 +412,14 @@ export class Specification {
 
   claims(name: string): TemporalClaim[] {
     return claimsOf(this.#compiler, this.named(name))
+  }
+
+  /** Translates a claim for the checker's tableau. */
+  temporalFormula(claim: TemporalClaim): TemporalFormula {
+    return new TemporalTranslator(this.#compiler, {
+      state: (formula, isInitial) => (isInitial ? this.holdsAtFirst(formula) : this.holds(formula)) as StatePredicate,
+      step: (formula) => this.holdsOfSteps(formula) as StepPredicate,
+    }).translateClaim(claim)
   }
 
   holds(formula: Formula): (s: Cells) => boolean {

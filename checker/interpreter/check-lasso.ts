@@ -147,8 +147,12 @@ function satisfies(sim: Simulation, name: string, whole: TemporalFormula, { stat
       case 'state':
         return states.map((state) => sim.test(state, name, formula.test))
       case 'occurs': {
-        const takes = (before: State, after: State): boolean => !isSameState(before, after) && sim.testStep(before, after, name, formula.test)
-        return liesAhead(states.slice(1).map((after, i) => takes(states[i] as State, after)), true)
+        const takes = (before: State, after: State): boolean =>
+          !isSameState(before, after) && sim.testStep(before, after, name, formula.test)
+        return liesAhead(
+          states.slice(1).map((after, i) => takes(states[i] as State, after)),
+          true,
+        )
       }
       case 'not':
         return valuesOf(formula.body).map((value) => !value)

@@ -109,9 +109,10 @@ export interface StepProperty {
   readonly isOfExits?: boolean
 }
 /** The kinds of properties that apply to whole executions and are decided on the state graph. */
-export type LivenessKind = 'eventually' | 'leadsTo' | 'alwaysEventually' | 'stabilizes' | 'remains' | 'temporal'
+export type LivenessKind = FixedLivenessKind | 'temporal'
+type FixedLivenessKind = 'eventually' | 'leadsTo' | 'alwaysEventually' | 'stabilizes' | 'remains'
 export interface LivenessProperty {
-  readonly kind: Exclude<LivenessKind, 'temporal'>
+  readonly kind: FixedLivenessKind
   readonly sentence: string
   /** For `leadsTo`, the trigger. For `eventually` and `remains`, restricts the initial states; `null` means all. */
   readonly from: ((s: StateObject) => unknown) | null

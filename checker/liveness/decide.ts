@@ -20,13 +20,20 @@
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Machine } from '../engine/machine.ts'
-import { isLiveness, type LivenessKind, type LivenessProperty, requireJudgement, type StepProperty, type TemporalProperty } from '../language/properties.ts'
+import {
+  isLiveness,
+  type LivenessKind,
+  type LivenessProperty,
+  requireJudgement,
+  type StepProperty,
+  type TemporalProperty,
+} from '../language/properties.ts'
 import { ltl, type StatePredicate, type StepPredicate, type TemporalFormula } from '../language/temporal.ts'
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration, Search } from '../search/search.ts'
 import { fairComponents } from './fair-components.ts'
-import { buildGraph, graphBytes, type StateGraph, type StepTest, withoutEdges } from './graph.ts'
+import { buildGraph, graphBytes, type StateGraph, type StepTest, withoutLoopsThrough } from './graph.ts'
 import { LoopBuilder } from './loops.ts'
 import { type FormulaCase, normalize } from './normal-form.ts'
 import { initialPhase, type PhaseMonitor, type Prefix, PrefixSearch } from './prefixes.ts'
@@ -105,7 +112,8 @@ export function* decideLiveness(
           const { lasso, exit } = next.value
           decided.set(claim.property, lasso)
           if (exit !== null) leaving.set(claim.property, exit)
-          const isTriggered = claim.kind !== 'leadsTo' || claim.cases !== null || (values.satisfied[0] as Uint8Array).subarray(0, graph.outside).includes(1)
+          const isTriggered =
+            claim.kind !== 'leadsTo' || claim.cases !== null || (values.satisfied[0] as Uint8Array).subarray(0, graph.outside).includes(1)
           if (lasso === null && exit === null && !isTriggered) unasked.push(claim.property)
           break
         }
@@ -145,7 +153,9 @@ const claimsByMachine = new WeakMap<Machine, readonly LivenessClaim[]>()
 export function claimsOf({ space: { machine } }: Search): readonly LivenessClaim[] {
   const claims =
     claimsByMachine.get(machine) ??
-    [...machine.program.properties].flatMap(([name, definition]) => (isLiveness(definition) ? [compileClaim(machine, name, definition)] : []))
+    [...machine.program.properties].flatMap(([name, definition]) =>
+      isLiveness(definition) ? [compileClaim(machine, name, definition)] : [],
+    )
   claimsByMachine.set(machine, claims)
   return claims
 }
@@ -222,10 +232,8 @@ function* checkClaim(
 ): Generator<void, ClaimResult, void> {
   const without = (whole: StateGraph, excluded: readonly Uint8Array[], origins?: Int32Array): StateGraph => {
     if (excluded.length === 0) return whole
-    reserve(graphBytes(whole))
-    const marks = new Uint8Array(whole.targets.length)
-    for (const edges of excluded) for (let edge = 0; edge < marks.length; edge++) if (edges[origins?.[edge] ?? edge] === 1) marks[edge] = 1
-    return withoutEdges(whole, marks)
+    reserve(whole.targets.byteLength)
+    return withoutLoopsThrough(whole, (edge) => excluded.some((edges) => edges[origins?.[edge] ?? edge] === 1))
   }
   if (cases === null) {
     const loopGraph = without(graph, [...unfair, ...values.satisfying])
@@ -238,7 +246,13 @@ function* checkClaim(
     const { graph: product, states, edges } = yield* buildProduct(graph, formulaCase, values, { label: labelOf(property), reserve })
     const loopGraph = without(product, [...unfair, ...formulaCase.finiteSteps.map((step) => values.satisfying[step] as Uint8Array)], edges)
     // Every fair execution of the product is a counterexample, as it is for `[]<>FALSE`.
-    const { lasso, exit } = yield* findLasso(product, loopGraph, { property, kind: 'alwaysEventually' }, [new Uint8Array(product.size)], reserve)
+    const { lasso, exit } = yield* findLasso(
+      product,
+      loopGraph,
+      { property, kind: 'alwaysEventually' },
+      [new Uint8Array(product.size)],
+      reserve,
+    )
     if (lasso !== null && (shortest === null || lengthOf(lasso) < lengthOf(shortest)))
       shortest = { ...lasso, kind, initial: states[lasso.initial] as number }
     if (exit !== null) firstExit ??= { ...exit, initial: states[exit.initial] ?? graph.outside }

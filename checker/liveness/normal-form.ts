@@ -58,14 +58,25 @@ export function normalize(formula: TemporalFormula, label: string): NormalForm {
     const same = isPositive ? positive : negative
     switch (one.kind) {
       case 'state':
-        return table.intern(isPositive ? 'holds' : 'fails', [], getOrMake(states, one.test, () => states.size))
+        return table.intern(
+          isPositive ? 'holds' : 'fails',
+          [],
+          getOrMake(states, one.test, () => states.size),
+        )
       case 'occurs':
-        return table.intern(isPositive ? 'occurs' : 'never', [], getOrMake(steps, one.test, () => steps.size))
+        return table.intern(
+          isPositive ? 'occurs' : 'never',
+          [],
+          getOrMake(steps, one.test, () => steps.size),
+        )
       case 'not':
         return (isPositive ? negative : positive)(one.body)
       case 'and':
       case 'or':
-        return table.join((one.kind === 'and') === isPositive ? 'and' : 'or', one.parts.map((part) => same(part)))
+        return table.join(
+          (one.kind === 'and') === isPositive ? 'and' : 'or',
+          one.parts.map((part) => same(part)),
+        )
       default:
         return table.quantify((one.kind === 'always') === isPositive ? 'always' : 'eventually', same(one.body))
     }
@@ -94,9 +105,7 @@ class FormulaTable {
     return getOrMake(this.#formulas, `${kind} ${predicate} ${parts.map(({ id }) => id).join()}`, () => {
       const isJunction = kind === 'and' || kind === 'or'
       const isState = kind === 'holds' || kind === 'fails' || (isJunction && parts.every((part) => part.isState))
-      const isLimit = isJunction
-        ? parts.every((part) => part.isLimit)
-        : parts.some(kind === 'always' ? isEventuality : isInvariance)
+      const isLimit = isJunction ? parts.every((part) => part.isLimit) : parts.some(kind === 'always' ? isEventuality : isInvariance)
       return { id: this.#formulas.size, kind, predicate, parts, isState, isLimit }
     })
   }
@@ -158,7 +167,8 @@ function splitIntoCases(whole: NormalFormula, label: string): readonly FormulaCa
     return cases
   })
   const hasLimitPart = memoize(
-    ({ kind, parts, isLimit }: NormalFormula): boolean => isLimit || ((kind === 'and' || kind === 'or') && parts.some((part) => hasLimitPart(part))),
+    ({ kind, parts, isLimit }: NormalFormula): boolean =>
+      isLimit || ((kind === 'and' || kind === 'or') && parts.some((part) => hasLimitPart(part))),
   )
   return split(whole)
 }

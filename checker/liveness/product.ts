@@ -181,7 +181,8 @@ function classifyRows(columns: readonly Uint8Array[], rows: number): Int32Array 
   for (const column of columns) {
     const refined = new Map<number, number>()
     const nextClass = (): number => refined.size
-    for (let row = 0; row < rows; row++) classes[row] = getOrMake(refined, 2 * (classes[row] as number) + (column[row] as number), nextClass)
+    for (let row = 0; row < rows; row++)
+      classes[row] = getOrMake(refined, 2 * (classes[row] as number) + (column[row] as number), nextClass)
   }
   return classes
 }

@@ -59,7 +59,10 @@ export class Tableau {
   successors(node: number, { state, step }: StepValuation): number[] {
     const expandAll = (parts: readonly NormalFormula[]): readonly FormulaSet[] => {
       const choices = parts.map((part) => expand(part)).sort((a, b) => a.length - b.length)
-      return choices.reduce<readonly FormulaSet[]>((sets, more) => this.#minimize(sets.flatMap((set) => more.map((one) => set | one))), [0n])
+      return choices.reduce<readonly FormulaSet[]>(
+        (sets, more) => this.#minimize(sets.flatMap((set) => more.map((one) => set | one))),
+        [0n],
+      )
     }
     const expand = memoize((formula: NormalFormula): readonly FormulaSet[] => {
       const { kind, predicate, parts } = formula

@@ -166,17 +166,24 @@ describe('on random graphs', () => {
 
   it('gives the verdicts of the fast paths, with and without a boundary', () => {
     const on = propertyBuilder
-    const properties = fc.tuple(stateTests, stateTests, fc.option(stepTests, { nil: undefined, freq: 2 })).chain(([p, q, step]) =>
-      fc.constantFrom(
-        on.eventually('', p as never),
-        on.leadsTo('', p as never, q as never),
-        on.alwaysEventually('', p as never, step as never),
-        on.stabilizes('', p as never, step as never),
-        on.remains('', p as never, q as never),
-      ),
-    )
+    const properties = fc
+      .tuple(stateTests, stateTests, fc.option(stepTests, { nil: undefined, freq: 2 }))
+      .chain(([p, q, step]) =>
+        fc.constantFrom(
+          on.eventually('', p as never),
+          on.leadsTo('', p as never, q as never),
+          on.alwaysEventually('', p as never, step as never),
+          on.stabilizes('', p as never, step as never),
+          on.remains('', p as never, q as never),
+        ),
+      )
     const boundary = (s: unknown): boolean => nodeOf(s) < 2
-    const extras = fc.constantFrom<object>({}, { boundary }, { boundary, ignoreOutside: 'test' }, { fair: () => ({ last: { last: isAmong(0b011_101_010) } }) })
+    const extras = fc.constantFrom<object>(
+      {},
+      { boundary },
+      { boundary, ignoreOutside: 'test' },
+      { fair: () => ({ last: { last: isAmong(0b011_101_010) } }) },
+    )
     fc.assert(
       fc.property(graphs, properties, extras, (given, property, extra) => {
         const graph = { ...given, initial: [...new Set([0, ...given.initial])] }
@@ -205,7 +212,9 @@ describe('large formulas', () => {
 
   it('rejects a formula with too many cases', () => {
     const formula = ltl.or(positions.map((n) => ltl.and([often(at(n)), often(at(n + 1))])))
-    expect(() => check(modelOf(ring(2), temporal(formula)))).toThrow('property property is too large to check: its tableau has more than 4096 cases')
+    expect(() => check(modelOf(ring(2), temporal(formula)))).toThrow(
+      'property property is too large to check: its tableau has more than 4096 cases',
+    )
   })
 
   it('rejects a formula with too many branches', () => {
@@ -227,5 +236,7 @@ it('the interpreter refuses a lasso that satisfies the formula or violates a pre
     checkLasso(simulation(program(modelOf(ring(2), temporal(formula), extra))), 'property', stutters)
   expect(judge(often(at(1)))).toMatchObject({ kind: 'temporal' })
   expect(judge(often(at(0)))).toEqual({ refused: 'it satisfies the property' })
-  expect(judge(often(at(1)), { premises: () => ({ moves: ltl.eventually(at(1)) }) })).toEqual({ refused: 'it is unfair: it does not satisfy moves' })
+  expect(judge(often(at(1)), { premises: () => ({ moves: ltl.eventually(at(1)) }) })).toEqual({
+    refused: 'it is unfair: it does not satisfy moves',
+  })
 })

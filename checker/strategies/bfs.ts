@@ -6,8 +6,8 @@
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Expander } from '../engine/expander.ts'
-import { attachErrorTrace } from '../search/error-trace.ts'
 import type { Trace } from '../language/trace.ts'
+import { attachErrorTrace } from '../search/error-trace.ts'
 import type { Limit } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search, type SearchRun, StateIntArray } from '../search/search.ts'
 import { Checkpointer } from './checkpointer.ts'

@@ -1,10 +1,9 @@
-/** Decomposes temporal formulas into the forms that the checker supports: invariants, action properties and liveness properties. */
+/** Decomposes temporal formulas into conjuncts, and recognizes the forms that the checker decides without a tableau. */
 import { Level } from '../resolve/levels.ts'
 import type { Expression } from '../syntax/tree.ts'
 import { shapeOf } from './action-identity.ts'
 import { constantBounds } from './alternatives.ts'
 import { expandDefinition } from './calls.ts'
-import { failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
@@ -12,6 +11,8 @@ import type { Formula, Scope } from './scope.ts'
 export type TemporalClaim = ClaimForm & { readonly of?: readonly string[] }
 
 type ClaimForm =
+  /** A formula that has none of the other forms. */
+  | ({ readonly kind: 'temporal' } & Formula)
   /** A predicate on initial states. */
   | ({ readonly kind: 'begins' } & Formula)
   | ({ readonly kind: 'always' | 'steps' | 'eventually' | 'stabilizes' } & Formula)
@@ -31,11 +32,7 @@ type ClaimForm =
       readonly steps: Expression
     } & Formula)
 
-/**
- * Splits a temporal formula into its conjuncts.
- *
- * @throws UserError if a conjunct has an unsupported form
- */
+/** Splits a temporal formula into its conjuncts. */
 export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] {
   const { body: e, scope, fresh } = formula
   const at = (body: Expression): Formula => ({ body, scope, fresh })
@@ -74,11 +71,15 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
       return alwaysClaims(compiler, at(e.body))
     case 'eventually': {
       const inner = expandDefinition(compiler, at(e.body))
-      if (inner.body.kind !== 'always') return [{ kind: 'eventually', ...requireStatePredicate(compiler, at(e.body)) }]
+      if (isStatePredicate(compiler, inner)) return [{ kind: 'eventually', ...at(e.body) }]
+      if (inner.body.kind !== 'always') break
       const steps = expandDefinition(compiler, { ...inner, body: inner.body.body })
-      return [steps.body.kind === 'box' ? { kind: 'last', ...steps } : { kind: 'stabilizes', ...requireStatePredicate(compiler, steps) }]
+      if (steps.body.kind === 'box') return [{ kind: 'last', ...steps }]
+      if (isStatePredicate(compiler, steps)) return [{ kind: 'stabilizes', ...steps }]
+      break
     }
     case 'if': {
+      if (!isStatePredicate(compiler, at(e.test))) break
       const otherwise: Expression = { place: e.place, kind: 'name', name: '~', args: [e.test], path: [] }
       return [
         ...withInitialCondition(at(e.test), claimsOf(compiler, at(e.then))),
@@ -89,7 +90,10 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
       const [from, to] = e.args
       if (e.name === '~' && from !== undefined) {
         const { body, ...inside } = expandDefinition(compiler, at(from))
-        if (body.kind === 'always' || body.kind === 'eventually') return claimsOf(compiler, { ...inside, body: negate(body) })
+        if (body.kind !== 'always' && body.kind !== 'eventually') break
+        // The negation of `[][A]_v` or `<><<A>>_v` cannot be pushed into the action, since the result would have no subscript.
+        if (!hasStatePredicateInside(compiler, { ...inside, body })) break
+        return claimsOf(compiler, { ...inside, body: negate(body) })
       }
       if (e.name === '=>' && from !== undefined && to !== undefined && !isTemporal(compiler, from, scope))
         return withInitialCondition(at(from), claimsOf(compiler, at(to)))
@@ -97,8 +101,8 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
         const escape = rewriteImplication(compiler, at(from), at(to))
         if (escape !== null) return [{ kind: 'eventually', ...escape }]
       }
-      if (e.name === '~>' && from !== undefined && to !== undefined)
-        return [{ kind: 'leadsTo', from: requireStatePredicate(compiler, at(from)), to: requireStatePredicate(compiler, at(to)) }]
+      if (e.name === '~>' && from !== undefined && to !== undefined && e.args.every((arg) => isStatePredicate(compiler, at(arg))))
+        return [{ kind: 'leadsTo', from: at(from), to: at(to) }]
       const inner = expandDefinition(compiler, formula)
       if (inner.body !== e) return claimsOf(compiler, inner)
       break
@@ -106,10 +110,26 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
     default:
       break
   }
-  throw failure(
-    e.place,
-    'this temporal formula is not supported; write it as a conjunction of []P, [][A]_v, <>P, P ~> Q, []<>P, <>[]P, WF and SF',
-  )
+  return [{ kind: 'temporal', ...formula }]
+}
+
+/** Returns whether a formula is a state predicate under a sequence of `[]` and `<>`. */
+function hasStatePredicateInside(compiler: Compiler, formula: Formula): boolean {
+  const { body } = formula
+  if (body.kind !== 'always' && body.kind !== 'eventually') return isStatePredicate(compiler, formula)
+  return hasStatePredicateInside(compiler, { ...formula, body: body.body })
+}
+
+/**
+ * Returns the two predicates of a fairness condition, given `<<A>>_v`. `takes` is equivalent to `<<A>>_v`, but tests the subscript last:
+ * comparing it usually reads both states in full, so that no cached result would apply to another step.
+ */
+export function fairnessPredicatesOf(steps: Formula): { readonly takes: Formula; readonly enabled: Formula } {
+  const { body } = steps
+  const { place } = body
+  const enabled: Expression = { place, kind: 'enabled', body }
+  const parts: Expression[] = body.kind === 'angle' ? [body.action, { ...body, action: { place, kind: 'literal', value: true } }] : [body]
+  return { takes: { ...steps, body: { place, kind: 'and', parts } }, enabled: { ...steps, body: enabled } }
 }
 
 /** Negates a formula, pushing the negation inwards: `~[]<>P` becomes `<>[]~P`. */
@@ -124,7 +144,7 @@ function rewriteImplication(compiler: Compiler, from: Formula, to: Formula): For
   if (from.body.kind !== 'always' || to.body.kind !== 'eventually') return null
   const [{ body: stays, place }, { body: goal }] = [from.body, to.body]
   const either: Expression = { place, kind: 'or', parts: [{ place, kind: 'name', name: '~', args: [stays], path: [] }, goal] }
-  return requireStatePredicate(compiler, { ...from, body: either })
+  return isStatePredicate(compiler, { ...from, body: either }) ? { ...from, body: either } : null
 }
 
 function withQuantifierValues(texts: readonly string[], claims: readonly TemporalClaim[]): TemporalClaim[] {
@@ -142,9 +162,8 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   if (body.kind === 'box') return [{ kind: 'steps', ...open }]
   if (body.kind === 'eventually') {
     const inner = expandDefinition(compiler, at(body.body))
-    return inner.body.kind === 'angle'
-      ? [{ kind: 'takes', ...inner }]
-      : [{ kind: 'alwaysEventually', steps: null, ...requireStatePredicate(compiler, at(body.body)) }]
+    if (inner.body.kind === 'angle') return [{ kind: 'takes', ...inner }]
+    if (isStatePredicate(compiler, inner)) return [{ kind: 'alwaysEventually', steps: null, ...at(body.body) }]
   }
   if (!isTemporal(compiler, body, scope)) return [{ kind: 'always', ...open }]
   if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part)))
@@ -161,18 +180,13 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
     // [](P => []P) is equivalent to the action property P => P'.
     if (then.body.kind === 'always' && !isTemporal(compiler, from, scope) && isSame(compiler, at(from), { ...then, body: then.body.body }))
       return [{ kind: 'steps', ...at({ ...body, args: [from, { place: body.place, kind: 'prime', body: from }] }) }]
-    if (then.body.kind === 'eventually')
-      return [
-        {
-          kind: 'leadsTo',
-          from: requireStatePredicate(compiler, at(from)),
-          to: requireStatePredicate(compiler, { ...then, body: then.body.body }),
-        },
-      ]
+    const goal = then.body.kind === 'eventually' ? { ...then, body: then.body.body } : null
+    if (goal !== null && isStatePredicate(compiler, at(from)) && isStatePredicate(compiler, goal))
+      return [{ kind: 'leadsTo', from: at(from), to: goal }]
   }
   // [](P ~> Q) is equivalent to P ~> Q, and [][]P to []P.
   if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open)
-  throw failure(body.place, 'this formula is not supported under []; write []P, [][A]_v, []<>P or [](P => <>Q)')
+  return [{ kind: 'temporal', ...at({ place: body.place, kind: 'always', body }) }]
 }
 
 /**
@@ -187,9 +201,8 @@ function isSame(compiler: Compiler, one: Formula, other: Formula): boolean {
   return a !== null && a === b
 }
 
-function requireStatePredicate(compiler: Compiler, formula: Formula): Formula {
-  if (!isTemporal(compiler, formula.body, formula.scope)) return formula
-  throw failure(formula.body.place, 'nested temporal formulas are not supported here; P and Q must be state predicates')
+function isStatePredicate(compiler: Compiler, { body, scope }: Formula): boolean {
+  return !isTemporal(compiler, body, scope)
 }
 
 function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boolean {
