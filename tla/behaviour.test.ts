@@ -568,7 +568,6 @@ describe('an invalid configuration is rejected', () => {
     "VARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == x' = 1 - x\nP == <>[]<>(x = 0)\nSpec == Init /\\ [][Next]_x\nQ == \\A n \\in 0..x : x = n ~> x = 0"
   it.each([
     ['INIT Init NEXT Next', "Test.tla:5:9: this action does not assign a value to y'; add UNCHANGED y"],
-    ['INIT Init NEXT Next POSTCONDITION x', 'Test.tla: POSTCONDITION x is not supported'],
     [
       'INIT Init NEXT Next PROPERTY Q',
       'a quantifier around a temporal formula must range over a small constant set',

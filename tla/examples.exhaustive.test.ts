@@ -26,7 +26,6 @@ const examples = existsSync(list)
 
 /** Unsupported examples, with the expected error. */
 const unsupported: Readonly<Record<string, string>> = {
-  'DieHard/MCDieHardest': 'TLCGet("config") is not supported',
 }
 /** Published as successes but inconclusive here, because a VIEW merges states or no behaviour is fair. */
 const inconclusive = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']

@@ -206,10 +206,7 @@ describe('errors', () => {
     ['Lenn(<<1>>) = 1', '3:8: Lenn is not defined; did you mean Len?'],
     ['(CHOOSE x : x > 2) = 1', '3:9: an unbounded CHOOSE cannot be evaluated'],
     ['1 + TRUE = 2', '3:8: expected a number, found TRUE'],
-    [
-      'TLCGet("level") = 1',
-      '3:8: TLCGet("level") is not supported: a specification cannot read the progress of the search; use --max-depth to bound it',
-    ],
+    ['TLCGet("depth") = 1', '3:8: TLCGet("depth") is not supported; use a register'],
     ['LET S == INSTANCE SVG IN S!Group(<<>>, <<>>) = 0', '3:33: Group is not supported; use show --html to draw a trace'],
     ['JsonSerialize("x", 1)', '3:8: JsonSerialize is not supported; use --out to save a counterexample as JSON'],
     ['FoldSet(\\cdot, TRUE, {TRUE})', '3:8: \\cdot composes actions, and cannot be primed or passed as an argument'],

@@ -1,4 +1,5 @@
 /** Finds slots whose values keep growing, the usual cause of an infinite state space. */
+import { nodeSlot } from '../language/search-hooks.ts'
 import type { Json } from '../../core/json.ts'
 import type { Space } from '../engine/space.ts'
 
@@ -21,6 +22,7 @@ export function growingSlots(space: Space): string[] {
   }
   return machine.values.families
     .map((name, family) => ({ name, family, size: sizes[family] as number }))
+    .filter(({ name }) => name !== nodeSlot)
     .filter(({ family, size }) => {
       const slot = machine.values.familyOf.indexOf(family)
       const largest = (ids: readonly number[]): number =>

@@ -63,6 +63,7 @@ const startOver = 'start a new search with --disk in another directory'
 /** @throws UserError if the directory is in use, or does not hold what the flag requires */
 export function openCheckpoint(flag: '--disk' | '--resume', directory: string, cwd: string, search: SearchToSave): OpenedCheckpoint {
   planCheckpoints(search.instance, search.request.strategy)
+  search.instance.model.spec.searchHooks?.(search.instance.constants).requireSupported({ strategy: 'bfs', hasCheckpoints: true })
   const root: Location = {
     path: resolve(cwd, directory),
     shown: directory,

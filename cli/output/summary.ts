@@ -1,4 +1,5 @@
 /** The text summary of a check: property verdicts, then coverage, then resource use. */
+import { nodeSlot } from '../../checker/language/search-hooks.ts'
 import { match, P } from 'ts-pattern'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
@@ -211,7 +212,7 @@ function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): St
 }
 
 function slotRows({ slots }: CheckResult, { model }: Program): StyledText[] {
-  const shown = Object.entries(slots).filter(([name]) => !model.spec.internal?.slots?.includes(name))
+  const shown = Object.entries(slots).filter(([name]) => name !== nodeSlot && !model.spec.internal?.slots?.includes(name))
   const sorted = sortBy(shown, ([, values]) => -values)
   return formatTable(
     ['slot', 'distinct values'],

@@ -7,21 +7,24 @@ import type { Expression, NameExpression } from '../syntax/tree.ts'
 import { effectOf, isRandom, type RuntimeEffect } from './operators.ts'
 import type { EvaluationMode } from './runtime.ts'
 
-/** ASSUME, POSTCONDITION and ALIAS are evaluated outside the search, so they do not affect the mode. */
+/** ASSUME, POSTCONDITION and ALIAS are evaluated outside the search, so their effects do not matter. */
 export function findEvaluationMode(program: ResolvedProgram, configuration: TlcConfiguration): EvaluationMode {
   const { specification, init, next, view, invariants, properties, constraints, actionConstraints, possible } = configuration
   const names = [specification, init, next, view, ...invariants, ...properties, ...constraints, ...actionConstraints]
-  const effects = findEffects(
+  const { effects } = findUses(
     program,
     names.flatMap((name) => (name === null ? [] : [program.reference(name)])),
   )
   if (effects.has('reads')) return 'sequential'
-  return effects.has('writes') || possible.length > 0 ? 'observed' : 'cached'
+  // Only a sequential search counts generated states as TLC does.
+  const after = findUses(program, configuration.postconditions.map(program.reference))
+  const readsGenerated = after.effects.has('reads') && after.literals.has('generated')
+  return effects.has('writes') || possible.length > 0 || readsGenerated ? 'observed' : 'cached'
 }
 
 /** Returns true if an expression can read a register or the progress of the search. */
 export function dependsOnSearch(program: ResolvedProgram, e: Expression): boolean {
-  return findEffects(program, [e]).has('reads')
+  return findUses(program, [e]).effects.has('reads')
 }
 
 /**
@@ -47,14 +50,16 @@ export function findRandomStep(program: ResolvedProgram, configuration: TlcConfi
 }
 
 /** The arguments of a write are not searched, since what they read only flows into a register. */
-function findEffects(program: ResolvedProgram, roots: readonly Expression[]): ReadonlySet<RuntimeEffect> {
+function findUses(program: ResolvedProgram, roots: readonly Expression[]): { readonly effects: ReadonlySet<RuntimeEffect>; readonly literals: ReadonlySet<unknown> } {
   const effects = new Set<RuntimeEffect>()
+  const literals = new Set<unknown>()
   visitReachable(program, roots, (e, target) => {
     const effect = e.kind === 'name' && target?.kind === 'builtin' ? effectOf(target.binding, e.args) : 'none'
     effects.add(effect)
+    if (e.kind === 'literal') literals.add(e.value)
     return effect !== 'writes'
   })
-  return effects
+  return { effects, literals }
 }
 
 /**

@@ -45,6 +45,10 @@ describe('POSTCONDITION', () => {
     })
   })
 
+  it('counts the steps that an ACTION_CONSTRAINT excludes as generated', () => {
+    expect(checkGrid(`Flat == y' = 0\nAfter == TLCGet("stats").generated = 6`, 'ACTION_CONSTRAINT Flat POSTCONDITION After').verdict).toBe('holds')
+  })
+
   it('is skipped if it is not selected', () => {
     const result = checkGrid('Inv == x < 3\nBad == FALSE', 'INVARIANT Inv POSTCONDITION Bad', { properties: ['Inv'] })
     expect([result.verdict, result.unchecked]).toEqual(['holds', ['Bad']])
@@ -77,6 +81,19 @@ After == [i \\in 1..4 |-> TLCGet(i)] = <<9, 13, 12, 9>>`
     const configuration = `CONSTRAINT States ACTION_CONSTRAINT Steps INVARIANT ${invariant} POSTCONDITION After`
     const model = build(`${grid}${counters}`, `INIT Init NEXT Counted CHECK_DEADLOCK FALSE ${configuration}`)
     expect([check(model).verdict, check(model).verdict]).toEqual(['holds', 'holds'])
+  })
+
+  it('count orbits if the search uses a SYMMETRY', () => {
+    const body = `CONSTANT P
+VARIABLE on
+ASSUME TLCSet(1, 0)
+Init == on = {}
+Next == \\E p \\in P : on' = on \\cup {p}
+Inv == TLCSet(1, TLCGet(1) + 1)
+Swaps == Permutations(P)
+After == TLCGet(1) = 4`
+    const model = build(body, `${behaviour} CONSTANT P = {a, b, c} SYMMETRY Swaps INVARIANT Inv POSTCONDITION After`)
+    expect([check(model).verdict, check(model, { symmetry: false }).verdict]).toEqual(['holds', 'violated'])
   })
 
   it('can prune the search', () => {

@@ -9,7 +9,7 @@ import { type Operand, TlaEvaluationError, type TlaValue } from '../values/value
  * How a specification must be evaluated. The engine caches and repeats evaluations, which is correct only for pure formulas.
  *
  * - `cached`: the behaviour and properties are pure, so only the engine searches.
- * - `observed`: they write registers, but do not depend on them. The engine skips the writes, and a `SequentialSearch` performs them
+ * - `observed`: registers or counters watch the search, but do not steer it. The engine skips the writes, and a `SequentialSearch` performs them
  *   afterwards.
  * - `sequential`: they depend on registers or on the search. Only a `SequentialSearch` evaluates them, and the engine reads its graph.
  */

@@ -1,7 +1,7 @@
 /**
- * A breadth-first search that evaluates a specification in the order of TLC with one worker, and without caches: each action once per
- * state, the constraints and action properties once per successor, and the invariants once per new state. This order defines the values of
- * TLCGet and Trace.
+ * A breadth-first search that evaluates a specification as often as TLC does with one worker, and without caches: each action once per
+ * state, the constraints and action properties once per successor, and the invariants once per new state. This search defines the values of
+ * TLCGet and Trace. Unlike TLC, it takes all instances of one action before the next action, as the engine does.
  *
  * The search is deterministic and advances on demand, so its graph is a pure function of the specification. That lets the engine check
  * it, and lets traces replay.
