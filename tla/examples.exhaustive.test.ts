@@ -24,9 +24,6 @@ const examples = existsSync(list)
   ? (JSON.parse(readFileSync(list, 'utf8')) as Published[]).filter(({ result }) => result !== 'unknown')
   : []
 
-/** Unsupported examples, with the expected error. */
-const unsupported: Readonly<Record<string, string>> = {
-}
 /** Published as successes but inconclusive here, because a VIEW merges states or no behaviour is fair. */
 const inconclusive = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']
 /** Their published depth is one greater: with several workers, TLC may first reach a state by a longer path. */
@@ -73,11 +70,6 @@ describe('published results of', () => {
 
   it.each(examples.filter(isTried).map((one) => [nameOf(one), one] as const))('%s', async (name, { module, config, ...published }) => {
     const run = async () => check(loadTla(join(folder, module), { config: join(folder, config) }))
-    const missing = unsupported[name]
-    if (missing !== undefined) {
-      await expect(run).rejects.toThrow(missing)
-      return
-    }
     const { verdict, distinct, depth } = await run()
     expect(verdict).toBe(inconclusive.includes(name) ? 'inconclusive' : published.result === 'success' ? 'holds' : 'violated')
     // A specification without a behaviour has no state count.

@@ -6,6 +6,7 @@ import type { TlcFormat } from '../checker/language/model.ts'
 import type { LivenessProperty, PropertyBuilder, StateProperty, StepProperty } from '../checker/language/properties.ts'
 import type { Layout } from '../checker/language/state.ts'
 import type { Symmetry } from '../checker/language/symmetry.ts'
+import type { TraceStep } from '../checker/language/trace.ts'
 import { memoize } from '../core/collections.ts'
 import { UserError } from '../core/errors.ts'
 import { sameJson } from '../core/json.ts'
@@ -13,8 +14,6 @@ import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
 import type { SpecificationSource } from './resolve/program.ts'
 import { positionsOf } from './runtime/postconditions.ts'
 import { finalChecksOf, type TlaModelSpec, withRuntime } from './runtime/with-runtime.ts'
-import type { TraceStep } from '../checker/language/trace.ts'
-import { failure } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
 import type { Cells } from './semantics/store.ts'
 import { Specification, type TlaSettings } from './specification.ts'
@@ -300,7 +299,11 @@ function conditionalProperty(
   if (then.kind === 'always') return on.remains(specification.sentence(name), from, specification.holds(then))
   if (then.kind === 'eventually')
     return { ...(on.eventually(specification.sentence(name), specification.holds(then)) as LivenessProperty), from }
-  return { kind: 'temporal', sentence: specification.sentence(name), formula: specification.temporalFormula({ kind: 'from', condition, then }) }
+  return {
+    kind: 'temporal',
+    sentence: specification.sentence(name),
+    formula: specification.temporalFormula({ kind: 'from', condition, then }),
+  }
 }
 
 function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, name: string, claim: TemporalClaim): Property {

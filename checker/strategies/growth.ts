@@ -1,7 +1,8 @@
 /** Finds slots whose values keep growing, the usual cause of an infinite state space. */
-import { nodeSlot } from '../language/search-hooks.ts'
+
 import type { Json } from '../../core/json.ts'
 import type { Space } from '../engine/space.ts'
+import { nodeSlot } from '../language/search-hooks.ts'
 
 /** Families with fewer values are never reported. */
 const valuesMin = 8

@@ -1,9 +1,10 @@
 /** The text summary of a check: property verdicts, then coverage, then resource use. */
-import { nodeSlot } from '../../checker/language/search-hooks.ts'
+
 import { match, P } from 'ts-pattern'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
 import { defaultViolationMessage, livenessKinds } from '../../checker/language/properties.ts'
+import { nodeSlot } from '../../checker/language/search-hooks.ts'
 import { reportedFindings, statesSeen, viewQualifier } from '../../checker/search/result.ts'
 import { sortBy } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'

@@ -50,7 +50,10 @@ export function findRandomStep(program: ResolvedProgram, configuration: TlcConfi
 }
 
 /** The arguments of a write are not searched, since what they read only flows into a register. */
-function findUses(program: ResolvedProgram, roots: readonly Expression[]): { readonly effects: ReadonlySet<RuntimeEffect>; readonly literals: ReadonlySet<unknown> } {
+function findUses(
+  program: ResolvedProgram,
+  roots: readonly Expression[],
+): { readonly effects: ReadonlySet<RuntimeEffect>; readonly literals: ReadonlySet<unknown> } {
   const effects = new Set<RuntimeEffect>()
   const literals = new Set<unknown>()
   visitReachable(program, roots, (e, target) => {

@@ -92,7 +92,8 @@ function isJavaProperty(key: Operand | null): key is `-D${string}` {
 
 function registersOf(runtime: TlcRuntime): Registers {
   const registers = runtime.context?.registers
-  if (registers === undefined) throw new TlaEvaluationError('a liveness property, a fairness condition or an ALIAS cannot read a register; use a variable')
+  if (registers === undefined)
+    throw new TlaEvaluationError('a liveness property, a fairness condition or an ALIAS cannot read a register; use a variable')
   return registers
 }
 

@@ -46,7 +46,9 @@ describe('POSTCONDITION', () => {
   })
 
   it('counts the steps that an ACTION_CONSTRAINT excludes as generated', () => {
-    expect(checkGrid(`Flat == y' = 0\nAfter == TLCGet("stats").generated = 6`, 'ACTION_CONSTRAINT Flat POSTCONDITION After').verdict).toBe('holds')
+    expect(checkGrid(`Flat == y' = 0\nAfter == TLCGet("stats").generated = 6`, 'ACTION_CONSTRAINT Flat POSTCONDITION After').verdict).toBe(
+      'holds',
+    )
   })
 
   it('is skipped if it is not selected', () => {
