@@ -1,6 +1,17 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { replay } from '../../traces/document/replay.ts'
-import { type CheckOptions, cell, check, defineModel, isUserError, type Model, type Trace, traceOfError } from '../index.ts'
+import {
+  type CheckOptions,
+  cell,
+  check,
+  defineModel,
+  isUserError,
+  type Model,
+  program,
+  type State,
+  simulation,
+  type Trace,
+  traceOfError,
+} from '../index.ts'
 import { tuning } from '../wasm/tuning.ts'
 
 type Counters = { readonly a: number; readonly b: number; readonly c: number }
@@ -46,9 +57,16 @@ describe.each(places)('an error in %s', (place) => {
     const model = modelThatThrowsIn(place)
     const error = catchError(model, options)
     expect(isUserError(error) && error.message).toContain('planted')
-    const { states } = replay(model, traceOfError(error) as Trace)
-    expect(states).toHaveLength(13)
-    expect(states.at(-1)).toEqual([5, 4, 3])
+    const { steps } = traceOfError(error) as Trace
+    const { initialStates, take } = simulation(program(model))
+    let state = initialStates()[0] as State
+    for (const step of steps) {
+      const taken = take(state, step)
+      if ('refused' in taken) expect.unreachable(taken.refused)
+      state = taken.after
+    }
+    expect(steps).toHaveLength(12)
+    expect(state).toEqual([5, 4, 3])
   }
 
   it.each(['bfs', 'dfs', 'random', 'pct'] as const)('has a shortest trace to the failing state under %s', (strategy) =>

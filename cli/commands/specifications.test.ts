@@ -137,6 +137,11 @@ it.each(['--strict', '--trust-symmetry', '--module-path=.'])('%s is rejected for
   expect(await runCli(['check', 'two-phase-commit', option])).toMatchObject({ status: 2, stderr })
 })
 
+it('a # comment in a configuration is rejected with the right syntax', async () => {
+  const { stderr } = await runCli(['check', writeModule('Commented', counter, `# note\n${steps}`)])
+  expect(stderr).toContain('Commented.cfg:1:1: expected a statement; a comment begins with \\*')
+})
+
 it('a checkpoint made with --trust-symmetry is not resumed without it', async () => {
   const [specification, disk] = [writeModule('Resumed', counter, steps), join(folder, 'trusted')]
   await runCli(['check', specification, '--trust-symmetry', '--disk', disk])

@@ -106,6 +106,8 @@ class ConfigurationParser extends Cursor {
     while (this.token.kind !== 'end') {
       const { place } = this
       const statement = this.token.text
+      // The lexer reads # as the operator /=.
+      if (statement === '/=') reject(place, 'expected a statement; a comment begins with \\*, not with #')
       if (!this.skip(...statements)) reject(place, `unknown statement ${statement}${suggest(statement, statements)}`)
       if (statement in singleStatements) {
         const key = singleStatements[statement as keyof typeof singleStatements]

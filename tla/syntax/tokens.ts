@@ -213,7 +213,7 @@ function tokenAt(
   const line = /^(?:-{4,}|={4,})/.exec(text.slice(at, at + 1000))?.[0]
   if (line !== undefined) return { kind: 'symbol', length: line.length, value: line.slice(0, 4) }
   // An unknown character becomes a token, so that the parser reports what it expected instead.
-  const symbol = symbols.find((one) => rest.startsWith(one)) ?? (rest[0] as string)
+  const symbol = symbols.find((one) => rest.startsWith(one)) ?? String.fromCodePoint(rest.codePointAt(0) as number)
   const value = synonyms.get(symbol) ?? symbol
   return { kind: /^[A-Za-z]/.test(value) ? 'word' : 'symbol', length: symbol.length, value }
 }
