@@ -70,6 +70,7 @@ export function* runBatches(
       effective: [...machine.successors.entries.effectiveActions],
       missing: new Map(machine.memo.tracker.missing),
       modelRuns: machine.memo.runs - runs,
+      warnings: machine.program.warnings(),
     })
     reportedValues = machine.values.sizes()
     runs = machine.memo.runs

@@ -297,6 +297,8 @@ export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth'> 
   readonly effective: readonly number[]
   readonly missing: ReadonlyMap<string, MissingMember>
   readonly modelRuns: number
+  /** The model's warnings so far, some of which arise only in the thread that evaluates a step. */
+  readonly warnings: readonly string[]
 }
 
 /** The batches of a parallel run, to be merged by the coordinator. */
