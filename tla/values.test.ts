@@ -1,6 +1,8 @@
 /** Tests of lazy values, the order of values, strict type errors and the warning for EXCEPT. */
 import { describe, expect, it } from 'vitest'
+import { runWalkBatches } from '../checker/check.ts'
 import { check, type Model } from '../checker/index.ts'
+import { finish } from '../core/generators.ts'
 import { writeTrace } from '../traces/document/format.ts'
 import { readTrace } from '../traces/document/read-trace.ts'
 import { replay } from '../traces/document/replay.ts'
@@ -107,6 +109,7 @@ describe('strict mode', () => {
     'Cardinality({<<x>>, <<"one">>}) = 2',
     String.raw`\A l \in Left, r \in Right : l # r`,
     String.raw`\A l \in Left : l # x`,
+    String.raw`\A r \in Right : DOMAIN [[l \in Left |-> x] EXCEPT ![r] = 1] = Left`,
     '2147483647 + x > 0',
     '65536 * 65536 > x',
   ])('rejects %s, which otherwise holds', (formula) => {
@@ -140,6 +143,17 @@ describe('EXCEPT', () => {
     ['!.tries[3]', "3 is outside the function's domain"],
   ])('warns once, with the location, that %s does not exist', (update, reason) => {
     expect(warningsOf(update)).toEqual([expect.stringMatching(new RegExp(`^Test.tla:5:\\d+: EXCEPT has no effect, because ${reason}`))])
+  })
+
+  it('warns about a step that only another thread evaluated', () => {
+    const load = (): Model =>
+      specification("VARIABLE job\nInit == job = [tries |-> 0]\nNext == job' = [job EXCEPT !.trys = 1]", 'INIT Init NEXT Next')
+    const options = { strategy: 'random', walks: 1, maxDepth: 2, checkPurity: false } as const
+    const blocks = [0]
+    const batches = finish(runWalkBatches(load(), options, { next: () => blocks.pop() ?? null, end: () => {} }))
+    expect(check(load(), { ...options, walked: { threads: [batches], ms: 0 } }).warnings).toContainEqual(
+      expect.stringContaining('no field trys'),
+    )
   })
 
   it('does not warn if the path exists', () => {

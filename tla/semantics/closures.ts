@@ -5,7 +5,7 @@ import type { TlaMachine } from './machine.ts'
 import type { Code } from './scope.ts'
 
 /** What a piece of code needs from the machine. It reads the outer locals `from..first-1`, and owns the locals `first..last-1`. */
-export interface CodeExtent extends Pick<Code, 'level' | 'from'> {
+interface CodeExtent extends Pick<Code, 'level' | 'from'> {
   readonly first: number
   readonly last: number
 }

@@ -554,13 +554,13 @@ export function mergeFunctions(a: Operand, b: Operand): TlaValue {
 /**
  * `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged.
  *
- * @param onMissing is called with the argument that is outside the domain
+ * @param onMissing is called if an argument is outside its function's domain
  */
 export function applyExcept(
   f: Operand,
   path: readonly TlaValue[],
   change: (old: Operand) => Operand,
-  onMissing?: (argument: TlaValue) => void,
+  onMissing?: (argument: TlaValue, domain: Operand) => void,
   from = 0,
 ): Operand {
   const argument = path[from]
@@ -579,6 +579,6 @@ export function applyExcept(
       return functionOfOperands(listed.domain, (listed.values as readonly Operand[]).with(index, value))
     }
   }
-  onMissing?.(argument)
+  onMissing?.(argument, domainOf(f))
   return f
 }
