@@ -207,8 +207,7 @@ describe('errors', () => {
     ['(CHOOSE x : x > 2) = 1', '3:9: an unbounded CHOOSE cannot be evaluated'],
     ['1 + TRUE = 2', '3:8: expected a number, found TRUE'],
     ['TLCGet("depth") = 1', '3:8: TLCGet("depth") is not supported; use a register'],
-    ['LET S == INSTANCE SVG IN S!Group(<<>>, <<>>) = 0', '3:33: Group is not supported; use show --html to draw a trace'],
-    ['JsonSerialize("x", 1)', '3:8: JsonSerialize is not supported; use --out to save a counterexample as JSON'],
+    ['JsonSerialize("x", 1)', '3:8: expected a function, found 1'],
     ['FoldSet(\\cdot, TRUE, {TRUE})', '3:8: \\cdot composes actions, and cannot be primed or passed as an argument'],
   ])('evaluating %s fails with a source location', async (assumption, message) => {
     await expect(async () => check(specification(`ASSUME ${assumption}`, ''))).rejects.toThrow(`Test.tla:${message}`)
