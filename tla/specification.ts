@@ -70,10 +70,10 @@ export class Specification {
     this.settings = settings
     this.diagnostics = new Diagnostics(settings.strict ?? false)
     const order = settings.isAlphabetical ? ValueOrder.alphabetical : new ValueOrder(() => listByAppearance(source, configuration))
-    this.#machine = new TlaMachine(
-      new ValueRules(order, this.diagnostics.isStrict, (place, message) => this.diagnostics.warn(place, message)),
-    )
     this.#program = resolveProgram(source, configuration, this.diagnostics)
+    // A specification that expects an error with AssertError means the errors of TLC.
+    const checksTypes = this.diagnostics.isStrict || this.#program.uses('AssertError')
+    this.#machine = new TlaMachine(new ValueRules(order, checksTypes, (place, message) => this.diagnostics.warn(place, message)))
     const environment = new ProgramEnvironment(this.#program)
     this.#root = environment.root
     this.#machine.names.push(...this.#program.variables.map(sourceName))

@@ -1,12 +1,24 @@
 /** The operators of the modules TLC, TLCExt and _Possible that are not functions of their arguments' values. */
 import { isUserError } from '../../core/errors.ts'
+import { isEagerDomain } from '../semantics/binders.ts'
 import { combineDependencies, noLocals, withLocation } from '../semantics/code.ts'
 import type { Binding, Callable, Code, Mode, Native } from '../semantics/scope.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { Expression, SourcePlace } from '../syntax/tree.ts'
 import { equal, isTrue, materialize } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
-import { FunctionValue, functionOf, ListedSet, type Operand, sequence, TlaEvaluationError, type TlaValue, textOf } from '../values/value.ts'
+import {
+  FunctionValue,
+  functionOf,
+  isLazy,
+  LazyFunction,
+  ListedSet,
+  type Operand,
+  sequence,
+  TlaEvaluationError,
+  type TlaValue,
+  textOf,
+} from '../values/value.ts'
 import { type Registers, type SearchPosition, TlcRuntime, unavailableError } from './runtime.ts'
 
 /** The register that maps each name under `_POSSIBLE` to the number of times that it was true. */
@@ -253,7 +265,9 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
     effect: none,
     evaluate: ({ runtime, place }, _: Thunk, expression: Thunk) => {
       try {
-        expression()
+        const value = expression()
+        // A function or filter defers the errors of its elements until they are used.
+        if (isLazy(value) && isEagerDomain(value instanceof LazyFunction ? value.domain : value)) materialize(value)
         return false
       } catch (error) {
         if (!isUserError(error) && !(error instanceof TlaEvaluationError)) throw error

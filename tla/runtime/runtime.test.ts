@@ -108,7 +108,7 @@ After == TLCGet(1) = 4`
 Once(k) == TLCCache(TLCGetAndSet("s:n", +, 1, 0), k)
 ASSUME <<Once(1), Once(1), Once(2)>> = <<0, 0, 1>> /\\ TLCGet("all") = (1 :> <<12>>)
 Two == 2
-ASSUME TLCEvalDefinition("Two") = 2 /\\ AssertError("", 1 \\div 0) /\\ ~AssertError("", 1) /\\ ~AssertEq(1, 2)`
+ASSUME TLCEvalDefinition("Two") = 2 /\\ AssertError("", 1 \\div 0) /\\ AssertError("", [n \\in {0} |-> 1 \\div n]) /\\ AssertError("", <<1>> = <<"a">>) /\\ ~AssertError("", 1) /\\ ~AssertEq(1, 2)`
     expect(checkGrid(assumptions, '').verdict).toBe('holds')
   })
 
