@@ -18,18 +18,18 @@ import {
 } from '../syntax/tree.ts'
 import type { GlobalDefinition, SymbolTable } from './declarations.ts'
 
-export const Level = { constant: 0, state: 1, action: 2, temporal: 3 } as const
-export type Level = (typeof Level)[keyof typeof Level]
+export const TlaLevel = { constant: 0, state: 1, action: 2, temporal: 3 } as const
+export type TlaLevel = (typeof TlaLevel)[keyof typeof TlaLevel]
 
 const levelNames = ['a constant', 'a state function', 'an action', 'a temporal formula'] as const
 
 export interface LevelSummary {
-  readonly level: Level
+  readonly level: TlaLevel
   /** The identifiers of the parameters and constants that can raise the level. */
   readonly uses: readonly string[]
 }
 
-const ofLevel = (level: Level): LevelSummary => ({ level, uses: [] })
+const ofLevel = (level: TlaLevel): LevelSummary => ({ level, uses: [] })
 const booleanOperators = ['~', '=>', '<=>', '/\\', '\\/']
 
 export class LevelChecker {
@@ -41,7 +41,7 @@ export class LevelChecker {
   readonly #replacements: ReadonlyMap<string, GlobalDefinition>
   readonly #summaries: Map<GlobalDefinition, LevelSummary> = new Map()
   /** The highest level that an argument may have, by parameter. Absent if any is allowed. */
-  readonly #limits: Map<string, Level> = new Map()
+  readonly #limits: Map<string, TlaLevel> = new Map()
   readonly #visited: Set<GlobalDefinition> = new Set()
   readonly #stack: GlobalDefinition[] = []
   #hasChanged = false
@@ -71,27 +71,27 @@ export class LevelChecker {
         return this.#call(e)
       case 'prime':
       case 'unchanged':
-        this.#require(e.body, Level.state, `the operand of ${e.kind === 'prime' ? 'a prime' : 'UNCHANGED'}`, place)
-        return ofLevel(Level.action)
+        this.#require(e.body, TlaLevel.state, `the operand of ${e.kind === 'prime' ? 'a prime' : 'UNCHANGED'}`, place)
+        return ofLevel(TlaLevel.action)
       case 'enabled':
-        this.#require(e.body, Level.action, 'the operand of ENABLED', place)
-        return ofLevel(Level.state)
+        this.#require(e.body, TlaLevel.action, 'the operand of ENABLED', place)
+        return ofLevel(TlaLevel.state)
       case 'box':
       case 'angle':
       case 'fair':
-        this.#require(e.action, Level.action, 'the action', place)
-        this.#require(e.variables, Level.state, 'the subscript', place)
-        return ofLevel(e.kind === 'fair' ? Level.temporal : Level.action)
+        this.#require(e.action, TlaLevel.action, 'the action', place)
+        this.#require(e.variables, TlaLevel.state, 'the subscript', place)
+        return ofLevel(e.kind === 'fair' ? TlaLevel.temporal : TlaLevel.action)
       case 'always':
       case 'eventually': {
         const [form, example] = e.kind === 'always' ? ['box', '[][A]_vars'] : ['angle', '<><<A>>_vars']
-        if (this.of(e.body).level === Level.action && e.body.kind !== form)
+        if (this.of(e.body).level === TlaLevel.action && e.body.kind !== form)
           this.#diagnostics?.tolerate(place, `an action under ${example.slice(0, 2)} needs a subscript; write ${example}`)
-        return ofLevel(Level.temporal)
+        return ofLevel(TlaLevel.temporal)
       }
       case 'hidden':
         this.of(e.body)
-        return ofLevel(Level.temporal)
+        return ofLevel(TlaLevel.temporal)
       case 'and':
       case 'or':
         return this.#joinFormulas(e.parts, place)
@@ -107,8 +107,10 @@ export class LevelChecker {
         return join(childrenOf(e).map((child) => this.of(child)))
       default: {
         const body = e.kind === 'exists' || e.kind === 'forall' ? e.body : null
-        const parts = childrenOf(e).map((child) => (child === body ? this.of(child) : this.#require(child, Level.action, 'this operand')))
-        if (parts.at(-1)?.level === Level.temporal && parts.some(({ level }) => level === Level.action))
+        const parts = childrenOf(e).map((child) =>
+          child === body ? this.of(child) : this.#require(child, TlaLevel.action, 'this operand'),
+        )
+        if (parts.at(-1)?.level === TlaLevel.temporal && parts.some(({ level }) => level === TlaLevel.action))
           this.#diagnostics?.tolerate(place, 'a temporal formula cannot be quantified over a set that contains primes')
         return without(join(parts), boundsOf(e)?.flatMap(({ names }) => names.flat()) ?? [])
       }
@@ -116,13 +118,13 @@ export class LevelChecker {
   }
 
   /** Returns the summary of `e`, and reports it if its level exceeds `limit`. The limit is passed on to the parameters that it uses. */
-  #require(e: Expression, limit: Level | undefined, subject: string, place: SourcePlace = e.place): LevelSummary {
+  #require(e: Expression, limit: TlaLevel | undefined, subject: string, place: SourcePlace = e.place): LevelSummary {
     const summary = this.of(e)
     if (limit === undefined) return summary
     if (summary.level > limit)
       this.#diagnostics?.tolerate(place, `${subject} is ${levelNames[summary.level]}, but can be at most ${levelNames[limit]}`)
     for (const id of summary.uses) {
-      if ((this.#limits.get(id) ?? Level.temporal) <= limit) continue
+      if ((this.#limits.get(id) ?? TlaLevel.temporal) <= limit) continue
       this.#limits.set(id, limit)
       this.#hasChanged = true
     }
@@ -132,7 +134,7 @@ export class LevelChecker {
   #joinFormulas(parts: readonly Expression[], place: SourcePlace): LevelSummary {
     const summaries = parts.map((part) => this.of(part))
     const levels = summaries.map(({ level }) => level)
-    if (levels.includes(Level.temporal) && levels.includes(Level.action))
+    if (levels.includes(TlaLevel.temporal) && levels.includes(TlaLevel.action))
       this.#diagnostics?.tolerate(place, 'an action is combined with a temporal formula; write it as [][A]_vars or <><<A>>_vars')
     return join(summaries)
   }
@@ -146,14 +148,14 @@ export class LevelChecker {
     this.referenced.add(name)
     if (booleanOperators.includes(name)) return this.#joinFormulas(e.args, place)
     if (temporalInfixOperators.has(name)) {
-      if (e.args.some((arg) => this.of(arg).level === Level.action))
+      if (e.args.some((arg) => this.of(arg).level === TlaLevel.action))
         this.#diagnostics?.tolerate(place, `an operand of ${name} is an action; use a state predicate or a temporal formula`)
-      return ofLevel(Level.temporal)
+      return ofLevel(TlaLevel.temporal)
     }
     const definition = this.#find(name, e.path.length > 0)
     const isParameter = definition === undefined || this.#symbols.globals.get(name)?.kind === 'constant'
     const own = join([
-      definition === undefined ? ofLevel(Level.constant) : this.#summarize(definition),
+      definition === undefined ? ofLevel(TlaLevel.constant) : this.#summarize(definition),
       { level: 0, uses: isParameter ? [name] : [] },
     ])
     const operator = this.#operatorBehind(definition)
@@ -161,7 +163,7 @@ export class LevelChecker {
     // The arguments belong to the caller's scope, so the substitutions of the instances do not apply to them.
     const fromCaller: LevelSummary[] = []
     let inner = own
-    const pass = (parameters: readonly string[] | undefined, args: readonly Expression[], fallback?: Level): void => {
+    const pass = (parameters: readonly string[] | undefined, args: readonly Expression[], fallback?: TlaLevel): void => {
       for (const [i, arg] of args.entries()) {
         const id = parameters?.[i]
         const summary = this.#require(arg, id === undefined ? fallback : this.#limits.get(id), `argument ${i + 1} of ${title}`)
@@ -172,7 +174,7 @@ export class LevelChecker {
     pass(
       operator?.parameters.map((one) => one.name),
       e.args,
-      definition?.kind === 'builtin' ? Level.action : undefined,
+      definition?.kind === 'builtin' ? TlaLevel.action : undefined,
     )
     for (const step of e.path.toReversed()) {
       const { substitutions, parameters } = this.#find(step.name, true) as ModuleInstance
@@ -189,7 +191,7 @@ export class LevelChecker {
         step.args,
       )
     }
-    return join([inner, ...fromCaller, ofLevel(name === '\\cdot' ? Level.action : Level.constant)])
+    return join([inner, ...fromCaller, ofLevel(name === '\\cdot' ? TlaLevel.action : TlaLevel.constant)])
   }
 
   /** Follows aliases to an operator definition. Returns null for anything else. */
@@ -201,7 +203,7 @@ export class LevelChecker {
   }
 
   #summarize(definition: GlobalDefinition): LevelSummary {
-    const previous = this.#summaries.get(definition) ?? ofLevel(Level.constant)
+    const previous = this.#summaries.get(definition) ?? ofLevel(TlaLevel.constant)
     if (this.#visited.has(definition)) {
       this.#noteCycle(definition)
       return previous
@@ -242,13 +244,13 @@ export class LevelChecker {
         // The parameters stay in the summary, because callers of the alias supply the arguments.
         const operator = this.#operatorBehind(definition)
         const parameters = operator?.parameters.map(({ name }) => name).filter((id) => this.#summarize(operator).uses.includes(id)) ?? []
-        return join([this.of(definition.target), { level: Level.constant, uses: parameters }])
+        return join([this.of(definition.target), { level: TlaLevel.constant, uses: parameters }])
       }
       case 'instance':
         this.#checkSubstitutions(definition)
-        return ofLevel(Level.constant)
+        return ofLevel(TlaLevel.constant)
       default:
-        return ofLevel(definition.kind === 'variable' ? Level.state : Level.constant)
+        return ofLevel(definition.kind === 'variable' ? TlaLevel.state : TlaLevel.constant)
     }
   }
 
@@ -257,7 +259,7 @@ export class LevelChecker {
     const isVariable = (id: string): boolean => this.#symbols.globals.get(id)?.kind === 'variable'
     const hasVariables = substitutions.some(([id]) => isVariable(id))
     for (const [id, value] of substitutions) {
-      const limit = isVariable(id) ? Level.state : hasVariables ? Level.constant : this.#limits.get(id)
+      const limit = isVariable(id) ? TlaLevel.state : hasVariables ? TlaLevel.constant : this.#limits.get(id)
       // An override may give a constant operator any level.
       const isConstant = value.kind === 'name' && value.args.length === 0 && this.#symbols.globals.get(value.name)?.kind === 'constant'
       if (isConstant) continue
@@ -272,7 +274,7 @@ export class LevelChecker {
   }
 
   #primesParameter({ parameters }: Pick<OperatorDefinition, 'parameters'>): boolean {
-    return parameters.some(({ name }) => this.#limits.get(name) === Level.state)
+    return parameters.some(({ name }) => this.#limits.get(name) === TlaLevel.state)
   }
 
   /** Returns the LAMBDA or definition that an operator argument denotes, or null. */
@@ -283,7 +285,7 @@ export class LevelChecker {
 }
 
 function join(summaries: readonly LevelSummary[]): LevelSummary {
-  const level = summaries.reduce<Level>((highest, one) => (one.level > highest ? one.level : highest), Level.constant)
+  const level = summaries.reduce<TlaLevel>((highest, one) => (one.level > highest ? one.level : highest), TlaLevel.constant)
   return { level, uses: [...new Set(summaries.flatMap(({ uses }) => uses))] }
 }
 

@@ -35,8 +35,8 @@ interface DeferredName {
 }
 
 export class ModuleResolver extends DefinitionResolver {
-  /** The files that were read, in the order in which TLC parses them. */
-  readonly files: ModuleFile[] = []
+  /** The file of the root module, which may contain further modules. */
+  readonly #rootFile: ModuleFile
   /** Unnamed theorems and assumptions, which have no definition through which their levels would be checked. */
   readonly statements: Expression[] = []
   /** All modules by name. Null while one is being resolved. */
@@ -47,8 +47,9 @@ export class ModuleResolver extends DefinitionResolver {
   readonly #builtins: Map<string, ReadonlyMap<string, Declaration>> = new Map()
   readonly #deferred: DeferredName[] = []
 
-  constructor(read: ReadModule, diagnostics: Diagnostics) {
+  constructor(rootFile: ModuleFile, read: ReadModule, diagnostics: Diagnostics) {
     super(new SymbolTable(diagnostics))
+    this.#rootFile = rootFile
     this.#read = read
     // Built-in names are declared first, so their identifiers are their names and the compiler can recognize them.
     const declared = new Map<Binding, Map<string, Declaration>>()
@@ -87,8 +88,8 @@ export class ModuleResolver extends DefinitionResolver {
     return null
   }
 
-  resolveRoot(module: Module, file: ModuleFile): ResolvedModule {
-    this.files.push(file)
+  resolveRoot(module: Module): ResolvedModule {
+    const file = this.#rootFile
     // A different name changes nothing here, so it is not worth a warning.
     if (this.symbols.diagnostics.isStrict && file.file.replace(/\.tla$/i, '') !== module.name)
       throw failure(module.place, `module ${module.name} is in the file ${file.file}; rename the file to ${module.name}.tla`)
@@ -111,10 +112,9 @@ export class ModuleResolver extends DefinitionResolver {
 
   /** Loads a module from the file of the root module, or else from a file of its own. Returns null if there is neither. */
   #loadFile(name: string): ResolvedModule | null {
-    const [root] = this.files as [ModuleFile]
+    const root = this.#rootFile
     const embedded = parseEmbeddedModule(root.text, root.file, name)
     const file = embedded === null ? this.#read(name) : null
-    if (file !== null) this.files.push(file)
     const syntax = embedded ?? (file && parseModule(file.text, file.file))
     if (syntax === null) return null
     if (syntax.name !== name)

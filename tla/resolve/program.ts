@@ -5,7 +5,7 @@ import type { TlcConfiguration } from '../syntax/configuration.ts'
 import { type Expression, type Module, nameExpression, type SourcePlace } from '../syntax/tree.ts'
 import type { GlobalDefinition } from './declarations.ts'
 import { countArguments } from './expressions.ts'
-import { Level, LevelChecker } from './levels.ts'
+import { LevelChecker, TlaLevel } from './levels.ts'
 import { type ModuleFile, ModuleResolver, type ReadModule } from './modules.ts'
 import { applyOverrides, findNamed } from './overrides.ts'
 
@@ -24,7 +24,6 @@ export interface ResolvedProgram {
   readonly variables: readonly string[]
   readonly assumptions: readonly Expression[]
   readonly levels: LevelChecker
-  readonly files: readonly ModuleFile[]
   /** Returns true if any module refers to the built-in operator with this name, and the configuration does not replace it. */
   readonly uses: (builtin: string) => boolean
   /** Returns a reference to a name that the configuration uses. */
@@ -34,17 +33,17 @@ export interface ResolvedProgram {
 const unknownPlace: SourcePlace = { module: 'the configuration', line: 0, column: 0 }
 
 export function resolveProgram(source: SpecificationSource, configuration: TlcConfiguration, diagnostics: Diagnostics): ResolvedProgram {
-  const resolver = new ModuleResolver(source.read, diagnostics)
-  const root = resolver.resolveRoot(source.module, source)
+  const resolver = new ModuleResolver(source, source.read, diagnostics)
+  const root = resolver.resolveRoot(source.module)
   const { globals } = resolver.symbols
   const replacements = applyOverrides(resolver, root, configuration.constants)
   const levels = new LevelChecker(resolver.symbols, replacements, resolver.statements)
   for (const assumption of root.assumptions)
-    if (levels.of(assumption).level > Level.constant) diagnostics.tolerate(assumption.place, 'an ASSUME must not depend on variables')
+    if (levels.of(assumption).level > TlaLevel.constant) diagnostics.tolerate(assumption.place, 'an ASSUME must not depend on variables')
   for (const { name, place, value } of configuration.constants) {
     const declaration = root.names.get(name)
     if (value.kind !== 'operator' || declaration?.kind !== 'constant' || declaration.arities?.length !== 0) continue
-    if (levels.of(nameExpression(place, declaration.id)).level > Level.constant)
+    if (levels.of(nameExpression(place, declaration.id)).level > TlaLevel.constant)
       throw failure(place, `constant ${name} is replaced by ${value.name}, which depends on variables; use a constant expression`)
   }
   const reference = (name: string): Expression => {
@@ -62,23 +61,23 @@ export function resolveProgram(source: SpecificationSource, configuration: TlcCo
   for (const operator of levels.implicitlyRecursive) definitions.set(operator.name, { ...operator, isRecursive: true })
   const variables = [...root.parameters].flatMap(({ kind, id }) => (kind === 'variable' ? [id] : []))
   const uses = (builtin: string): boolean => !replacements.has(builtin) && levels.referenced.has(builtin)
-  return { definitions, replacements, variables, uses, assumptions: [...root.assumptions], levels, files: resolver.files, reference }
+  return { definitions, replacements, variables, uses, assumptions: [...root.assumptions], levels, reference }
 }
 
 /** Checks that each formula of the configuration has a level that suits its statement. */
 function checkFormulaLevels(
   { init, next, view, symmetry, invariants, constraints, actionConstraints, properties }: TlcConfiguration,
-  describe: (name: string) => { readonly place: SourcePlace; readonly level: Level },
+  describe: (name: string) => { readonly place: SourcePlace; readonly level: TlaLevel },
   diagnostics: Diagnostics,
 ): void {
-  const limits: readonly (readonly [statement: string, names: readonly (string | null)[], limit: Level, remedy: string])[] = [
-    ['INIT', [init], Level.state, 'use a state predicate'],
-    ['NEXT', [next], Level.action, 'use an action, or name the formula in SPECIFICATION'],
-    ['VIEW', [view], Level.state, 'use a state function'],
-    ['SYMMETRY', [symmetry], Level.constant, 'use a constant set of permutations'],
-    ['INVARIANT', invariants, Level.state, 'use a state predicate, or name a temporal formula in PROPERTY'],
-    ['CONSTRAINT', constraints, Level.state, 'use a state predicate, or name an action in ACTION_CONSTRAINT'],
-    ['ACTION_CONSTRAINT', actionConstraints, Level.action, 'use an action'],
+  const limits: readonly (readonly [statement: string, names: readonly (string | null)[], limit: TlaLevel, remedy: string])[] = [
+    ['INIT', [init], TlaLevel.state, 'use a state predicate'],
+    ['NEXT', [next], TlaLevel.action, 'use an action, or name the formula in SPECIFICATION'],
+    ['VIEW', [view], TlaLevel.state, 'use a state function'],
+    ['SYMMETRY', [symmetry], TlaLevel.constant, 'use a constant set of permutations'],
+    ['INVARIANT', invariants, TlaLevel.state, 'use a state predicate, or name a temporal formula in PROPERTY'],
+    ['CONSTRAINT', constraints, TlaLevel.state, 'use a state predicate, or name an action in ACTION_CONSTRAINT'],
+    ['ACTION_CONSTRAINT', actionConstraints, TlaLevel.action, 'use an action'],
   ]
   const problems = ['', 'depends on variables', 'contains primes', 'is a temporal formula']
   for (const [statement, names, limit, remedy] of limits)
@@ -89,8 +88,8 @@ function checkFormulaLevels(
     }
   for (const name of properties) {
     const { place, level } = describe(name)
-    if (level === Level.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
-    if (level === Level.state)
+    if (level === TlaLevel.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
+    if (level === TlaLevel.state)
       diagnostics.warn(
         place,
         `PROPERTY ${name} is a state predicate, so it is checked in the initial states only; use INVARIANT to check it in all states`,

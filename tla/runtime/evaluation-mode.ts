@@ -1,6 +1,6 @@
 /** Finds the impure operators that the formulas of a configuration can reach. */
 import type { GlobalDefinition } from '../resolve/declarations.ts'
-import { Level } from '../resolve/levels.ts'
+import { TlaLevel } from '../resolve/levels.ts'
 import type { ResolvedProgram } from '../resolve/program.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
 import type { Expression, NameExpression } from '../syntax/tree.ts'
@@ -44,7 +44,7 @@ export function findRandomStep(program: ResolvedProgram, configuration: TlcConfi
   visitReachable(program, steps, (e, target) => {
     if (e.kind !== 'name') return true
     if (target?.kind === 'builtin' && isRandom(target.binding)) calls.push(e)
-    return !(target?.kind === 'operator' && target.parameters.length === 0 && program.levels.of(e).level === Level.constant)
+    return !(target?.kind === 'operator' && target.parameters.length === 0 && program.levels.of(e).level === TlaLevel.constant)
   })
   return calls[0] ?? null
 }

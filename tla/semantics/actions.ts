@@ -9,7 +9,7 @@
  */
 
 import { composition } from '../library/language.ts'
-import { Level } from '../resolve/levels.ts'
+import { TlaLevel } from '../resolve/levels.ts'
 import { type Expression, type NameExpression, nameExpression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, materialize } from '../values/operators.ts'
 import { type TlaValue, textOf } from '../values/value.ts'
@@ -202,7 +202,7 @@ export class ActionCompiler {
   #application(e: Extract<Expression, { kind: 'apply' }>, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const compiler = this.#compiler
     const f = e.function.kind === 'name' && e.function.args.length === 0 ? compiler.resolve(e.function, scope).binding : null
-    if (f?.kind !== 'function' || this.#applying.has(f) || compiler.levelOf(e.function, scope) !== Level.action)
+    if (f?.kind !== 'function' || this.#applying.has(f) || compiler.levelOf(e.function, scope) !== TlaLevel.action)
       return this.#test(e, scope, mode, then)
     const { bounds, body, place } = f.definition
     const patterns = bounds.flatMap(({ names }) => names)

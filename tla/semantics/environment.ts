@@ -5,7 +5,7 @@
  * first use in each such scope, so that their bodies see the substitution.
  */
 import type { GlobalDefinition } from '../resolve/declarations.ts'
-import { Level } from '../resolve/levels.ts'
+import { TlaLevel } from '../resolve/levels.ts'
 import type { ResolvedProgram } from '../resolve/program.ts'
 import { type Definition, type Expression, type NameExpression, type SourcePlace, sourceName } from '../syntax/tree.ts'
 import { failure } from './code.ts'
@@ -89,16 +89,16 @@ export class ProgramEnvironment {
   }
 
   /** Returns the level of an expression, given the arguments and substitutions in its scope. */
-  levelOf(e: Expression, scope: Scope, visited: Set<Binding> = new Set()): Level {
+  levelOf(e: Expression, scope: Scope, visited: Set<Binding> = new Set()): TlaLevel {
     const { level, uses } = this.#program.levels.of(e)
-    const inherited = uses.map((id): Level => {
+    const inherited = uses.map((id): TlaLevel => {
       const binding = scope.get(id)
-      if (binding === undefined || visited.has(binding)) return Level.constant
+      if (binding === undefined || visited.has(binding)) return TlaLevel.constant
       visited.add(binding)
-      if (binding.kind === 'variable') return Level.state
-      return 'body' in binding ? this.levelOf(binding.body, binding.scope, visited) : Level.constant
+      if (binding.kind === 'variable') return TlaLevel.state
+      return 'body' in binding ? this.levelOf(binding.body, binding.scope, visited) : TlaLevel.constant
     })
-    return Math.max(level, ...inherited) as Level
+    return Math.max(level, ...inherited) as TlaLevel
   }
 }
 

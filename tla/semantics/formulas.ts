@@ -1,5 +1,5 @@
 /** Decomposes temporal formulas into conjuncts, and recognizes the forms that the checker decides without a tableau. */
-import { Level } from '../resolve/levels.ts'
+import { TlaLevel } from '../resolve/levels.ts'
 import type { Expression } from '../syntax/tree.ts'
 import { shapeOf } from './action-identity.ts'
 import { constantBounds } from './alternatives.ts'
@@ -206,5 +206,5 @@ function isStatePredicate(compiler: Compiler, { body, scope }: Formula): boolean
 }
 
 function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boolean {
-  return compiler.levelOf(e, scope) >= Level.action
+  return compiler.levelOf(e, scope) >= TlaLevel.action
 }

@@ -1,6 +1,6 @@
 /** Translates any temporal formula of TLA+ into the checker's linear temporal logic. */
 import { ltl, type StatePredicate, type StepPredicate, type TemporalFormula } from '../../checker/language/temporal.ts'
-import { Level } from '../resolve/levels.ts'
+import { TlaLevel } from '../resolve/levels.ts'
 import { temporalInfixOperators } from '../syntax/lexicon.ts'
 import type { Expression } from '../syntax/tree.ts'
 import { constantBounds } from './alternatives.ts'
@@ -68,8 +68,8 @@ export class TemporalTranslator {
     if (++this.#subformulas > maxSubformulas)
       throw failure(e.place, `this temporal formula expands to more than ${maxSubformulas} subformulas; quantify over smaller sets`)
     const level = this.#compiler.levelOf(e, scope)
-    if (level < Level.action) return this.#statePredicate(formula, isInitial)
-    if (level === Level.action) throw failure(e.place, misplacedAction)
+    if (level < TlaLevel.action) return this.#statePredicate(formula, isInitial)
+    if (level === TlaLevel.action) throw failure(e.place, misplacedAction)
     const at = (body: Expression): Formula => ({ body, scope, fresh })
     const translate = (body: Expression): TemporalFormula => this.#translate(at(body), isInitial)
     switch (e.kind) {
