@@ -17,7 +17,7 @@ export interface DefaultConfiguration {
  * @throws UserError if the specification has constants, or has variables but no conventional behaviour
  */
 export function createDefaultConfiguration(source: SpecificationSource, missing: string): DefaultConfiguration {
-  const { names, parameters } = new ModuleResolver(source.read, new Diagnostics(false)).resolveRoot(source.module, source)
+  const { names, parameters } = new ModuleResolver(source, source.read, new Diagnostics(false)).resolveRoot(source.module)
   const isDefined = (name: string): boolean => names.get(name)?.kind === 'definition' && names.get(name)?.arities?.length === 0
   const hasVariables = [...parameters].some(({ kind }) => kind === 'variable')
   const conventional = isDefined('Spec')
