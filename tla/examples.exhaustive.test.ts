@@ -57,6 +57,7 @@ const untried: Readonly<Record<string, string>> = {
   'NanoBlockchain/MCNanoLarge': 'holds, after two hours: 120,130,843 states, as others have counted with TLC',
   'TLC/TestMCReachability':
     'out of reach: about 1.7 billion sets of nodes can be the explored ones (by sampling), each with many trees, and liveness needs all states in memory',
+  'bcastFolklore/bcastFolklore': 'not run to its end: liveness on more than 500,000 states is too slow for this test',
   'dag-consensus/TLCSailfish2':
     'out of reach: each of rounds 2 to 5 can have its edges in at least 4 * 5 * 5 * 5 ways, so there are more than 6 * 10^10 states',
 }

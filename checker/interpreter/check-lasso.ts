@@ -30,7 +30,10 @@ export function checkLasso(sim: Simulation, property: string, run: LassoRun): Fi
   if (!isSameState(states[loop], states.at(-1))) return { refused: `its last state differs from the state after step ${loop}` }
   const starved = fairnessViolation(sim, run)
   if (starved !== null) return { refused: `it is unfair: ${starved}` }
-  const message = describeViolation(sim, property, definition, run)
+  const message =
+    definition.kind === 'temporal'
+      ? describeFalseFormula(sim, property, definition, run)
+      : describeViolation(sim, property, definition, run)
   return message === null ? { refused: 'it satisfies the property' } : { property, kind: definition.kind, part: null, message }
 }
 
@@ -98,12 +101,9 @@ function unitsOf(sim: Simulation, { action, args }: Pick<TraceStep, 'action' | '
 function describeViolation(
   sim: Simulation,
   property: string,
-  definition: LivenessProperty | TemporalProperty,
-  run: LassoRun,
+  { kind, from, check, step }: LivenessProperty,
+  { states, loop }: LassoRun,
 ): string | null {
-  if (definition.kind === 'temporal') return satisfies(sim, property, definition.formula, run) ? null : 'false for this execution'
-  const { kind, from, check, step } = definition
-  const { states, loop } = run
   const takes = (before: State, after: State): boolean =>
     step !== null && !isSameState(before, after) && sim.testStep(before, after, property, step)
   if (states.slice(loop + 1).some((after, i) => takes(states[loop + i] as State, after))) return null
@@ -133,6 +133,10 @@ function describeViolation(
         : `false infinitely often, first ${describePosition(lapse)}`
     }
   }
+}
+
+function describeFalseFormula(sim: Simulation, property: string, { formula }: TemporalProperty, run: LassoRun): string | null {
+  return satisfies(sim, property, formula, run) ? null : 'false for this execution'
 }
 
 /** Evaluates a temporal formula on a lasso. `name` appears in errors. */
