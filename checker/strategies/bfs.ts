@@ -81,6 +81,7 @@ export function* bfs(search: Search): SearchRun {
       if (limit !== null) break
       batchSize = expander.expand(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1))
     }
+    if (findings.enough) search.reduction?.checkUnexpanded(head, levelEnd)
     if (limit === null && !findings.enough && lassos.length === 0) saveCheckpoint()
   } catch (error) {
     if (!isOutOfMemory(error)) {

@@ -10,10 +10,11 @@ import type { Property } from '../../checker/language/properties.ts'
 import { clock } from '../../core/clock.ts'
 import { isUserError, type UserError } from '../../core/errors.ts'
 import type { Cells } from '../semantics/store.ts'
+import { type ModelValuePermutation, PermutationGroup } from '../semantics/symmetry.ts'
 import type { Specification } from '../specification.ts'
 import type { Subaction } from '../subactions.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
-import { FunctionValue, functionOf, ListedSet, ModelValue, setOf, type TlaValue } from '../values/value.ts'
+import { functionOf, type TlaValue } from '../values/value.ts'
 import { possibleRegister } from './operators.ts'
 import { Registers, type RuntimeContext, type SearchPosition, type TlcStatistics } from './runtime.ts'
 
@@ -79,8 +80,8 @@ export class SequentialSearch {
   readonly #stateChecks: (readonly [key: string, check: (s: Cells) => unknown])[] = []
   readonly #stepChecks: (readonly [name: string, check: StepFunction<unknown>])[] = []
   readonly #view: (s: Cells) => TlaValue
-  /** The permutations of the symmetry group other than the identity. */
-  readonly #permutations: readonly Permutation[]
+  /** The symmetry group, or an empty list without symmetry. */
+  readonly #permutations: readonly ModelValuePermutation[]
   /** The nodes inside the constraints, by view. */
   readonly #seen = new Map<TlaValue, SearchNode>()
   /** The same nodes in order of discovery. Those from `#head` on are the queue. */
@@ -112,7 +113,8 @@ export class SequentialSearch {
     }
     const viewOf = view === null ? null : specification.alias(view)
     this.#view = viewOf === null ? specification.runtime.host.recordOf : (s) => viewOf(s, s)
-    this.#permutations = usesSymmetry && symmetry !== null ? generateGroup(specification.alias(symmetry)({}, {}) as ListedSet) : []
+    const group = usesSymmetry && symmetry !== null ? PermutationGroup.generatedBy(specification.alias(symmetry)({}, {})) : null
+    this.#permutations = group?.list(Number.POSITIVE_INFINITY) ?? []
     for (const cells of specification.initialCells()) this.#addInitial(cells)
   }
 
@@ -212,7 +214,7 @@ export class SequentialSearch {
   #visit(node: SearchNode): SearchNode {
     const view = this.#at(node, () => this.#view(node.cells))
     let known = this.#seen.get(view)
-    for (const permutation of this.#permutations) known ??= this.#seen.get(permute(view, permutation))
+    for (const permutation of this.#permutations) known ??= this.#seen.get(permutation.apply(view))
     if (known !== undefined) return known
     this.#seen.set(view, node)
     this.#diameter = node.level
@@ -248,30 +250,4 @@ export class SequentialSearch {
 
 function isSameState(one: Cells, other: Cells): boolean {
   return JSON.stringify(one) === JSON.stringify(other)
-}
-
-type Permutation = ReadonlyMap<TlaValue, TlaValue>
-
-/** Returns the elements of the group that a set of permutations generates, except for the identity. */
-function generateGroup({ elements }: ListedSet): Permutation[] {
-  const generators = (elements as readonly FunctionValue[]).map(
-    ({ domain, values }): Permutation => new Map(domain.elements.map((value, i) => [value, values[i] as TlaValue])),
-  )
-  const domain = [...new Set(generators.flatMap((generator) => [...generator.keys()]))] as ModelValue[]
-  const keyOf = (images: readonly ModelValue[]): string => images.map(({ name }) => name).join()
-  const group = new Map([[keyOf(domain), domain]])
-  for (const images of group.values())
-    for (const generator of generators) {
-      const product = images.map((value) => (generator.get(value) ?? value) as ModelValue)
-      if (!group.has(keyOf(product))) group.set(keyOf(product), product)
-    }
-  return [...group.values()].slice(1).map((images) => new Map(domain.map((value, i) => [value, images[i] as TlaValue])))
-}
-
-function permute(value: TlaValue, permutation: Permutation): TlaValue {
-  const image = (part: TlaValue): TlaValue => permute(part, permutation)
-  if (value instanceof ModelValue) return permutation.get(value) ?? value
-  if (value instanceof ListedSet) return setOf(value.elements.map(image))
-  if (!(value instanceof FunctionValue)) return value
-  return functionOf(value.domain.elements.map((argument, i) => [image(argument), image(value.values[i] as TlaValue)]))
 }

@@ -37,8 +37,8 @@ export class ModelValuePermutation {
     if (typeof value !== 'object') return value
     let image = this.#cache.get(value)
     if (image !== undefined) return image
-    if (!this.#isMovable(value)) return value
-    image = value instanceof ListedSet ? setOf(value.elements.map(this.apply)) : this.#applyToFunction(value as FunctionValue)
+    if (value instanceof ModelValue || !this.#isMovable(value)) return value
+    image = value instanceof ListedSet ? setOf(value.elements.map(this.apply)) : this.#applyToFunction(value)
     this.#cache.set(value, image)
     return image
   }
@@ -63,8 +63,11 @@ export class PermutationGroup {
   readonly #isMovable: MovableTest
   readonly #permutations: Map<string, ModelValuePermutation> = new Map()
 
-  /** Returns the group that a set generates, or `null` if it is not a set of permutations of model values. */
-  static generatedBy(set: Operand, isMovable: MovableTest): PermutationGroup | null {
+  /**
+   * Returns the group that a set generates, or `null` if it is not a set of permutations of model values.
+   * @param isMovable may return false for a value that contains no member of the group, which saves permuting it
+   */
+  static generatedBy(set: Operand, isMovable: MovableTest = () => true): PermutationGroup | null {
     const isPermutation = (one: TlaValue): one is FunctionValue =>
       one instanceof FunctionValue && one.values.every((value) => value instanceof ModelValue) && setOf(one.values) === one.domain
     return set instanceof ListedSet && set.elements.every(isPermutation) ? new PermutationGroup(set.elements, isMovable) : null

@@ -73,7 +73,11 @@ export class OrbitCheck implements SymmetryVerifier {
   }
 
   get hasSuspectAction(): boolean {
-    return this.#actions.some(({ isSuspect }) => isSuspect())
+    return this.#actions.some(isSuspectNow)
+  }
+
+  get hasSuspectPredicate(): boolean {
+    return this.#predicates.some(isSuspectNow)
   }
 
   get bytes(): number {
@@ -91,12 +95,18 @@ export class OrbitCheck implements SymmetryVerifier {
       this.#restored--
       for (const { subject } of this.#predicates) subject.ask(state)
     }
-    if (this.#predicates.some(isSuspectNow) || this.#actions.some(isSuspectNow) || this.#view?.isSuspect())
+    if (this.hasSuspectPredicate) this.checkPredicates(state)
+    if (this.hasSuspectAction || this.#view?.isSuspect())
       this.#onImages(state, (orbit) => {
-        for (const { subject } of this.#predicates.filter(isSuspectNow)) this.#checkPredicate(subject, state, orbit)
         if (this.#view?.isSuspect()) this.#checkView(this.#view.subject, [state, ...orbit().map((edge) => edge.state)])
         this.#checkActions(state, orbit)
       })
+  }
+
+  checkPredicates(state: Int32Array): void {
+    this.#onImages(state, (orbit) => {
+      for (const { subject } of this.#predicates.filter(isSuspectNow)) this.#checkPredicate(subject, state, orbit)
+    })
   }
 
   checkPruned(state: Int32Array): void {

@@ -139,6 +139,17 @@ export class SymmetryReduction {
   }
 
   /**
+   * Verifies the state properties on the rest of a level after a finding has ended the search. An image of one of these states could
+   * otherwise hide a shorter counterexample.
+   * @throws SymmetryError if a property is not symmetric there
+   */
+  checkUnexpanded(from: number, to: number): void {
+    const check = this.#orbitCheck
+    if (check === null || check !== this.#check || !check.hasSuspectPredicate) return
+    for (let id = from; id < to; id++) check.checkPredicates(this.#space.peek(id).slice())
+  }
+
+  /**
    * Creates a JavaScript visited set of orbits. It starts with the states of `store`, or empty and in memory if there is no store.
    * @param recycled an index whose memory is reused
    */
