@@ -1,0 +1,94 @@
+/** Compares Counterpoint with TLC on generated input. */
+import { join } from 'node:path'
+import { check } from '../../../checker/index.ts'
+import { UserError } from '../../../core/errors.ts'
+import { seeded } from '../../../core/random.ts'
+import { loadTla } from '../../index.ts'
+import { generateExpression, pickOne, stringOrder } from './expressions.ts'
+import { mutateToken } from './mutations.ts'
+import { cellModule, generateSpecification } from './specifications.ts'
+import { checkWithTlc, evaluateWithTlc, type OracleOutcome, withFiles } from './tlc.ts'
+
+export interface OracleComparison {
+  readonly tlc: OracleOutcome['verdict']
+  /** The input and both results, or null if they agree. */
+  readonly disagreement: string | null
+}
+
+function createFiles(body: string, configuration: string): Record<string, string> {
+  const wrap = (name: string, text: string): string =>
+    `---- MODULE ${name} ----\nEXTENDS Integers, Sequences, Bags, FiniteSets, TLC\n${text}\n====\n`
+  return { 'Test.tla': wrap('Test', body), 'Cell.tla': wrap('Cell', cellModule), 'Test.cfg': `${configuration}\n` }
+}
+
+/** A crash is `inconclusive`, so that it agrees with none of TLC's outcomes. */
+function checkWithCounterpoint(files: Readonly<Record<string, string>>, strict: boolean): OracleOutcome {
+  try {
+    const result = withFiles(files, (directory) => check(loadTla(join(directory, 'Test.tla'), { strict }), { workers: 1 }))
+    const message = [...result.violations.map((violation) => violation.message), ...result.warnings].join('\n')
+    if (result.verdict === 'holds') return { verdict: 'holds', distinct: result.distinct, message }
+    return { verdict: result.verdict, message: [message, ...Object.values(result.properties).map((each) => each.message)].join(' ') }
+  } catch (error) {
+    return error instanceof UserError ? { verdict: 'error', message: error.message } : { verdict: 'inconclusive', message: `crash: ${error}` }
+  }
+}
+
+/** Compares the values of `count` expressions, of which every second is a mutant. */
+export function compareExpressions(jar: string, seed: number, count: number): OracleComparison[] {
+  const random = seeded(seed)
+  const expressions = Array.from({ length: count }, (_, index) => {
+    const text = generateExpression(random, pickOne(random, [...'BBBIISPQFRVVC']), 2 + random(2))
+    return `LET ${stringOrder} IN ${index % 2 === 0 ? text : mutateToken(random, text)}`
+  })
+  return evaluateWithTlc(jar, expressions).map((answer, index) => {
+    const expression = expressions[index]
+    const tlc = answer.startsWith('Error') ? 'error' : 'holds'
+    // Storing a value in a state evaluates its lazy parts, as printing does in TLC.
+    const files =
+      tlc === 'error'
+        ? createFiles(`VARIABLE state\nValue == ${expression}\nInit == state = Value\nNext == UNCHANGED state`, 'INIT Init NEXT Next')
+        : createFiles(`Value == ${expression}\nASSUME Value = (${answer.replace(/\s+/g, ' ')})`, '')
+    for (const strict of tlc === 'error' ? [true] : [true, false]) {
+      const { verdict, message } = checkWithCounterpoint(files, strict)
+      if (verdict !== tlc) return { tlc, disagreement: `${expression}\nTLC: ${answer.split('\n').at(-1)}\nstrict=${strict}: ${verdict} ${message}` }
+    }
+    return { tlc, disagreement: null }
+  })
+}
+
+/**
+ * Compares the results for one specification, which is a mutant if `seed` is odd.
+ *
+ * TLC stops at the first violation. To test many claims in one run, it receives all those that hold according to Counterpoint, or for every
+ * third seed, one that does not.
+ */
+export function compareSpecification(jar: string, seed: number): OracleComparison {
+  const random = seeded(seed)
+  const { preamble, body, configuration, claims } = generateSpecification(random)
+  const text = `${preamble}\n${seed % 2 === 0 ? body : mutateToken(random, body)}`
+  const filesWith = (lines: readonly string[]): Record<string, string> => createFiles(text, [configuration, ...lines].join('\n'))
+  const holding = claims.filter((claim) => checkWithCounterpoint(filesWith([claim]), false).verdict === 'holds')
+  const others = claims.filter((claim) => !holding.includes(claim))
+  const files = filesWith(seed % 3 === 0 && others.length > 0 ? [pickOne(random, others)] : holding)
+  const tlc = checkWithTlc(jar, files)
+  for (const strict of tlc.verdict === 'error' ? [true] : [true, false]) {
+    const ours = checkWithCounterpoint(files, strict)
+    if (ours.verdict === tlc.verdict && ours.distinct === tlc.distinct) continue
+    if (isDocumentedDifference(tlc, ours) || dependsOnSearchOrder(jar, tlc, ours, strict, createFiles(text, configuration))) continue
+    const results = `TLC: ${JSON.stringify(tlc)}\nstrict=${strict}: ${JSON.stringify(ours)}`
+    return { tlc: tlc.verdict, disagreement: `seed ${seed}\n${results}\n${files['Test.tla']}${files['Test.cfg']}` }
+  }
+  return { tlc: tlc.verdict, disagreement: null }
+}
+
+/** A liveness property is inconclusive if no fair execution stays inside the constraints, whereas TLC reports that it holds. */
+function isDocumentedDifference(tlc: OracleOutcome, ours: OracleOutcome): boolean {
+  return tlc.verdict === 'holds' && ours.verdict === 'inconclusive' && /no fair/i.test(ours.message)
+}
+
+/** Whether one tool found a violation and the other an error, and the first also fails when it has nothing to violate. */
+function dependsOnSearchOrder(jar: string, tlc: OracleOutcome, ours: OracleOutcome, strict: boolean, unclaimed: Record<string, string>): boolean {
+  const files = { ...unclaimed, 'Test.cfg': (unclaimed['Test.cfg'] as string).replace('CHECK_DEADLOCK TRUE', 'CHECK_DEADLOCK FALSE') }
+  if (tlc.verdict === 'violated' && ours.verdict === 'error') return checkWithTlc(jar, files).verdict === 'error'
+  return tlc.verdict === 'error' && ours.verdict === 'violated' && checkWithCounterpoint(files, strict).verdict === 'error'
+}
