@@ -7,7 +7,7 @@ import { loadTla } from '../../index.ts'
 import { generateExpression, pickOne, stringOrder } from './expressions.ts'
 import { mutateToken } from './mutations.ts'
 import { cellModule, generateSpecification } from './specifications.ts'
-import { checkWithTlc, evaluateWithTlc, type OracleOutcome, withFiles } from './tlc.ts'
+import { checkWithTlc, evaluateWithTlc, formatModule, type OracleOutcome, withFiles } from './tlc.ts'
 
 export interface OracleComparison {
   readonly tlc: OracleOutcome['verdict']
@@ -16,9 +16,7 @@ export interface OracleComparison {
 }
 
 function createFiles(body: string, configuration: string): Record<string, string> {
-  const wrap = (name: string, text: string): string =>
-    `---- MODULE ${name} ----\nEXTENDS Integers, Sequences, Bags, FiniteSets, TLC\n${text}\n====\n`
-  return { 'Test.tla': wrap('Test', body), 'Cell.tla': wrap('Cell', cellModule), 'Test.cfg': `${configuration}\n` }
+  return { 'Test.tla': formatModule('Test', body), 'Cell.tla': formatModule('Cell', cellModule), 'Test.cfg': `${configuration}\n` }
 }
 
 /** A crash is `inconclusive`, so that it agrees with none of TLC's outcomes. */
@@ -40,17 +38,21 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
     const text = generateExpression(random, pickOne(random, [...'BBBIISPQFRVVC']), 2 + random(2))
     return `LET ${stringOrder} IN ${index % 2 === 0 ? text : mutateToken(random, text)}`
   })
-  return evaluateWithTlc(jar, expressions).map((answer, index) => {
-    const expression = expressions[index]
-    const tlc = answer.startsWith('Error') ? 'error' : 'holds'
+  // Each static error costs a run of TLC, so only a sample of those that Counterpoint reports is compared.
+  const malformed = expressions.filter((text) => checkWithCounterpoint(createFiles(`Unused == ${text}`, ''), true).verdict === 'error')
+  const batches = [expressions.filter((text) => !malformed.includes(text)), ...malformed.slice(0, count / 100).map((text) => [text])]
+  const answers = batches.flatMap((batch) => evaluateWithTlc(jar, batch))
+  return batches.flat().map((expression, index) => {
+    const answer = answers[index] ?? null
+    const tlc = answer === null ? 'error' : 'holds'
     // Storing a value in a state evaluates its lazy parts, as printing does in TLC.
     const files =
       tlc === 'error'
         ? createFiles(`VARIABLE state\nValue == ${expression}\nInit == state = Value\nNext == UNCHANGED state`, 'INIT Init NEXT Next')
-        : createFiles(`Value == ${expression}\nASSUME Value = (${answer.replace(/\s+/g, ' ')})`, '')
+        : createFiles(`Value == ${expression}\nASSUME Value = (${answer})`, '')
     for (const strict of tlc === 'error' ? [true] : [true, false]) {
       const { verdict, message } = checkWithCounterpoint(files, strict)
-      if (verdict !== tlc) return { tlc, disagreement: `${expression}\nTLC: ${answer.split('\n').at(-1)}\nstrict=${strict}: ${verdict} ${message}` }
+      if (verdict !== tlc) return { tlc, disagreement: `${expression}\nTLC: ${answer ?? 'error'}\nstrict=${strict}: ${verdict} ${message}` }
     }
     return { tlc, disagreement: null }
   })

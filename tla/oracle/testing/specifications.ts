@@ -25,7 +25,7 @@ Fair == WF_c(Up)
 Safe == [][Up \/ Reset]_c`
 
 /** Ways to assign the variable `$v`. `$N` is a number in 0..2, `$G` a guard, and `$A` another assignment to the same variable. */
-const assignments = tla`$v' = $N ; $v' = $N ; $v' \in {$N, $N} ; UNCHANGED $v ; UNCHANGED <<$v>> ; Set($v, $N) ; Is($v', $N) ; Id($v)' = $N
+const assignments = tla`$v' = $N ; $v' = $N ; $v' \in {$N, $N} ; UNCHANGED $v ; UNCHANGED <<$v>> ; Set($v, $N) ; Is($v', $N) ; (LET ?same == $v IN ?same)' = $N
   Both(LAMBDA n : $v' = n, $N, $N) ; Down($v, $N) ; $v' \in 0..2 /\ $v' # $N ; $v' \in {n \in 0..2 : n >= $v} ; Of($v)!Put($N)
   \E ?k \in 0..$N : $v' = ?k ; LET ?after == $v' IN ?after = $N ; IF $G THEN $A ELSE $A ; CASE $G -> $A [] OTHER -> $A ; $A \/ $A ; $A /\ $A
   ($v = 0 => $A) /\ ($v # 0 => $A) ; \A ?k \in {1, 2} : IF ?k = 1 THEN $A ELSE $v' >= 0 ; [$A]_$v ; <<$A>>_$v ; Id($A) ; Of($v)!Up \/ Of($v)!Reset`
@@ -79,7 +79,7 @@ Of(v) == INSTANCE Cell WITH c <- v, Top <- 2
 INSTANCE Cell WITH c <- y
 ${actions.join('\n')}
 Join(p) == ${expand('$G', 0)} /\ ${expand(setSteps, 0)} /\ UNCHANGED <<x, y, h>>
-Init == ${expand(tla`x = 0 /\ y = 0 ; x \in 0..1 /\ y = x ; \E n \in 1..2 : Is(x, n) /\ y \in {0, n} ; (x = 0 \/ x = 2) /\ Id(y) = 1`, 0)}
+Init == ${expand(tla`x = 0 /\ y = 0 ; x \in 0..1 /\ y = x ; \E n \in 1..2 : Is(x, n) /\ y \in {0, n} ; (x = 0 \/ x = 2) /\ Id(y = 1)`, 0)}
         /\ s = {} /\ f = [p \in Proc |-> 0] /\ h = 0
 Next == A1 \/ A2 \/ A3 \/ \E p \in Proc : Join(p)
 Spec == Init /\ [][Next]_vars${premises.join('')}

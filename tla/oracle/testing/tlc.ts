@@ -23,17 +23,19 @@ export function withFiles<T>(files: Readonly<Record<string, string>>, use: (dire
   }
 }
 
-/** Runs a class of the jar with `directory` as its home, in which TLC's usage reporting is switched off. */
-function runJava(jar: string, directory: string, args: readonly string[], input = ''): { status: number | null; output: string } {
-  mkdirSync(join(directory, '.tlaplus'))
-  writeFileSync(join(directory, '.tlaplus', 'esc.txt'), 'NO_STATISTICS\n')
-  const options = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx512m', `-Duser.home=${directory}`, `-Djava.io.tmpdir=${directory}`]
-  const { status, stdout, stderr, error } = spawnSync('java', [...options, '-cp', jar, ...args], {
-    cwd: directory,
-    input,
-    encoding: 'utf8',
-    maxBuffer: 2 ** 28,
-    timeout: 600_000,
+/** Returns the text of a module that extends the common standard modules. The body starts on line 3. */
+export function formatModule(name: string, body: string): string {
+  return `---- MODULE ${name} ----\nEXTENDS Integers, Sequences, Bags, FiniteSets, TLC, TLCExt\n${body}\n====\n`
+}
+
+/** Runs TLC on `Test.tla`, with a temporary home directory in which its usage reporting is switched off. */
+function runTlc(jar: string, files: Readonly<Record<string, string>>): { status: number | null; output: string } {
+  const { status, stdout, stderr, error } = withFiles(files, (directory) => {
+    mkdirSync(join(directory, '.tlaplus'))
+    writeFileSync(join(directory, '.tlaplus', 'esc.txt'), 'NO_STATISTICS\n')
+    const options = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx512m', `-Duser.home=${directory}`, `-Djava.io.tmpdir=${directory}`]
+    const args = [...options, '-cp', jar, 'tlc2.TLC', '-noGenerateSpecTE', '-nowarning', '-fpmem', '0.01', 'Test']
+    return spawnSync('java', args, { cwd: directory, encoding: 'utf8', maxBuffer: 2 ** 28, timeout: 600_000 })
   })
   if (error !== undefined) throw new Error(`cannot run java: ${error.message}`)
   if (!stdout.includes('TLC2 Version')) throw new Error(`TLC did not start from ${jar}; set TLC_JAR to tla2tools.jar\n${stdout}${stderr}`)
@@ -42,7 +44,7 @@ function runJava(jar: string, directory: string, args: readonly string[], input 
 
 /** Checks `Test.tla` with `Test.cfg`, both of which are among `files`. */
 export function checkWithTlc(jar: string, files: Readonly<Record<string, string>>): OracleOutcome {
-  const { status, output } = withFiles(files, (directory) => runJava(jar, directory, ['tlc2.TLC', '-noGenerateSpecTE', '-fpmem', '0.01', 'Test']))
+  const { status, output } = runTlc(jar, files)
   if (status === 0) return { verdict: 'holds', distinct: Number([...output.matchAll(/(\d+) distinct states found/g)].at(-1)?.[1]), message: '' }
   const message = output.slice(Math.max(0, output.search(/^(Error:|\*\*\* ?(Parse )?Error|Semantic errors)/m))).slice(0, 400)
   // Statuses 11 to 14 are a deadlock, a safety violation, a liveness violation and a failed Assert.
@@ -50,18 +52,20 @@ export function checkWithTlc(jar: string, files: Readonly<Record<string, string>
   return { verdict: isViolation ? 'violated' : 'error', message }
 }
 
-/** Evaluates one-line expressions in TLC's REPL, which continues after an error and so needs only one JVM. Returns what it prints for each. */
-export function evaluateWithTlc(jar: string, expressions: readonly string[]): string[] {
-  const answers: string[] = []
-  while (answers.length < expressions.length) {
-    const remaining = expressions.slice(answers.length)
-    // The space keeps the REPL from reading `!` as a reference to its history.
-    const input = `${remaining.join('\n').replaceAll('!', '! ')}\n`
-    const { output } = withFiles({}, (directory) => runJava(jar, directory, ['tlc2.REPL'], input))
-    const printed = output.split('(tla+) ').slice(1, remaining.length + 1)
-    if (printed.length === 0) throw new Error(`TLC's REPL printed no prompt:\n${output}`)
-    // Some errors end the REPL without an answer.
-    answers.push(...printed.map((text) => text.trim() || 'Error that ends the REPL'))
-  }
-  return answers
+/** Returns the value of each one-line expression in TLA+ notation, or null if TLC rejects it or fails to evaluate it. */
+export function evaluateWithTlc(jar: string, expressions: readonly string[]): (string | null)[] {
+  if (expressions.length === 0) return []
+  // AssertError catches most evaluation errors, so one run serves many expressions.
+  const lines = expressions.map((text) => String.raw`ASSUME PrintT("begin") /\ AssertError("", PrintT(${text})) \in BOOLEAN`)
+  const { status, output } = runTlc(jar, { 'Test.tla': formatModule('Test', `${lines.join('\n')}\nASSUME PrintT("begin")`), 'Test.cfg': '' })
+  const values = output
+    .split('"begin"')
+    .slice(1, -1)
+    .map((text) => text.replace(/\s+/g, ' ').trim() || null)
+  if (status === 0) return values
+  if (output.includes('"begin"')) return [...values, null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
+  const rejected = Math.min(Number(/line (\d+), col/.exec(output)?.[1]) - 3, expressions.length - 1)
+  if (!(rejected >= 0)) throw new Error(`TLC failed before it evaluated anything:\n${output}`)
+  const others = evaluateWithTlc(jar, expressions.filter((_, index) => index !== rejected))
+  return [...others.slice(0, rejected), null, ...others.slice(rejected)]
 }
