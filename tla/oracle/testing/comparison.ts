@@ -39,12 +39,13 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
     return `LET ${stringOrder} IN ${index % 2 === 0 ? text : mutateToken(random, text)}`
   })
   // Each static error costs a run of TLC, so only a sample of those that Counterpoint reports is compared.
-  const malformed = expressions.filter((text) => checkWithCounterpoint(createFiles(`Unused == ${text}`, ''), true).verdict === 'error')
+  const malformed = expressions.filter((text) => checkWithCounterpoint(createFiles(`Value == ${text}\nASSUME TRUE \\/ Value = 0`, ''), true).verdict === 'error')
   const batches = [expressions.filter((text) => !malformed.includes(text)), ...malformed.slice(0, count / 100).map((text) => [text])]
   const answers = batches.flatMap((batch) => evaluateWithTlc(jar, batch))
   return batches.flat().map((expression, index) => {
     const answer = answers[index] ?? null
     const tlc = answer === null ? 'error' : 'holds'
+    if (tlc === 'error' && malformed.includes(expression)) return { tlc, disagreement: null }
     // Storing a value in a state evaluates its lazy parts, as printing does in TLC.
     const files =
       tlc === 'error'
@@ -80,7 +81,7 @@ export function compareSpecification(jar: string, seed: number): OracleCompariso
     const results = `TLC: ${JSON.stringify(tlc)}\nstrict=${strict}: ${JSON.stringify(ours)}`
     return { tlc: tlc.verdict, disagreement: `seed ${seed}\n${results}\n${files['Test.tla']}${files['Test.cfg']}` }
   }
-  return { tlc: tlc.verdict, disagreement: null }
+  return { tlc: tlc.verdict, disagreement: null, why: tlc.message.replace(/\s+/g," ").slice(0,tlc.verdict=="error"?330:60) + (tlc.distinct??"") } //TEMP
 }
 
 /** A liveness property is inconclusive if no fair execution stays inside the constraints, whereas TLC reports that it holds. */

@@ -26,10 +26,10 @@ Safe == [][Up \/ Reset]_c`
 
 /** Ways to assign the variable `$v`. `$N` is a number in 0..2, `$G` a guard, and `$A` another assignment to the same variable. */
 const assignments = tla`$v' = $N ; $v' = $N ; $v' \in {$N, $N} ; UNCHANGED $v ; UNCHANGED <<$v>> ; Set($v, $N) ; Is($v', $N) ; (LET ?same == $v IN ?same)' = $N
-  Both(LAMBDA n : $v' = n, $N, $N) ; Down($v, $N) ; $v' \in 0..2 /\ $v' # $N ; $v' \in {n \in 0..2 : n >= $v} ; Of($v)!Put($N)
+  Both(LAMBDA n : $v' = n, $N, $N) ; Down($v', $N) ; $v' \in 0..2 /\ $v' # $N ; $v' \in {n \in 0..2 : n >= $v} ; Of($v)!Put($N)
   \E ?k \in 0..$N : $v' = ?k ; LET ?after == $v' IN ?after = $N ; IF $G THEN $A ELSE $A ; CASE $G -> $A [] OTHER -> $A ; $A \/ $A ; $A /\ $A
   ($v = 0 => $A) /\ ($v # 0 => $A) ; \A ?k \in {1, 2} : IF ?k = 1 THEN $A ELSE $v' >= 0 ; [$A]_$v ; <<$A>>_$v ; Id($A) ; Of($v)!Up \/ Of($v)!Reset`
-const guards = tla`x = $N ; y # $N ; x < y ; x + y > 1 ; x = 0 ; y = 2 ; s = {} ; s # Proc ; \E p \in s : f[p] = 1 ; X!CanRise ; CanRise ; ~ENABLED X!Reset
+const guards = tla`x = $N ; y # $N ; x < y ; x + y > 1 ; x = 0 ; y = 2 ; s = {} ; s # Proc ; \E ?p \in s : f[?p] = 1 ; X!CanRise ; CanRise ; ~ENABLED X!Reset
   Of(y)!CanRise ; ENABLED (x' = $N /\ x' > y) ; Limit(x) ; x \in {$N, $N}`
 const formulas = tla`[]$T ; <>$T ; []<>$T ; <>[]$T ; $T ~> $T ; $T => $T ; $T \/ $T ; $T /\ $T ; ~$T ; []($G => <>$T) ; []($G => []$T)
   \A ?k \in 0..1 : <>(x = ?k) \/ $T ; \E ?k \in 0..2 : [](y = ?k => $T) ; IF $G THEN $T ELSE $T ; Often($G)`
@@ -69,7 +69,7 @@ Set(v, e) == v' = e
 Is(l, r) == l = r
 Both(Op(_), m, n) == Op(m) \/ Op(n)
 RECURSIVE Down(_, _)
-Down(v, n) == IF n <= 0 THEN v' = 0 ELSE v' = n \/ Down(v, n - 1)
+Down(v, n) == IF n <= 0 THEN v = 0 ELSE v = n \/ Down(v, n - 1)
 Often(F) == []<>F
 Limit(n) == n < 2
 Other(n) == n # 1

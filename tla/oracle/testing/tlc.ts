@@ -56,12 +56,18 @@ export function checkWithTlc(jar: string, files: Readonly<Record<string, string>
 export function evaluateWithTlc(jar: string, expressions: readonly string[]): (string | null)[] {
   if (expressions.length === 0) return []
   // AssertError catches most evaluation errors, so one run serves many expressions.
-  const lines = expressions.map((text) => String.raw`ASSUME PrintT("begin") /\ AssertError("", PrintT(${text})) \in BOOLEAN`)
+  // The last disjunct is never evaluated, but subjects the expression to the level check of an ASSUME.
+  const lines = expressions.map(
+    (text) => String.raw`ASSUME PrintT("begin") /\ LET Value == ${text} IN AssertError("", PrintT(Value)) \in BOOLEAN \/ Value = 0`,
+  )
   const { status, output } = runTlc(jar, { 'Test.tla': formatModule('Test', `${lines.join('\n')}\nASSUME PrintT("begin")`), 'Test.cfg': '' })
   const values = output
     .split('"begin"')
     .slice(1, -1)
-    .map((text) => text.replace(/\s+/g, ' ').trim() || null)
+    .map((text) => text.replace(/\s+/g, ' ').trim())
+    // TLC prints a function as source locations if it cannot evaluate it.
+    .map((text) => (text === '' || text.includes('<expression line') ? null : text))
+  console.log('TLC', process.uptime(), expressions.length, values.length, status, status ? output.slice(Math.max(output.search(/Error/),0)).replace(/\s+/g,' ').slice(0,300):'') //TEMP
   if (status === 0) return values
   if (output.includes('"begin"')) return [...values, null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
   const rejected = Math.min(Number(/line (\d+), col/.exec(output)?.[1]) - 3, expressions.length - 1)
