@@ -164,7 +164,7 @@ export class ModuleResolver extends DefinitionResolver {
   #resolve(syntax: Module, outer: Block): ResolvedModule {
     const module = emptyModule(syntax.name)
     const block = new Block(outer, module, module.names)
-    for (const error of syntax.proofErrors) this.symbols.diagnostics.tolerate(null, error)
+    for (const error of syntax.toleratedErrors) this.symbols.diagnostics.tolerate(null, error)
     for (const { name, place } of syntax.extends) this.#extend(module, this.loadModule(name, place, block), place)
     const target: DefinitionTarget = { context: topLevel(block), add: (one) => this.symbols.globals.set(one.name as string, one) }
     this.resolveInOrder(syntax.units, block, (unit) => this.#unit(unit, target))

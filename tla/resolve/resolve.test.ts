@@ -41,7 +41,7 @@ THEOREM Fact == side :: 4 > 3
     'Pick!2!2 = 20 /\\ Pick!3!2 = 30',
     'W(7)!Inside(0)!2!1 = 7',
     'Fact!side /\\ Fact!: /\\ Fact!<< = 4',
-    '+(1, 2) = 3 /\\ -(5, 2) = 3',
+    '+(1, 2) = 3 /\\ %(5, 2) = 1',
   ])('%s', (formula) => {
     accepts(`${definitions}ASSUME ${formula}`)
     expect(() => run(`${definitions}ASSUME ~(${formula})`)).toThrow('this assumption is false')
@@ -95,6 +95,8 @@ describe('a module that TLC rejects is checked with a warning, and rejected in s
     [tla`Unused == used' = 1 /\ [](used = 1)`, 'an action is combined with a temporal formula'],
     ['Unused == ([](used = 1)) = TRUE', 'argument 1 of = is a temporal formula'],
     ["P == INSTANCE Pair WITH left <- used', right <- used", 'the substitute for left is an action'],
+    ['ASSUME -(5, 2) = 3', 'Test.tla:4:8: - cannot precede two arguments'],
+    ['ASSUME LET INSTANCE Quota IN Fits(1)', 'Test.tla:4:12: an INSTANCE in a LET needs a name'],
     ['CONSTANT Unused', 'constant Unused has no value'],
     ['THEOREM TRUE BY Lemma', 'Lemma is not defined'],
   ])('%s', (text, message) => {
@@ -174,7 +176,7 @@ describe('instances', () => {
   })
 
   it('can be local to a LET, and passed as operators', () => {
-    accepts(tla`ASSUME \A w \in 1..2 : LET INSTANCE Window WITH Width <- w IN Inside(w) /\ ~Inside(w + 1)
+    accepts(tla`ASSUME \A w \in 1..2 : LET L == INSTANCE Window WITH Width <- w IN L!Inside(w) /\ ~L!Inside(w + 1)
 W(w) == INSTANCE Window WITH Width <- w
 Both(F(_, _)) == F(3, 3) /\ ~F(3, 4)
 ASSUME Both(W!Inside)`)

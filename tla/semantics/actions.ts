@@ -23,7 +23,7 @@ import { applyFunction, type TlaMachine, unchangedMarker } from './machine.ts'
 import { compilePatch } from './patches.ts'
 import { isUnrolling, unrollCall } from './recursion.ts'
 import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
-import { aliasedVariable, primedVariable } from './variables.ts'
+import { aliasedVariable, canUnfoldCall, primedVariable } from './variables.ts'
 
 /** The nondeterministic choices on the current branch of the search. They distinguish the successors of one action. */
 export class Choices {
@@ -360,7 +360,8 @@ export class ActionCompiler {
 
   #unchanged(e: Expression, scope: Scope, then: Continuation): Continuation {
     if (e.kind === 'tuple') return e.elements.reduceRight<Continuation>((go, element) => this.#unchanged(element, scope, go), then)
-    if (e.kind === 'let') {
+    // TLC looks inside a LET for a variable, but not for a tuple.
+    if (e.kind === 'let' && (this.#machine.rules.checks === null || aliasedVariable(this.#compiler, e, scope) !== null)) {
       const { scope: inner, fresh } = this.#compiler.define(e.definitions, scope)
       return withClearedSlots(this.#machine, fresh, this.#unchanged(e.body, inner, then))
     }
@@ -368,7 +369,7 @@ export class ActionCompiler {
       const variable = aliasedVariable(this.#compiler, e, scope)
       if (variable !== null) return this.#assignUnchanged(variable, then)
       const { binding } = this.#compiler.resolve(e, scope)
-      if (binding.kind === 'operator' && !binding.isRecursive) {
+      if (binding.kind === 'operator' && !binding.isRecursive && canUnfoldCall(this.#compiler, e.args)) {
         const { scope: inner, fresh } = bindArguments(this.#compiler, binding, e.args, scope, e.place)
         return withClearedSlots(this.#machine, fresh, this.#unchanged(binding.body, inner, then))
       }

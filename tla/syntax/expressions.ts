@@ -19,6 +19,9 @@ export abstract class ExpressionParser extends Cursor {
   /** Index of the token that follows the most recent OTHER arm. */
   #afterOther = -1
 
+  /** Syntax that TLC rejects, but that does not prevent model checking. Each message begins with its location. */
+  protected readonly toleratedErrors: string[] = []
+
   abstract definition(): Definition
 
   /** @param after the operator whose right operand this is; parsing stops before an operator that does not bind more tightly */
@@ -133,7 +136,10 @@ export abstract class ExpressionParser extends Cursor {
     if (text === 'CASE') return this.#cases(place)
     if (text === 'LET') {
       const definitions: Definition[] = []
-      while (!this.skip('IN')) definitions.push(this.definition())
+      while (!this.skip('IN')) {
+        if (this.is('INSTANCE')) this.toleratedErrors.push(`${placeText(this.place)}: an INSTANCE in a LET needs a name; write I == INSTANCE`)
+        definitions.push(this.definition())
+      }
       return { place, kind: 'let', definitions, body: this.expression() }
     }
     if (text === 'LAMBDA') {
@@ -165,7 +171,9 @@ export abstract class ExpressionParser extends Cursor {
     return this.attempt(() => {
       this.at++
       const args = this.#arguments()
-      return args.length === arity ? nameExpression(place, text, ...args) : null
+      if (args.length !== arity) return null
+      if (text === '-') this.toleratedErrors.push(`${placeText(place)}: - cannot precede two arguments; write a - b`)
+      return nameExpression(place, text, ...args)
     })
   }
 

@@ -54,14 +54,14 @@ class ModuleParser extends ProofParser {
     this.take('----')
     const extended = this.skip('EXTENDS') ? this.list(() => ({ place: this.place, name: this.name('the name of a module') })) : []
     const units: Unit[] = []
-    const proofErrors: string[] = []
+    const firstError = this.toleratedErrors.length
     while (!this.skip('====')) {
       if (this.token.kind === 'end') this.fail('==== at the end of the module')
       if (this.is('----') && this.peek(1).text === 'MODULE') units.push({ kind: 'module', module: this.module() })
-      else if ([...theoremKeywords, 'USE', 'HIDE'].some((keyword) => this.is(keyword))) this.#theorem(units, proofErrors)
+      else if ([...theoremKeywords, 'USE', 'HIDE'].some((keyword) => this.is(keyword))) this.#theorem(units)
       else if (!this.skip('----')) units.push(...this.#unit())
     }
-    return { name, place, extends: extended, units, proofErrors }
+    return { name, place, extends: extended, units, toleratedErrors: this.toleratedErrors.splice(firstError) }
   }
 
   #unit(): Unit[] {
@@ -85,7 +85,7 @@ class ModuleParser extends ProofParser {
   }
 
   /** Parses a theorem with its proof, or USE or HIDE. After a syntax error, parsing resumes at the next unit. */
-  #theorem(units: Unit[], errors: string[]): void {
+  #theorem(units: Unit[]): void {
     const { column } = this.token
     const first = this.at
     try {
@@ -100,7 +100,7 @@ class ModuleParser extends ProofParser {
       this.bulletColumn = 0
       this.at = Math.max(first + 1, this.at - 1)
       while (this.token.kind !== 'end' && !(this.isFirstOfLine && this.token.column <= column && this.#isAtUnit)) this.at++
-      errors.push(`${error.message}; the text from there to ${placeText(this.place)} is skipped`)
+      this.toleratedErrors.push(`${error.message}; the text from there to ${placeText(this.place)} is skipped`)
     }
   }
 

@@ -146,8 +146,8 @@ export interface Module {
   readonly place: SourcePlace
   readonly extends: readonly { readonly name: string; readonly place: SourcePlace }[]
   readonly units: readonly Unit[]
-  /** Syntax errors in theorems and proofs, which do not prevent model checking. Each begins with its location. */
-  readonly proofErrors: readonly string[]
+  /** Syntax errors that do not prevent model checking, such as those in proofs. Each begins with its location. */
+  readonly toleratedErrors: readonly string[]
 }
 
 /** Separates a name from the number that makes it unique. It cannot occur in TLA+ source. */

@@ -2,7 +2,7 @@
  * The run-time type errors of TLC, for strict mode. Without it, only values of different kinds are incomparable, and not values whose
  * components differ in kind. If TLC's answer depends on how it happens to represent a value, these checks accept the comparison.
  */
-import { elementsOf, equal, isIn, isSmall, requireComparable } from './operators.ts'
+import { elementsOf, equal, isIn, isInfinite, isSmall, requireComparable } from './operators.ts'
 import type { ValueOrder } from './order.ts'
 import {
   FunctionValue,
@@ -33,6 +33,8 @@ export class TypeChecks {
     requireSameModelType(b, a)
     if (isLazy(a) || isLazy(b)) {
       if (isSmall(a) && isSmall(b)) this.checkEquality(materialize(a), materialize(b))
+      else if (isListedAndInfinite(a, b) || isListedAndInfinite(b, a))
+        throw new TlaEvaluationError(`TLC cannot compare ${textOf(a)} with ${textOf(b)}, since one is infinite; check without --strict`)
     } else if (a instanceof ListedSet && b instanceof ListedSet) {
       if (a.elements.length === b.elements.length) this.#checkLists(this.#order.elementsOf(a), this.#order.elementsOf(b))
     } else if (a instanceof FunctionValue && b instanceof FunctionValue) {
@@ -128,6 +130,10 @@ export class TypeChecks {
       default:
     }
   }
+}
+
+function isListedAndInfinite(listed: Operand, infinite: Operand): boolean {
+  return listed instanceof ListedSet && infinite instanceof LazySet && isInfinite(infinite)
 }
 
 /** Returns the type of a typed model value, such as `a` for `a_1`, or null for an untyped one. */

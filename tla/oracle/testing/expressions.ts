@@ -7,8 +7,8 @@ export function pickOne<T>(random: Random, items: readonly T[]): T {
   return items[random(items.length)] as T
 }
 
-/** Fixes the order of the strings, which TLC ranks by first appearance. It must precede every generated expression. */
-export const stringOrder = 'order == <<"q", "b", "k", "a">>'
+/** Fixes the order of the strings, which TLC ranks by first appearance, identifiers first. It must precede every generated expression. */
+export const stringOrder = 'order == [q |-> 0, b |-> 0, k |-> 0, a |-> 0]'
 
 /**
  * Templates by type: Boolean, Integer, Text, Set of integers, Power set, seQuence, Function, Record, set of strings (Words), any Value,
