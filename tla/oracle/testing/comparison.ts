@@ -15,6 +15,9 @@ export interface OracleComparison {
   readonly disagreement: string | null
 }
 
+/** Errors that TLC raises for only some of its representations of a value. Strict mode does not reproduce them. */
+const representationError = /Attempted to (check equality of|compare) record:.* with non-record/
+
 function createFiles(body: string, configuration: string): Record<string, string> {
   return { 'Test.tla': formatModule('Test', body), 'Cell.tla': formatModule('Cell', cellModule), 'Test.cfg': `${configuration}\n` }
 }
@@ -53,7 +56,10 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
         : createFiles(`Value == ${expression}\nASSUME Value = (${answer})`, '')
     for (const strict of tlc === 'error' ? [true] : [true, false]) {
       const { verdict, message } = checkWithCounterpoint(files, strict)
-      if (verdict !== tlc) return { tlc, disagreement: `${expression}\nTLC: ${answer ?? 'error'}\nstrict=${strict}: ${verdict} ${message}` }
+      if (verdict === tlc) continue
+      const reason = answer ?? checkWithTlc(jar, files).message.replace(/\s+/g, ' ')
+      if (answer === null && verdict === 'holds' && representationError.test(reason)) continue
+      return { tlc, disagreement: `${expression}\nTLC: ${reason}\nstrict=${strict}: ${verdict} ${message}` }
     }
     return { tlc, disagreement: null }
   })
