@@ -6,14 +6,13 @@ import {
   isIn,
   isNotIn,
   isSubset,
-  membersOf,
   notEqual,
   setDifference,
   setIntersection,
   setUnion,
   stringSet,
   subsets,
-  unionOf,
+  unionOfMembers,
 } from '../values/operators.ts'
 import { type Operand, setOf, TlaEvaluationError } from '../values/value.ts'
 import { type BuiltinOperators, constant, defineOperators } from './module.ts'
@@ -40,7 +39,7 @@ export const languageOperators: BuiltinOperators = defineOperators({
   '\\cap': setIntersection,
   '\\': setDifference,
   SUBSET: (set: Operand) => subsets(set),
-  UNION: (sets: Operand) => unionOf(membersOf(sets)),
+  UNION: unionOfMembers,
   DOMAIN: domainOf,
   '~': logical((a) => !a()),
   '=>': logical((a, b) => !a() || b()),

@@ -11,6 +11,7 @@ function assume(formula: string, strict: boolean): string {
 
 it.each([
   [tla`{} # Nat`, 'one is infinite'],
+  [tla`3 \in UNION {{1}, Nat}`, 'one is infinite'],
   [tla`Seq({1}) # {<<1>>}`, 'one is infinite'],
 ])('%s is true, but fails in strict mode', (formula, message) => {
   expect(assume(formula, false)).toBe('holds')

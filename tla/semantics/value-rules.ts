@@ -1,6 +1,6 @@
 /** The parts of evaluation that differ between specifications: the order of values, strict type checks and run-time warnings. */
 import type { SourcePlace } from '../syntax/tree.ts'
-import { equal, isIn, isNotIn, isSubset, notEqual, setUnion } from '../values/operators.ts'
+import { equal, isIn, isNotIn, isSubset, notEqual, setUnion, unionOfMembers } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import { requireInt32, TypeChecks } from '../values/type-checks.ts'
 import { ListedSet, type Operand } from '../values/value.ts'
@@ -38,6 +38,10 @@ export class ValueRules {
       .set(isSubset, (a, b) => {
         checks.checkSubset(a, b)
         return isSubset(a, b)
+      })
+      .set(unionOfMembers, (sets) => {
+        checks.checkUnion(sets)
+        return unionOfMembers(sets)
       })
       .set(setUnion, (a, b) => {
         const union = setUnion(a, b)

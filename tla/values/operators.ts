@@ -446,6 +446,10 @@ export function setUnion(a: Operand, b: Operand): Operand {
 }
 
 /** `UNION sets`. */
+export function unionOfMembers(sets: Operand): Operand {
+  return unionOf(membersOf(sets))
+}
+
 export function unionOf(sets: readonly Operand[]): Operand {
   const distinct = [...new Set(sets)]
   if (!distinct.every(isSmall)) return lazyUnion(distinct)

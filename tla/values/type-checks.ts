@@ -57,6 +57,13 @@ export class TypeChecks {
     this.#sortable.add(set)
   }
 
+  /** Throws if TLC cannot sort the operand of UNION, because it lists both a finite and an infinite set. */
+  checkUnion(sets: Operand): void {
+    if (!(sets instanceof LazySet) || sets.structure.kind !== 'members') return
+    const { members } = sets.structure
+    for (const a of members) for (const b of members) if (isListedAndInfinite(a, b)) this.checkEquality(a, b)
+  }
+
   /** Throws if TLC cannot evaluate `a \subseteq b`. */
   checkSubset(a: Operand, b: Operand): void {
     if (isSmall(a)) this.#order.elementsOf(a).every((element) => this.isIn(element, b))

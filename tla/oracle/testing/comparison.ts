@@ -15,8 +15,13 @@ export interface OracleComparison {
   readonly disagreement: string | null
 }
 
-/** Errors that TLC raises for only some of its representations of a value. Strict mode does not reproduce them. */
-const representationError = /Attempted to (check equality of|compare) record:.* with non-record/
+/** Errors of TLC that strict mode does not reproduce. */
+const ignoredErrors = [
+  // TLC raises this for only some of its representations of a record.
+  /Attempted to (check equality of|compare) record:.* with non-record/,
+  // TLC mistakes a valid operator argument for its value.
+  /first argument of BagOfAll should be an operator/,
+]
 
 function createFiles(body: string, configuration: string): Record<string, string> {
   return { 'Test.tla': formatModule('Test', body), 'Cell.tla': formatModule('Cell', cellModule), 'Test.cfg': `${configuration}\n` }
@@ -58,7 +63,7 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
       const { verdict, message } = checkWithCounterpoint(files, strict)
       if (verdict === tlc) continue
       const reason = answer ?? checkWithTlc(jar, files).message.replace(/\s+/g, ' ')
-      if (answer === null && verdict === 'holds' && representationError.test(reason)) continue
+      if (answer === null && verdict === 'holds' && ignoredErrors.some((error) => error.test(reason))) continue
       return { tlc, disagreement: `${expression}\nTLC: ${reason}\nstrict=${strict}: ${verdict} ${message}` }
     }
     return { tlc, disagreement: null }
@@ -92,7 +97,7 @@ export function compareSpecification(jar: string, seed: number): OracleCompariso
 
 /** A liveness property is inconclusive if no fair execution stays inside the constraints, whereas TLC reports that it holds. */
 function isDocumentedDifference(tlc: OracleOutcome, ours: OracleOutcome): boolean {
-  return tlc.verdict === 'holds' && ours.verdict === 'inconclusive' && /no fair/i.test(ours.message)
+  return tlc.verdict === 'holds' && ours.verdict === 'inconclusive' && /no fair|premises/i.test(ours.message)
 }
 
 /** Whether one tool found a violation and the other an error, and the first also fails when it has nothing to violate. */

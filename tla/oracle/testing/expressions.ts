@@ -41,6 +41,8 @@ const templates: Readonly<Record<string, string>> = {
     CHOOSE ?v \in {$R, $R, $R} : TRUE ; CHOOSE ?v \in [b : $W, q : $S] : ?v.q > 0 \/ ?v.b = "a"`,
   W: tla`{$T, $T} ; DOMAIN $R ; $W \cup $W ; $W \ $W`,
   V: tla`$B ; $I ; $T ; $S ; $P ; $Q ; $F ; $R ; $C ; <<$V, $V>> ; [k |-> $V, a |-> $V] ; CHOOSE ?v \in $C : TRUE ; [?v \in $C |-> $V]
+    ToString($Q) ; $T \o $T ; SubSeq($T \o $T, $I, 2) ; {<<?j, ?i>> : <<?i, ?j>> \in $S \X $S} ; [?i, ?j \in $S |-> $V:ij] ; DOMAIN [?v \in $C |-> 0]
+    CHOOSE <<?i, ?j>> \in $S \X $S : $B:ij ; BagUnion({SetToBag($S), SetToBag($S)}) ; SubBag(SetToBag($S)) ; IsABag($F) ; BagToSet(SetToBag($C))
     [[k |-> $Q, a |-> $R] EXCEPT !.k[1] = $V, !.a.q = @ - 1]`,
   C: tla`$S ; $P ; $W ; {$V} ; $S \X $W ; $S \X BOOLEAN \X $S ; [$W -> BOOLEAN] ; [{1, 2} -> $S] ; [q : $S, a : $W] ; Permutations($W)
     {$Q, $F} ; {$R, [k |-> $I], [a |-> $I, b |-> $T]} ; SUBSET $W`,

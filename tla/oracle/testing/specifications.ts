@@ -1,6 +1,6 @@
 /** Generates small TLA+ specifications as text. */
 import type { Random } from '../../../core/random.ts'
-import { generateExpression, pickAlternative, stringOrder } from './expressions.ts'
+import { generateExpression, pickAlternative, pickOne, stringOrder } from './expressions.ts'
 
 const tla = String.raw
 
@@ -28,15 +28,18 @@ Safe == [][Up \/ Reset]_c`
 const assignments = tla`$v' = $N ; $v' = $N ; $v' \in {$N, $N} ; UNCHANGED $v ; UNCHANGED <<$v>> ; Set($v, $N) ; Is($v', $N) ; (LET ?same == $v IN ?same)' = $N
   Both(LAMBDA n : $v' = n, $N, $N) ; Down($v', $N) ; $v' \in 0..2 /\ $v' # $N ; $v' \in {n \in 0..2 : n >= $v} ; Of($v)!Put($N)
   \E ?k \in 0..$N : $v' = ?k ; LET ?after == $v' IN ?after = $N ; IF $G THEN $A ELSE $A ; CASE $G -> $A [] OTHER -> $A ; $A \/ $A ; $A /\ $A
-  ($v = 0 => $A) /\ ($v # 0 => $A) ; \A ?k \in {1, 2} : IF ?k = 1 THEN $A ELSE $v' >= 0 ; [$A]_$v ; <<$A>>_$v ; Id($A) ; Of($v)!Up \/ Of($v)!Reset`
+  ($v = 0 => $A) /\ ($v # 0 => $A) ; \A ?k \in {1, 2} : IF ?k = 1 THEN $A ELSE $v' >= 0 ; (ENABLED $A) /\ $A ; [$A]_$v ; <<$A>>_$v ; Id($A) ; Of($v)!Up \/ Of($v)!Reset`
 const guards = tla`x = $N ; y # $N ; x < y ; x + y > 1 ; x = 0 ; y = 2 ; s = {} ; s # Proc ; \E ?p \in s : f[?p] = 1 ; X!CanRise ; CanRise ; ~ENABLED X!Reset
-  Of(y)!CanRise ; ENABLED (x' = $N /\ x' > y) ; Limit(x) ; x \in {$N, $N}`
+  Of(y)!CanRise ; ENABLED (x' = $N /\ x' > y) ; Limit(x) ; ENABLED <<Of(y)!Put($N)>>_y ; x \in {$N, $N}`
 const formulas = tla`[]$T ; <>$T ; []<>$T ; <>[]$T ; $T ~> $T ; $T => $T ; $T \/ $T ; $T /\ $T ; ~$T ; []($G => <>$T) ; []($G => []$T)
   \A ?k \in 0..1 : <>(x = ?k) \/ $T ; \E ?k \in 0..2 : [](y = ?k => $T) ; IF $G THEN $T ELSE $T ; Often($G)`
 const actionFormulas = tla`[]<><<A1>>_vars ; <>[][A2]_x ; WF_vars(A1) ; SF_vars(A2) ; X!Safe ; X!Fair ; [][x' >= x \/ $G]_vars ; []<>$G => []<><<A3>>_vars`
 const fairness = tla`WF_vars(Next) ; WF_vars(A1) ; SF_vars(A2) ; WF_x(A3) ; SF_<<x, y>>(A1 \/ A3) ; \A p \in Proc : WF_vars(Join(p)) ; []<>$G ; X!Fair`
 const setSteps = tla`s' = s \cup {p} /\ UNCHANGED f ; s' \in SUBSET {p} /\ f' = [f EXCEPT ![p] = 1 - @]
   s' = Proc \ s /\ f' \in {g \in [Proc -> 0..1] : g[p] = 0} ; s' = {o \in Proc : f[o] = 1} /\ f' = (p :> 1) @@ f`
+const asymmetricSteps = tla`s' = {CHOOSE o \in Proc : o \in s => f[o] = 0 \/ o = p} /\ f' = [f EXCEPT ![p] = x % 2]
+  f' = (CHOOSE g \in [Proc -> 0..1] : g # f /\ g[p] = 1) /\ s' = CHOOSE t \in SUBSET Proc : t # s /\ t # {}`
+const typeInvariants = tla`s \subseteq Proc /\ f \in [Proc -> 0..1] /\ x \in 0..2 ; s \in SUBSET Proc /\ <<x, y>> \in Nat \X Nat`
 
 export function generateSpecification(random: Random): GeneratedSpecification {
   let names = 0
@@ -45,7 +48,7 @@ export function generateSpecification(random: Random): GeneratedSpecification {
     return text.replace(/\$(\w)/g, (_, kind: string) => {
       if (kind === 'v') return variable
       if (kind === 'N') return pickAlternative(random, '0 ; 1 ; 2 ; x ; y ; ((x + 1) % 3) ; ((y + Top) % 3) ; (2 - x)')
-      if (kind === 'E') return generateExpression(random, 'I', 2, ['x', 'y'])
+      if (kind === 'E') return generateExpression(random, pickOne(random, [...'ISPQFRV']), 2, ['x', 'y'])
       if (kind === 'A') return `(${expand(depth === 0 ? "$v' = $N" : assignments, depth - 1, variable)})`
       return `(${expand(kind === 'T' && depth > 0 && random(3) > 0 ? formulas : guards, depth - 1)})`
     })
@@ -57,9 +60,10 @@ export function generateSpecification(random: Random): GeneratedSpecification {
       /\ ${expand('$A', 2, 'x')}
       /\ ${expand('$A', 1, 'y')}
       /\ UNCHANGED <<s, f>>
-      /\ h' = ${expand(isTemporal ? '0' : "x ; x' + y ; $E % 3", 0)}`,
+      /\ h' = ${expand(isTemporal ? '0' : "x' + y ; $E ; $E ; <<s, x>>", 0)}`,
   )
-  const invariants = [1, 2].map((n) => `I${n} == ${expand(tla`$G \/ $G \/ $G`, 0)}`)
+  const isSymmetric = !isTemporal && random(2) === 0
+  const invariants = [tla`$G \/ $G \/ $G`, typeInvariants].map((alternatives, i) => `I${i + 1} == ${expand(alternatives, 0)}`)
   const properties = [1, 2, 3, 4, 5, 6].map(
     (n) => `P${n} == ${expand(isTemporal ? (n > 4 ? actionFormulas : formulas) : tla`[][$G \/ $G']_vars ; X!Safe ; []($G \/ $G)`, 1)}`,
   )
@@ -78,7 +82,7 @@ X == INSTANCE Cell WITH c <- x
 Of(v) == INSTANCE Cell WITH c <- v, Top <- 2
 INSTANCE Cell WITH c <- y
 ${actions.join('\n')}
-Join(p) == ${expand('$G', 0)} /\ ${expand(setSteps, 0)} /\ UNCHANGED <<x, y, h>>
+Join(p) == ${expand('$G', 0)} /\ ${expand(isSymmetric ? setSteps : `${setSteps} ; ${asymmetricSteps}`, 0)} /\ UNCHANGED <<x, y, h>>
 Init == ${expand(tla`x = 0 /\ y = 0 ; x \in 0..1 /\ y = x ; \E n \in 1..2 : Is(x, n) /\ y \in {0, n} ; (x = 0 \/ x = 2) /\ Id(y = 1)`, 0)}
         /\ s = {} /\ f = [p \in Proc |-> 0] /\ h = 0
 Next == A1 \/ A2 \/ A3 \/ \E p \in Proc : Join(p)
@@ -96,7 +100,8 @@ THEOREM Safety == ASSUME NEW n \in Nat PROVE Spec => []I1
     `SPECIFICATION Spec\nCONSTANTS Proc = {p1, p2} Top ${pickAlternative(random, '= 1 ; = 2 ; <- Two')}`,
     `CHECK_DEADLOCK ${random(6) === 0 ? 'TRUE' : 'FALSE'}`,
     ...optional.filter(() => random(5) === 0),
-    ...['SYMMETRY Symmetry', 'VIEW View'].filter(() => !isTemporal && random(2) === 0),
+    ...(isSymmetric ? ['SYMMETRY Symmetry'] : []),
+    ...(!isTemporal && random(3) === 0 ? ['VIEW View'] : []),
   ]
   return {
     preamble: `${stringOrder}
