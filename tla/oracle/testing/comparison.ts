@@ -92,12 +92,12 @@ export function compareSpecification(jar: string, seed: number): OracleCompariso
     const results = `TLC: ${JSON.stringify(tlc)}\nstrict=${strict}: ${JSON.stringify(ours)}`
     return { tlc: tlc.verdict, disagreement: `seed ${seed}\n${results}\n${files['Test.tla']}${files['Test.cfg']}` }
   }
-  return { tlc: tlc.verdict, disagreement: null, why: tlc.message.replace(/\s+/g," ").slice(0,tlc.verdict=="error"?330:60) + (tlc.distinct??"") } //TEMP
+  return { tlc: tlc.verdict, disagreement: null }
 }
 
-/** A liveness property is inconclusive if no fair execution stays inside the constraints, whereas TLC reports that it holds. */
+/** A liveness property is inconclusive if no fair execution stays inside the constraints or satisfies the premises, whereas TLC reports that it holds. */
 function isDocumentedDifference(tlc: OracleOutcome, ours: OracleOutcome): boolean {
-  return tlc.verdict === 'holds' && ours.verdict === 'inconclusive' && /no fair|premises/i.test(ours.message)
+  return tlc.verdict === 'holds' && ours.verdict === 'inconclusive' && /no fair|would hold vacuously/i.test(ours.message)
 }
 
 /** Whether one tool found a violation and the other an error, and the first also fails when it has nothing to violate. */

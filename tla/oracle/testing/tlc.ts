@@ -67,7 +67,6 @@ export function evaluateWithTlc(jar: string, expressions: readonly string[]): (s
     .map((text) => text.replace(/\s+/g, ' ').trim())
     // TLC prints a function as source locations if it cannot evaluate it.
     .map((text) => (text === '' || text.includes('<expression line') ? null : text))
-  console.log('TLC', process.uptime(), expressions.length, values.length, status, status ? output.slice(Math.max(output.search(/Error/),0)).replace(/\s+/g,' ').slice(0,300):'') //TEMP
   if (status === 0) return values
   if (output.includes('"begin"')) return [...values, null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
   const rejected = Math.min(Number(/line (\d+), col/.exec(output)?.[1]) - 3, expressions.length - 1)
