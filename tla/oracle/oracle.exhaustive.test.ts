@@ -16,12 +16,15 @@ function expectAgreement(comparisons: readonly OracleComparison[]): void {
   expect(comparisons.filter(({ tlc }) => tlc === 'holds').length, 'inputs that TLC accepts').toBeGreaterThan(0)
 }
 
-describe.skipIf(jar === '')(`Counterpoint agrees with TLC${jar === '' ? ' (skipped: set TLC_JAR to the path of tla2tools.jar)' : ''}`, () => {
-  it('on the values and errors of expressions', () => {
-    expectAgreement(compareExpressions(resolve(jar), firstSeed, effort(600)))
-  })
+describe.skipIf(jar === '')(
+  `Counterpoint agrees with TLC${jar === '' ? ' (skipped: set TLC_JAR to the path of tla2tools.jar)' : ''}`,
+  () => {
+    it('on the values and errors of expressions', () => {
+      expectAgreement(compareExpressions(resolve(jar), firstSeed, effort(600)))
+    })
 
-  it('on the verdicts and state counts of specifications', () => {
-    expectAgreement(Array.from({ length: effort(60) }, (_, index) => compareSpecification(resolve(jar), firstSeed + index)))
-  })
-})
+    it('on the verdicts and state counts of specifications', () => {
+      expectAgreement(Array.from({ length: effort(60) }, (_, index) => compareSpecification(resolve(jar), firstSeed + index)))
+    })
+  },
+)

@@ -137,7 +137,8 @@ export abstract class ExpressionParser extends Cursor {
     if (text === 'LET') {
       const definitions: Definition[] = []
       while (!this.skip('IN')) {
-        if (this.is('INSTANCE')) this.toleratedErrors.push(`${placeText(this.place)}: an INSTANCE in a LET needs a name; write I == INSTANCE`)
+        if (this.is('INSTANCE'))
+          this.toleratedErrors.push(`${placeText(this.place)}: an INSTANCE in a LET needs a name; write I == INSTANCE`)
         definitions.push(this.definition())
       }
       return { place, kind: 'let', definitions, body: this.expression() }

@@ -35,7 +35,9 @@ function checkWithCounterpoint(files: Readonly<Record<string, string>>, strict: 
     if (result.verdict === 'holds') return { verdict: 'holds', distinct: result.distinct, message }
     return { verdict: result.verdict, message: [message, ...Object.values(result.properties).map((each) => each.message)].join(' ') }
   } catch (error) {
-    return error instanceof UserError ? { verdict: 'error', message: error.message } : { verdict: 'inconclusive', message: `crash: ${error}` }
+    return error instanceof UserError
+      ? { verdict: 'error', message: error.message }
+      : { verdict: 'inconclusive', message: `crash: ${error}` }
   }
 }
 
@@ -47,7 +49,9 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
     return `LET ${stringOrder} IN ${index % 2 === 0 ? text : mutateToken(random, text)}`
   })
   // Each static error costs a run of TLC, so only a sample of those that Counterpoint reports is compared.
-  const malformed = expressions.filter((text) => checkWithCounterpoint(createFiles(`Value == ${text}\nASSUME TRUE \\/ Value = 0`, ''), true).verdict === 'error')
+  const malformed = expressions.filter(
+    (text) => checkWithCounterpoint(createFiles(`Value == ${text}\nASSUME TRUE \\/ Value = 0`, ''), true).verdict === 'error',
+  )
   const batches = [expressions.filter((text) => !malformed.includes(text)), ...malformed.slice(0, count / 100).map((text) => [text])]
   const answers = batches.flatMap((batch) => evaluateWithTlc(jar, batch))
   return batches.flat().map((expression, index) => {
@@ -101,7 +105,13 @@ function isDocumentedDifference(tlc: OracleOutcome, ours: OracleOutcome): boolea
 }
 
 /** Whether one tool found a violation and the other an error, and the first also fails when it has nothing to violate. */
-function dependsOnSearchOrder(jar: string, tlc: OracleOutcome, ours: OracleOutcome, strict: boolean, unclaimed: Record<string, string>): boolean {
+function dependsOnSearchOrder(
+  jar: string,
+  tlc: OracleOutcome,
+  ours: OracleOutcome,
+  strict: boolean,
+  unclaimed: Record<string, string>,
+): boolean {
   const files = { ...unclaimed, 'Test.cfg': (unclaimed['Test.cfg'] as string).replace('CHECK_DEADLOCK TRUE', 'CHECK_DEADLOCK FALSE') }
   if (tlc.verdict === 'violated' && ours.verdict === 'error') return checkWithTlc(jar, files).verdict === 'error'
   return tlc.verdict === 'error' && ours.verdict === 'violated' && checkWithCounterpoint(files, strict).verdict === 'error'

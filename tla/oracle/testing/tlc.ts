@@ -45,7 +45,8 @@ function runTlc(jar: string, files: Readonly<Record<string, string>>): { status:
 /** Checks `Test.tla` with `Test.cfg`, both of which are among `files`. */
 export function checkWithTlc(jar: string, files: Readonly<Record<string, string>>): OracleOutcome {
   const { status, output } = runTlc(jar, files)
-  if (status === 0) return { verdict: 'holds', distinct: Number([...output.matchAll(/(\d+) distinct states found/g)].at(-1)?.[1]), message: '' }
+  if (status === 0)
+    return { verdict: 'holds', distinct: Number([...output.matchAll(/(\d+) distinct states found/g)].at(-1)?.[1]), message: '' }
   const message = output.slice(Math.max(0, output.search(/^(Error:|\*\*\* ?(Parse )?Error|Semantic errors)/m))).slice(0, 400)
   // Statuses 11 to 14 are a deadlock, a safety violation, a liveness violation and a failed Assert.
   const isViolation = (status !== null && status >= 11 && status <= 14) || /^Error: The invariant of \w+ is equal to FALSE/.test(message)
@@ -60,7 +61,10 @@ export function evaluateWithTlc(jar: string, expressions: readonly string[]): (s
   const lines = expressions.map(
     (text) => String.raw`ASSUME PrintT("begin") /\ LET Value == ${text} IN AssertError("", PrintT(Value)) \in BOOLEAN \/ Value = 0`,
   )
-  const { status, output } = runTlc(jar, { 'Test.tla': formatModule('Test', `${lines.join('\n')}\nASSUME PrintT("begin")`), 'Test.cfg': '' })
+  const { status, output } = runTlc(jar, {
+    'Test.tla': formatModule('Test', `${lines.join('\n')}\nASSUME PrintT("begin")`),
+    'Test.cfg': '',
+  })
   const values = output
     .split('"begin"')
     .slice(1, -1)
@@ -71,6 +75,9 @@ export function evaluateWithTlc(jar: string, expressions: readonly string[]): (s
   if (output.includes('"begin"')) return [...values, null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
   const rejected = Math.min(Number(/line (\d+), col/.exec(output)?.[1]) - 3, expressions.length - 1)
   if (!(rejected >= 0)) throw new Error(`TLC failed before it evaluated anything:\n${output}`)
-  const others = evaluateWithTlc(jar, expressions.filter((_, index) => index !== rejected))
+  const others = evaluateWithTlc(
+    jar,
+    expressions.filter((_, index) => index !== rejected),
+  )
   return [...others.slice(0, rejected), null, ...others.slice(rejected)]
 }
