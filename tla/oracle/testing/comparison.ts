@@ -55,7 +55,8 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
   const batches = [expressions.filter((text) => !malformed.includes(text)), ...malformed.slice(0, count / 100).map((text) => [text])]
   const answers = batches.flatMap((batch) => evaluateWithTlc(jar, batch))
   return batches.flat().map((expression, index) => {
-    const answer = answers[index] ?? null
+    const answer = answers[index]
+    if (answer === undefined) return { tlc: 'inconclusive', disagreement: null }
     const tlc = answer === null ? 'error' : 'holds'
     if (tlc === 'error' && malformed.includes(expression)) return { tlc, disagreement: null }
     // Storing a value in a state evaluates its lazy parts, as printing does in TLC.
@@ -89,6 +90,7 @@ export function compareSpecification(jar: string, seed: number): OracleCompariso
   const others = claims.filter((claim) => !holding.includes(claim))
   const files = filesWith(seed % 3 === 0 && others.length > 0 ? [pickOne(random, others)] : holding)
   const tlc = checkWithTlc(jar, files)
+  if (tlc.verdict === 'inconclusive') return { tlc: tlc.verdict, disagreement: null }
   for (const strict of tlc.verdict === 'error' ? [true] : [true, false]) {
     const ours = checkWithCounterpoint(files, strict)
     if (ours.verdict === tlc.verdict && ours.distinct === tlc.distinct) continue

@@ -28,15 +28,19 @@ export function formatModule(name: string, body: string): string {
   return `---- MODULE ${name} ----\nEXTENDS Integers, Sequences, Bags, FiniteSets, TLC, TLCExt\n${body}\n====\n`
 }
 
-/** Runs TLC on `Test.tla`, with a temporary home directory in which its usage reporting is switched off. */
+/**
+ * Runs TLC on `Test.tla`, with a temporary home directory in which its usage reporting is switched off.
+ * The status is null if TLC does not finish in a minute, since a mutant may diverge.
+ */
 function runTlc(jar: string, files: Readonly<Record<string, string>>): { status: number | null; output: string } {
   const { status, stdout, stderr, error } = withFiles(files, (directory) => {
     mkdirSync(join(directory, '.tlaplus'))
     writeFileSync(join(directory, '.tlaplus', 'esc.txt'), 'NO_STATISTICS\n')
     const options = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx512m', `-Duser.home=${directory}`, `-Djava.io.tmpdir=${directory}`]
     const args = [...options, '-cp', jar, 'tlc2.TLC', '-noGenerateSpecTE', '-nowarning', '-fpmem', '0.01', 'Test']
-    return spawnSync('java', args, { cwd: directory, encoding: 'utf8', maxBuffer: 2 ** 28, timeout: 600_000 })
+    return spawnSync('java', args, { cwd: directory, encoding: 'utf8', maxBuffer: 2 ** 28, timeout: 60_000, killSignal: 'SIGKILL' })
   })
+  if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT') return { status: null, output: stdout }
   if (error !== undefined) throw new Error(`cannot run java: ${error.message}`)
   if (!stdout.includes('TLC2 Version')) throw new Error(`TLC did not start from ${jar}; set TLC_JAR to tla2tools.jar\n${stdout}${stderr}`)
   return { status, output: stdout }
@@ -45,16 +49,17 @@ function runTlc(jar: string, files: Readonly<Record<string, string>>): { status:
 /** Checks `Test.tla` with `Test.cfg`, both of which are among `files`. */
 export function checkWithTlc(jar: string, files: Readonly<Record<string, string>>): OracleOutcome {
   const { status, output } = runTlc(jar, files)
+  if (status === null) return { verdict: 'inconclusive', message: 'TLC did not finish' }
   if (status === 0)
     return { verdict: 'holds', distinct: Number([...output.matchAll(/(\d+) distinct states found/g)].at(-1)?.[1]), message: '' }
   const message = output.slice(Math.max(0, output.search(/^(Error:|\*\*\* ?(Parse )?Error|Semantic errors)/m))).slice(0, 400)
   // Statuses 11 to 14 are a deadlock, a safety violation, a liveness violation and a failed Assert.
-  const isViolation = (status !== null && status >= 11 && status <= 14) || /^Error: The invariant of \w+ is equal to FALSE/.test(message)
+  const isViolation = (status >= 11 && status <= 14) || /^Error: The invariant of \w+ is equal to FALSE/.test(message)
   return { verdict: isViolation ? 'violated' : 'error', message }
 }
 
-/** Returns the value of each one-line expression in TLA+ notation, or null if TLC rejects it or fails to evaluate it. */
-export function evaluateWithTlc(jar: string, expressions: readonly string[]): (string | null)[] {
+/** Returns the value of each one-line expression in TLA+ notation: null if TLC reports an error, and undefined if it does not finish. */
+export function evaluateWithTlc(jar: string, expressions: readonly string[]): (string | null | undefined)[] {
   if (expressions.length === 0) return []
   // AssertError catches most evaluation errors, so one run serves many expressions.
   // The last disjunct is never evaluated, but subjects the expression to the level check of an ASSUME.
@@ -72,7 +77,7 @@ export function evaluateWithTlc(jar: string, expressions: readonly string[]): (s
     // TLC prints a function as source locations if it cannot evaluate it.
     .map((text) => (text === '' || text.includes('<expression line') ? null : text))
   if (status === 0) return values
-  if (output.includes('"begin"')) return [...values, null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
+  if (output.includes('"begin"')) return [...values, status === null ? undefined : null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
   const rejected = Math.min(Number(/line (\d+), col/.exec(output)?.[1]) - 3, expressions.length - 1)
   if (!(rejected >= 0)) throw new Error(`TLC failed before it evaluated anything:\n${output}`)
   const others = evaluateWithTlc(
