@@ -38,7 +38,7 @@ const fairness = tla`WF_vars(Next) ; WF_vars(A1) ; SF_vars(A2) ; WF_x(A3) ; SF_<
 const setSteps = tla`s' = s \cup {p} /\ UNCHANGED f ; s' \in SUBSET {p} /\ f' = [f EXCEPT ![p] = 1 - @]
   s' = Proc \ s /\ f' \in {g \in [Proc -> 0..1] : g[p] = 0} ; s' = {o \in Proc : f[o] = 1} /\ f' = (p :> 1) @@ f`
 const asymmetricSteps = tla`s' = {CHOOSE o \in Proc : o \in s => f[o] = 0 \/ o = p} /\ f' = [f EXCEPT ![p] = x % 2]
-  f' = (CHOOSE g \in [Proc -> 0..1] : g # f /\ g[p] = 1) /\ s' = CHOOSE t \in SUBSET Proc : t # s /\ t # {}`
+  f' = (CHOOSE g \in [Proc -> 0..1] : g # f /\ g[p] = 1) /\ s' = (CHOOSE t \in SUBSET Proc : t # s /\ t # {})`
 const typeInvariants = tla`s \subseteq Proc /\ f \in [Proc -> 0..1] /\ x \in 0..2 ; s \in SUBSET Proc /\ <<x, y>> \in Nat \X Nat`
 
 export function generateSpecification(random: Random): GeneratedSpecification {
