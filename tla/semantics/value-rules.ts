@@ -1,6 +1,17 @@
 /** The parts of evaluation that differ between specifications: the order of values, strict type checks and run-time warnings. */
 import type { SourcePlace } from '../syntax/tree.ts'
-import { equal, isIn, isNotIn, isSubset, notEqual, setUnion, unionOfMembers } from '../values/operators.ts'
+import {
+  equal,
+  isIn,
+  isNotIn,
+  isSubset,
+  membersOf,
+  notEqual,
+  setDifference,
+  setIntersection,
+  setUnion,
+  unionOfMembers,
+} from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
 import { requireInt32, TypeChecks } from '../values/type-checks.ts'
 import { ListedSet, type Operand } from '../values/value.ts'
@@ -40,8 +51,17 @@ export class ValueRules {
         return isSubset(a, b)
       })
       .set(unionOfMembers, (sets) => {
-        checks.checkUnion(sets)
+        checks.checkUnion(membersOf(sets))
         return unionOfMembers(sets)
+      })
+      .set(setDifference, (a, b) => {
+        checks.checkFiltering(a, b)
+        return setDifference(a, b)
+      })
+      .set(setIntersection, (a, b) => {
+        if (b instanceof ListedSet && !(a instanceof ListedSet)) checks.checkFiltering(b, a)
+        else checks.checkFiltering(a, b)
+        return setIntersection(a, b)
       })
       .set(setUnion, (a, b) => {
         const union = setUnion(a, b)

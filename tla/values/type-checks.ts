@@ -33,7 +33,7 @@ export class TypeChecks {
     requireSameModelType(b, a)
     if (isLazy(a) || isLazy(b)) {
       if (isSmall(a) && isSmall(b)) this.checkEquality(materialize(a), materialize(b))
-      else if (isListedAndInfinite(a, b) || isListedAndInfinite(b, a))
+      else if (isSmallAndInfinite(a, b) || isSmallAndInfinite(b, a))
         throw new TlaEvaluationError(`TLC cannot compare ${textOf(a)} with ${textOf(b)}, since one is infinite; check without --strict`)
     } else if (a instanceof ListedSet && b instanceof ListedSet) {
       if (a.elements.length === b.elements.length) this.#checkLists(this.#order.elementsOf(a), this.#order.elementsOf(b))
@@ -58,10 +58,14 @@ export class TypeChecks {
   }
 
   /** Throws if TLC cannot sort the operand of UNION, because it lists both a finite and an infinite set. */
-  checkUnion(sets: Operand): void {
-    if (!(sets instanceof LazySet) || sets.structure.kind !== 'members') return
-    const { members } = sets.structure
-    for (const a of members) for (const b of members) if (isListedAndInfinite(a, b)) this.checkEquality(a, b)
+  checkUnion(members: readonly Operand[]): void {
+    const [small, infinite] = [members.find(isSmall), members.find(isInfinite)]
+    if (small !== undefined && infinite !== undefined) this.checkEquality(small, infinite)
+  }
+
+  /** Throws if TLC cannot test each element of `a` for membership in `b`, as it does for a difference or an intersection. */
+  checkFiltering(a: Operand, b: Operand): void {
+    if (a instanceof ListedSet || isSmallAndInfinite(a, b)) for (const element of elementsOf(a)) this.isIn(element, b)
   }
 
   /** Throws if TLC cannot evaluate `a \subseteq b`. */
@@ -139,8 +143,8 @@ export class TypeChecks {
   }
 }
 
-function isListedAndInfinite(listed: Operand, infinite: Operand): boolean {
-  return listed instanceof ListedSet && infinite instanceof LazySet && isInfinite(infinite)
+function isSmallAndInfinite(small: Operand, infinite: Operand): boolean {
+  return (small instanceof ListedSet || small instanceof LazySet) && isSmall(small) && infinite instanceof LazySet && isInfinite(infinite)
 }
 
 /** Returns the type of a typed model value, such as `a` for `a_1`, or null for an untyped one. */

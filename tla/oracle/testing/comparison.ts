@@ -19,6 +19,8 @@ export interface OracleComparison {
 const ignoredErrors = [
   // TLC raises this for only some of its representations of a record.
   /Attempted to (check equality of|compare) record:.* with non-record/,
+  // The library's operators do not compare the elements of their arguments with each other.
+  /tlc2\.module\.Bags\..*Attempted to (check equality|compare)/,
   // TLC mistakes a valid operator argument for its value.
   /first argument of BagOfAll should be an operator/,
 ]
@@ -66,7 +68,7 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
         : createFiles(`Value == ${expression}\nASSUME Value = (${answer})`, '')
     for (const strict of tlc === 'error' ? [true] : [true, false]) {
       const { verdict, message } = checkWithCounterpoint(files, strict)
-      if (verdict === tlc) continue
+      if (verdict === tlc || (answer !== null && isUnusedIllTypedSet(answer, message))) continue
       const reason = answer ?? checkWithTlc(jar, files).message.replace(/\s+/g, ' ')
       if (answer === null && verdict === 'holds' && ignoredErrors.some((error) => error.test(reason))) continue
       return { tlc, disagreement: `${expression}\nTLC: ${reason}\nstrict=${strict}: ${verdict} ${message}` }
@@ -99,6 +101,11 @@ export function compareSpecification(jar: string, seed: number): OracleCompariso
     return { tlc: tlc.verdict, disagreement: `seed ${seed}\n${results}\n${files['Test.tla']}${files['Test.cfg']}` }
   }
   return { tlc: tlc.verdict, disagreement: null }
+}
+
+/** Counterpoint rejects `{1, "a"}` and `Seq(1)` when it builds them, and TLC only when it uses them. */
+function isUnusedIllTypedSet(answer: string, message: string): boolean {
+  return message.includes('have different types') || (answer.includes('Seq(') && message.includes('expected a set'))
 }
 
 /** A liveness property is inconclusive if no fair execution stays inside the constraints or satisfies the premises, whereas TLC reports that it holds. */

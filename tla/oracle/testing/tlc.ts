@@ -77,7 +77,8 @@ export function evaluateWithTlc(jar: string, expressions: readonly string[]): (s
     // TLC prints a function as source locations if it cannot evaluate it.
     .map((text) => (text === '' || text.includes('<expression line') ? null : text))
   if (status === 0) return values
-  if (output.includes('"begin"')) return [...values, status === null ? undefined : null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
+  if (output.includes('"begin"'))
+    return [...values, status === null ? undefined : null, ...evaluateWithTlc(jar, expressions.slice(values.length + 1))]
   const rejected = Math.min(Number(/line (\d+), col/.exec(output)?.[1]) - 3, expressions.length - 1)
   if (!(rejected >= 0)) throw new Error(`TLC failed before it evaluated anything:\n${output}`)
   const others = evaluateWithTlc(
