@@ -1,0 +1,26 @@
+/** Child script: checks one history with timeouts, and prints its `PeerFigures` as JSON. Reading the file is not timed. */
+import { cpuUsage, resourceUsage } from 'node:process'
+import { judge, operationsOf, type Spec, specs, type Value } from 'counterpoint/properties'
+import { readHistoryFile } from 'counterpoint/traces'
+import type { PeerFigures } from './histories-peer.ts'
+import type { HistoryFamily } from './timeout-histories.ts'
+
+const objects: Readonly<Record<HistoryFamily, { readonly spec: string; readonly initial?: Value }>> = {
+  reg: { spec: 'register' },
+  cas: { spec: 'cas-register' },
+  kv: { spec: 'key-value', initial: '' },
+  queue: { spec: 'queue' },
+  counter: { spec: 'counter' },
+  set: { spec: 'set' },
+  ver: { spec: 'versioned-key-value', initial: [0, 0] },
+}
+
+const [family, file = '', limit] = process.argv.slice(2)
+const { spec: name, ...start } = objects[family as HistoryFamily]
+const spec = specs.get(name) as Spec
+const { history, reading } = readHistoryFile(file)
+const before = cpuUsage()
+const { verdict } = judge(operationsOf(history, spec, { ...reading, nil: 'value' }), spec, { ...start, limits: { seconds: Number(limit) } })
+const { user, system } = cpuUsage(before)
+const figures: PeerFigures = { verdict, seconds: (user + system) / 1e6, peakBytes: resourceUsage().maxRSS * 1024 }
+console.log(JSON.stringify(figures))
