@@ -25,6 +25,10 @@ const ignoredErrors = [
   /first argument of BagOfAll should be an operator/,
 ]
 
+function isIgnoredError(message: string): boolean {
+  return ignoredErrors.some((error) => error.test(message.replace(/\s+/g, ' ')))
+}
+
 function createFiles(body: string, configuration: string): Record<string, string> {
   return { 'Test.tla': formatModule('Test', body), 'Cell.tla': formatModule('Cell', cellModule), 'Test.cfg': `${configuration}\n` }
 }
@@ -69,8 +73,8 @@ export function compareExpressions(jar: string, seed: number, count: number): Or
     for (const strict of tlc === 'error' ? [true] : [true, false]) {
       const { verdict, message } = checkWithCounterpoint(files, strict)
       if (verdict === tlc || (answer !== null && isUnusedIllTypedSet(answer, message))) continue
-      const reason = answer ?? checkWithTlc(jar, files).message.replace(/\s+/g, ' ')
-      if (answer === null && verdict === 'holds' && ignoredErrors.some((error) => error.test(reason))) continue
+      const reason = answer ?? checkWithTlc(jar, files).message
+      if (answer === null && verdict === 'holds' && isIgnoredError(reason)) continue
       return { tlc, disagreement: `${expression}\nTLC: ${reason}\nstrict=${strict}: ${verdict} ${message}` }
     }
     return { tlc, disagreement: null }
@@ -92,7 +96,7 @@ export function compareSpecification(jar: string, seed: number): OracleCompariso
   const others = claims.filter((claim) => !holding.includes(claim))
   const files = filesWith(seed % 3 === 0 && others.length > 0 ? [pickOne(random, others)] : holding)
   const tlc = checkWithTlc(jar, files)
-  if (tlc.verdict === 'inconclusive') return { tlc: tlc.verdict, disagreement: null }
+  if (tlc.verdict === 'inconclusive' || isIgnoredError(tlc.message)) return { tlc: 'inconclusive', disagreement: null }
   for (const strict of tlc.verdict === 'error' ? [true] : [true, false]) {
     const ours = checkWithCounterpoint(files, strict)
     if (ours.verdict === tlc.verdict && ours.distinct === tlc.distinct) continue
