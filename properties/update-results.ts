@@ -98,7 +98,7 @@ export class UpdateResults {
       const problem = `${subject} are neither the arguments nor the previous values of their keys`
       throw new UnexplainedResultsError(
         'history-operation',
-        `${problem}; if they should be the previous values, the history is not linearizable; ${remedy}`,
+        `${problem}; if they should be the previous values, the history is not linearizable, as --model swap-key-value shows; ${remedy}`,
       )
     }
     const reason = `the level holds if ${subject} are ignored, but they may be incorrect previous values; ${remedy}`

@@ -13,7 +13,9 @@ import {
   type OutcomeField,
   selectDecisive,
 } from '../../properties/outcome-fields.ts'
+import { classifyVersionField } from '../../properties/specs/versioned-values.ts'
 import type { PorcupineCall } from './etcd-request.ts'
+import { describeIndeterminate, readVersionedCall, showsExpectedVersion, type VersionedExchange } from './porcupine-versions.ts'
 import type { ReadNotes } from './read-notes.ts'
 
 export type Fields = { readonly [name: string]: Value }
@@ -56,6 +58,9 @@ function normalizeNames(record: Fields): Fields {
 /** @returns the calls, in the order of the records; null for one that did not happen */
 export function interpretCalls(records: readonly PorcupineRecord[], notes: ReadNotes): (PorcupineCall | null)[] {
   const requests = records.map(parseRequest)
+  const exchangeAt = (record: PorcupineRecord, i: number): VersionedExchange => ({ ...record, ...(requests[i] as Request) })
+  const hasVersions = records.some((record, i) => isRecord(requests[i]?.argument ?? null) && showsExpectedVersion(exchangeAt(record, i)))
+  if (hasVersions && !notes.context.hasCustomSpec) return records.map((record, i) => readVersionedCall(exchangeAt(record, i), notes))
   requireDefaultCodes(records, requests)
   const outputs = new OutputReader(records, requests, notes)
   return records.map((record, i) => outputs.read(record, requests[i] as Request))
@@ -67,8 +72,8 @@ function parseRequest({ input, refuse }: PorcupineRecord): Request {
   const name = code === null ? operation : operationCodes[code]
   const refuseInput = (expected: string): never => refuse(`found the Input ${showValue(input, 60)}, expected ${expected}`)
   if (typeof name !== 'string') return refuseInput(`the name of its operation under op, as in ${porcupineExample}`)
-  if (code !== null && Object.keys(rest).some((field) => field !== 'value'))
-    return refuseInput('only Op, Key and Value when Op is a number; give the operation a name')
+  if (code !== null && Object.keys(rest).some((field) => field !== 'value' && classifyVersionField(field) === null))
+    return refuseInput('only Op, Key, Value and Version when Op is a number; give the operation a name')
   const argument = unwrapValue(rest)
   // Go writes the zero value of fields that an operation does not use.
   const isUnused = (isLookupName(name) || /^delete$/i.test(name)) && isZero(argument)
@@ -226,8 +231,4 @@ class OutputReader {
 
 function isPresenceFlag({ name }: Pick<OutcomeField, 'name'>): boolean {
   return classifyField(name, true) === 'present' || classifyField(name, false) === 'present'
-}
-
-function describeIndeterminate(field: string, place: string): string {
-  return `Operations that ended with an error, such as ${field} at ${place}, may or may not have taken effect; their results were not checked.`
 }

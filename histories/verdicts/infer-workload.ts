@@ -1,12 +1,17 @@
 /** Infers the Jepsen workload of a history from its operation names and the results of its reads. */
+import { HistoryError } from '../../core/history-error.ts'
 import { isList, isRecord } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadName } from '../../properties/index.ts'
 import { isTransaction } from '../reading/history-kind.ts'
+
+/** A history that was to be checked against a specification is a broadcast workload, which has only an invariant. */
+export class BroadcastHistoryError extends HistoryError {}
 
 /** Returns null if the events do not identify a workload. */
 export function inferWorkload(events: readonly HistoryEvent<Value>[]): WorkloadName | null {
   const names = new Set(events.map(({ f }) => f))
   if (names.has('transfer')) return 'bank'
+  if (names.has('broadcast')) return 'broadcast'
   if (names.has('send')) return 'kafka'
   if (names.has('increment') || names.has('decrement')) return 'counter'
   const adds = names.has('add')

@@ -50,6 +50,8 @@ import { tap } from '../reading/tap.ts'
 import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
 import { checkWithTimes, inapplicableVerdict, verdictIfTimesMissing } from '../reading/time-requirements.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
+import { inferVersionedSpec } from './infer-versioned.ts'
+import { BroadcastHistoryError } from './infer-workload.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {
   /** Overrides the specification that the file names, or that its operations match. */
@@ -185,7 +187,7 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const peeked = new PeekableEvents(open.events, () => events++)
   if (!formats[open.format].timed)
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
-  const spec = options.spec ?? inferSpec(open, peeked, file)
+  const spec = options.spec ?? inferSpec(open, peeked, file, notes)
   const reading = resolveReading(open.reading, options, spec)
   const survey = new HistorySurvey(spec)
   const counts = { failures: 0, failedOperations: 0, nulls: 0, reads: 0, unknownReads: 0 }
@@ -426,8 +428,13 @@ function withEvidence(
 const preferredSpecs = ['register', 'cas-register']
 /** Shares operation names with simpler specifications, so it is chosen only if no other matches. */
 const lastResortSpec = 'etcd'
+/** Operation names cannot distinguish these from `key-value`. */
+const keyValueVariants = ['swap-key-value', 'versioned-key-value', 'tagged-key-value', 'zookeeper']
 
-function inferSpec(open: OpenHistory, events: PeekableEvents, file: string): Spec {
+function inferSpec(open: OpenHistory, events: PeekableEvents, file: string, notes: ReadNotes): Spec {
+  const mayHaveVersions = open.model === null || open.model === 'key-value'
+  const versioned = mayHaveVersions ? inferVersionedSpec(events.peek(), file, notes) : null
+  if (versioned) return versioned
   const named = open.model === null ? undefined : specs.get(open.model)
   if (named) return named
   const names = [...new Set(events.peek().map(({ f }) => f))]
@@ -441,7 +448,14 @@ function inferSpec(open: OpenHistory, events: PeekableEvents, file: string): Spe
       'option',
       `${file}: its operations belong to a message log, which is checked against an invariant; add --model kafka`,
     )
-  const having = [...specs.values()].filter((spec) => names.every((f) => Object.hasOwn(spec.operations, f)))
+  if (names.includes('broadcast'))
+    throw new BroadcastHistoryError(
+      'option',
+      `${file}: its operations belong to a broadcast workload, which is checked against an invariant; use --model broadcast without --level`,
+    )
+  const having = [...specs.values()].filter(
+    (spec) => !keyValueVariants.includes(spec.name) && names.every((f) => Object.hasOwn(spec.operations, f)),
+  )
   const fitting = having.length > 1 ? having.filter(({ name }) => name !== lastResortSpec) : having
   const chosen = fitting.find(({ name }) => preferredSpecs.includes(name)) ?? (fitting.length === 1 ? fitting[0] : undefined)
   if (chosen && names.length > 0) return chosen

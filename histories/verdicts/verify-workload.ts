@@ -1,4 +1,4 @@
-/** Checks a history file against the invariant of a Jepsen workload: bank, counter, set, long-fork or kafka. */
+/** Checks a history file against the invariant of a Jepsen workload: bank, counter, set, long-fork, kafka or broadcast. */
 
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
@@ -74,7 +74,9 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
   const history = [...open.events]
   open.requireReads()
-  const model = options.model ?? inferWorkload(history)
+  // A broadcast workload is a set under other operation names.
+  const isBroadcast = options.model === 'set' && history.some(({ f }) => f === 'broadcast')
+  const model = isBroadcast ? 'broadcast' : (options.model ?? inferWorkload(history))
   if (model === null)
     throw new HistoryError(
       'option',
@@ -128,12 +130,13 @@ function checkInvariant(
     case 'counter':
       return workloads.counter(history, initial === undefined ? {} : { initial: requireInteger(initial, model) })
     case 'set':
+    case 'broadcast':
       if (initial !== undefined && !isList(initial))
         throw new HistoryError(
           'option',
           `--initial ${showValue(initial)}: the initial value of a set must be a list of elements, such as [1, 2]`,
         )
-      return workloads.set(history, initial === undefined ? {} : { initial })
+      return workloads[model](history, initial === undefined ? {} : { initial })
     case 'long-fork':
     case 'kafka':
       if (initial !== undefined)

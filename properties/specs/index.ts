@@ -8,9 +8,12 @@ import { fencedLock, lease, mutex, ownedMutex, reentrantMutex, semaphore } from 
 import { log } from './log.ts'
 import { multiRegister } from './multi-register.ts'
 import { growing, uniqueIds } from './number.ts'
+import { swapKeyValue } from './previous-value.ts'
 import { deque, minPriorityQueue, priorityQueue, queue, stack } from './queue.ts'
 import { casRegister, register } from './register.ts'
 import { growOnlySet, set } from './set.ts'
+import { taggedKeyValue } from './tagged.ts'
+import { versionedKeyValue, zookeeper } from './versioned.ts'
 
 export {
   bank,
@@ -35,7 +38,11 @@ export {
   semaphore,
   set,
   stack,
+  swapKeyValue,
+  taggedKeyValue,
   uniqueIds,
+  versionedKeyValue,
+  zookeeper,
 }
 
 /** All specifications by name, in the order in which messages list them. */
@@ -45,6 +52,10 @@ export const specs: ReadonlyMap<string, Spec> = new Map(
     casRegister,
     multiRegister,
     keyValue,
+    swapKeyValue,
+    versionedKeyValue,
+    taggedKeyValue,
+    zookeeper,
     etcd,
     counter,
     growing,

@@ -6,6 +6,7 @@ import { UserError } from '../../../core/errors.ts'
 import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
 import { describeUnusedOptions } from '../../../histories/reading/history-files.ts'
 import { historyKind } from '../../../histories/reading/history-kind.ts'
+import { BroadcastHistoryError } from '../../../histories/verdicts/infer-workload.ts'
 import type { LevelName, Spec, WorkloadName } from '../../../properties/index.ts'
 import { isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
@@ -34,7 +35,10 @@ export async function checkHistory(source: HistorySource, flags: VerifyFlags, sp
     ? checkInvariant(source, flags)
     : hasTransactions(source, flags)
       ? checkTransactions(source, flags)
-      : checkOperations(source, flags, spec))
+      : checkOperations(source, flags, spec).catch((error: unknown) => {
+          if (error instanceof BroadcastHistoryError && (flags.level ?? 'all') === 'all') return checkInvariant(source, flags)
+          throw error
+        }))
   return { ...found, warnings: [...found.warnings, ...describeUnusedFlags(source, flags, found)] }
 }
 
@@ -55,7 +59,7 @@ function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found
 }
 
 /** Workloads that imply `--level invariant`. The other workload names are also names of sequential specifications. */
-const invariantOnlyWorkloads: readonly (string | undefined)[] = ['long-fork', 'kafka'] satisfies WorkloadName[]
+const invariantOnlyWorkloads: readonly (string | undefined)[] = ['long-fork', 'kafka', 'broadcast'] satisfies WorkloadName[]
 
 function isWorkloadCheck({ model, level }: VerifyFlags): boolean {
   return level === 'invariant' || invariantOnlyWorkloads.includes(model)

@@ -3,6 +3,7 @@ import type { OptionNames } from '../../../core/history-options.ts'
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import { type BankOptions, bankOptionNames, judgeBank } from './bank.ts'
+import { judgeBroadcast } from './broadcast.ts'
 import { type CounterOptions, counterOptionNames, judgeCounter } from './counter.ts'
 import { judgeKafka } from './kafka.ts'
 import { judgeLongFork } from './long-fork.ts'
@@ -11,7 +12,7 @@ import type { WorkloadDecision } from './workload.ts'
 
 export type { WorkloadDecision, WorkloadFinding } from './workload.ts'
 export type { BankOptions, CounterOptions, SetOptions }
-export { judgeBank, judgeCounter, judgeKafka, judgeLongFork, judgeSet }
+export { judgeBank, judgeBroadcast, judgeCounter, judgeKafka, judgeLongFork, judgeSet }
 
 /** The options of each workload. */
 export interface WorkloadOptions {
@@ -20,6 +21,7 @@ export interface WorkloadOptions {
   readonly set: SetOptions
   readonly 'long-fork': Readonly<Record<never, never>>
   readonly kafka: Readonly<Record<never, never>>
+  readonly broadcast: SetOptions
 }
 
 export type WorkloadName = keyof WorkloadOptions
@@ -30,6 +32,7 @@ export const workloadOptionNames: { readonly [Name in WorkloadName]: OptionNames
   set: setOptionNames,
   'long-fork': {},
   kafka: {},
+  broadcast: setOptionNames,
 }
 
 /** The workload checkers, by name. */
@@ -41,4 +44,5 @@ export const workloads: {
   set: judgeSet,
   'long-fork': judgeLongFork,
   kafka: judgeKafka,
+  broadcast: judgeBroadcast,
 }

@@ -1,0 +1,30 @@
+/**
+ * Maelstrom's broadcast workload. Like Maelstrom's checker, it treats the messages of all nodes as one grow-only set: a message may reach
+ * a node late, but the last read must contain it.
+ */
+import { isRecord, type Value } from '../../../core/value.ts'
+import type { HistoryEvent } from '../../history.ts'
+import { judgeSet, type SetOptions } from './set.ts'
+import type { WorkloadDecision } from './workload.ts'
+
+/** These operations configure the nodes and carry no messages. */
+const setupOperations: ReadonlySet<string> = new Set(['topology', 'init'])
+
+/**
+ * Checks a history of `broadcast message` and `read`, which returns the messages that one node has received. Values may also be message
+ * bodies, `{message}` and `{messages}`. A key names the node, not a separate set. The findings are those of `judgeSet`.
+ *
+ * @throws HistoryError as `judgeSet` does
+ * @example
+ * const { verdict, counts } = judgeBroadcast(events)
+ */
+export function judgeBroadcast(history: Iterable<HistoryEvent<Value>>, options: SetOptions = {}): WorkloadDecision {
+  const events = [...history]
+    .filter(({ f }) => !setupOperations.has(f))
+    .map(({ key: _, ...event }) => {
+      const { f, value } = event
+      const content = isRecord(value) ? (value[f === 'read' ? 'messages' : 'message'] ?? value) : value
+      return { ...event, f: f === 'broadcast' ? 'add' : f, value: content }
+    })
+  return judgeSet(events, options)
+}
