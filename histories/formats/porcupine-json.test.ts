@@ -56,7 +56,7 @@ describe('Porcupine operations', () => {
     ['{"ClientId":0,"Input":{"op":"read"},"Call":"now","Return":1}', 'h:1:1: found the Call now, expected a time as a number'],
     ['{"ClientId":0,"Input":{"op":"read"},"Call":5,"Return":1}', 'h:1:1: found an operation that returns at 1, before its Call at 5'],
     ['{"Input":{"Op":7,"Key":"x"},"Call":0,"Return":1}', 'h:1:1: found the Input {Op: 7, Key: x}, expected the name of its operation'],
-    ['{"Input":{"Op":1,"Key":"x","Version":1},"Call":0,"Return":1}', 'expected only Op, Key and Value when Op is a number'],
+    ['{"Input":{"Op":1,"Key":"x","Lease":1},"Call":0,"Return":1}', 'expected only Op, Key, Value and Version when Op is a number'],
     ['[{"Input":{"op":"read"},"Call":0,"Return":1}\n{"Input":{}}]', 'h:2:1: found {, expected ] or , and another operation'],
     ['{"Input":{"op":"read"},"Call":0,"Return":1}\n{"Input":{"op":"re', 'h:2:16: unterminated string'],
   ])('%s is rejected', (text, message) => {

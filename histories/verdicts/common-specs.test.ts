@@ -54,7 +54,7 @@ describe('a versioned store in the format of MIT 6.5840', () => {
     ['violated', 'two puts of one version succeed', [put('a', 0, 'OK'), put('b', 0, 'OK')]],
     ['violated', 'the current version is refused', [put('a', 0, 'OK'), put('b', 1, 'ErrVersion')]],
     ['violated', 'a written key is missing', [put('a', 0, 'OK'), get('', 0, 'ErrNoKey')]],
-    ['violated', 'a version skips', [put('a', 0, 'OK'), get('a', 2)]],
+    ['violated', 'a version skips', [put('a', 0, 'OK'), put('b', 0, 'ErrVersion'), get('a', 2)]],
     ['violated', 'a refused value is read', [put('a', 0, 'OK'), put('b', 0, 'ErrVersion'), get('b', 1)]],
   ])('%s if %s', (verdict, _, calls) => {
     expect(check(savePorcupine(...calls))).toBe(`versioned-key-value ${verdict}`)

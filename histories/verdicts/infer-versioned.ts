@@ -38,7 +38,10 @@ export function inferVersionedSpec(events: readonly HistoryEvent<Value>[], file:
   }
   if (fields.has('tag') || puts.some(([, version]) => typeof version === 'string')) return choose('tagged-key-value')
   const startsMissing = reads.every(([value, version]) => version !== 0 || isZeroValue(value)) && !events.some(({ f }) => f === 'create')
-  if (startsMissing && 2 * incremented >= updated.length && (isConditional || unchanged === 0)) return choose('versioned-key-value')
+  // These statuses belong to the labs of MIT 6.5840, in which a version that skips is a violation.
+  const isLab = completed.some(({ value }) => value === 'ErrVersion' || value === 'ErrMaybe')
+  const counts = isLab || 2 * incremented >= updated.length
+  if (startsMissing && counts && (isConditional || unchanged === 0)) return choose('versioned-key-value')
   throw new HistoryError(
     'option',
     `${file}: its puts seem to name the version that they expect; add --model versioned-key-value if a missing key has version 0 and ` +

@@ -27,7 +27,15 @@ export const swapKeyValue: Spec<Value> = defineSpec<Value>({
     delete: (value, _, operation) => replace(value, null, operation),
     cas: compareAndSet,
   },
-  signatures: { get: { takes: noArgument }, read: { takes: noArgument }, delete: { takes: noArgument }, cas: compareAndSetSignature },
+  signatures: {
+    get: { takes: noArgument },
+    read: { takes: noArgument },
+    put: {},
+    write: {},
+    swap: {},
+    delete: { takes: noArgument },
+    cas: compareAndSetSignature,
+  },
   // Porcupine's format starts keys as "".
   arranged: (initial) => (initial === '' ? null : initial),
   observers: ['get', 'read'],

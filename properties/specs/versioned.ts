@@ -51,19 +51,28 @@ const deleteSignature: Signature = {
   returns: updateResult,
 }
 
+/** Returns the `returns` of an outcome: the predicate, or else the usual result, which explains a mismatch better. */
+function allow(isAllowed: (output: Value) => boolean, usual: Value, { output }: Operation): NonNullable<Outcome['returns']> {
+  return output === undefined || isAllowed(output) ? isAllowed : usual
+}
+
 function accept(state: Entry, operation: Operation): Outcome<Entry> {
-  const result = parseVersionedResult(operation)
-  const isRecorded =
-    result?.kind === 'either' || (result?.kind === 'applied' && (result.version === null || state === null || result.version === state[1]))
-  return { state, returns: isRecorded ? () => true : state === null ? true : { version: state[1] } }
+  const isAllowed = (output: Value): boolean => {
+    const result = parseVersionedResult({ input: operation.input, output, completion: 'ok' })
+    if (result?.kind !== 'applied') return result?.kind === 'either'
+    return result.version === null || state === null || result.version === state[1]
+  }
+  return { state, returns: allow(isAllowed, state === null ? true : { version: state[1] }, operation) }
 }
 
 function refuse(entry: Entry, operation: Operation): readonly Outcome<Entry>[] {
-  const kind = parseVersionedResult(operation)?.kind
+  const isAllowed = (output: Value): boolean => {
+    const kind = parseVersionedResult({ input: operation.input, output, completion: 'ok' })?.kind
+    return kind === 'refused' || kind === 'either' || (kind === 'missing' && entry === null)
+  }
   const because = entry === null ? 'the key is missing' : `the version is ${entry[1]}`
-  const isRecorded = kind === 'refused' || kind === 'either' || (kind === 'missing' && entry === null)
   return [
-    { returns: isRecorded ? () => true : false, because },
+    { returns: allow(isAllowed, false, operation), because },
     { completes: 'fail', because },
   ]
 }
@@ -75,13 +84,13 @@ function remove(entry: Entry, input: Value, operation: Operation): Outcome<Entry
 
 /** @param isMissingVersionZero whether a missing key has version 0, so that a put can create it */
 function defineStore(isMissingVersionZero: boolean): Omit<SpecDefinition<Entry>, 'name'> {
-  const get = (entry: Entry, _: never, { output = null }: Operation): Outcome<Entry> => {
-    const [value, version] = parseVersioned(output) ?? [null, null]
-    const isRecorded =
-      entry === null
-        ? isMissingResult(output) || (isMissingVersionZero && version === 0 && isZeroValue(value))
-        : version === entry[1] && equal(value, entry[0])
-    return { returns: isRecorded ? output : entry }
+  const get = (entry: Entry, _: never, operation: Operation): Outcome<Entry> => {
+    const isAllowed = (output: Value): boolean => {
+      const [value, version] = parseVersioned(output) ?? [null, null]
+      if (entry !== null) return version === entry[1] && equal(value, entry[0])
+      return isMissingResult(output) || (isMissingVersionZero && version === 0 && isZeroValue(value))
+    }
+    return { returns: allow(isAllowed, entry, operation) }
   }
   const put = (entry: Entry, input: Value, operation: Operation): Outcome<Entry> | readonly Outcome<Entry>[] => {
     const [value, expected] = parseVersioned(input) as VersionedValue

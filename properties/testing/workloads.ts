@@ -25,7 +25,11 @@ import {
   semaphore,
   set,
   stack,
+  swapKeyValue,
+  taggedKeyValue,
   uniqueIds,
+  versionedKeyValue,
+  zookeeper,
 } from '../specs/index.ts'
 import { firstScriptValue, type PlantedStep, type Workload, withoutValue } from './planted.ts'
 
@@ -166,6 +170,28 @@ export const workloads: readonly Workload[] = [
     operationsMax: 60,
     processesMax: 5,
     crashesMax: 2,
+  }),
+  workloadFor(swapKeyValue, {
+    calls: [['get', null], (n) => ['put', n % 4], ['delete', null]],
+    scripts: { 'an overwritten previous value': [real('put', u1), real('put', u2), forged('put', u3, u1, 1)] },
+  }),
+  workloadFor(versionedKeyValue, {
+    calls: [['get', null], (n) => ['put', [n % 3, n >> 3]], (n) => ['put', [n % 3, n % 3]]],
+    scripts: { 'a thin-air read': [forged('get', null, [u1, 1])] },
+  }),
+  workloadFor(zookeeper, {
+    calls: [['get', null], (n) => ['create', n % 3], (n) => ['put', [n % 3, (n % 4) - 1]], (n) => ['delete', n % 3]],
+    scripts: { 'a thin-air read': [forged('get', null, [u1, 1])] },
+  }),
+  workloadFor(taggedKeyValue, {
+    calls: [['get', null], (n) => ['put', [n % 3, null]]],
+    answer: (state, [f]) => {
+      const { exists, value } = state as { exists: boolean; value: number }
+      return f === 'put' ? true : exists ? [value, `tag ${value}`] : null
+    },
+    scripts: { 'a thin-air read': [forged('get', null, [u1, 'tag 1'])] },
+    operationsMax: 60,
+    processesMax: 5,
   }),
   workloadFor(etcd, {
     calls: [

@@ -247,12 +247,12 @@ describe('verify of workloads', () => {
   it.each([
     [
       [adds],
-      'only-adds.edn: cannot infer the workload (its operations are add); choose one with --model: bank, counter, set, long-fork, kafka',
+      'only-adds.edn: cannot infer the workload (its operations are add); choose one with --model: bank, counter, set, long-fork, kafka, broadcast',
     ],
     [[torn], 'torn.edn: event 2: transfer {from: 0}, expected {from, to, amount} with an integer amount, in the smallest unit'],
     [[words, '--model', 'counter'], 'words.edn: event 1: a read of a counter returned a, expected an integer'],
     [[good.bank, '--model', 'set'], 'error: bank-good.edn: event 2: set workload: unknown operation "transfer"; expected one of add, read'],
-    [[good.bank, '--model', 'queue'], '--level invariant: applies only to --model bank, counter, set, long-fork, kafka, not to queue'],
+    [[good.bank, '--model', 'queue'], '--level invariant: applies only to --model bank, counter, set, long-fork, kafka, broadcast, not to queue'],
     [[good.counter, '--initial', '0.5'], '--initial 0.5: the initial value of a counter must be an integer'],
     [
       [good.bank, '--initial', '"a"'],
@@ -310,7 +310,7 @@ describe('verify of workloads', () => {
 
   it('documents the workloads in the help', async () => {
     const { stdout } = await verify('--help')
-    expect(oneLine(stdout)).toContain('with an invariant: bank, counter, set, long-fork, kafka.')
+    expect(oneLine(stdout)).toContain('with an invariant: bank, counter, set, long-fork, kafka, broadcast.')
     expect(stdout).toMatch(/^ {2}invariant {12}bank: every read/m)
   })
 })

@@ -79,7 +79,7 @@ export const defineVerify: Command = (command, io, end) => {
 }
 
 const aboutInvariant =
-  'bank: every read has the same total; counter: every read is within the possible bounds; set: no acknowledged element is lost; long-fork: no two reads see two writes in opposite orders; kafka: no message is lost, moved, skipped or out of order (Jepsen)'
+  'bank: every read has the same total; counter: every read is within the possible bounds; set: no acknowledged element is lost; long-fork: no two reads see two writes in opposite orders; kafka: no message is lost, moved, skipped or out of order (Jepsen); broadcast: no acknowledged message is lost (Maelstrom)'
 
 const details = `
 ${helpText(`Specifications: ${[...specs.keys()].join(', ')}; for transactions: ${transactionModels.join(', ')}; with an invariant: ${workloadNames.join(', ')}.`, 2)}
