@@ -53,9 +53,10 @@ function update(entry: TaggedEntry, expected: Value, written: Pick<TaggedEntry, 
     if (state !== null) outcomes.push({ state })
   }
   const deletesNothing = !written.exists && !entry.exists
-  const mayBeRefused = result.kind === 'missing' ? !entry.exists : result.kind !== 'applied' && operation.completion !== 'info'
+  const mayBeRefused = result.kind === 'missing' ? !entry.exists : result.kind !== 'applied'
   if (mayBeRefused && (matching !== entry || deletesNothing)) {
-    const state = matching === null || deletesNothing ? entry : { ...entry, excluded: [...entry.excluded, expected] }
+    const learnsNothing = matching === null || deletesNothing || operation.completion === 'info'
+    const state = learnsNothing ? entry : { ...entry, excluded: [...entry.excluded, expected] }
     outcomes.push({ state, completes: operation.completion === 'fail' ? 'fail' : 'ok' })
   }
   if (outcomes.length > 0) return outcomes
