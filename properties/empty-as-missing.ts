@@ -1,4 +1,5 @@
 import { equal, type Value } from '../core/value.ts'
+import { appendsWithEmptyAsMissingMonitor } from './monitors/appends.ts'
 import { isDone } from './signature.ts'
 import type { Operation, Outcome, Spec } from './spec.ts'
 import { keyValue } from './specs/key-value.ts'
@@ -19,6 +20,7 @@ export const keyValueWithEmptyAsMissing: Spec<Value> = {
         ? { state: '', returns: (output) => isDone(output, [from, to]) }
         : compareAndSet(from === null && value === '' ? null : value, [from, to]),
   },
+  monitors: [appendsWithEmptyAsMissingMonitor],
   access: (operation) => {
     const { reads, writes } = keyValue.access?.(operation) ?? {}
     return { ...(reads !== undefined && { reads: reads ?? '' }), ...(writes !== undefined && { writes: writes ?? '' }) }

@@ -68,7 +68,11 @@ function listSuccessors(node: BeamNode<TextState>, history: TextHistory, reserve
   }
   const successors: BeamNode<TextState>[] = []
   const apply = (isAppend: boolean, value: TextValue, next: TextState, cost: number): void => {
-    const update = updates.open.find(({ f, input, call }) => input === value && (f === 'append') === isAppend && call < deadline)
+    const matches = ({ f, input, call }: Operation): boolean => input === value && (f === 'append') === isAppend && call < deadline
+    const update = updates.open.find(matches)
+    // The most urgent append is not always the best choice if it can be hidden and an equal one cannot.
+    const exposed = isAppend && update && update.call < putAt && updates.open.find((other) => other.call > putAt && matches(other))
+    if (exposed) successors.push(advanceNode(node, exposed, next, cost))
     const taken = update ? null : reserve.take(nameKind(isAppend, value), node.used, deadline)
     if (update) successors.push(advanceNode(node, update, next, cost))
     else if (taken) successors.push(advanceNode(node, taken.operation, next, cost + crashedPenalty, taken.used))

@@ -16,6 +16,28 @@ import { describeInvocation, describeOutcome, lastToReturn } from './wording.ts'
 
 export const appendsMonitor: DecisionProcedure = { name: 'appends in the order of the reads', judge: checkAppends }
 
+/** Like `appendsMonitor`, for a store in which a missing key and `""` are one value. */
+export const appendsWithEmptyAsMissingMonitor: DecisionProcedure = {
+  name: appendsMonitor.name,
+  judge(operations, initial) {
+    if (initial === null) return { verdict: 'inapplicable', reason: 'the initial value is not a string' }
+    const originals = new Map<Operation, Operation>()
+    const respelled = operations.map((operation) => {
+      const { f, input, output } = operation
+      const isRead = f === 'get' || f === 'read'
+      if (isRead ? output !== null : input !== null || (f !== 'put' && f !== 'write' && f !== 'delete')) return operation
+      const copy = isRead ? { ...operation, output: '' } : { ...operation, f: 'put', input: '' }
+      originals.set(copy, operation)
+      return copy
+    })
+    const restore = (operation: Operation): Operation => originals.get(operation) ?? operation
+    const decision = checkAppends(respelled, initial)
+    if (decision.verdict === 'inapplicable' || originals.size === 0) return decision
+    if (decision.verdict === 'holds') return { ...decision, order: decision.order.map(restore) }
+    return { ...decision, core: decision.core.map(restore), failing: restore(decision.failing) }
+  },
+}
+
 function checkAppends(operations: readonly Operation[], initial: Value): MonitorDecision {
   const history = classifyTextOperations(operations, initial)
   if (typeof history === 'string') return { verdict: 'inapplicable', reason: history }

@@ -129,7 +129,8 @@ const attempts = [
   { width: 128, back: 128 },
   { width: 512, back: 256 },
 ] as const
-const narrowWidth = 2
+/** The usual widths of successive searches. A narrow beam can waste indeterminate operations long before it gets stuck. */
+const narrowWidths = [2, 16] as const
 /** The search gives up after expanding `baseSteps` nodes plus `stepsPerOperation` for each operation. */
 const baseSteps = 200_000
 const stepsPerOperation = 20
@@ -144,6 +145,14 @@ interface BeamSolution<S> {
 
 /** Returns moves that explain all results, or null if the search gives up. */
 export function searchBeam<S>(problem: BeamProblem<S>): BeamSolution<S> | null {
+  for (const width of narrowWidths) {
+    const found = searchWithWidth(problem, width)
+    if (found) return found
+  }
+  return null
+}
+
+function searchWithWidth<S>(problem: BeamProblem<S>, narrowWidth: number): BeamSolution<S> | null {
   const { state, updates, results, expand, isSameState } = problem
   let beam: readonly BeamNode<S>[] = [
     { state, updates: new Backlog(updates), results: new Backlog(results), used: [], cost: 0, urgency: 0, hash: 0, trail: null },
@@ -154,7 +163,7 @@ export function searchBeam<S>(problem: BeamProblem<S>): BeamSolution<S> | null {
   let stuckAt = -1
   let attempt = -1
   for (let depth = 0; steps > 0; ) {
-    saved.set(depth, beam.slice(0, 8))
+    saved.set(depth, beam.slice(0, 16))
     saved.delete(depth - 1024)
     const successors: BeamNode<S>[] = []
     for (const node of beam) {
@@ -164,7 +173,7 @@ export function searchBeam<S>(problem: BeamProblem<S>): BeamSolution<S> | null {
     steps -= beam.length
     if (successors.length > 0) {
       if (++depth > stuckAt + 16) attempt = -1
-      beam = selectBest(successors, attempt < 0 ? narrowWidth : (attempts[attempt]?.width as number), isSameState)
+      beam = selectBest(successors, Math.max(narrowWidth, attempts[attempt]?.width ?? 0), isSameState)
       continue
     }
     if (depth > stuckAt) {
