@@ -1,0 +1,149 @@
+/** Decides which column holds each field: from the user's mapping, or else from a name that has only one plausible meaning. */
+import { HistoryError } from '../../core/history-error.ts'
+import { isRecord, type Value } from '../../core/value.ts'
+import { classifyText, isOutcomeField } from '../../properties/outcome-fields.ts'
+import { type FieldMap, findCode, formatMapOption, type RowField, rowFields } from './field-map.ts'
+import { guessField } from './row-names.ts'
+import { isBlank, type RowTable, readCell } from './row-table.ts'
+import { parseTimestamp } from './time-unit.ts'
+
+export interface RowLayout {
+  /** The path of each field that the file has. */
+  readonly paths: Readonly<Partial<Record<RowField, string>>>
+  /** The columns that report outcomes, each with the name under which `classifyField` understands it. */
+  readonly outcomes: readonly (readonly [name: string, path: string])[]
+  /** The columns without a field. */
+  readonly others: readonly string[]
+}
+
+/** @throws HistoryError that shows the `--map` entries to add, if a field is missing or ambiguous */
+export function resolveLayout(table: RowTable, map: FieldMap): RowLayout {
+  const paths: Partial<Record<RowField, string>> = {}
+  for (const [name, path] of Object.entries(map)) {
+    const field = rowFields.find((one) => one === name.replace(/^duration-.*/, 'duration'))
+    if (field !== undefined) paths[field] = findPath(table, name, path)
+  }
+  const ignored = map['ignore']?.split('+').map((path) => findPath(table, 'ignore', path)) ?? []
+  const mapped = [...Object.values(paths), ...ignored]
+  const columns = table.names.flatMap((name) => expandColumn(table, name, mapped)).filter((path) => !mapped.includes(path))
+  const guesses = new Map(columns.map((path) => [path, guessColumn(table, path, map)]))
+  const candidatesOf = (field: RowField): string[] => columns.filter((path) => guesses.get(path) === field)
+  const has = (field: RowField): boolean => paths[field] !== undefined || candidatesOf(field).length > 0
+  const reassign = (from: RowField, to: RowField): void => {
+    for (const path of candidatesOf(from)) guesses.set(path, to)
+  }
+  const areEvents = paths.type !== undefined || (has('type') && has('f') && !has('start') && !has('end') && !has('duration'))
+  if (!areEvents && !has('f')) reassign('type', 'f')
+  if (!areEvents && !has('start') && has('end')) reassign('time', 'start')
+  const isUsed = (field: RowField): boolean => {
+    if (field === 'type' || field === 'time') return areEvents
+    if (field === 'start' || field === 'end') return !areEvents && !(field === 'end' && paths.duration !== undefined)
+    if (field === 'duration') return !areEvents && (paths.start === undefined || paths.end === undefined)
+    return field !== 'status'
+  }
+  const problems: string[] = []
+  const additions: Record<string, string> = {}
+  for (const field of rowFields) {
+    const [first, ...more] = paths[field] === undefined && isUsed(field) ? candidatesOf(field) : []
+    if (first === undefined) continue
+    paths[field] = first
+    if (more.length === 0) continue
+    problems.push(`${field} could be ${[first, ...more].join(' or ')}`)
+    additions[field] = first
+  }
+  const unused = columns.filter((path) => !Object.values(paths).includes(path))
+  const others = unused.filter((path) => guesses.get(path) !== 'status')
+  const missing: RowField[] = paths.f === undefined ? ['f'] : []
+  const edges = (['start', 'end'] as const).filter((field) => paths[field] === undefined)
+  if (!areEvents) missing.push(...(paths.duration === undefined ? edges : edges.length === 2 ? (['start'] as const) : []))
+  const proposals = proposeColumns(table, others, missing)
+  for (const field of missing) {
+    problems.push(`no column is known to hold ${field === 'f' ? 'the operation' : `the ${field} time`}`)
+    additions[field] = proposals[field] ?? 'COLUMN'
+  }
+  if (problems.length > 0) {
+    const check = `if that is right (the columns are ${[...mapped, ...columns].slice(0, 30).join(', ')})`
+    throw table.source.refuse(table.line, 1, `${problems.join(', and ')}; add ${formatMapOption(additions)} ${check}`)
+  }
+  const outcomes = [
+    ...(['status', 'error', 'found'] as const).flatMap((name) => (paths[name] === undefined ? [] : [[name, paths[name]] as const])),
+    ...unused.filter((path) => !others.includes(path)).map((path) => [isOutcomeField(leafOf(path)) ? leafOf(path) : 'status', path] as const),
+  ]
+  return { paths, outcomes, others }
+}
+
+/** Returns the path as the file spells it. */
+function findPath(table: RowTable, entry: string, path: string): string {
+  if (table.names.includes(path) || table.rows.some((row) => readCell(row, path) !== null)) return path
+  const columns = table.names.flatMap((name) => expandColumn(table, name, []))
+  const found = columns.find((name) => name.toLowerCase() === path.toLowerCase())
+  if (found !== undefined) return found
+  const choices = columns.slice(0, 30).join(', ')
+  throw new HistoryError('option', `${table.source.file}: --map ${entry}=${path}: there is no such column; choose one of ${choices}`)
+}
+
+/** Replaces a column of objects with the paths of their members, unless the objects are themselves values or errors. */
+function expandColumn(table: RowTable, path: string, mapped: readonly string[]): string[] {
+  if (table.isUntyped || mapped.includes(path)) return [path]
+  const members = new Set<string>()
+  let hasScalars = false
+  for (const row of table.rows) {
+    const cell = readCell(row, path)
+    if (isRecord(cell)) for (const name in cell) members.add(name)
+    else hasScalars ||= cell !== null
+  }
+  if (members.size === 0 || hasScalars) return [path]
+  const field = guessField(leafOf(path))
+  const isEnvelope = [...members].some((name) => /^(?:f|key|value|status)$/.test(guessField(name) ?? ''))
+  const isWhole = field === 'input' || field === 'output' ? !isEnvelope : /^(?:value|key|expected|status)$/.test(field ?? '')
+  if (isWhole && !mapped.some((other) => other.startsWith(`${path}.`))) return [path]
+  return [...members].slice(0, 100).flatMap((name) => expandColumn(table, `${path}.${name}`, mapped))
+}
+
+function leafOf(path: string): string {
+  return path.slice(path.lastIndexOf('.') + 1)
+}
+
+/** Returns the field that a column's name suggests, unless its cells contradict the name. */
+function guessColumn(table: RowTable, path: string, map: FieldMap): RowField | null {
+  const field = guessField(path) ?? guessField(leafOf(path))
+  const cells = listCells(table, path)
+  const isEventType = (cell: Value): boolean => /^:?invoke$/i.test(findCode(map, 'type', String(cell)) ?? String(cell))
+  if ((field === 'status' || field === 'type') && cells.slice(0, 1000).some(isEventType)) return 'type'
+  if (field === 'value' && path.includes('.')) {
+    const parent = guessField(path.slice(0, path.lastIndexOf('.')))
+    if (parent === 'input' || parent === 'output') return parent
+  }
+  if (cells.length === 0) return field
+  const isFlag = (cell: Value): boolean => /^(?:true|false)$/i.test(String(cell))
+  if (field === 'end' && cells.every(isFlag)) return 'status'
+  const isStatus = (cell: Value): boolean =>
+    typeof cell === 'string' && /\p{L}/u.test(cell) && !isFlag(cell) && classifyText(cell) !== 'unrecognized'
+  // A column of outcome words is a status only if every row has one; otherwise it may hold the results of reads.
+  if (field === 'output' && cells.length === table.rows.length && cells.every(isStatus)) return 'status'
+  return field
+}
+
+function listCells({ rows }: RowTable, path: string): Value[] {
+  return rows.map((row) => readCell(row, path)).filter((cell) => !isBlank(cell))
+}
+
+/** Proposes columns for an error message. They are never used without the user's confirmation. */
+function proposeColumns(table: RowTable, columns: readonly string[], fields: readonly RowField[]): Partial<Record<RowField, string>> {
+  const profiles = columns.map((path) => {
+    const cells = listCells(table, path)
+    const times = cells.map((cell) => Number(parseTimestamp(typeof cell === 'string' ? cell.replace(',', '.') : cell) ?? Number.NaN))
+    const mean = times.reduce((sum, time) => sum + time, 0) / times.length
+    return { path, first: times[0] ?? 0, mean, distinct: new Set(cells).size, isFull: cells.length === table.rows.length }
+  })
+  const edges = fields.filter((field) => field !== 'f')
+  const clocks = profiles
+    .filter(({ mean }) => !Number.isNaN(mean))
+    .sort((a, b) => b.mean - a.mean)
+    .slice(0, edges.length)
+    .sort((a, b) => a.first - b.first)
+  const [names] = profiles
+    .filter((profile) => profile.isFull && !clocks.includes(profile))
+    .sort((a, b) => Number(a.distinct < 2) - Number(b.distinct < 2) || Number(Number.isNaN(b.mean)) - Number(Number.isNaN(a.mean)) || a.distinct - b.distinct)
+  return { ...Object.fromEntries(clocks.map(({ path }, i) => [edges[i], path])), ...(names && { f: names.path }) }
+}

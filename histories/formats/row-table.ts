@@ -1,0 +1,128 @@
+/** Reads CSV, or JSON objects, as a table of named columns. row-layout.ts decides what the columns mean. */
+import { createRequire } from 'node:module'
+import { isList, isRecord, type Value } from '../../core/value.ts'
+import { jsonItems } from './json.ts'
+import { guessField } from './row-names.ts'
+import { quoted, type TextSource } from './text-source.ts'
+
+export interface TableRow {
+  readonly cells: { readonly [name: string]: Value }
+  readonly line: number
+  readonly column: number
+}
+
+export interface RowTable {
+  readonly source: TextSource
+  readonly rows: readonly TableRow[]
+  /** The names of the top-level columns. */
+  readonly names: readonly string[]
+  /** Whether all cells are text, as in CSV. */
+  readonly isUntyped: boolean
+  /** The line to which errors about the columns refer. */
+  readonly line: number
+}
+
+/** Returns the cell of a column or of a nested path such as `request.args.0`. Returns null if it is absent. */
+export function readCell({ cells }: TableRow, path: string): Value {
+  if (Object.hasOwn(cells, path)) return cells[path] as Value
+  let value: Value = cells
+  for (const step of path.split('.')) {
+    if (!(isRecord(value) || isList(value)) || !Object.hasOwn(value, step)) return null
+    value = (value as TableRow['cells'])[step] as Value
+  }
+  return value
+}
+
+export function isBlank(cell: Value): boolean {
+  return cell === null || cell === ''
+}
+
+export function readJsonTable(source: TextSource): RowTable {
+  const names = new Set<string>()
+  const rows = [
+    ...jsonItems(source, 'operation', (reader): TableRow => {
+      if (reader.code() !== 123) reader.unexpected('an operation such as {"op": "write", "value": 1, "start": 100, "end": 110}')
+      const line = source.locate(source.at)
+      const { column } = source
+      const cells = reader.value() as TableRow['cells']
+      for (const name in cells) names.add(name)
+      return { cells, line, column }
+    }),
+  ]
+  return { source, rows, names: [...names], isUntyped: false, line: rows[0]?.line ?? 1 }
+}
+
+export interface CsvHeader {
+  /** The number of lines above the header. */
+  readonly titleLines: number
+  readonly delimiter: string
+  /** The number of different fields that the header's names suggest. */
+  readonly knownFields: number
+}
+
+/** The header must be among this many lines. */
+const headerLinesMax = 100
+
+/** Finds the line of at least three names that looks most like a header. Returns null if there is none. */
+export function findCsvHeader(head: string): CsvHeader | null {
+  const lines = head.split('\n', headerLinesMax)
+  let best: CsvHeader | null = null
+  for (const [titleLines, line] of lines.entries())
+    for (const delimiter of ['\t', ';', ',', '|']) {
+      const cells = line.split(delimiter, 1000)
+      const names = cells.map((cell) => cell.replaceAll('"', '').trim()).filter((name) => name !== '')
+      if (names.length < 3 || !names.every((name) => name.length < 100 && /^[#_@$\s]*(?:\p{L}[^{}]*)?$/u.test(name))) continue
+      const knownFields = new Set(names.flatMap((name) => guessField(name) ?? [])).size
+      const next = lines.slice(titleLines + 1).find((below) => /\d/.test(below)) ?? ''
+      if (knownFields < 3 && next.split(delimiter).length < cells.length) continue
+      if (best === null || knownFields > best.knownFields) best = { titleLines, delimiter, knownFields }
+    }
+  return best
+}
+
+/** @param source positioned at the header */
+export function readCsvTable(source: TextSource): RowTable {
+  const line = source.lineNumber + 1
+  const lines: string[] = []
+  for (let next = source.nextLine(); next !== null; next = source.nextLine()) lines.push(next)
+  const text = lines.join('\n')
+  const delimiter = findCsvHeader(text)?.delimiter
+  if (delimiter === undefined) throw source.refuse(line, 1, 'found no header, expected names such as client,op,value,start,end; add them')
+  // Loaded here, so that the parser does not slow the start of commands that read no CSV.
+  const { parse, CsvError } = createRequire(import.meta.url)('csv-parse/sync') as typeof import('csv-parse/sync')
+  const rows: TableRow[] = []
+  let header: readonly string[] | undefined
+  let names: string[] = []
+  let nextLine = line
+  const addRecord = (cells: string[], at: number): void => {
+    if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.startsWith('#'))) return
+    if (header === undefined) {
+      header = cells
+      names = cells.map((name, i) => name.replace(/^#\s*/, '') || `column ${i + 1}`)
+      const repeated = names.find((name, i) => names.indexOf(name) !== i)
+      if (repeated !== undefined) throw source.refuse(at, 1, `found two columns named ${quoted(repeated)}; rename one of them`)
+    } else if (cells.length < header.findLastIndex((name) => name !== '') + 1 || cells.slice(names.length).some((cell) => cell !== '')) {
+      const remedy = cells.length < names.length ? 'complete or remove the row' : 'quote the cells that contain the separator'
+      throw source.refuse(at, 1, `found a row of ${cells.length} cells, expected ${names.length} as in the header; ${remedy}`)
+    } else if (!header.every((name, i) => name === cells[i]?.replace('\ufeff', '')))
+      rows.push({ cells: Object.fromEntries(names.map((name, i) => [name, cells[i] ?? ''])), line: at, column: 1 })
+  }
+  try {
+    parse(text, {
+      delimiter,
+      record_delimiter: '\n',
+      trim: true,
+      relax_quotes: true,
+      relax_column_count: true,
+      on_record: (cells: string[], context) => {
+        addRecord(cells, nextLine)
+        nextLine = line + context.lines
+        return null
+      },
+    })
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error
+    throw source.refuse(nextLine, 1, 'found a quoted cell that does not end properly; close it, and double the quotes inside it')
+  }
+  return { source, rows, names, isUntyped: true, line }
+}

@@ -1,0 +1,231 @@
+/**
+ * Converts a table with one row per operation, or per event, to events. The whole table is read first, because its rows may be in any order
+ * and the meaning of a column shows only in all of them.
+ */
+import { basename } from 'node:path'
+import { equal, showValue, type Value } from '../../core/value.ts'
+import { isLookupName, memoizeByText, reportsFailure } from '../../properties/outcome-fields.ts'
+import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
+import { assignProcess, neverReturned } from './porcupine-json.ts'
+import { type RawEvent, rawEvent } from './raw-event.ts'
+import type { ReadNotes } from './read-notes.ts'
+import { createCellParser, parseCanonicalNumber } from './row-cells.ts'
+import { type RowLayout, resolveLayout } from './row-layout.ts'
+import { normalizeOperation } from './row-names.ts'
+import { RowOutcomes } from './row-outcomes.ts'
+import { isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
+import { type RowInterval, readIntervals, toEventTime } from './row-times.ts'
+import type { TimeUnit } from './time-unit.ts'
+
+export interface RowEvents {
+  readonly events: readonly RawEvent[]
+  /** Whether the times have been converted to nanoseconds. Otherwise their unit is still unknown. */
+  readonly areNanoseconds: boolean
+}
+
+/** The fields of a row other than its times and outcome. */
+interface RowCall {
+  readonly row: TableRow
+  readonly client: Value
+  readonly f: string
+  readonly key: Value | undefined
+  /** This and `output` are undefined if the file has no column for them. */
+  readonly input: Value | undefined
+  readonly output: Value | undefined
+}
+
+/** @throws HistoryError that shows the option to add, if a column or a code has no certain meaning */
+export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit | undefined, notes: ReadNotes): RowEvents {
+  if (table.rows.length === 0) throw table.source.refuse(table.line, 1, 'found no rows, expected one for each operation')
+  const layout = resolveLayout(table, map)
+  const outcomes = layout.outcomes.map(([name, path]) => [/err|exception/i.test(name) ? 'error' : /found|exist/i.test(name) ? 'found' : 'status', path])
+  const { duration, ...paths } = layout.paths
+  const hasDuration = duration !== undefined && !Object.keys(map).some((name) => name.startsWith('duration'))
+  notes.map ??= { ...paths, ...(hasDuration && { duration }), ...Object.fromEntries(outcomes), ...map }
+  const calls = readCalls(table, layout, map, notes)
+  return (layout.paths.type === undefined ? splitOperations : convertEvents)({ table, layout, map, notes, timeUnit }, calls)
+}
+
+interface RowContext {
+  readonly table: RowTable
+  readonly layout: RowLayout
+  readonly map: FieldMap
+  readonly notes: ReadNotes
+  readonly timeUnit: TimeUnit | undefined
+}
+
+/** Whether an operation has a result but no argument, so that a lone `value` column holds its result. */
+const isQuery = memoizeByText((f) => isLookupName(f) || /^(?:drain|generate|next)$/.test(f))
+
+function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: ReadNotes): RowCall[] {
+  const { rows, source } = table
+  const { paths } = layout
+  const names = readOperationNames(table, paths.f as string, map, notes)
+  const cellOf = (row: TableRow, path: string | undefined): Value => (path === undefined ? null : readCell(row, path))
+  const labelOf = (cell: Value): Value => (table.isUntyped && typeof cell === 'string' ? parseCanonicalNumber(cell) : cell)
+  const queries = rows.filter((_, i) => isQuery(names[i] as string))
+  const updates = rows.filter((_, i) => !isQuery(names[i] as string))
+  const isFilled = (some: readonly TableRow[], path: string | undefined): boolean => some.some((row) => !isBlank(cellOf(row, path)))
+  const resultPath = isFilled(queries, paths.output) ? paths.output : (paths.value ?? paths.output)
+  const argumentPath = isFilled(updates, paths.input) ? paths.input : (paths.value ?? paths.input)
+  if (queries.length > 0 && !isFilled(queries, resultPath)) {
+    const filled = [...layout.others, ...(paths.input === undefined ? [] : [paths.input])].filter((path) => isFilled(queries, path))
+    const onlyInQueries = filled.find((path) => !isFilled(updates, path))
+    const proposal = onlyInQueries ?? (resultPath === undefined ? (proposeValueColumn(rows, queries, filled) ?? 'COLUMN') : undefined)
+    if (proposal !== undefined && map['output'] === undefined) {
+      const option = formatMapOption({ [onlyInQueries === undefined && argumentPath === undefined ? 'value' : 'output']: proposal })
+      throw source.refuse(table.line, 1, `no column is known to hold the results of reads; add ${option} if that is right`)
+    }
+  }
+  const resultFunctions = new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as TableRow, paths.output))))
+  const parse = createCellParser(table, map, notes, {
+    written: new Set(updates.map((row) => cellOf(row, argumentPath))),
+    appendsText: names.includes('append') && paths.key !== undefined && !queries.some((row) => String(cellOf(row, resultPath))[0] === '['),
+  })
+  const hasKeys = isFilled(rows, paths.key)
+  return rows.map((row, i): RowCall => {
+    const f = names[i] as string
+    const read = (path: string | undefined): Value | undefined => (path === undefined ? undefined : parse(readCell(row, path), row))
+    if (hasKeys && isBlank(cellOf(row, paths.key)) && (table.isUntyped || cellOf(row, paths.key) === null) && paths.type === undefined)
+      throw source.refuse(row.line, row.column, `found a ${f} without a ${paths.key}, but other rows have one; add it`)
+    const key = hasKeys && cellOf(row, paths.key) !== (table.isUntyped ? '' : null) ? labelOf(cellOf(row, paths.key)) : undefined
+    const call = { row, client: labelOf(cellOf(row, paths.process)), f, key }
+    if (isQuery(f)) {
+      const output = read(resultPath)
+      const input = argumentPath === resultPath || isBlank(cellOf(row, argumentPath)) ? null : read(argumentPath)
+      return { ...call, input: equal(input, output) ? null : input, output }
+    }
+    if (/^(?:write|put|append|enqueue|push)$/.test(f) && paths.type === undefined) {
+      if (argumentPath === undefined) {
+        const option = formatMapOption({ input: proposeValueColumn(rows, updates, layout.others) ?? 'COLUMN' })
+        throw source.refuse(row.line, row.column, `no column is known to hold the argument of ${f}; add ${option} if that is right`)
+      }
+      if (table.isUntyped && cellOf(row, argumentPath) === '' && map['empty'] === undefined)
+        throw source.refuse(row.line, 1, `found a ${f} with an empty ${argumentPath}; add --map empty=null, or --map empty=text if it is ""`)
+    }
+    const argument = read(argumentPath)
+    const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, readNewValue()] : argument
+    // Without a result, the completion repeats the argument, as in Jepsen.
+    return { ...call, input, output: resultFunctions.has(f) ? read(paths.output) : input }
+
+    function readNewValue(): Value {
+      return argument ?? read(paths.value) ?? null
+    }
+  })
+}
+
+/** Proposes the column in which `some` rows most often repeat a cell of the other rows, as reads repeat the values of writes. */
+function proposeValueColumn(rows: readonly TableRow[], some: readonly TableRow[], columns: readonly string[]): string | undefined {
+  const scores = columns.map((path) => {
+    const cells = new Set(some.map((row) => readCell(row, path)).filter((cell) => !isBlank(cell)))
+    const chosen = new Set(some)
+    const shared = new Set(rows.filter((row) => !chosen.has(row) && cells.has(readCell(row, path))).map((row) => readCell(row, path)))
+    return { path, score: shared.size }
+  })
+  return scores.sort((a, b) => a.score - b.score).at(-1)?.path
+}
+
+function readOperationNames({ rows, source }: RowTable, path: string, map: FieldMap, notes: ReadNotes): string[] {
+  const { hasCustomSpec } = notes.context
+  const nameOf = memoizeByText((code) => findCode(map, 'f', code) ?? (hasCustomSpec ? code : normalizeOperation(code)))
+  const codes = rows.map((row) => {
+    const cell = readCell(row, path)
+    if (isBlank(cell) || typeof cell === 'object')
+      throw source.refuse(row.line, row.column, `found the ${path} ${showValue(cell, 40)}, expected an operation such as read; correct it`)
+    return String(cell)
+  })
+  const distinct = [...new Set(codes)]
+  const unknown = hasCustomSpec ? [] : distinct.filter((code) => /^(?:\d+|.?)$/.test(nameOf(code))).sort()
+  const row = rows[codes.findIndex((code) => unknown.includes(code))]
+  if (row !== undefined) {
+    const proposals: FieldMap = { r: 'read', w: 'write', g: 'get', p: 'put', d: 'delete', c: 'cas' }
+    const entries = unknown.slice(0, 10).map((code) => [`f.${code}`, proposals[code.toLowerCase()] ?? 'NAME'])
+    const remedy = `add ${formatMapOption(Object.fromEntries(entries))}, with names such as read, write or cas`
+    throw source.refuse(row.line, row.column, `the column ${path} has codes instead of the names of operations; ${remedy}`)
+  }
+  const renamed = distinct.filter((code) => nameOf(code) !== code.toLowerCase() && findCode(map, 'f', code) === undefined)
+  notes.map = { ...notes.map, ...Object.fromEntries(renamed.slice(0, 10).map((code) => [`f.${code}`, nameOf(code)])) }
+  return codes.map(nameOf)
+}
+
+function createEvent({ table, layout }: RowContext, { row, f, key }: RowCall, fields: Partial<RawEvent>): RawEvent {
+  const event = Object.assign(rawEvent(row.line, row.column), { f, key }, fields)
+  for (const path of layout.others) {
+    const cell = readCell(row, path)
+    if (isBlank(cell)) continue
+    event.others ??= new Map()
+    event.others.set(path, table.isUntyped ? parseCanonicalNumber(cell as string) : cell)
+  }
+  return event
+}
+
+/** Splits each row into an invocation and a completion, and returns them in chronological order. */
+function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEvents {
+  const { table, layout, map, notes, timeUnit } = context
+  const times = readIntervals(table, layout, map, timeUnit)
+  const outcomes = new RowOutcomes(table, layout, map, notes)
+  const compare = (a: bigint, b: bigint): number => (a < b ? -1 : a > b ? 1 : 0)
+  const operations = calls.map((call, i) => ({ call, number: i + 1, ...(times.intervals[i] as RowInterval) }))
+  const unsortedClients = findUnsortedClients(operations)
+  operations.sort((a, b) => compare(a.start, b.start) || compare(a.end ?? neverReturned ** 2n, b.end ?? neverReturned ** 2n))
+  const clients = new Map<string, (number | bigint)[]>()
+  const timed: { readonly time: bigint; readonly event: RawEvent }[] = []
+  for (const { call, number, start, end } of operations) {
+    const { row, client, f, input, output } = call
+    const place = `${table.source.file}:${row.line}`
+    const hasFailed = !isQuery(f) && typeof output === 'string' && output !== input && !notes.context.hasCustomSpec && reportsFailure(output)
+    const outcome = outcomes.read(row, f, hasFailed ? output : null)
+    if (end === null && outcome.type === 'ok' && outcome.fields.length === 0)
+      throw table.source.refuse(row.line, row.column, `found a ${f} that succeeded but has no end time; add the time`)
+    const type = end === null && outcome.type !== 'fail' ? 'info' : (outcome.type ?? 'ok')
+    if (end === null && outcome.type === null)
+      notes.warn('row without an end', () => `Operations without an end time, as at ${place}, may or may not have taken effect.`)
+    if (isBlank(client))
+      notes.warn('row without a client', () => `Operations without a client, as at ${place}, are ordered only by their times.`)
+    // Only the order of the rows can order two operations of one client that take no time.
+    const busyUntil = type === 'info' ? Number.POSITIVE_INFINITY : (end ?? start) + (end === start && unsortedClients.has(client) ? 1n : 0n)
+    const process = isBlank(client) ? `${basename(table.source.file)}#${number}` : assignProcess(clients, client, start, busyUntil)
+    timed.push({ time: start, event: createEvent(context, call, { process, type: 'invoke', value: input, time: toEventTime(start, times) }) })
+    if (end === null && type === 'info') continue
+    const time = end ?? start
+    const others = outcome.fields.length === 0 ? undefined : new Map(outcome.fields)
+    const value = type === 'ok' ? output : input
+    timed.push({ time, event: createEvent(context, call, { process, type, value, others, time: toEventTime(time, times) }) })
+  }
+  return { events: timed.sort((a, b) => compare(a.time, b.time)).map(({ event }) => event), areNanoseconds: times.hasUnit }
+}
+
+function findUnsortedClients(operations: readonly (RowInterval & { readonly call: RowCall })[]): Set<Value> {
+  const latest = new Map<Value, bigint>()
+  const unsorted = new Set<Value>()
+  for (const { call, start } of operations) {
+    if (start < (latest.get(call.client) ?? start)) unsorted.add(call.client)
+    latest.set(call.client, start)
+  }
+  return unsorted
+}
+
+/** Converts rows that are already invocations and completions. */
+function convertEvents(context: RowContext, calls: readonly RowCall[]): RowEvents {
+  const { table, layout, map, timeUnit } = context
+  const times = layout.paths.time === undefined ? null : readIntervals(table, layout, map, timeUnit)
+  const events = calls.map((call, i) => {
+    const { row, client, input, output } = call
+    const code = String(readCell(row, layout.paths.type as string))
+    const type = findCode(map, 'type', code) ?? code.toLowerCase().replace(/^:/, '')
+    if (!/^(?:invoke|ok|fail|info)$/.test(type)) {
+      const option = formatMapOption({ [`type.${code}`]: /call|start|begin|req|send/.test(type) ? 'invoke' : 'ok' })
+      const remedy = `add ${option} if that is right (the types are invoke, ok, fail and info)`
+      throw table.source.refuse(row.line, row.column, `the meaning of the type ${showValue(code, 40)} is unknown; ${remedy}`)
+    }
+    const outcomes = layout.outcomes.map(([name, path]) => [name, readCell(row, path)] as const).filter(([, cell]) => !isBlank(cell))
+    return createEvent(context, call, {
+      process: isBlank(client) ? undefined : client,
+      type,
+      value: type === 'invoke' ? input : output,
+      time: times === null ? undefined : toEventTime((times.intervals[i] as RowInterval).start, times),
+      others: outcomes.length === 0 ? undefined : new Map(outcomes),
+    })
+  })
+  return { events, areNanoseconds: times?.hasUnit === true }
+}
