@@ -17,6 +17,7 @@ export { type ShowOptions, showReplay, showTrace } from '../traces/drawing/show.
 export { type JudgementOptions, type OperationsOptions, showJudgement, showOperations } from '../histories/drawing/show-history.ts'
 export { type IsolationTextOptions, isolationReason, showAnomalies, showIsolation } from '../histories/drawing/show-isolation.ts'
 export { type JudgedWorkload, showWorkload, type WorkloadTextOptions, workloadLevel } from '../histories/drawing/show-workload.ts'
+export type { FieldMap } from '../histories/formats/field-map.ts'
 export { type Format, type FormatName, formats, listFormats } from '../histories/formats/formats.ts'
 export type { Ties } from '../histories/formats/polylin.ts'
 export type { SetAside } from '../histories/formats/text-source.ts'

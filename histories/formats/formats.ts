@@ -7,6 +7,8 @@ export type FormatName =
   | 'jepsen-log'
   | 'porcupine-kv'
   | 'porcupine-json'
+  | 'csv'
+  | 'json-rows'
   | 'limo'
   | 'polylin'
   | 'plume'
@@ -21,6 +23,13 @@ export interface Format {
   readonly reading: Reading
   /** Whether events are in real-time order. Otherwise only the events of each process are ordered. */
   readonly timed: boolean
+}
+
+const rowReading: Reading = { fail: { cas: 'observed' }, nil: 'value' }
+
+/** Whether a format is a table, whose columns can be mapped to fields. */
+export function isRowFormat(format: FormatName): boolean {
+  return format === 'csv' || format === 'json-rows'
 }
 
 /** All formats by name, in the order in which messages list them. */
@@ -54,6 +63,13 @@ export const formats: Readonly<Record<FormatName, Format>> = {
     name: 'porcupine-json',
     looksLike: '{"ClientId": 0, "Input": {"op": "put", "key": "x", "value": 1}, "Call": 0, "Output": null, "Return": 5}',
     reading: { nil: 'value' },
+    timed: true,
+  },
+  csv: { name: 'csv', looksLike: 'a header such as client,op,value,start,end', reading: rowReading, timed: true },
+  'json-rows': {
+    name: 'json-rows',
+    looksLike: '{"client": 0, "op": "write", "value": 1, "start": 0, "end": 5}',
+    reading: rowReading,
     timed: true,
   },
   limo: { name: 'limo', looksLike: '[1] call push(1)', reading: { nil: 'value' }, timed: true },

@@ -4,6 +4,7 @@
  */
 import type { Value } from '../../properties/index.ts'
 import { describeIgnoredFields } from '../../properties/verify.ts'
+import type { FieldMap } from './field-map.ts'
 
 /** A part of a file with two plausible meanings. The history is checked under both, and gets a verdict only if they agree. */
 export interface Ambiguity {
@@ -33,6 +34,8 @@ const notesLimit = 100
 
 export class ReadNotes {
   readonly context: ReadContext
+  /** How the columns of a table were read; undefined for other formats. */
+  map: FieldMap | undefined
   readonly #ignoredFields = new Set<string>()
   readonly #warnings = new Map<string, string>()
   readonly #ambiguities = new Map<string, Ambiguity>()

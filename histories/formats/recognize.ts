@@ -8,6 +8,7 @@ import { isLimoEvent } from './limo.ts'
 import { isPlumeStep } from './plume.ts'
 import { isPolylinEvent } from './polylin.ts'
 import { isPorcupineJson, modelOfPorcupineJson } from './porcupine-json.ts'
+import { findCsvHeader } from './row-table.ts'
 
 export interface DetectedFormat {
   readonly format: FormatName
@@ -24,8 +25,19 @@ export interface DetectedFormat {
  */
 export function recognize(head: string, file: string): DetectedFormat | null {
   const format = detectDocumentFormat(head, file)
-  const found = format === null ? detectLineFormat(head, file) : { format, titleLines: 0 }
+  const found = format === null ? (detectCsv(head, 4) ?? detectLineFormat(head, file)) : { format, titleLines: 0 }
   return found && { ...found, model: detectModel(head, found.format) }
+}
+
+/**
+ * Detects a table by its header. Returns null for a log that merely prints one.
+ * @param knownFields how many of its names must be recognized
+ */
+export function detectCsv(head: string, knownFields: number): DetectedFormat | null {
+  const header = findCsvHeader(head)
+  if (header === null || header.knownFields < knownFields) return null
+  if (head.split('\n').some((line) => isLogEvent(line) || documentEvent.test(line))) return null
+  return { format: 'csv', model: null, titleLines: header.titleLines }
 }
 
 /** Creates the error for a file that is empty or in an unknown format. */
@@ -77,7 +89,13 @@ function jsonFormat(start: string, file: string): FormatName {
   const hasEvents = /"type"\s*:\s*"(?:invoke|ok|fail|info)"/.test(start)
   if (!hasEvents && /"schema"\s*:/.test(start) && /"model"\s*:/.test(start))
     throw syntaxError(file, 'this is a model trace, not a recorded history; view it with counterpoint show, or pass a history')
-  return isPorcupineJson(start) ? 'porcupine-json' : 'jepsen-json'
+  if (isPorcupineJson(start)) return 'porcupine-json'
+  return !hasEvents && isJsonRow(start) ? 'json-rows' : 'jepsen-json'
+}
+
+/** Whether JSON has a number or a date in a field that Jepsen's events lack, and no sign of invocations. */
+function isJsonRow(text: string): boolean {
+  return /"(?!(?:process|value|time|key|index)")[^"\n]*\p{L}[^"\n]*"\s*:\s*"?-?\d/u.test(text.slice(0, 4096)) && !/:\s*"invoke"/.test(text)
 }
 
 function ednFormat(start: string): FormatName {
@@ -125,11 +143,15 @@ function formatOfEvent(line: string, file: string): FormatName | null {
   if (isLogEvent(line)) return 'jepsen-log'
   if (isPlumeStep(line)) return 'plume'
   if (isAwditStep(line)) return 'awdit'
-  return documentEvent.test(line) ? detectDocumentFormat(line, file) : null
+  if (documentEvent.test(line)) return detectDocumentFormat(line, file)
+  return jsonRow.test(line) ? detectDocumentFormat(line, file) : null
 }
 
 /** Matches the start of an EDN or JSON event, but not the other data in log messages. */
 const documentEvent = /[:"]type"?[\s:]+[:"](?:invoke|ok|fail|info)\b|^\[+[^\s,\]]+[\s,]+:(?:invoke|ok|fail|info)\s|^\{\s*"counterpoint"/
+
+/** Matches a JSON object with a start and an end time, but not a harness's configuration. */
+const jsonRow = /^\[?\{(?=.*"(?:op|operation|f)"\s*:)(?=.*"start\w*"\s*:)(?=.*"(?:end|duration|latency)\w*"\s*:)/i
 
 function syntaxError(file: string, message: string): HistoryError {
   return new HistoryError('history-syntax', `${file}:1:1: ${message}`)

@@ -15,23 +15,38 @@ export interface InferredTimeUnit {
   readonly areMissing?: boolean
 }
 
-const date = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:[.,](\d{1,9}))? ?(Z|[+-]\d\d:\d\d)?$/i
+const date = /^(\d{4})[-/](\d\d?)[-/](\d\d?)[T ](\d\d?)(:\d\d(?::\d\d)?)(?:[.,](\d{1,9}))?(.*)$/i
+/** An offset may be followed by the zone's name, as in Go and Java, and by Go's monotonic clock reading. */
+const zone = /^ ?(?:Z|UTC|GMT)?(?:([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{2,5}| [+-]\d{2,4})?)?(?:\[[\w/+:-]+\])?(?: m=[+-][\d.]+)?$/i
 
 /**
- * Parses a timestamp. A number is returned unchanged, and an ISO 8601 date as nanoseconds since 1970, in UTC if it has no zone. Returns
+ * Parses a timestamp. A number is returned unchanged, and a date as nanoseconds since 1970, in UTC if it has no zone. Returns
  * null for anything else.
  */
 export function parseTimestamp(time: Value | undefined): number | bigint | null {
   if (typeof time === 'number' || typeof time === 'bigint') return time
   // JavaScript programs write bigints to JSON as strings.
   if (typeof time === 'string' && /^\d+$/.test(time)) return BigInt(time)
-  const [, day, clock, fraction = '', zone = 'Z'] = (typeof time === 'string' && date.exec(time)) || []
-  const ms = Date.parse(`${day}T${clock}${zone.toUpperCase()}`)
+  if (typeof time !== 'string') return null
+  const [, year, month = '', day = '', hour = '', rest, fraction = '', suffix = ''] =
+    date.exec(time.replace(/^(\d\d?)\.(\d\d?)\.(\d{4}),? /, '$3-$2-$1 ')) ?? []
+  const offset = zone.exec(suffix)
+  if (year === undefined || offset === null) return null
+  const [, offsetHours = '+00', offsetMinutes = '00'] = offset
+  const pad = (digits: string): string => digits.padStart(2, '0')
+  const ms = Date.parse(`${year}-${pad(month)}-${pad(day)}T${pad(hour)}${rest}${offsetHours}:${offsetMinutes}`)
   return Number.isNaN(ms) ? null : BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
 /** The range of plausible Unix timestamps, 2010 to 2040, in nanoseconds. */
 const epochRange = [1.26e18, 2.21e18] as const
+
+/** Returns the unit in which a number is a plausible Unix timestamp, if there is one. */
+export function findEpochUnit(time: number): TimeUnit | undefined {
+  const isDate = (unit: TimeUnit): boolean => time * nanosecondsIn[unit] > epochRange[0] && time * nanosecondsIn[unit] < epochRange[1]
+  return (['ns', 'us', 'ms', 's'] as const).find(isDate)
+}
+
 /** A median duration below this many nanoseconds is implausible for a client. */
 const minDurationNs = 1000
 /** A median duration above this many nanoseconds is implausible too. */
@@ -56,8 +71,8 @@ export class TimeUnitEvidence {
     const at = Number(parseTimestamp(time) ?? Number.NaN)
     if (this.#since1970 === undefined) {
       this.#areMissing = Number.isNaN(at)
-      const isDate = (unit: TimeUnit): boolean => at * nanosecondsIn[unit] > epochRange[0] && at * nanosecondsIn[unit] < epochRange[1]
-      this.#since1970 = (['us', 'ms', 's'] as const).find(isDate) ?? null
+      const unit = findEpochUnit(at)
+      this.#since1970 = unit === undefined || unit === 'ns' ? null : unit
     }
     const called = this.#calls.get(process)
     if (type === 'invoke') this.#calls.set(process, at)

@@ -259,7 +259,7 @@ export class ClientEvents {
     const time = raw.time ?? undefined
     if (time === undefined) return undefined
     const moment = parseTimestamp(time)
-    const read = moment === null ? null : this.#options.clock.read(moment, typeof time === 'string' && time.includes('-'))
+    const read = moment === null ? null : this.#options.clock.read(moment, typeof time === 'string' && time.includes(':'))
     if (read !== null) return read
     const expected =
       moment === null ? 'nanoseconds as a number, or a date such as 2026-12-01T10:00:00.123456Z' : 'the same format as in earlier events'

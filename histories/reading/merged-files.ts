@@ -1,6 +1,7 @@
 /** Reads several files as parts of one history, with a common format and clock and disjoint processes. */
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
+import { isRowFormat } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import { HistoryClock, type InferredTimeUnit, type TimeUnit } from '../formats/time-unit.ts'
 import type { IndexedEvent } from './event-order.ts'
@@ -38,7 +39,8 @@ export function openParts(
   const independent = options.independent ?? probes.some((look) => look.independent)
   const timeUnit = commonTimeUnit(probes)
   const clock = new HistoryClock(timeUnit, true)
-  const commonOptions = { ...options, format: first.format, independent, timeUnit }
+  // A table converts its own times if it knows their unit.
+  const commonOptions = { ...options, format: first.format, independent, ...(!isRowFormat(first.format) && { timeUnit }) }
   const doubtful = timeUnit === 'ns' ? (probes.find(({ times }) => times.doubtful !== null)?.times.doubtful ?? null) : null
   return {
     opens: parts.map((part) => openFile(chunksOf(part), { ...commonOptions, file: part.file }, { clock, notes })),

@@ -4,11 +4,13 @@
  * The pipeline: detect the format, parse raw events, inspect their non-standard fields, infer tuples and the time unit from the first
  * events, validate each event, and arrange events with equal times.
  */
+import { HistoryError } from '../../core/history-error.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import type { History, HistoryEvent, Reading, Value } from '../../properties/index.ts'
 import { awditEvents } from '../formats/awdit.ts'
 import { counterpointEvents } from '../formats/counterpoint.ts'
-import { type FormatName, formats } from '../formats/formats.ts'
+import { type FieldMap, validateFieldMap } from '../formats/field-map.ts'
+import { type FormatName, formats, isRowFormat } from '../formats/formats.ts'
 import { jepsenEdnEvents } from '../formats/jepsen-edn.ts'
 import { jepsenJsonEvents } from '../formats/jepsen-json.ts'
 import { jepsenLogEvents } from '../formats/jepsen-log.ts'
@@ -18,7 +20,9 @@ import { polylinEvents, type Ties } from '../formats/polylin.ts'
 import { porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
-import { type DetectedFormat, detectModel, recognize, unknownFormatError } from '../formats/recognize.ts'
+import { type DetectedFormat, detectCsv, detectModel, recognize, unknownFormatError } from '../formats/recognize.ts'
+import { readCsvTable, readJsonTable } from '../formats/row-table.ts'
+import { readRowEvents } from '../formats/rows.ts'
 import { type SetAside, TextSource } from '../formats/text-source.ts'
 import { HistoryClock, type InferredTimeUnit, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
 import { nilIsValueHeader } from '../formats/write.ts'
@@ -46,6 +50,8 @@ export interface ReadOptions {
   readonly timeUnit?: TimeUnit
   /** Gives a process that continues after an `info` a new ID. By default that is an error. */
   readonly renumber?: boolean
+  /** Maps the columns and codes of a CSV or JSON file to fields and operations. */
+  readonly map?: FieldMap
 }
 
 export const readOptionNames: OptionNames<ReadOptions> = {
@@ -55,6 +61,7 @@ export const readOptionNames: OptionNames<ReadOptions> = {
   independent: true,
   timeUnit: true,
   renumber: true,
+  map: true,
 }
 
 /** A history that is being read. `line`, `annotations`, `setAside`, `mended` and `warnings` reflect the events consumed so far. */
@@ -230,14 +237,16 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
   const isMarked = format === 'jepsen-edn' && source.text.split(/[{[]/, 1)[0]?.includes(nilIsValueHeader)
   for (let i = 0; i < titleLines; i++) source.setAside(source.nextLine() ?? '')
   const { ties: tieOption = 'concurrent' } = options
-  const parsed = parseEvents(source, format, model, tieOption, notes)
+  if (options.map !== undefined && !isRowFormat(format))
+    throw new HistoryError('option', `${options.file}: --map applies only to the formats csv and json-rows, not to ${format}; remove it`)
+  const { events: parsed, areNanoseconds } = parseFile(source, format, model, options, notes)
   const isJepsen = format === 'jepsen-edn' || format === 'jepsen-json' || format === 'porcupine-kv'
   const ordered = isJepsen ? detectOrderConflicts(parsed, source.file, notes, options.ties !== undefined) : parsed
   const raw = formats[format].timed ? new OtherFields(source, notes).apply(ordered) : ordered
   const { events, independent, times, areCompletions } = inferDialect(
     raw,
     hasTuples(format) ? options.independent : false,
-    options.timeUnit,
+    areNanoseconds ? 'ns' : options.timeUnit,
   )
   // Only in these formats does a completion repeat the argument.
   const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')
@@ -295,20 +304,45 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
 }
 
 /** Detects the format, doubling the inspected prefix as needed, because a log may begin with pages of other output. */
-function detectFormat(source: TextSource, { file, format }: ReadOptions): DetectedFormat {
+function detectFormat(source: TextSource, { file, format, map }: ReadOptions): DetectedFormat {
+  if (map !== undefined) validateFieldMap(map)
   for (let length = headLength; ; length *= 2) {
     while (source.text.length < length && !source.ended) source.fill()
     const { text, ended } = source
     // Ignore an incomplete last line.
     const head = ended ? text : text.slice(0, text.lastIndexOf('\n') + 1) || text
     const recognized = recognize(head, file)
+    if (format === 'csv') return detectCsv(head, 0) ?? { format, model: null, titleLines: 0 }
+    const isJson = recognized?.format === 'jepsen-json' || recognized?.format === 'porcupine-json'
+    if (isJson && map !== undefined && format === undefined) return { ...recognized, format: 'json-rows', model: null }
     if (format !== undefined && recognized?.format !== format) return { format, model: detectModel(head, format), titleLines: 0 }
     if (recognized !== null) return recognized
-    if (ended || length >= headLengthMax) throw unknownFormatError(head, file)
+    if (!ended && length < headLengthMax) continue
+    const table = detectCsv(head, 0)
+    if (table === null) throw unknownFormatError(head, file)
+    return table
   }
 }
 
-function parseEvents(source: TextSource, format: FormatName, model: string | null, ties: Ties, notes: ReadNotes): Iterable<RawEvent> {
+function parseFile(
+  source: TextSource,
+  format: FormatName,
+  model: string | null,
+  { ties = 'concurrent', map = {}, timeUnit }: ReadOptions,
+  notes: ReadNotes,
+): { readonly events: Iterable<RawEvent>; readonly areNanoseconds: boolean } {
+  if (format === 'csv') return readRowEvents(readCsvTable(source), map, timeUnit, notes)
+  if (format === 'json-rows') return readRowEvents(readJsonTable(source), map, timeUnit, notes)
+  return { events: parseEvents(source, format, model, ties, notes), areNanoseconds: false }
+}
+
+function parseEvents(
+  source: TextSource,
+  format: Exclude<FormatName, 'csv' | 'json-rows'>,
+  model: string | null,
+  ties: Ties,
+  notes: ReadNotes,
+): Iterable<RawEvent> {
   switch (format) {
     case 'jepsen-edn':
     case 'porcupine-kv':

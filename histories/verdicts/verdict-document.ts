@@ -33,6 +33,7 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
     ...(ties && { ties }),
     independent,
     ...order,
+    ...(found.map && { map: found.map }),
     ...(failedOperations > 0 && { failedOperations }),
     ...(unknownReads > 0 && { unknownReads }),
     ...(unwrittenReads > 0 && { unwrittenReads }),

@@ -25,6 +25,7 @@ import { isWithoutEffect, operationsOf } from '../../properties/operation.ts'
 import { specs } from '../../properties/specs/index.ts'
 import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
 import { judge, judgeOptionNames, withTimeLeft } from '../../properties/verify.ts'
+import type { FieldMap } from '../formats/field-map.ts'
 import { type FormatName, formats } from '../formats/formats.ts'
 import type { Ties } from '../formats/polylin.ts'
 import { requireSameFields } from '../formats/porcupine-json.ts'
@@ -90,6 +91,8 @@ export interface FileVerdict {
   readonly independent: boolean | null
   /** The unit in which times were read; `ns` by default. */
   readonly timeUnit?: TimeUnit
+  /** How the columns of a table were read, including those that were recognized by name. */
+  readonly map?: FieldMap
   /** Whether the events had to be sorted by time. */
   readonly isSorted?: boolean
   /** Whether no event has a process, so that all were treated as one client. */
@@ -238,6 +241,7 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
     ties: format === 'polylin' ? (options.ties ?? 'concurrent') : open.ties.hasTies ? (options.ties ?? null) : null,
     independent,
     timeUnit: times.unit,
+    ...(notes.map && { map: notes.map }),
     isSorted,
     isOneClient,
     failedOperations: counts.failedOperations,

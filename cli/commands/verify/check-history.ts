@@ -69,13 +69,14 @@ function isTransactionModel(model: string): model is TransactionModel {
   return transactionModels.some((one) => one === model)
 }
 
-function hasTransactions({ path, file, merge }: HistorySource, { model, level, format, renumber }: VerifyFlags): boolean {
+function hasTransactions({ path, file, merge }: HistorySource, flags: VerifyFlags): boolean {
+  const { model, level } = flags
   if (model !== undefined) return isTransactionModel(model)
   const [isIsolationLevel, isOperationLevel] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
   // The level decides only if it belongs to exactly one kind; `causal` belongs to both.
   if (isIsolationLevel !== isOperationLevel) return isIsolationLevel === true
   return [{ path, file }, ...merge].some(
-    (part) => historyKind(part.path, { file: part.file, ...(format && { format }), ...(renumber && { renumber }) }) === 'transactions',
+    (part) => historyKind(part.path, { file: part.file, ...pick(flags, ['format', 'map', 'timeUnit', 'renumber']) }) === 'transactions',
   )
 }
 
@@ -95,7 +96,7 @@ async function checkOperations(
   const { delta, quiet } = flags
   const { verifyFile } = await import('../../../histories/verdicts/verify-file.ts')
   return verifyFile(path, {
-    ...pick(flags, ['format', 'ties', 'timeUnit', 'independent', 'renumber', 'stream', 'algorithm', 'initial', 'k']),
+    ...pick(flags, ['format', 'map', 'ties', 'timeUnit', 'independent', 'renumber', 'stream', 'algorithm', 'initial', 'k']),
     ...(delta && { deltaNs: delta * nanosecondsIn.ms }),
     ...(quiet && { quietNs: quiet * nanosecondsIn.ms }),
     ...(spec && { spec }),
@@ -120,7 +121,7 @@ async function checkTransactions({ path, ...source }: HistorySource, flags: Veri
   const model = transactionModels.find((one) => one === flags.model)
   const { verifyTransactionsFile } = await import('../../../histories/verdicts/verify-transactions.ts')
   return verifyTransactionsFile(path, {
-    ...pick(flags, ['format', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
+    ...pick(flags, ['format', 'map', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
     ...(model && { model }),
     limits: limitsOf(flags),
     levels,
@@ -143,7 +144,7 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
     ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'],
     'levels other than invariant',
   )
-  const options = pick(flags, ['format', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
+  const options = pick(flags, ['format', 'map', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
   return verifyWorkloadFile(path, { ...options, ...(model && { model }), file, merge, onProgress })
 }

@@ -1,8 +1,10 @@
 /** The options of `verify`, and parsers for their values. */
 import { InvalidArgumentError } from 'commander'
 import type { VerifyFileOptions, VerifyTransactionsOptions, VerifyWorkloadOptions } from '../../../api/traces.ts'
+import { isHistoryError } from '../../../core/history-error.ts'
 import { suggest } from '../../../core/names.ts'
 import { keyOf } from '../../../core/value.ts'
+import { type FieldMap, parseFieldMap } from '../../../histories/formats/field-map.ts'
 import type { FailReading, IsolationLevel, LevelName, Reading, Value } from '../../../properties/index.ts'
 import { isolationLevelOf, isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
@@ -10,7 +12,7 @@ import { levelNames } from '../../../properties/levels/names.ts'
 /** Durations are in milliseconds, sizes in bytes. */
 export interface VerifyFlags
   extends Reading,
-    Pick<VerifyFileOptions, 'format' | 'ties' | 'timeUnit' | 'independent' | 'renumber' | 'stream' | 'k'>,
+    Pick<VerifyFileOptions, 'format' | 'map' | 'ties' | 'timeUnit' | 'independent' | 'renumber' | 'stream' | 'k'>,
     Pick<VerifyTransactionsOptions, 'versions' | 'anomalies'>,
     Pick<VerifyWorkloadOptions, 'negativeBalances'> {
   readonly model?: string
@@ -41,6 +43,14 @@ export function parseLevel(name: string): VerifyFlags['level'] {
   const level = name === 'all' || name === 'invariant' ? name : (levelNames.find((one) => one === name) ?? isolationLevelOf(name))
   if (level !== null) return level
   throw new InvalidArgumentError(`Unknown level "${name}"${suggest(name, [...levelNames, 'invariant', 'all', ...isolationLevels])}`)
+}
+
+export function parseMap(text: string, previous: FieldMap | undefined): FieldMap {
+  try {
+    return parseFieldMap(text, previous)
+  } catch (error) {
+    throw isHistoryError(error) ? new InvalidArgumentError(error.message) : error
+  }
 }
 
 export function parseGraphPath(path: string): string {

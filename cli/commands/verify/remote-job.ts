@@ -21,6 +21,7 @@ const flags = z
     model: z.string().refine((name) => !looksLikeFile(name), "a specification file must be given on the worker's command line"),
     level: z.string(),
     format: z.string(),
+    map: z.record(z.string(), z.string()),
     initial: z.json(),
     fail: z.union([z.string(), z.record(z.string(), z.string())]),
     nil: z.string(),

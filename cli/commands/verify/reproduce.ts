@@ -1,4 +1,5 @@
 /** Builds the command that repeats a `verify` run. */
+import { formatFieldMap } from '../../../histories/formats/field-map.ts'
 import { commandText } from '../../output/reproduce.ts'
 import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
 
@@ -9,6 +10,7 @@ export function verifyCommand(files: readonly string[], flags: VerifyFlags): str
   const plain = ['model', 'level', 'format', 'nil', 'neverWritten', 'ties', 'timeUnit', 'versions', 'k'] as const
   return commandText('verify', files, [
     ...plain.map((name) => [flagOf(name), flags[name]] as const),
+    ['--map', flags.map && formatFieldMap(flags.map)],
     ['--initial', initial !== undefined && JSON.stringify(initial)],
     ...fails.map((one) => ['--fail', one] as const),
     ['--delta', delta && `${delta}ms`],

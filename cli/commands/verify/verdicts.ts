@@ -204,6 +204,7 @@ function formatReadingFooter(found: AnyVerdict, events: number, choices: readonl
   ]
   const read = [
     ...warnings.flatMap((warning) => wrap([span(`warning: ${visible(warning)}`, 'yellow')], { width, indent: 2 })),
+    ...('map' in found && found.map ? wrap([span(`fields: ${visible(describeMap(found.map))}`, 'dim')], { width, indent: 2 }) : []),
     ...wrap([span(`parsed ${joinReadingNotes(parts)}`, 'dim')], { width, indent: 2 }),
   ]
   if (!setAside) return [[], ...read]
@@ -211,6 +212,12 @@ function formatReadingFooter(found: AnyVerdict, events: number, choices: readonl
   const location = file === undefined ? `line ${line}` : visible(`${file}:${line}`)
   const skippedNote = `${plural(setAside.lines, 'line')} skipped, the first at ${location}: ${visible(text.replaceAll('\t', ' '))}`
   return [[], ...wrap([span(skippedNote, 'yellow')], { width, indent: 2 }), ...read]
+}
+
+function describeMap(map: NonNullable<FileVerdict['map']>): string {
+  return Object.entries(map)
+    .map((entry) => entry.join('='))
+    .join(', ')
 }
 
 /** Joins the notes with commas, and introduces the options: `4 events, sorted by time; using --nil value`. */

@@ -10,7 +10,7 @@ import { describeLevel } from '../../../properties/verify.ts'
 import { integerAtLeast, parseBytes, parseDuration } from '../../quantities.ts'
 import type { Command } from '../command.ts'
 import { transactionModels, workloadNames } from './check-history.ts'
-import { defaultTimeMs, parseFailReading, parseGraphPath, parseJsonValue, parseLevel, type VerifyFlags } from './options.ts'
+import { defaultTimeMs, parseFailReading, parseGraphPath, parseJsonValue, parseLevel, parseMap, type VerifyFlags } from './options.ts'
 import { runVerify } from './run.ts'
 
 export const defineVerify: Command = (command, io, end) => {
@@ -23,6 +23,7 @@ export const defineVerify: Command = (command, io, end) => {
     .option('--quiet <duration>', 'time after the last write by which reads must converge (eventual)', parseDuration)
     .optionsGroup('Interpreting histories (defaults depend on the format):')
     .addOption(new Option('--format <name>', 'history format (default: detected from the content)').choices(Object.keys(formats)))
+    .option('--map <entries>', 'CSV and JSON: map fields to columns and codes to names, as in start=t0,f=req.op,f.0=read', parseMap)
     .option('--initial <json>', 'initial state', parseJsonValue)
     .option(
       '--fail <meaning>',
@@ -95,6 +96,7 @@ Examples:
   counterpoint verify history.edn --model cas-register --initial 0
   counterpoint verify logs/*.log --level linearizable
   counterpoint verify queue.jsonl --model queue --level all
+  counterpoint verify operations.csv --map start=t0,end=t1
   counterpoint verify client-*.jsonl --merge
   counterpoint verify transactions.edn --level snapshot-isolation
   counterpoint verify bank.edn --model bank --level invariant
