@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../properties/index.ts'
 import { describeIgnoredFields } from '../../properties/verify.ts'
-import type { FieldMap } from './field-map.ts'
+import { type FieldMap, formatMapOption } from './field-map.ts'
 
 /** A part of a file with two plausible meanings. The history is checked under both, and gets a verdict only if they agree. */
 export interface Ambiguity {
@@ -58,6 +58,11 @@ export class ReadNotes {
   raise(id: string, describe: () => Omit<Ambiguity, 'id'>): boolean {
     if (!this.#ambiguities.has(id) && this.#ambiguities.size < notesLimit) this.#ambiguities.set(id, { id, ...describe() })
     return this.usesAlternative(id)
+  }
+
+  /** Returns the remedy for a column of a table that may be the key; undefined for other formats. */
+  suggestKeyMapping(column: string): string | undefined {
+    return this.map && `add ${formatMapOption({ key: column })} or ${formatMapOption({ ignore: column })}`
   }
 
   usesAlternative(id: string): boolean {

@@ -90,7 +90,9 @@ function jsonFormat(start: string, file: string): FormatName {
   if (!hasEvents && /"schema"\s*:/.test(start) && /"model"\s*:/.test(start))
     throw syntaxError(file, 'this is a model trace, not a recorded history; view it with counterpoint show, or pass a history')
   if (isPorcupineJson(start)) return 'porcupine-json'
-  return !hasEvents && isJsonRow(start) ? 'json-rows' : 'jepsen-json'
+  // A row may report its outcome as a type, but names its operation differently from Jepsen.
+  const mayBeRows = !hasEvents || (/"op(?:eration)?"\s*:/.test(start) && !/"f"\s*:/.test(start) && /"start\w*"\s*:/.test(start))
+  return mayBeRows && isJsonRow(start) ? 'json-rows' : 'jepsen-json'
 }
 
 /** Whether JSON has a number or a date in a field that Jepsen's events lack, and no sign of invocations. */

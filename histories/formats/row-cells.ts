@@ -6,7 +6,7 @@ import type { ReadNotes } from './read-notes.ts'
 import type { RowTable, TableRow } from './row-table.ts'
 import { quoted } from './text-source.ts'
 
-export const nullText = /^(?:null|nil|<nil>|none|undefined|\\N)$/i
+export const nullText: RegExp = /^(?:null|nil|<nil>|none|undefined|\\N)$/i
 
 /** Parses a number in its shortest notation, which no other text shares. Returns any other text unchanged. */
 export function parseCanonicalNumber(text: string): Value {

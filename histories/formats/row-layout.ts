@@ -1,9 +1,9 @@
 /** Decides which column holds each field: from the user's mapping, or else from a name that has only one plausible meaning. */
 import { HistoryError } from '../../core/history-error.ts'
 import { isRecord, type Value } from '../../core/value.ts'
-import { classifyText, isOutcomeField } from '../../properties/outcome-fields.ts'
+import { classifyText, isLookupName, isOutcomeField } from '../../properties/outcome-fields.ts'
 import { type FieldMap, findCode, formatMapOption, type RowField, rowFields } from './field-map.ts'
-import { guessField } from './row-names.ts'
+import { guessField, normalizeOperation } from './row-names.ts'
 import { isBlank, type RowTable, readCell } from './row-table.ts'
 import { parseTimestamp } from './time-unit.ts'
 
@@ -57,10 +57,10 @@ export function resolveLayout(table: RowTable, map: FieldMap): RowLayout {
   const edges = (['start', 'end'] as const).filter((field) => paths[field] === undefined)
   if (!areEvents) missing.push(...(paths.duration === undefined ? edges : edges.length === 2 ? (['start'] as const) : []))
   const proposals = proposeColumns(table, others, missing)
-  for (const field of missing) {
-    problems.push(`no column is known to hold ${field === 'f' ? 'the operation' : `the ${field} time`}`)
-    additions[field] = proposals[field] ?? 'COLUMN'
-  }
+  for (const field of missing) additions[field] = proposals[field] ?? 'COLUMN'
+  const unknown = missing.map((field) => (field === 'f' ? 'the operation' : `the ${field} time`))
+  if (unknown.length > 0) problems.push(`no column is known to hold ${unknown.join(' or ')}`)
+  if (missing.includes('start') && paths.duration !== undefined) problems.push('a time beside a duration may be the start or the end')
   if (problems.length > 0) {
     const check = `if that is right (the columns are ${[...mapped, ...columns].slice(0, 30).join(', ')})`
     throw table.source.refuse(table.line, 1, `${problems.join(', and ')}; add ${formatMapOption(additions)} ${check}`)
@@ -110,15 +110,15 @@ function guessColumn(table: RowTable, path: string, map: FieldMap): RowField | n
   const cells = listCells(table, path)
   const isEventType = (cell: Value): boolean => /^:?invoke$/i.test(findCode(map, 'type', String(cell)) ?? String(cell))
   if ((field === 'status' || field === 'type') && cells.slice(0, 1000).some(isEventType)) return 'type'
-  if (field === 'value' && path.includes('.')) {
-    const parent = guessField(path.slice(0, path.lastIndexOf('.')))
-    if (parent === 'input' || parent === 'output') return parent
-  }
+  const parent = path.includes('.') ? guessField(path.slice(0, path.lastIndexOf('.'))) : null
+  if (field === 'value' && (parent === 'input' || parent === 'output')) return parent
+  if (field === 'status' && parent === 'input') return null
   if (cells.length === 0) return field
   const isFlag = (cell: Value): boolean => /^(?:true|false)$/i.test(String(cell))
   if (field === 'end' && cells.every(isFlag)) return 'status'
   const isStatus = (cell: Value): boolean =>
     typeof cell === 'string' && /\p{L}/u.test(cell) && !isFlag(cell) && classifyText(cell) !== 'unrecognized'
+  if (field === 'type' && cells.every((cell) => isStatus(cell) || cell === 'info')) return 'status'
   // A column of outcome words is a status only if every row has one; otherwise it may hold the results of reads.
   if (field === 'output' && cells.length === table.rows.length && cells.every(isStatus)) return 'status'
   return field
@@ -142,8 +142,8 @@ function proposeColumns(table: RowTable, columns: readonly string[], fields: rea
     .sort((a, b) => b.mean - a.mean)
     .slice(0, edges.length)
     .sort((a, b) => a.first - b.first)
-  const [names] = profiles
-    .filter((profile) => profile.isFull && !clocks.includes(profile))
-    .sort((a, b) => Number(a.distinct < 2) - Number(b.distinct < 2) || Number(Number.isNaN(b.mean)) - Number(Number.isNaN(a.mean)) || a.distinct - b.distinct)
+  const isRead = (cell: Value): boolean => isLookupName(normalizeOperation(String(cell))) || /^r$/i.test(String(cell))
+  const candidates = profiles.filter((one) => one.isFull && !clocks.includes(one)).sort((a, b) => a.distinct - b.distinct)
+  const names = candidates.find(({ path }) => listCells(table, path).some(isRead)) ?? candidates.find(({ distinct }) => distinct > 1)
   return { ...Object.fromEntries(clocks.map(({ path }, i) => [edges[i], path])), ...(names && { f: names.path }) }
 }

@@ -23,11 +23,16 @@ export interface RowTable {
 }
 
 /** Returns the cell of a column or of a nested path such as `request.args.0`. Returns null if it is absent. */
-export function readCell({ cells }: TableRow, path: string): Value {
+export function readCell(row: TableRow, path: string): Value {
+  return findCell(row, path) ?? null
+}
+
+/** Like `readCell`, but returns undefined if the cell is absent. */
+export function findCell({ cells }: TableRow, path: string): Value | undefined {
   if (Object.hasOwn(cells, path)) return cells[path] as Value
   let value: Value = cells
   for (const step of path.split('.')) {
-    if (!(isRecord(value) || isList(value)) || !Object.hasOwn(value, step)) return null
+    if (!(isRecord(value) || isList(value)) || !Object.hasOwn(value, step)) return undefined
     value = (value as TableRow['cells'])[step] as Value
   }
   return value

@@ -13,7 +13,7 @@ import { createCellParser, parseCanonicalNumber } from './row-cells.ts'
 import { type RowLayout, resolveLayout } from './row-layout.ts'
 import { normalizeOperation } from './row-names.ts'
 import { RowOutcomes } from './row-outcomes.ts'
-import { isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
+import { findCell, isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
 import { type RowInterval, readIntervals, toEventTime } from './row-times.ts'
 import type { TimeUnit } from './time-unit.ts'
 
@@ -42,6 +42,8 @@ export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit
   const { duration, ...paths } = layout.paths
   const hasDuration = duration !== undefined && !Object.keys(map).some((name) => name.startsWith('duration'))
   notes.map ??= { ...paths, ...(hasDuration && { duration }), ...Object.fromEntries(outcomes), ...map }
+  for (const name of ['cells', 'empty'])
+    if (name in map && !table.isUntyped) notes.warn(name, () => `The entry ${name} of --map has no effect: JSON values have types.`)
   const calls = readCalls(table, layout, map, notes)
   return (layout.paths.type === undefined ? splitOperations : convertEvents)({ table, layout, map, notes, timeUnit }, calls)
 }
@@ -67,24 +69,31 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
   const updates = rows.filter((_, i) => !isQuery(names[i] as string))
   const isFilled = (some: readonly TableRow[], path: string | undefined): boolean => some.some((row) => !isBlank(cellOf(row, path)))
   const resultPath = isFilled(queries, paths.output) ? paths.output : (paths.value ?? paths.output)
-  const argumentPath = isFilled(updates, paths.input) ? paths.input : (paths.value ?? paths.input)
+  const findFunctions = (path: string | undefined): Set<string> => new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as TableRow, path))))
+  const [inputFunctions, resultFunctions] = [findFunctions(paths.input), findFunctions(paths.output)]
+  const argumentPathOf = (f: string): string | undefined => (inputFunctions.has(f) ? paths.input : (paths.value ?? paths.input))
   if (queries.length > 0 && !isFilled(queries, resultPath)) {
     const filled = [...layout.others, ...(paths.input === undefined ? [] : [paths.input])].filter((path) => isFilled(queries, path))
     const onlyInQueries = filled.find((path) => !isFilled(updates, path))
     const proposal = onlyInQueries ?? (resultPath === undefined ? (proposeValueColumn(rows, queries, filled) ?? 'COLUMN') : undefined)
     if (proposal !== undefined && map['output'] === undefined) {
-      const option = formatMapOption({ [onlyInQueries === undefined && argumentPath === undefined ? 'value' : 'output']: proposal })
+      const option = formatMapOption({ [onlyInQueries === undefined && (paths.value ?? paths.input) === undefined ? 'value' : 'output']: proposal })
       throw source.refuse(table.line, 1, `no column is known to hold the results of reads; add ${option} if that is right`)
     }
   }
-  const resultFunctions = new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as TableRow, paths.output))))
   const parse = createCellParser(table, map, notes, {
-    written: new Set(updates.map((row) => cellOf(row, argumentPath))),
+    written: new Set(names.flatMap((f, i) => (isQuery(f) ? [] : [cellOf(rows[i] as TableRow, argumentPathOf(f))]))),
     appendsText: names.includes('append') && paths.key !== undefined && !queries.some((row) => String(cellOf(row, resultPath))[0] === '['),
   })
   const hasKeys = isFilled(rows, paths.key)
   return rows.map((row, i): RowCall => {
     const f = names[i] as string
+    const argumentPath = argumentPathOf(f)
+    const used = isQuery(f) ? [argumentPath, resultPath] : [argumentPath, paths.output, f === 'cas' ? paths.expected : undefined]
+    for (const path of [paths.value, paths.expected]) {
+      const cell = cellOf(row, path)
+      if (path !== undefined && !isBlank(cell) && !used.some((other) => equal(cell, cellOf(row, other)))) notes.ignoreField(path)
+    }
     const read = (path: string | undefined): Value | undefined => (path === undefined ? undefined : parse(readCell(row, path), row))
     if (hasKeys && isBlank(cellOf(row, paths.key)) && (table.isUntyped || cellOf(row, paths.key) === null) && paths.type === undefined)
       throw source.refuse(row.line, row.column, `found a ${f} without a ${paths.key}, but other rows have one; add it`)
@@ -100,25 +109,23 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
         const option = formatMapOption({ input: proposeValueColumn(rows, updates, layout.others) ?? 'COLUMN' })
         throw source.refuse(row.line, row.column, `no column is known to hold the argument of ${f}; add ${option} if that is right`)
       }
+      if (findCell(row, argumentPath) === undefined)
+        throw source.refuse(row.line, row.column, `found a ${f} without a ${argumentPath}; add its argument, even if it is null or zero`)
       if (table.isUntyped && cellOf(row, argumentPath) === '' && map['empty'] === undefined)
         throw source.refuse(row.line, 1, `found a ${f} with an empty ${argumentPath}; add --map empty=null, or --map empty=text if it is ""`)
     }
     const argument = read(argumentPath)
-    const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, readNewValue()] : argument
+    const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, argument ?? null] : argument
     // Without a result, the completion repeats the argument, as in Jepsen.
     return { ...call, input, output: resultFunctions.has(f) ? read(paths.output) : input }
-
-    function readNewValue(): Value {
-      return argument ?? read(paths.value) ?? null
-    }
   })
 }
 
 /** Proposes the column in which `some` rows most often repeat a cell of the other rows, as reads repeat the values of writes. */
 function proposeValueColumn(rows: readonly TableRow[], some: readonly TableRow[], columns: readonly string[]): string | undefined {
+  const chosen = new Set(some)
   const scores = columns.map((path) => {
     const cells = new Set(some.map((row) => readCell(row, path)).filter((cell) => !isBlank(cell)))
-    const chosen = new Set(some)
     const shared = new Set(rows.filter((row) => !chosen.has(row) && cells.has(readCell(row, path))).map((row) => readCell(row, path)))
     return { path, score: shared.size }
   })
@@ -143,6 +150,9 @@ function readOperationNames({ rows, source }: RowTable, path: string, map: Field
     const remedy = `add ${formatMapOption(Object.fromEntries(entries))}, with names such as read, write or cas`
     throw source.refuse(row.line, row.column, `the column ${path} has codes instead of the names of operations; ${remedy}`)
   }
+  for (const name of Object.keys(map))
+    if (name.startsWith('f.') && !distinct.some((code) => `f.${code}`.toLowerCase() === name.toLowerCase()))
+      notes.warn(name, () => `The entry ${name} of --map has no effect: no row of ${source.file} has that operation.`)
   const renamed = distinct.filter((code) => nameOf(code) !== code.toLowerCase() && findCode(map, 'f', code) === undefined)
   notes.map = { ...notes.map, ...Object.fromEntries(renamed.slice(0, 10).map((code) => [`f.${code}`, nameOf(code)])) }
   return codes.map(nameOf)

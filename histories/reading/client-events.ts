@@ -4,6 +4,7 @@
  */
 import { equal, isList, showValue } from '../../core/value.ts'
 import type { Completion, HistoryError, HistoryEvent, Value } from '../../properties/index.ts'
+import { formatMapOption } from '../formats/field-map.ts'
 import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
@@ -37,6 +38,8 @@ export interface ClientEventOptions {
   readonly tuples: boolean
   /** Whether operations with and without a key may be mixed. */
   readonly allowsMixedKeys: boolean
+  /** Whether `--map` could read a field under another name. */
+  readonly canMap: boolean
   readonly clock: HistoryClock
   /** Whether a process that continues after an `info` gets a new ID. Otherwise that is an error. */
   readonly renumber: boolean
@@ -269,8 +272,9 @@ export class ClientEvents {
   /** @throws HistoryError if the event has the field only under a synonym or a typo */
   #requireName(raw: RawEvent, field: Field): void {
     const name = raw.misnamed?.[field]?.name
-    if (name !== undefined && raw[field] === undefined)
-      throw this.#syntaxError(raw, `found the field ${quoted(name)}, but no ${field}; rename it to ${field}`)
+    if (name === undefined || raw[field] !== undefined) return
+    const mapping = this.#options.canMap ? `, or add ${formatMapOption({ [field]: name })}` : ''
+    throw this.#syntaxError(raw, `found the field ${quoted(name)}, but no ${field}; rename it to ${field}${mapping}`)
   }
 
   /** Rejects a field such as `k` once it has two values, because it then probably names the object. */

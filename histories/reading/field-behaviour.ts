@@ -108,7 +108,7 @@ export class FieldBehaviour {
       this.#notes.raise(id, () => ({
         place: `${this.#file}:${line}`,
         question: `whether the field ${quoted(name)} identifies the object of an operation`,
-        remedy: 'make it the key, or remove it',
+        remedy: this.#notes.suggestKeyMapping(name) ?? 'make it the key, or remove it',
         threatens: 'violated',
       }))
   }

@@ -260,6 +260,7 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
   const clients = new ClientEvents(source, {
     tuples: independent,
     allowsMixedKeys: format === 'counterpoint',
+    canMap: format === 'jepsen-json',
     clock,
     // An alternative meaning may turn a completion into an info, after which its process continues.
     renumber: options.renumber === true || notes.context.alternatives !== undefined,
