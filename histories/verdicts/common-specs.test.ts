@@ -89,6 +89,17 @@ describe('inferring a versioned store from events', () => {
     expect(check(saveEvents(...start, ['put', ['c', 'y'], false], ['get', null, ['b', 'y']]))).toBe('tagged-key-value violated')
   })
 
+  it('reads HTTP statuses and If-None-Match', () => {
+    const create = { value: 'a', ifNoneMatch: '*' }
+    const start: Call[] = [
+      ['get', null, { status: 404 }],
+      ['put', create, 201],
+      ['get', null, { status: 200, body: 'a', etag: 'x' }],
+    ]
+    expect(check(saveEvents(...start, ['put', create, 412], ['put', { value: 'b', ifMatch: '*' }, 204]))).toBe('tagged-key-value holds')
+    expect(check(saveEvents(...start, ['put', create, 201]))).toBe('tagged-key-value violated')
+  })
+
   it('checks znodes from version 0', () => {
     const start: Call[] = [
       ['put', ['a', 0], 'NoNode'],

@@ -31,12 +31,14 @@ export function inferVersionedSpec(events: readonly HistoryEvent<Value>[], file:
   const isRefusal = (output: Value): boolean => parseVersionedResult({ input: null, output, completion: 'ok' })?.kind === 'refused'
   const isConditional =
     fields.has('expected') || (fields.has('tag') && unchanged === 0) || completed.some((event) => isPut(event) && isRefusal(event.value))
-  if (!isConditional && incremented <= unchanged) return null
+  const hasTags = puts.some(([, version]) => typeof version === 'string')
+  const createsIfMissing = inputs.some((input) => isRecord(input) && Object.keys(input).some((name) => /^if.?none.?match$/i.test(name)))
+  if (!isConditional && !createsIfMissing && incremented <= unchanged) return null
   const choose = (name: string): Spec => {
     notes.warn('versions', () => `Each put was read as a value and the version that it expects (--model ${name}).`)
     return specs.get(name) as Spec
   }
-  if (fields.has('tag') || puts.some(([, version]) => typeof version === 'string')) return choose('tagged-key-value')
+  if (fields.has('tag') || hasTags) return choose('tagged-key-value')
   const startsMissing = reads.every(([value, version]) => version !== 0 || isZeroValue(value)) && !events.some(({ f }) => f === 'create')
   // These statuses belong to the labs of MIT 6.5840, in which a version that skips is a violation.
   const isLab = completed.some(({ value }) => value === 'ErrVersion' || value === 'ErrMaybe')

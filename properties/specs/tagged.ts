@@ -2,7 +2,7 @@
  * A key-value store whose versions are opaque tags that the store chooses, such as HTTP ETags or Consul's modify indexes. A tag identifies
  * one value of its key: it may recur only with that value, as a hash of the content does.
  */
-import { equal, isList, type Value } from '../../core/value.ts'
+import { equal, isList, isRecord, type Value } from '../../core/value.ts'
 import { noArgument } from '../signature.ts'
 import { defineSpec, type Operation, type Outcome, type Signature, type Spec } from '../spec.ts'
 import { isMissingResult, isZeroValue, parseVersioned, parseVersionedResult, type VersionedResult, type VersionedValue } from './versioned-values.ts'
@@ -16,6 +16,10 @@ type TaggedEntry = {
   readonly excluded: readonly Value[]
   /** Every tag revealed so far, with its value. */
   readonly issued: readonly VersionedValue[]
+}
+
+function isEntry(state: Value): state is TaggedEntry {
+  return isRecord(state) && Object.keys(missingEntry).every((name) => name in state)
 }
 
 /** Returns the entry with its tag revealed, or null if it cannot have that tag. */
@@ -35,18 +39,28 @@ function get(entry: TaggedEntry, _: never, { output }: Operation): Outcome<Tagge
   return state === null ? { returns: () => false, because: 'the key has another value or tag' } : { state }
 }
 
-/** A text that is not a status is the new tag. */
+/** A text that is not a status is the new tag. A number is an HTTP status if tags are texts. */
 function parseResult(operation: Operation): VersionedResult | null {
-  const { output } = operation
+  const { input, output } = operation
+  const expected = parseVersioned(input)?.[1] ?? input
+  const isHttpStatus = typeof output === 'number' && (typeof expected === 'string' || (typeof expected !== 'number' && /^20[014]$/.test(`${output}`)))
+  if (isHttpStatus) return parseVersionedResult({ ...operation, output: String(output) })
   const isTag = typeof output === 'string' && /^(?:W\/)?".*"$|^[\da-f-]{4,}$|^[a-z]?\d+$/i.test(output) && !/^[2-5]\d\d$/.test(output)
   return isTag ? { kind: 'applied', version: output } : parseVersionedResult(operation)
 }
 
-/** @param expected a tag; null for no condition; 0 or "" if the key must be missing */
+/** Returns the entry as it is known to be if the condition holds, or null if it cannot hold. */
+function match(entry: TaggedEntry, expected: Value): TaggedEntry | null {
+  if (expected === null) return entry
+  if (expected === '*' || isZeroValue(expected)) return entry.exists === (expected === '*') ? entry : null
+  return reveal(entry, expected)
+}
+
+/** @param expected a tag; null for no condition; "*" if the key must exist; 0 or "" if it must be missing */
 function update(entry: TaggedEntry, expected: Value, written: Pick<TaggedEntry, 'exists' | 'value'>, operation: Operation): Outcome<TaggedEntry>[] | string {
   const result = parseResult(operation) as VersionedResult
   const outcomes: Outcome<TaggedEntry>[] = []
-  const matching = expected === null ? entry : isZeroValue(expected) ? (entry.exists ? null : entry) : reveal(entry, expected)
+  const matching = match(entry, expected)
   if (matching !== null && (result.kind === 'applied' || result.kind === 'either')) {
     const next: TaggedEntry = { ...written, tag: null, excluded: [], issued: matching.issued }
     const state = result.kind === 'applied' && result.version !== null && written.exists ? reveal(next, result.version) : next
@@ -97,10 +111,10 @@ export const taggedKeyValue: Spec<Value> = defineSpec<TaggedEntry>({
   signatures: { get: readSignature, read: readSignature, put: putSignature, write: putSignature, delete: { returns } },
   states: {
     expected: '[value, tag], or null for a missing key',
-    fits: (state) => state === null || state === '' || equal(state, missingEntry) || (isList(state) && state.length === 2),
+    fits: (state) => state === null || state === '' || isEntry(state) || (isList(state) && state.length === 2),
   },
   arranged: (initial: Value): TaggedEntry => {
-    if (!isList(initial)) return missingEntry
+    if (!isList(initial)) return isEntry(initial) ? initial : missingEntry
     const [value = null, tag = null] = initial
     return { exists: true, value, tag, excluded: [], issued: tag === null ? [] : [[value, tag]] }
   },

@@ -21,12 +21,15 @@ export const classifyVersionField: (name: string) => 'version' | 'expected' | 't
 
 export const isValueField: (name: string) => boolean = memoizeByText((name) => /^(?:value|val|data|body)$/i.test(name))
 
-/** Parses `[value version]` or `{value, version}`. Returns null for anything else, including a record with further fields. */
+/** Parses `[value version]` or `{value, version}`, which may also report a success. Returns null for anything else. */
 export function parseVersioned(found: Value): VersionedValue | null {
   if (isList(found)) return found.length === 2 ? (found as unknown as VersionedValue) : null
   if (!isRecord(found)) return null
-  const names = Object.keys(found)
+  const names = Object.keys(found).filter((name) => !/^(?:success|present)$/.test(classifyField(name, found[name] ?? null) ?? ''))
   const value = names.find(isValueField)
+  // HTTP's condition that the key is missing.
+  if (value !== undefined && names.length === 2 && names.some((name) => /^if.?none.?match$/i.test(name) && found[name] === '*'))
+    return [found[value] ?? null, '']
   const version = names.find((name) => classifyVersionField(name) !== null)
   if (names.length !== Number(value !== undefined) + Number(version !== undefined) || names.length === 0) return null
   return [value === undefined ? null : (found[value] ?? null), version === undefined ? null : (found[version] ?? null)]
@@ -34,6 +37,10 @@ export function parseVersioned(found: Value): VersionedValue | null {
 
 /** Whether a read found no key. */
 export function isMissingResult(output: Value): boolean {
+  if (isRecord(output)) {
+    const signals = Object.entries(output).map(([name, value]) => classifyField(name, value) ?? (isZeroValue(value) ? 'success' : 'error'))
+    return signals.includes('missing') && signals.every((signal) => signal === 'missing' || signal === 'success')
+  }
   return output === null || (typeof output === 'string' && (output === '' || classifyText(output) === 'missing'))
 }
 
