@@ -3,6 +3,7 @@
  * inferred from its operations. Large files are checked as a stream. If a field is ambiguous, the file is checked under each meaning.
  */
 
+import { Budget } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
@@ -120,6 +121,8 @@ export interface FileVerdict {
 const allReadsUnknownWarning =
   'No read was checked, because every read returned nil, which is treated as an unknown result. If nil means that there was no value, add --nil value.'
 
+const stalledStreamWarning = 'The history was checked in memory despite --stream, because the streamed search stalled.'
+
 const streamingThresholdBytes = 64 * 2 ** 20
 
 /**
@@ -207,12 +210,16 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const isInitialExplicit = notes.context.initial !== undefined
   const check: FileCheck = { open, events: read, survey, reading, isInitialExplicit, options: pickOptions(options, withoutLevel) }
   const reopen = (): HistoryFiles => openHistoryFiles(path, { ...pickOptions(options, readOptionNames), file }, true, notes)
+  const began = clock.now()
   const checked = withErrorLocation(
     file,
     () => (streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamingThresholdBytes) : checkInMemory(check, levels)),
     (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(reopen(), event)),
   )
-  if (checked === null) return checkFile(path, options, false, notes)
+  if (checked === null || checked === 'stalled') {
+    const held = checkFile(path, { ...options, ...withTimeLeft(check.options, (clock.now() - began) / 1000) }, false, notes)
+    return checked === 'stalled' && options.stream ? { ...held, warnings: [stalledStreamWarning, ...held.warnings] } : held
+  }
   const { initial, warnings, ...found } = checked
   const { format, independent, annotations, setAside, mended, times } = open
   const { isSorted, isOneClient } = open.found()
@@ -315,11 +322,12 @@ function checkInMemory(check: FileCheck, levels: readonly LevelName[]): FileChec
 }
 
 /**
- * Checks linearizability while reading. Returns null to request an in-memory check, if only that can order the events with equal times.
+ * Checks linearizability while reading. Returns null to request an in-memory check, if only that can order the events with equal times,
+ * and `stalled` to request one if the streamed search stalls and the history fits within the memory limit.
  * @param reopen starts another pass over the file
  * @param canHold whether the file is small enough to be read into memory
  */
-function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: boolean): FileCheckResult | null {
+function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: boolean): FileCheckResult | 'stalled' | null {
   const { open, survey, isInitialExplicit } = check
   const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit)
   let start = resolveStart()
@@ -328,14 +336,23 @@ function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: bo
     runStream(events, spec, withInitial(check.reading, start), check.options)
   const countedPass = (events: Iterable<HistoryEvent<Value>>): HistoryJudgement => {
     length = 0
-    return pass(tap(events, () => length++))
+    const counted = tap(events, () => length++)
+    return runStream(counted, start.spec, withInitial(check.reading, start), check.options, fits)
   }
+  let isSmall: boolean | undefined
+  const fits = (): boolean => {
+    isSmall ??= fitsInMemory(reopen().events, new Budget(check.options.limits))
+    return isSmall
+  }
+  const hasStalled = ({ decision }: HistoryJudgement): boolean => decision.verdict === 'unknown' && decision.limit === 'configurations'
   let judgement = verdictIfTimesMissing(open, [], start.spec, check.options) ?? countedPass(check.events)
+  if (hasStalled(judgement)) return 'stalled'
   open.requireFor(start.spec, check.reading, judgement.verdict === 'holds' || judgement.decision === nothingChecked)
   survey.updateResults.requireNoFailure()
   if (judgement.verdict === 'holds' && resolveStart().spec !== start.spec) {
     start = resolveStart()
     judgement = countedPass(reopen().events)
+    if (hasStalled(judgement)) return 'stalled'
   }
   const { spec, initial } = start
   const { needsIndexOrder, hasIndexes, timeless } = open.found()
@@ -374,9 +391,35 @@ function isStartKnown(spec: Spec, { initial }: JudgeOptions): boolean {
   return initial !== undefined || specs.get(spec.name) !== spec
 }
 
-function runStream(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Reading, { limits = {} }: JudgeOptions): HistoryJudgement {
+/** The estimated memory that an in-memory check needs for each event, apart from its value. */
+const bytesPerEvent = 400
+
+/** Whether the events can be held within the memory limit. Returns false if the time runs out while counting them. */
+function fitsInMemory(events: Iterable<HistoryEvent<Value>>, budget: Budget): boolean {
+  let bytes = 0
+  let count = 0
+  try {
+    for (const { value = null } of events) {
+      bytes += bytesPerEvent + (typeof value === 'string' ? value.length : 4 * keyOf(value).length)
+      if (bytes > budget.bytes || (++count % 1024 === 0 && budget.exhausted() !== null)) return false
+    }
+  } catch (error) {
+    // The stream may still find a violation before the damage, and otherwise reports the error itself.
+    if (!isHistoryError(error)) throw error
+    return false
+  }
+  return true
+}
+
+function runStream(
+  events: Iterable<HistoryEvent<Value>>,
+  spec: Spec,
+  reading: Reading,
+  { limits = {} }: JudgeOptions,
+  stopsAtStall?: () => boolean,
+): HistoryJudgement {
   const started = clock.now()
-  const stream = new LinearizabilityStream(spec, { reading, limits })
+  const stream = new LinearizabilityStream(spec, { reading, limits }, stopsAtStall)
   for (const event of events) {
     stream.push(event)
     if (stream.decision) break

@@ -126,8 +126,11 @@ export class JustInTimeLinearizer {
   }
 
   #indexConditionalClasses(): void {
-    const unconditional = this.#crashedClass.map((classId) => this.#machine.unconditional(classId))
-    this.#conditional = this.#crashedClass.map((classId) => [...unconditional.keys()].filter((other) => unconditional[other] === classId))
+    this.#conditional = []
+    this.#crashedClass.forEach((classId, index) => {
+      const general = this.#crashedIndex.get(this.#machine.unconditional(classId))
+      if (general !== undefined) this.#conditional[general] = [...(this.#conditional[general] ?? []), index]
+    })
   }
 
   /** Whether any crashed operation has been added. */

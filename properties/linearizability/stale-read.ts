@@ -1,0 +1,81 @@
+/**
+ * Refutes a register's history without a search, in O(n log n). An operation that reads a value needs a write of that value to come last
+ * before it. That is impossible if some other operation proves that the register held another value after all those writes had returned and
+ * before the reader was called. Values may repeat, and other operations may be concurrent or crashed.
+ */
+import { firstWhere } from '../../core/bisect.ts'
+import { shortKey, type Value } from '../../core/value.ts'
+import type { Operation, Spec } from '../spec.ts'
+import { specs } from '../specs/index.ts'
+import type { Refutation } from './result.ts'
+
+const staleReadName = 'stale read detection'
+
+/** A completed operation, and the key of the value that the register held right after it. */
+interface Sighting {
+  readonly operation: Operation
+  readonly value: number | string
+}
+
+/** The writes of one value that have been called so far, and the last of their returns. */
+interface ValueWrites {
+  readonly operations: Operation[]
+  lastReturn: number
+}
+
+/** The proof trusts `access` to describe every effect, which is known only for these built-in specifications and operations. */
+const plainSpecs: ReadonlySet<string> = new Set(['register', 'cas-register', 'key-value'])
+const plainOperations: ReadonlySet<string> = new Set(['read', 'get', 'write', 'put', 'delete', 'cas'])
+
+/**
+ * Returns the first stale read, or null if there is none, which proves nothing.
+ * @param operations in invocation order
+ */
+export function findStaleRead(spec: Spec, operations: readonly Operation[], initial: Value): Refutation | null {
+  const { access, name } = spec
+  if (access === null || !plainSpecs.has(name) || specs.get(name)?.operations !== spec.operations) return null
+  if (!operations.every(({ f }) => plainOperations.has(f))) return null
+  // A compare-and-set that completed without a result may have succeeded or failed.
+  const isCertain = ({ f, completion, output }: Operation): boolean => completion === 'ok' && (f !== 'cas' || output !== undefined)
+  const writesByValue = new Map<number | string, ValueWrites>([[shortKey(initial), { operations: [], lastReturn: -2 }]])
+  // After each return: the sighting that was called last, and the last one of any other value.
+  const returns: number[] = []
+  const latest: (Sighting | undefined)[] = []
+  const latestOther: (Sighting | undefined)[] = []
+  let called = 0
+  for (const operation of operations.filter(isCertain).sort((a, b) => a.return - b.return)) {
+    for (let next = operations[called]; next !== undefined && next.call < operation.return; next = operations[++called]) {
+      const { writes } = access(next)
+      if (writes === undefined) continue
+      const known = writesByValue.get(shortKey(writes)) ?? { operations: [], lastReturn: next.return }
+      known.operations.push(next)
+      known.lastReturn = Math.max(known.lastReturn, next.return)
+      writesByValue.set(shortKey(writes), known)
+    }
+    const { reads, writes = reads } = access(operation)
+    if (reads !== undefined) {
+      const sources = writesByValue.get(shortKey(reads))
+      if (sources === undefined) return buildRefutation(operation, [])
+      const at = firstWhere(0, returns.length, (i) => (returns[i] as number) > operation.call) - 1
+      const other = latest[at]?.value === shortKey(reads) ? latestOther[at] : latest[at]
+      if (other !== undefined && other.operation.call > sources.lastReturn)
+        return buildRefutation(operation, [...sources.operations, other.operation])
+    }
+    if (writes === undefined) continue
+    const sighting: Sighting = { operation, value: shortKey(writes) }
+    let first = latest.at(-1)
+    let second = latestOther.at(-1)
+    if (first === undefined || operation.call > first.operation.call) {
+      if (first?.value !== sighting.value) second = first
+      first = sighting
+    } else if (first.value !== sighting.value && (second === undefined || operation.call > second.operation.call)) second = sighting
+    returns.push(operation.return)
+    latest.push(first)
+    latestOther.push(second)
+  }
+  return null
+}
+
+function buildRefutation(failing: Operation, others: readonly Operation[]): Refutation {
+  return { verdict: 'violated', algorithm: staleReadName, failing, longest: [], states: [], suspects: others }
+}
