@@ -59,8 +59,12 @@ function normalizeNames(record: Fields): Fields {
 export function interpretCalls(records: readonly PorcupineRecord[], notes: ReadNotes): (PorcupineCall | null)[] {
   const requests = records.map(parseRequest)
   const exchangeAt = (record: PorcupineRecord, i: number): VersionedExchange => ({ ...record, ...(requests[i] as Request) })
-  const hasVersions = records.some((record, i) => isRecord(requests[i]?.argument ?? null) && showsExpectedVersion(exchangeAt(record, i)))
-  if (hasVersions && !notes.context.hasCustomSpec) return records.map((record, i) => readVersionedCall(exchangeAt(record, i), notes))
+  const hasVersions =
+    !notes.context.hasCustomSpec &&
+    records.some(
+      (record, i) => isRecord(requests[i]?.argument ?? null) && (notes.context.hasVersions || showsExpectedVersion(exchangeAt(record, i))),
+    )
+  if (hasVersions) return records.map((record, i) => readVersionedCall(exchangeAt(record, i), notes))
   requireDefaultCodes(records, requests)
   const outputs = new OutputReader(records, requests, notes)
   return records.map((record, i) => outputs.read(record, requests[i] as Request))

@@ -27,6 +27,8 @@ export interface ReadContext {
   readonly initial?: Value | undefined
   /** The user's own specification interprets results, so readers must pass them on unchanged. */
   readonly hasCustomSpec?: boolean
+  /** Whether the puts of the chosen specification name the version that they expect; undefined if none was chosen. */
+  readonly hasVersions?: boolean | undefined
 }
 
 /** Bounds memory if every event has new field names. */

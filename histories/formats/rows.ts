@@ -12,9 +12,10 @@ import type { ReadNotes } from './read-notes.ts'
 import { createCellParser, parseCanonicalNumber } from './row-cells.ts'
 import { type RowLayout, resolveLayout } from './row-layout.ts'
 import { normalizeOperation } from './row-names.ts'
-import { RowOutcomes } from './row-outcomes.ts'
+import { type RowOutcome, RowOutcomes } from './row-outcomes.ts'
 import { findCell, isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
 import { type RowInterval, readIntervals, toEventTime } from './row-times.ts'
+import { joinVersions } from './row-versions.ts'
 import type { TimeUnit } from './time-unit.ts'
 
 export interface RowEvents {
@@ -32,6 +33,8 @@ interface RowCall {
   /** This and `output` are undefined if the file has no column for them. */
   readonly input: Value | undefined
   readonly output: Value | undefined
+  /** Whether `output` already holds the meaning of the row's status. */
+  readonly isAnswered?: boolean
 }
 
 /** @throws HistoryError that shows the option to add, if a column or a code has no certain meaning */
@@ -45,7 +48,9 @@ export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit
   for (const name of ['cells', 'empty'])
     if (name in map && !table.isUntyped) notes.warn(name, () => `The entry ${name} of --map has no effect: JSON values have types.`)
   const calls = readCalls(table, layout, map, notes)
-  return (layout.paths.type === undefined ? splitOperations : convertEvents)({ table, layout, map, notes, timeUnit }, calls)
+  if (layout.paths.type !== undefined) return convertEvents({ table, layout, map, notes, timeUnit }, calls)
+  const joined = joinVersions(table, layout, calls, notes)
+  return splitOperations({ table, layout: joined.layout, map, notes, timeUnit }, joined.calls)
 }
 
 interface RowContext {
@@ -184,7 +189,7 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
     const { row, client, f, input, output } = call
     const place = `${table.source.file}:${row.line}`
     const hasFailed = !isQuery(f) && typeof output === 'string' && output !== input && !notes.context.hasCustomSpec && reportsFailure(output)
-    const outcome = outcomes.read(row, f, hasFailed ? output : null)
+    const outcome: RowOutcome = call.isAnswered ? { type: 'ok', fields: [] } : outcomes.read(row, f, hasFailed ? output : null)
     if (end === null && outcome.type === 'ok' && outcome.fields.length === 0)
       throw table.source.refuse(row.line, row.column, `found a ${f} that succeeded but has no end time; add the time`)
     const type = end === null && outcome.type !== 'fail' ? 'info' : (outcome.type ?? 'ok')

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type Spec, swapKeyValue, taggedKeyValue, type Value, zookeeper } from '../../properties/index.ts'
+import { type Spec, swapKeyValue, taggedKeyValue, type Value, versionedKeyValue, zookeeper } from '../../properties/index.ts'
 import { verifyFile } from './verify-file.ts'
 import { verifyWorkloadFile } from './verify-workload.ts'
 
@@ -109,6 +109,32 @@ describe('inferring a versioned store from events', () => {
     ]
     expect(check(saveEvents(...start, ['delete', 0, 'BadVersion'], ['get', null, ['c', 1]]), zookeeper)).toBe('zookeeper holds')
     expect(check(saveEvents(...start, ['delete', 0, true]), zookeeper)).toBe('zookeeper violated')
+  })
+})
+
+describe('a table with a version column', () => {
+  function saveTable(header: string, ...rows: readonly string[]): string {
+    const path = join(folder, 'history.csv')
+    writeFileSync(path, [`client,key,start,end,${header}`, ...rows.map((row, i) => `${i},k,${10 * i},${10 * i + 5},${row}`)].join('\n'))
+    return path
+  }
+
+  it('checks refusals, missing keys and ErrMaybe', () => {
+    const start = ['get,,0,ErrNoKey', 'put,a,0,OK', 'put,b,0,ErrVersion', 'get,a,1,OK', 'put,c,1,ErrMaybe']
+    expect(check(saveTable('op,value,version,status', ...start, 'put,d,2,OK'))).toBe('versioned-key-value holds')
+    expect(check(saveTable('op,value,version,status', ...start, 'put,d,1,OK'))).toBe('versioned-key-value violated')
+  })
+
+  it('checks the new version beside the expected one', () => {
+    const header = 'op,value,expected_version,version,ok'
+    expect(check(saveTable(header, 'put,a,0,1,true', 'put,b,0,,false', 'get,a,,1,true'))).toBe('versioned-key-value holds')
+    expect(check(saveTable(header, 'put,a,0,2,true'))).toBe('versioned-key-value violated')
+  })
+
+  it('names the option if nothing shows that puts are conditional', () => {
+    const path = saveTable('op,value,version', 'put,a,0', 'put,b,0')
+    expect(verifyFile(path).warnings.join()).toContain('--model versioned-key-value')
+    expect(check(path, versionedKeyValue)).toBe('versioned-key-value violated')
   })
 })
 

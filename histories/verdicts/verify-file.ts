@@ -142,7 +142,7 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   const streams = options.stream ?? (obstacle === null && sizeOfFile(path) >= streamingThresholdBytes)
   const { spec, initial = options.reading?.initial } = options
   const hasCustomSpec = spec !== undefined && specs.get(spec.name)?.operations !== spec.operations
-  const notes = new ReadNotes({ initial, hasCustomSpec })
+  const notes = new ReadNotes({ initial, hasCustomSpec, hasVersions: spec && !hasCustomSpec && versionedSpecs.includes(spec.name) })
   const found = checkFile(path, options, streams, notes)
   const verdictsOf = ({ judgements }: FileVerdict): HistoryJudgement['verdict'][] => judgements.map(({ verdict }) => verdict)
   const { fail = 'did-not-happen' } = found.reading
@@ -475,8 +475,9 @@ function withEvidence(
 const preferredSpecs = ['register', 'cas-register']
 /** Shares operation names with simpler specifications, so it is chosen only if no other matches. */
 const lastResortSpec = 'etcd'
+const versionedSpecs = ['versioned-key-value', 'tagged-key-value', 'zookeeper']
 /** Operation names cannot distinguish these from `key-value`. */
-const keyValueVariants = ['swap-key-value', 'versioned-key-value', 'tagged-key-value', 'zookeeper']
+const keyValueVariants = ['swap-key-value', ...versionedSpecs]
 
 function inferSpec(open: OpenHistory, events: PeekableEvents, file: string, notes: ReadNotes): Spec {
   const mayHaveVersions = open.model === null || open.model === 'key-value'

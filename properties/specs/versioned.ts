@@ -52,7 +52,7 @@ const deleteSignature: Signature = {
 }
 
 /** Returns the `returns` of an outcome: the predicate, or else the usual result, which explains a mismatch better. */
-function allow(isAllowed: (output: Value) => boolean, usual: Value, { output }: Operation): NonNullable<Outcome['returns']> {
+function allow(isAllowed: (output: Value) => boolean, usual: Value, { output }: Operation): Value | typeof isAllowed {
   return output === undefined || isAllowed(output) ? isAllowed : usual
 }
 
