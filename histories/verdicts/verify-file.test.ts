@@ -128,7 +128,7 @@ describe('verifyFile', () => {
       ...many(':ok :dequeue', (i) => `${i === 23 ? 0 : i % 6}`),
     )
     for (const stream of [false, true])
-      expect(verifyText(hard, { stream, limits: { seconds: 0.1 } }).judgements).toMatchObject([
+      expect(verifyText(hard, { stream, algorithm: 'general', limits: { seconds: 0.1 } }).judgements).toMatchObject([
         { verdict: 'unknown', decision: { limit: 'time' } },
       ])
   })
