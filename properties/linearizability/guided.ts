@@ -9,6 +9,9 @@
  * values that nobody reads therefore cause no branching.
  * 3. An urgent blind write may be hidden: placed immediately before the latest blind write, if it had been called by then.
  * 4. A step is rejected if it leaves a later read without any write that could supply its value.
+ *
+ * The first attempt uses a crashed operation whenever it helps. That can waste one that is needed much later, beyond the reach of
+ * backtracking, so each further attempt searches longer for an alternative first.
  */
 import type { Budget } from '../../core/budget.ts'
 import { Interner } from '../../core/interner.ts'
@@ -22,8 +25,10 @@ const guidedName = 'value-guided search'
 
 /** The value ID for an operation that reads or writes nothing. */
 const none = -1
-/** The steps that each newly linearized operation earns, so that a search that advances is not interrupted. */
-const stepsPerAdvance = 256
+/** The steps that each advance to a later return earns, so that a search that advances is not interrupted. */
+const stepsPerAdvance = 1 << 14
+/** Doubled for each attempt, this is the number of moves and backtracks to try before a crashed operation. */
+const firstPatience = 32
 const iterationsPerCheck = 1 << 12
 /** The estimated size of an entry of the visited set. */
 const bytesPerVisit = 40
@@ -106,7 +111,10 @@ export class GuidedSearch {
   readonly #path: Frame[] = []
   /** The fewest crashed operations with which each configuration was reached, by hash. A collision can only hide a linearization. */
   readonly #visited = new Map<number, number>()
-  #deepest = 0
+  /** Crashed operations are tried only in frames whose bound lies in this closed range. */
+  #crashesFrom = 0
+  #crashesUntil = 0
+  #attempts = 0
   #credit = 0
   #iterations = 0
 
@@ -147,25 +155,57 @@ export class GuidedSearch {
     this.#enter({ move: null, state: start, value, hash: 0, hiddenBefore, crashesUsed: 0, bound: 0, moves: [] })
   }
 
-  /** Continues for about `steps` steps that make no progress. Returns null if it has not found a linearization. */
+  /** Makes one attempt, which ends after about `steps` steps without progress. Returns null if it finds no linearization. */
   run(steps: number): FoundLinearization | null {
     const path = this.#path
-    for (this.#credit = steps; this.#credit > 0 && path.length > 0 && this.#visited.size < this.#maxVisits; this.#credit--) {
+    const patience = this.#attempts === 0 ? 0 : Math.min(firstPatience * 2 ** this.#attempts, steps / 256)
+    this.#attempts++
+    this.#crashesFrom = patience === 0 ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
+    this.#crashesUntil = Number.POSITIVE_INFINITY
+    this.#retryFrom(0)
+    // The greatest bound so far, and the iterations and the least depth since it was reached.
+    let frontier = Number.NEGATIVE_INFINITY
+    let stalled = 0
+    let shallowest = 0
+    let retries = 0
+    for (this.#credit = steps; this.#credit > 0 && this.#visited.size < this.#maxVisits; this.#credit--) {
       if (this.#remaining.next === this.#remaining) return { verdict: 'holds', algorithm: guidedName, order: this.#buildOrder() }
       if (++this.#iterations % iterationsPerCheck === 0 && this.#budget.exhausted() !== null) break
       const frame = path[path.length - 1] as Frame
+      if (frame.bound > frontier) {
+        frontier = frame.bound
+        stalled = 0
+        retries = 0
+        shallowest = path.length - 1
+        this.#credit = Math.min(steps, this.#credit + stepsPerAdvance)
+      }
+      const isExhausted = path.length === 1 && frame.moves.length === 0
+      if (patience > 0 && retries < 2 && (++stalled > patience || isExhausted)) {
+        // Allow crashed operations for the operation that is stuck, and if that fails, also before it.
+        this.#crashesFrom = retries++ === 0 ? frontier : Number.NEGATIVE_INFINITY
+        this.#crashesUntil = frontier
+        stalled = -patience
+        this.#retryFrom(shallowest)
+        continue
+      }
+      if (isExhausted) break
       const move = frame.moves.pop()
       if (move !== undefined) this.#tryMove(frame, move)
-      else {
-        path.pop()
-        if (frame.move !== null) relink(frame.move.candidate)
-      }
-      if (path.length > this.#deepest) {
-        this.#deepest = path.length
-        this.#credit += stepsPerAdvance
-      }
+      else this.#backtrack()
+      shallowest = Math.min(shallowest, path.length - 1)
     }
     return null
+  }
+
+  #backtrack(): void {
+    relink(((this.#path.pop() as Frame).move as Move).candidate)
+  }
+
+  /** Returns to the frame at `depth`, and makes all its moves available again. */
+  #retryFrom(depth: number): void {
+    while (this.#path.length > depth + 1) this.#backtrack()
+    this.#visited.clear()
+    this.#enter(this.#path.pop() as Frame)
   }
 
   #tryMove(frame: Frame, move: Move): void {
@@ -235,6 +275,7 @@ export class GuidedSearch {
       if (!machine.mark(candidate.classId, classRound)) moves.push({ candidate, isHidden: false, rank })
     }
     const proposeCrashed = (value: number): void => {
+      if (frame.bound < this.#crashesFrom || frame.bound > this.#crashesUntil) return
       for (let link = (this.#crashedWriters[value] as Link).next; link.candidate !== null; link = link.next) {
         const { candidate } = link
         if (candidate.call > frame.bound) break

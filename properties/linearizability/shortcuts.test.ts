@@ -61,10 +61,12 @@ describe('the checks for registers', () => {
         }
         const machine = new SpecMachine(spec)
         const start = machine.stateId(initial)
-        const found = new GuidedSearch(spec.access, machine, operations, entriesOf(machine, operations), start, new Budget()).run(10_000)
-        if (found === null) continue
-        counts.found++
-        expect(witnessError(found.order, operations, spec, initial)).toBeNull()
+        const search = new GuidedSearch(spec.access, machine, operations, entriesOf(machine, operations), start, new Budget())
+        for (const found of [search.run(10_000), search.run(10_000)]) {
+          if (found === null) continue
+          counts.found++
+          expect(witnessError(found.order, operations, spec, initial)).toBeNull()
+        }
       }
     }
     expect(counts.stale).toBeGreaterThan(20)
