@@ -18,6 +18,8 @@ export const rowFields = [
   'input',
   'output',
   'expected',
+  'version',
+  'read-version',
   'start',
   'end',
   'duration',

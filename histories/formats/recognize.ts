@@ -30,13 +30,18 @@ export function recognize(head: string, file: string): DetectedFormat | null {
 }
 
 /**
- * Detects a table by its header. Returns null for a log that merely prints one.
+ * Detects a table by its header. Returns null if the lines are events of another format.
  * @param knownFields how many of its names must be recognized
  */
 export function detectCsv(head: string, knownFields: number): DetectedFormat | null {
   const header = findCsvHeader(head)
   if (header === null || header.knownFields < knownFields) return null
-  if (head.split('\n').some((line) => isLogEvent(line) || documentEvent.test(line))) return null
+  const lines = head.split('\n')
+  if (lines.some((line) => isLogEvent(line) || documentEvent.test(line))) return null
+  // The files of other formats may name their columns in a title or a comment.
+  const hasPolylinHeader = polylinHeader.test(head)
+  const hasOtherEvents = lines.some((line) => (hasPolylinHeader || !line.includes(header.delimiter)) && isPolylinEvent(line.trim()))
+  if (hasOtherEvents || lines.some((line) => isLimoEvent(line.trim()) || isPlumeStep(line.trim()))) return null
   return { format: 'csv', model: null, titleLines: header.titleLines }
 }
 

@@ -49,6 +49,7 @@ function transactionsDocument(found: TransactionsVerdict): Readonly<Record<strin
     annotations,
     setAside,
     ...repairsField(mended),
+    ...(found.map && { map: found.map }),
     warnings: found.warnings,
   }
   if (only && levels.length === 1) {

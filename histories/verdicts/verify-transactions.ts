@@ -3,6 +3,7 @@ import { HistoryError } from '../../core/history-error.ts'
 import { pickOptions, requireOptions } from '../../core/history-options.ts'
 import type { IsolationJudgement, IsolationOptions, LevelJudgement, Value } from '../../properties/index.ts'
 import { isolationOptionNames, judgeIsolation } from '../../properties/isolation/judge-isolation.ts'
+import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
@@ -35,6 +36,8 @@ export interface TransactionsVerdict {
     readonly versions?: 'sequential' | 'linearizable'
     readonly initial?: Value
   }
+  /** How the columns of a table were read, including those that were recognized by name. */
+  readonly map?: FieldMap
   /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
   readonly warnings: readonly string[]
   readonly judgement: IsolationJudgement
@@ -78,6 +81,7 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     setAside,
     mended,
     reading: { neverWritten, ...(versions && { versions }), ...(options.initial === undefined ? {} : { initial: options.initial }) },
+    ...(notes.map && { map: notes.map }),
     warnings: [...notes.warnings, ...review.warnings, ...warnings],
     judgement,
   }

@@ -6,6 +6,7 @@ import { requireOptions } from '../../core/history-options.ts'
 import { isList, isRecord, showValue } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
+import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
@@ -41,6 +42,8 @@ export interface WorkloadVerdict {
   readonly history: readonly HistoryEvent<Value>[]
   /** The options that were given. */
   readonly options: Pick<VerifyWorkloadOptions, 'initial' | 'negativeBalances'>
+  /** How the columns of a table were read, including those that were recognized by name. */
+  readonly map?: FieldMap
   /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
   readonly warnings: readonly string[]
   readonly decision: WorkloadDecision
@@ -63,7 +66,7 @@ export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions 
   const review = reviewAmbiguities(notes, [found.decision.verdict], (other) => [
     checkWorkload(path, { ...options, model: found.model }, other).decision.verdict,
   ])
-  return { ...found, warnings: [...notes.warnings, ...review.warnings, ...found.warnings] }
+  return { ...found, ...(notes.map && { map: notes.map }), warnings: [...notes.warnings, ...review.warnings, ...found.warnings] }
 }
 
 function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: ReadNotes): WorkloadVerdict {

@@ -33,6 +33,7 @@ export function workloadDocument(found: WorkloadVerdict): Readonly<Record<string
     annotations,
     setAside,
     ...repairsField(mended),
+    ...(found.map && { map: found.map }),
     warnings: found.warnings,
   }
 }

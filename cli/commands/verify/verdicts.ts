@@ -204,7 +204,7 @@ function formatReadingFooter(found: AnyVerdict, events: number, choices: readonl
   ]
   const read = [
     ...warnings.flatMap((warning) => wrap([span(`warning: ${visible(warning)}`, 'yellow')], { width, indent: 2 })),
-    ...('map' in found && found.map ? wrap([span(`fields: ${visible(describeMap(found.map))}`, 'dim')], { width, indent: 2 }) : []),
+    ...(found.map ? wrap([span(`fields: ${visible(describeMap(found.map))}`, 'dim')], { width, indent: 2 }) : []),
     ...wrap([span(`parsed ${joinReadingNotes(parts)}`, 'dim')], { width, indent: 2 }),
   ]
   if (!setAside) return [[], ...read]
