@@ -339,9 +339,10 @@ function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: bo
     const counted = tap(events, () => length++)
     return runStream(counted, start.spec, withInitial(check.reading, start), check.options, fits)
   }
+  const began = clock.now()
   let isSmall: boolean | undefined
   const fits = (): boolean => {
-    isSmall ??= fitsInMemory(reopen().events, new Budget(check.options.limits))
+    isSmall ??= fitsInMemory(reopen().events, new Budget(withTimeLeft(check.options, (clock.now() - began) / 1000).limits))
     return isSmall
   }
   const hasStalled = ({ decision }: HistoryJudgement): boolean => decision.verdict === 'unknown' && decision.limit === 'configurations'

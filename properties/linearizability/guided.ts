@@ -111,8 +111,8 @@ export class GuidedSearch {
   readonly #path: Frame[] = []
   /** The fewest crashed operations with which each configuration was reached, by hash. A collision can only hide a linearization. */
   readonly #visited = new Map<number, number>()
-  /** Crashed operations are tried only in frames whose bound lies in this closed range. */
-  #crashesFrom = 0
+  /** Crashed operations are tried only in frames whose bound is in this set or at most `#crashesUntil`. */
+  readonly #crashesAt = new Set<number>()
   #crashesUntil = 0
   #attempts = 0
   #credit = 0
@@ -160,8 +160,8 @@ export class GuidedSearch {
     const path = this.#path
     const patience = this.#attempts === 0 ? 0 : Math.min(firstPatience * 2 ** this.#attempts, steps / 256)
     this.#attempts++
-    this.#crashesFrom = patience === 0 ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
-    this.#crashesUntil = Number.POSITIVE_INFINITY
+    this.#crashesUntil = patience === 0 ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
+    this.#crashesAt.clear()
     this.#retryFrom(0)
     // The greatest bound so far, and the iterations and the least depth since it was reached.
     let frontier = Number.NEGATIVE_INFINITY
@@ -182,8 +182,8 @@ export class GuidedSearch {
       const isExhausted = path.length === 1 && frame.moves.length === 0
       if (patience > 0 && retries < 2 && (++stalled > patience || isExhausted)) {
         // Allow crashed operations for the operation that is stuck, and if that fails, also before it.
-        this.#crashesFrom = retries++ === 0 ? frontier : Number.NEGATIVE_INFINITY
-        this.#crashesUntil = frontier
+        if (retries++ === 0) this.#crashesAt.add(frontier)
+        else this.#crashesUntil = frontier
         stalled = -patience
         this.#retryFrom(shallowest)
         continue
@@ -217,15 +217,16 @@ export class GuidedSearch {
     const isCrashed = candidate.return === Number.POSITIVE_INFINITY
     const hash = isCrashed ? frame.hash : (frame.hash + candidate.hash) % hashModulus
     const crashesUsed = frame.crashesUsed + (isCrashed ? 1 : 0)
-    if ((this.#visited.get(hash + state) ?? Number.POSITIVE_INFINITY) <= crashesUsed) return
+    const hiddenBefore = !isHidden && this.#machine.isBlindWriteClass(candidate.classId) ? frame.bound : frame.hiddenBefore
+    const key = hash + state + 2 ** 24 * (Math.max(0, hiddenBefore) % 2 ** 24)
+    if ((this.#visited.get(key) ?? Number.POSITIVE_INFINITY) <= crashesUsed) return
     unlink(candidate)
     const abandoned = isHidden ? candidate.writes : frame.value
     if (abandoned !== value && this.#lacksWriter(abandoned)) {
       relink(candidate)
       return
     }
-    this.#visited.set(hash + state, crashesUsed)
-    const hiddenBefore = !isHidden && this.#machine.isBlindWriteClass(candidate.classId) ? frame.bound : frame.hiddenBefore
+    this.#visited.set(key, crashesUsed)
     this.#enter({ move, state, value, hash, hiddenBefore, crashesUsed, bound: 0, moves: [] })
   }
 
@@ -267,7 +268,8 @@ export class GuidedSearch {
     }
     for (const { reads } of minimal) want(reads)
     // An observer that reads no value, such as a failed compare-and-set, may need any change of state.
-    const needsAnyChange = urgent.reads === none && urgent.writes === none
+    const needsAnyChange = minimal.some(({ reads, writes }) => reads === none && writes === none)
+    const allowsCrashed = frame.bound <= this.#crashesUntil || this.#crashesAt.has(frame.bound)
     const moves: Move[] = []
     const classRound = machine.newRound()
     const target = urgent.reads
@@ -275,7 +277,7 @@ export class GuidedSearch {
       if (!machine.mark(candidate.classId, classRound)) moves.push({ candidate, isHidden: false, rank })
     }
     const proposeCrashed = (value: number): void => {
-      if (frame.bound < this.#crashesFrom || frame.bound > this.#crashesUntil) return
+      if (!allowsCrashed) return
       for (let link = (this.#crashedWriters[value] as Link).next; link.candidate !== null; link = link.next) {
         const { candidate } = link
         if (candidate.call > frame.bound) break
