@@ -10,6 +10,8 @@ export const nullText: RegExp = /^(?:null|nil|<nil>|none|undefined|\\N)$/i
 
 /** Parses a number in its shortest notation, which no other text shares. Returns any other text unchanged. */
 export function parseCanonicalNumber(text: string): Value {
+  // Converting digits to a bigint takes superlinear time.
+  if (text.length > 1000) return text
   if (/^(?:0|-?[1-9]\d*)$/.test(text)) return Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text)
   return /^-?\d+\.\d+$/.test(text) && String(Number(text)) === text ? Number(text) : text
 }
@@ -39,7 +41,7 @@ export function createCellParser(
     if (cells === 'text') return cell
     if (/^[[{]/.test(cell)) return parseCollection(cell)
     const value = parseCanonicalNumber(cell)
-    if (typeof value !== 'string' || !/^[+-]?\d+(?:[.,]\d+)?(?:e[+-]?\d\d?)?$/i.test(cell)) return value
+    if (typeof value !== 'string' || !/^[+-]?\d{1,200}(?:[.,]\d{1,200})?(?:e[+-]?\d\d?)?$/i.test(cell)) return value
     const isNumber =
       cells === 'numbers' ||
       notes.raise('numeric cells', () => ({

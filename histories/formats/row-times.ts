@@ -115,7 +115,7 @@ function isRounded(text: string): boolean {
 
 /** Converts a decimal number of a unit to nanoseconds without passing through a double. Returns null for other text. */
 function scaleDecimal(text: string, unit: TimeUnit): bigint | null {
-  const [, whole, fraction = '', exponent = '0'] = /^([+-]?\d+)(?:\.(\d*))?(?:e([+-]?\d\d?))?$/i.exec(text) ?? []
+  const [, whole, fraction = '', exponent = '0'] = /^([+-]?\d{1,40})(?:\.(\d{0,40}))?(?:e([+-]?\d\d?))?$/i.exec(text) ?? []
   if (whole === undefined) return null
   const scaled = BigInt(whole + fraction) * BigInt(nanosecondsIn[unit])
   const shift = Number(exponent) - fraction.length
@@ -125,7 +125,7 @@ function scaleDecimal(text: string, unit: TimeUnit): bigint | null {
 /** Parses a duration with units to nanoseconds, as Go (`1m2.5s`), Java (`PT0.5S`) and Python (`0:00:00.5`) print it. */
 function parseDuration(text: string): bigint | null {
   const spelled = text.replace(/^PT/, '').replace(/^(\d+):(\d\d):([\d.]+)$/, '$1h$2m$3s').replace(/[µμ]/, 'u')
-  const [, hours = '0', minutes = '0', rest = '0', unit = 's'] = /^(?:(\d+)h)?(?:(\d+)m)?(?:([\d.]+) ?([num]?s))?$/i.exec(spelled) ?? ['', '']
+  const [, hours = '0', minutes = '0', rest = '0', unit = 's'] = /^(?:(\d{1,9})h)?(?:(\d{1,9})m)?(?:([\d.]+) ?([num]?s))?$/i.exec(spelled) ?? ['', '']
   const nanoseconds = scaleDecimal(rest, unit.toLowerCase() as TimeUnit)
   if (text === '' || hours === '' || nanoseconds === null) return null
   return (BigInt(hours) * 60n + BigInt(minutes)) * 60n * billion + nanoseconds
