@@ -13,8 +13,6 @@ export interface RowOutcome {
   readonly type: Completion | null
   /** The fields that `CompletionOutcomes` still has to interpret, such as `found`. */
   readonly fields: readonly (readonly [name: string, value: Value])[]
-  /** Set if the object itself refused an update, because of its state. */
-  readonly refusal?: 'conflict' | 'missing'
 }
 
 export class RowOutcomes {
@@ -79,8 +77,7 @@ export class RowOutcomes {
       if (isMissing) return { type: 'ok', fields: [['found', false]] }
     }
     const { failures } = this.#map
-    if (signal === 'conflict' || signal === 'missing') return { type: 'fail', fields: [], refusal: signal }
-    if (/swapped/i.test(name) || /^(?:get|read)$/.test(f)) return { type: 'fail', fields: [] }
+    if (signal === 'conflict' || signal === 'missing' || /swapped/i.test(name) || /^(?:get|read)$/.test(f)) return { type: 'fail', fields: [] }
     const mayHaveHappened =
       failures === undefined
         ? this.#notes.raise('failed row', () => ({

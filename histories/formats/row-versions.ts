@@ -30,9 +30,12 @@ export function joinVersions<Call extends UnversionedCall>(
   notes: ReadNotes,
 ): VersionedRows<Call> {
   const kindOf = (path: string): ReturnType<typeof classifyVersionField> => classifyVersionField(path.slice(path.lastIndexOf('.') + 1))
-  const columns = layout.others.filter((path) => kindOf(path) !== null)
+  const { version: mappedCondition, 'read-version': mappedResult } = layout.paths
+  const mapped = [mappedResult, mappedCondition].filter((path) => path !== undefined)
+  const columns = [...mapped, ...layout.others.filter((path) => kindOf(path) !== null)]
   const puts = calls.filter(({ f }) => f === 'put' || f === 'write')
   const { hasVersions } = notes.context
+  if (puts.length === 0 || hasVersions === false) for (const path of mapped) notes.ignoreField(path)
   if (columns.length === 0 || puts.length === 0 || hasVersions === false) return { layout, calls }
   const cellOf = (row: TableRow, path: string | undefined): Value => {
     const cell = path === undefined ? null : readCell(row, path)
@@ -40,7 +43,7 @@ export function joinVersions<Call extends UnversionedCall>(
   }
   const isCondition = (path: string): boolean =>
     /expected|prev|(?:^|\.)if/i.test(path) || (path.includes('.') && guessField(path.slice(0, path.lastIndexOf('.'))) === 'input')
-  const named = columns.find(isCondition)
+  const named = mappedCondition ?? columns.find(isCondition)
   const results = columns.filter((path) => path !== named)
   const expected = named ?? results.find((path) => !/new/i.test(path) && !path.includes('.'))
   const reads = calls.filter(({ f }) => isReadName(f))
@@ -82,6 +85,7 @@ export function joinVersions<Call extends UnversionedCall>(
     const argument = f === 'create' ? input : f === 'delete' ? cellOf(row, expected) : { value: input, [condition]: cellOf(row, expected) }
     return { ...call, input: argument, output: answer ?? (output === false && input !== false ? false : result), isAnswered: answer !== undefined }
   }
+  notes.map = { ...notes.map, version: expected, ...(observed !== undefined && observed !== expected && { 'read-version': observed }) }
   const used = [expected, observed, returned]
   return { layout: { ...layout, others: layout.others.filter((path) => !used.includes(path)) }, calls: calls.map(join) }
 }

@@ -66,11 +66,6 @@ describe('tables with one row per operation', () => {
     ['an unknown result column', 'op,value,seen,start,end\nwrite,1,,1,2\nread,,1,3,4', 'output=seen'],
     ['a duration without a unit', 'op,value,start,took\nwrite,1,2026-03-01T10:00:00Z,5', 'duration-ms=took'],
     ['a failed write that was read', csv('1,write,1,1,2,', '1,write,2,3,4,HTTP 500', '2,read,2,5,6,'), 'failures=info'],
-    [
-      'a version column',
-      'op,key,value,version,start,end,err\nput,k,a,0,1,2,OK\nput,k,b,0,3,4,ErrVersion\nget,k,a,1,5,6,OK',
-      'version=version',
-    ],
     ['1.0 and 1', csv('1,write,1,1,2,', '2,read,1.0,5,6,'), 'cells=numbers'],
     ['an empty written value', csv('1,write,,1,2,'), 'empty=null'],
     ['a possible key', 'op,reg,value,start,end\nwrite,a,1,1,2\nwrite,b,2,3,4\nread,a,1,5,6', 'key=reg'],
@@ -102,8 +97,8 @@ describe('tables with one row per operation', () => {
   })
 
   it('checks a refusal if the version column is mapped', () => {
-    const text = 'op,key,value,version,start,end,err\nput,k,a,0,1,2,OK\nput,k,b,1,3,4,ErrVersion\nget,k,a,1,5,6,OK'
-    expect(verdictOf(text, { map: { version: 'version' } })).toBe('violated')
+    const text = 'op,key,value,epoch_no,start,end,err\nput,k,a,0,1,2,OK\nput,k,b,1,3,4,ErrVersion\nget,k,a,1,5,6,OK'
+    expect(verdictOf(text, { map: { version: 'epoch_no' } })).toBe('violated')
   })
 
   it('leaves a PolyLin file that names its columns to its own reader', () => {

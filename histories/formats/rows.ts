@@ -5,7 +5,6 @@
 import { basename } from 'node:path'
 import { equal, showValue, type Value } from '../../core/value.ts'
 import { isLookupName, memoizeByText, reportsFailure } from '../../properties/outcome-fields.ts'
-import { classifyVersionField } from '../../properties/specs/versioned-values.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import { assignProcess, neverReturned } from './porcupine-json.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
@@ -108,9 +107,7 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
     if (isQuery(f)) {
       const output = read(resultPath)
       const input = argumentPath === resultPath || isBlank(cellOf(row, argumentPath)) ? null : read(argumentPath)
-      const version = read(paths['read-version'] ?? paths.version) ?? null
-      const result = version === null || (output === null && version === 0) ? output : { value: output ?? null, version }
-      return { ...call, input: equal(input, output) ? null : input, output: result }
+      return { ...call, input: equal(input, output) ? null : input, output }
     }
     if (/^(?:write|put|append|enqueue|push)$/.test(f) && paths.type === undefined) {
       if (argumentPath === undefined) {
@@ -123,11 +120,6 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
         throw source.refuse(row.line, 1, `found a ${f} with an empty ${argumentPath}; add --map empty=null, or --map empty=text if it is ""`)
     }
     const argument = read(argumentPath)
-    if (paths.version !== undefined && /^(?:put|write|delete)$/.test(f)) {
-      const expectedVersion = read(paths.version) ?? null
-      const conditional = f === 'delete' ? expectedVersion : { value: argument ?? null, expectedVersion }
-      return { ...call, input: conditional, output: read(paths.output) ?? true }
-    }
     const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, argument ?? null] : argument
     // Without a result, the completion repeats the argument, as in Jepsen.
     return { ...call, input, output: resultFunctions.has(f) ? read(paths.output) : input }
@@ -200,11 +192,7 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
     const outcome: RowOutcome = call.isAnswered ? { type: 'ok', fields: [] } : outcomes.read(row, f, hasFailed ? output : null)
     if (end === null && outcome.type === 'ok' && outcome.fields.length === 0)
       throw table.source.refuse(row.line, row.column, `found a ${f} that succeeded but has no end time; add the time`)
-    // In a store with versions, a refusal is a result that the specification checks.
-    const refusal = /^(?:put|write|delete)$/.test(f) && end !== null ? outcome.refusal : undefined
-    if (refusal !== undefined && layout.paths.version === undefined) requireNoVersionColumn(context, row)
-    const isRefused = refusal !== undefined && layout.paths.version !== undefined
-    const type = isRefused ? 'ok' : end === null && outcome.type !== 'fail' ? 'info' : (outcome.type ?? 'ok')
+    const type = end === null && outcome.type !== 'fail' ? 'info' : (outcome.type ?? 'ok')
     if (end === null && outcome.type === null)
       notes.warn('row without an end', () => `Operations without an end time, as at ${place}, may or may not have taken effect.`)
     if (isBlank(client))
@@ -216,18 +204,10 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
     if (end === null && type === 'info') continue
     const time = end ?? start
     const others = outcome.fields.length === 0 ? undefined : new Map(outcome.fields)
-    const value = isRefused ? (refusal === 'missing' ? 'ErrNoKey' : false) : type === 'ok' ? output : input
+    const value = type === 'ok' ? output : input
     timed.push({ time, event: createEvent(context, call, { process, type, value, others, time: toEventTime(time, times) }) })
   }
   return { events: timed.sort((a, b) => compare(a.time, b.time)).map(({ event }) => event), areNanoseconds: times.hasUnit }
-}
-
-/** A refused write suggests that a version column is its condition. Ignoring the column would leave the refusal unchecked. */
-function requireNoVersionColumn({ table, layout }: RowContext, row: TableRow): void {
-  const version = layout.others.find((path) => classifyVersionField(path.slice(path.lastIndexOf('.') + 1)) !== null)
-  if (version === undefined) return
-  const remedy = `add ${formatMapOption({ version })} if writes expect that version, otherwise ${formatMapOption({ ignore: version })}`
-  throw table.source.refuse(row.line, row.column, `found a refused write and the column ${version}; ${remedy}`)
 }
 
 function findUnsortedClients(operations: readonly (RowInterval & { readonly call: RowCall })[]): Set<Value> {
