@@ -1,4 +1,5 @@
 /** Translates the object and method names of LiMo and PolyLin into specification and operation names. */
+import { numberLengthMax } from './read-limits.ts'
 
 /** Returns the specification name for an object, such as `stack` for `atomic-stack`. Unknown kinds are passed through. */
 export function modelOfObject(object: string): string {
@@ -37,9 +38,9 @@ export function operationOfMethod(method: string, model: string | null): string 
   return Object.hasOwn(commonAliases, method) ? (commonAliases[method] as string) : method
 }
 
-/** Parses an integer of any size. Returns any other text unchanged. */
+/** Parses an integer of up to `numberLengthMax` characters. Returns any other text unchanged. */
 export function parseScalar(text: string): number | bigint | string {
-  if (!/^-?\d+$/.test(text)) return text
+  if (text.length > numberLengthMax || !/^-?\d+$/.test(text)) return text
   const value = Number(text)
   return Number.isSafeInteger(value) ? value : BigInt(text)
 }

@@ -1,4 +1,5 @@
 /** Finds the boundaries of EDN values without parsing them. */
+import { deepNestingMessage, nestingMax } from './read-limits.ts'
 import { needMore, quoted, type TextSource } from './text-source.ts'
 
 export const quote = 34
@@ -27,6 +28,10 @@ export abstract class EdnScanner {
   readonly source: TextSource
   pos = 0
   protected text = ''
+  /** The number of values that the current attempt of `element` has read or skipped. */
+  #elements = 0
+  /** The number of enclosing forms that are being discarded. */
+  #discarding = 0
 
   constructor(source: TextSource) {
     this.source = source
@@ -37,6 +42,8 @@ export abstract class EdnScanner {
     const result = this.source.retry(() => {
       this.text = this.source.text
       this.pos = this.source.at
+      this.#elements = 0
+      this.#discarding = 0
       return parse()
     })
     this.source.at = this.pos
@@ -58,8 +65,10 @@ export abstract class EdnScanner {
       if (characterClasses[code] === isSpace) this.pos++
       else if (code === semicolon) this.#skipComment()
       else if (code === caret || (code === hash && this.codeAt(this.pos + 1) === underscore)) {
+        if (++this.#discarding > nestingMax) this.fail(deepNestingMessage)
         this.pos += code === caret ? 1 : 2
         this.skipValue()
+        this.#discarding--
       } else return
     }
   }
@@ -68,6 +77,7 @@ export abstract class EdnScanner {
   skipValue(): void {
     const open: number[] = []
     for (;;) {
+      this.countElement()
       this.skip()
       this.skipTags()
       const code = this.code()
@@ -114,6 +124,11 @@ export abstract class EdnScanner {
 
   fail(message: string, offset: number = this.pos): never {
     this.source.fail(offset, message)
+  }
+
+  /** Counts one value, and checks the limits periodically. */
+  protected countElement(): void {
+    if ((++this.#elements & 0xffff) === 0) this.source.requireRoom(this.pos - this.source.at, this.#elements)
   }
 
   protected codeAt(offset: number): number {

@@ -102,7 +102,7 @@ describe('the EDN reader', () => {
     ['"a\\q"', 'h:1:3: found \\q, expected an escape such as \\n, \\" or \\u0041'],
     ['\\nope', 'h:1:1: found \\nope, expected a character such as \\a or \\newline'],
     ['', 'h:1:1: the file ends, expected a value; it may be truncated'],
-    ['['.repeat(600), 'h:1:513: found values nested more than 512 levels deep, expected plain data'],
+    ['['.repeat(600), 'h:1:513: found values nested more than 512 levels deep, expected plain data; flatten the value'],
   ])('rejects %j', (text, message) => {
     expect(errorOf(() => read(text))).toBe(`history-syntax ${message}`)
   })

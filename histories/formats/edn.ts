@@ -9,10 +9,8 @@ import { keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { parseEdnNumber } from './edn-number.ts'
 import { apostrophe, backslash, characterClasses, closers, colon, EdnScanner, hash, quote } from './edn-scanner.ts'
+import { deepNestingMessage, longNumberMessage, nestingMax, numberLengthMax } from './read-limits.ts'
 import { needMore, quoted } from './text-source.ts'
-
-/** Deeper nesting is rejected, so that recursion over a value cannot overflow the stack. */
-export const nestingMax = 512
 
 const namedCharacters: Readonly<Record<string, string>> = {
   newline: '\n',
@@ -39,6 +37,7 @@ export class EdnReader extends EdnScanner {
   }
 
   value(): Value {
+    this.countElement()
     this.skip()
     const code = this.code()
     switch (code) {
@@ -95,6 +94,7 @@ export class EdnReader extends EdnScanner {
   #anyNumber(): Value {
     const start = this.pos
     const token = this.token()
+    if (token.length > numberLengthMax) this.fail(longNumberMessage, start)
     return parseEdnNumber(token) ?? this.fail(`found ${quoted(token)}, expected a number that a double can hold, or an integer`, start)
   }
 
@@ -131,6 +131,8 @@ export class EdnReader extends EdnScanner {
       if (at + 5 >= text.length && !this.source.ended) throw needMore
       const character = /^[\da-fA-F]{4}$/.test(hex) ? String.fromCharCode(Number.parseInt(hex, 16)) : escapes[letter]
       if (character === undefined) this.fail(`found \\${quoted(letter)}, expected an escape such as \\n, \\" or \\u0041`, at)
+      // Each concatenation allocates as much as an element does.
+      this.countElement()
       value += text.slice(from, at) + character
       at += 1 + hex.length
       from = at + 1
@@ -216,7 +218,7 @@ export class EdnReader extends EdnScanner {
   }
 
   #enter(start: number): void {
-    if (++this.#depth > nestingMax) this.fail(`found values nested more than ${nestingMax} levels deep, expected plain data`, start)
+    if (++this.#depth > nestingMax) this.fail(deepNestingMessage, start)
   }
 
   #failUnclosed(start: number, closer: number): never {

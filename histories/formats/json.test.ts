@@ -74,7 +74,7 @@ describe('the JSON reader', () => {
     ['[01]', 'h:1:2: found 01, expected a value'],
     ['[nul]', 'h:1:2: found nul, expected a value'],
     ['', 'h:1:1: the file ends, expected a value; it may be truncated'],
-    ['['.repeat(600), 'h:1:513: found values nested more than 512 levels deep, expected plain data'],
+    ['['.repeat(600), 'h:1:513: found values nested more than 512 levels deep, expected plain data; flatten the value'],
   ])('rejects %j', (text, message) => {
     expect(errorOf(() => read(text))).toBe(`history-syntax ${message}`)
   })

@@ -3,17 +3,22 @@
  * integers, which `JSON.parse` would round, and for malformed text, to locate the error.
  */
 import type { Value } from '../../properties/index.ts'
-import { nestingMax } from './edn.ts'
+import { deepNestingMessage, longNumberMessage, nestingMax, numberLengthMax } from './read-limits.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
 const quote = 34
 const backslash = 92
+
+/** Shorter values cannot reach a limit. */
+const uncheckedLengthMax = 1 << 16
 
 export class JsonReader {
   readonly source: TextSource
   /** The numbers of objects and keys in the most recently scanned value, used to detect duplicate keys. */
   #objects = 0
   #keys = 0
+  /** An upper bound on the number of elements in that value. */
+  #elements = 0
 
   constructor(source: TextSource) {
     this.source = source
@@ -45,6 +50,7 @@ export class JsonReader {
     if (this.code() < 0) this.unexpected('a value')
     const length = Math.max(1, this.#scanLength())
     const { source } = this
+    if (length > uncheckedLengthMax) source.requireRoom(length, this.#elements)
     const text = source.text.slice(source.at, source.at + length)
     const value = /\d{16}|\de\+?\d{3}/i.test(text) ? this.#parseExactly(text) : this.#parse(text)
     source.at += length
@@ -81,6 +87,7 @@ export class JsonReader {
     let inString = false
     this.#objects = 0
     this.#keys = 0
+    this.#elements = 0
     for (let length = 0; ; ) {
       const { text, at } = source
       for (let offset = at + length; offset < text.length; offset++) {
@@ -104,6 +111,7 @@ export class JsonReader {
           case 91:
           case 123:
             if (code === 123) this.#objects++
+            this.#elements++
             // A bracket in an impossible position means that the previous value is unterminated. Stop, or the rest of the file would be
             // buffered.
             if (++depth > nestingMax || (offset > at && !mayOpen(text, offset))) return offset + 1 - at
@@ -113,6 +121,9 @@ export class JsonReader {
             if (--depth <= 0) return offset + (depth < 0 ? 0 : 1) - at
             break
           case 44:
+            if (depth === 0) return offset - at
+            this.#elements++
+            break
           case 32:
           case 10:
           case 13:
@@ -123,6 +134,7 @@ export class JsonReader {
       }
       // The buffer ended inside the value: read more text and resume.
       if (source.ended) return text.length - at
+      source.requireRoom(text.length - at, this.#elements)
       source.fill()
     }
   }
@@ -174,7 +186,7 @@ function mayOpen(text: string, offset: number): boolean {
  * @param fail called with the offset of a syntax error
  */
 export function parseJson(text: string, fail: (offset: number, message: string) => never): Value {
-  const token = /[ \t\r\n]*(?:([{}[\],:])|("[^"\\]*(?:\\.[^"\\]*)*")|([^\s{}[\],:"]+)|$|)/sy
+  const token = /[ \t\r\n]*([{}[\],:"]|[^\s{}[\],:"]*)/y
   let start = 0
   let mark = ''
   let depth = 0
@@ -184,10 +196,15 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
   return result
 
   function advance(): void {
-    const at = token.lastIndex
-    const match = token.exec(text)
-    mark = match?.[1] ?? match?.[2] ?? match?.[3] ?? ''
-    start = match === null ? at : token.lastIndex - mark.length
+    mark = token.exec(text)?.[1] ?? ''
+    start = token.lastIndex - mark.length
+    if (mark === '"') {
+      // A regular expression would overflow the stack on a string with millions of escapes.
+      let end = start + 1
+      while (end < text.length && text.charCodeAt(end) !== quote) end += text.charCodeAt(end) === backslash ? 2 : 1
+      mark = end < text.length ? text.slice(start, end + 1) : ''
+      token.lastIndex = end + 1
+    }
     if (mark === '' && start < text.length) fail(start, 'unterminated string, expected "; the input may be truncated')
   }
 
@@ -195,13 +212,14 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
     if (mark === '[') return nested(list)
     if (mark === '{') return nested(record)
     if (mark.startsWith('"')) return string()
+    if (mark.length > numberLengthMax && /^-?\d/.test(mark)) fail(start, longNumberMessage)
     const read = parseLiteral(mark) ?? unexpected('a value')
     advance()
     return read.value
   }
 
   function nested(read: () => Value): Value {
-    if (++depth > nestingMax) fail(start, `found values nested more than ${nestingMax} levels deep, expected plain data`)
+    if (++depth > nestingMax) fail(start, deepNestingMessage)
     advance()
     const members = read()
     advance()

@@ -81,9 +81,10 @@ const polylinHeader = /^[ \t]*#[ \t]*([\w-]+)[ \t]*$/m
 /** Detects the EDN and JSON formats by their first characters. */
 function detectDocumentFormat(head: string, file: string): FormatName | null {
   // Skip leading whitespace and EDN comments.
-  const start = head.replace(/^(?:[\s,]+|;[^\n]*(?:\n|$))+/, '')
+  const firstLine = head.search(/^[ \t\v\f\u00a0\ufeff,]*[^\s,;]/m)
+  const start = firstLine === -1 ? '' : head.slice(firstLine).replace(/^[\s,]+/, '')
   if (/^\{\s*"/.test(start) || /^\[\s*\{\s*"[^"]*"\s*:/.test(start)) return jsonFormat(start, file)
-  if (/^[[(]?[\s,]*(?:;[^\n]*\n[\s,]*)*(?:#[a-zA-Z][\w.*/-]*\s*)?\{\s*:/.test(start)) return ednFormat(start)
+  if (/^[[(]?[\s,]*(?:;[^\n]*\n[\s,]*){0,9999}(?:#[a-zA-Z][\w.*/-]*\s*)?\{\s*:/.test(start)) return ednFormat(start)
   if (/^[[(][\s,]*(?:[\])]|$)/.test(start)) return 'jepsen-edn'
   if (/^[[(]?[\s,]*\[[\s,]*[^\s,]+[\s,]+:(?:invoke|ok|fail|info)\b/.test(start)) return 'jepsen-edn'
   return null
@@ -155,7 +156,7 @@ function formatOfEvent(line: string, file: string): FormatName | null {
 }
 
 /** Matches the start of an EDN or JSON event, but not the other data in log messages. */
-const documentEvent = /[:"]type"?[\s:]+[:"](?:invoke|ok|fail|info)\b|^\[+[^\s,\]]+[\s,]+:(?:invoke|ok|fail|info)\s|^\{\s*"counterpoint"/
+const documentEvent = /[:"]type"?[\s:]+[:"](?:invoke|ok|fail|info)\b|^\[[^\s,\]]+[\s,]+:(?:invoke|ok|fail|info)\s|^\{\s*"counterpoint"/
 
 /** Matches a JSON object with a start and an end time, but not a harness's configuration. */
 const jsonRow = /^\[?\{(?=.*"(?:op|operation|f)"\s*:)(?=.*"start\w*"\s*:)(?=.*"(?:end|duration|latency)\w*"\s*:)/i

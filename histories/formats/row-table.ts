@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module'
 import { isList, isRecord, type Value } from '../../core/value.ts'
 import { jsonItems } from './json.ts'
+import { valueLengthMax } from './read-limits.ts'
 import { guessField } from './row-names.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
@@ -104,7 +105,8 @@ export function readCsvTable(source: TextSource): RowTable {
     if (header === undefined) {
       header = cells
       names = cells.map((name, i) => name.replace(/^#\s*/, '') || `column ${i + 1}`)
-      const repeated = names.find((name, i) => names.indexOf(name) !== i)
+      const seen = new Set<string>()
+      const repeated = names.find((name) => seen.size === seen.add(name).size)
       if (repeated !== undefined) throw source.refuse(at, 1, `found two columns named ${quoted(repeated)}; rename one of them`)
     } else if (cells.length < header.findLastIndex((name) => name !== '') + 1 || cells.slice(names.length).some((cell) => cell !== '')) {
       const remedy = cells.length < names.length ? 'complete or remove the row' : 'quote the cells that contain the separator'
@@ -119,7 +121,9 @@ export function readCsvTable(source: TextSource): RowTable {
       trim: true,
       relax_quotes: true,
       relax_column_count: true,
+      max_record_size: valueLengthMax,
       on_record: (cells: string[], context) => {
+        source.requireTime(nextLine)
         addRecord(cells, nextLine)
         nextLine = line + context.lines
         return null

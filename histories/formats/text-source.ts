@@ -2,12 +2,22 @@
  * Decodes a stream of bytes into a sliding window of unread text, and tracks lines and columns. Memory use is bounded by the largest
  * element that a parser needs at once, not by the size of the file.
  */
+import type { Limits } from '../../core/budget.ts'
+import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { type DecodedChunk, TextFileDecoder } from '../../io/text-file.ts'
 import type { HistoryErrorCode } from '../../properties/index.ts'
+import { elementsMax, ReadLimitReached, valueLengthMax } from './read-limits.ts'
 
 /** The most bytes that are decoded at once, so that a huge chunk never becomes one string. */
 const maxPieceBytes = 1 << 20
+
+/** Reading this much takes negligible time and memory, so the limits apply only beyond it, and small files always reach the checker. */
+const freeBytes = 4 << 20
+
+/** Estimates of the memory that a value needs: for copies of its text, and for each parsed element. */
+const bytesPerCharacter = 8
+const bytesPerElement = 32
 
 /** Thrown by a parser that reaches the end of the window before the end of the file; see `TextSource.retry`. */
 export const needMore: unique symbol = Symbol('needMore')
@@ -36,6 +46,13 @@ export class TextSource {
   lineNumber = 0
   /** The lines skipped so far; null if there are none. */
   aside: SetAside | null = null
+  /** Whether an event was read since the last `fill`. If so, the time limit starts again. Set it only if the consumer enforces that limit. */
+  restartsClock = false
+  readonly #seconds: number
+  /** The most memory for one value, in bytes. */
+  readonly #valueBytesMax: number
+  #started = clock.now()
+  #bytesRead = 0
   readonly #pieces: Iterator<Uint8Array>
   readonly #decoder = new TextFileDecoder()
   #line = 1
@@ -44,8 +61,10 @@ export class TextSource {
   /** The offset of the newline that ends line `#line`, or the length of the window if it ends later. */
   #lineEnd = 0
 
-  constructor(chunks: Iterable<Uint8Array>, file: string) {
+  constructor(chunks: Iterable<Uint8Array>, file: string, limits: Limits = {}) {
     this.file = file
+    this.#seconds = limits.seconds ?? Number.POSITIVE_INFINITY
+    this.#valueBytesMax = Math.max((limits.megabytes ?? Number.POSITIVE_INFINITY) * 2 ** 20, bytesPerCharacter * freeBytes)
     this.#pieces = splitChunks(chunks)
   }
 
@@ -60,20 +79,51 @@ export class TextSource {
     return source
   }
 
-  /** Drops the consumed text and at least doubles the rest, unless the file ends. Doubling keeps repeated parsing attempts linear. */
+  /**
+   * Drops the consumed text and doubles the rest, unless the file or the longest allowed value ends first. Doubling keeps repeated parsing
+   * attempts linear. The unconsumed text must belong to one line or value, to which `requireRoom` applies.
+   */
   fill(): void {
+    if (this.restartsClock) this.#started = clock.now()
+    this.restartsClock = false
+    this.requireRoom(this.text.length - this.at, 0)
     this.locate(this.at)
     this.#lineStart -= this.at
     const rest = this.text.slice(this.at)
     this.at = 0
     const added: string[] = []
-    for (let length = 0; length <= rest.length && !this.ended; ) {
+    const wanted = Math.min(rest.length, Math.min(valueLengthMax, this.#valueBytesMax / bytesPerCharacter) - rest.length)
+    for (let length = 0; length <= wanted && !this.ended; ) {
       const { text: piece, isWhole } = this.#decodeNext()
       added.push(piece)
       length += piece.length
       if (!isWhole) this.#refuseBytes(rest + added.join(''))
     }
     this.#setWindow(rest + added.join(''))
+  }
+
+  /**
+   * Checks the limits for the line or value that starts at `at`. A parser calls it before it builds a large value, or while it does.
+   * @param length the number of characters so far
+   * @param elements the number of elements so far
+   * @throws HistoryError if the value is larger than any history may have
+   * @throws ReadLimitReached if the time is up, or the value would exceed the memory limit
+   */
+  requireRoom(length: number, elements: number): void {
+    if (length > valueLengthMax || elements > elementsMax) {
+      const size = length > valueLengthMax ? `${valueLengthMax / 2 ** 20} MiB` : `${elementsMax.toLocaleString('en-US')} elements`
+      this.fail(this.at, `the line or value that starts here has more than ${size}; close any open quote or bracket, or record less in it`)
+    }
+    if (bytesPerCharacter * length + bytesPerElement * elements > this.#valueBytesMax) this.#stop('memory')
+    this.requireTime()
+  }
+
+  /**
+   * @param line the line to report, if it is not that of `at`
+   * @throws ReadLimitReached if the time is up
+   */
+  requireTime(line?: number): void {
+    if (this.#bytesRead > freeBytes && clock.now() - this.#started > 1000 * this.#seconds) this.#stop('time', line)
   }
 
   /** Returns the 1-based line of an offset, and sets `column`. Offsets must not go back to an earlier line. */
@@ -97,6 +147,8 @@ export class TextSource {
     const start = this.at
     if (end < 0 && start === this.text.length) return null
     this.lineNumber++
+    const length = (end < 0 ? this.text.length : end) - start
+    if (length > maxPieceBytes) this.requireRoom(length, countWords(this.text, start, start + length))
     if (end < 0) {
       this.at = this.text.length
       return this.text.slice(start)
@@ -153,6 +205,11 @@ export class TextSource {
     return new HistoryError(code, `${this.file}:${line}:${column}: ${message}`)
   }
 
+  #stop(limit: 'time' | 'memory', line?: number): never {
+    const location = line === undefined ? `${this.locate(this.at)}:${this.column}` : `${line}:1`
+    throw new ReadLimitReached(limit, `${this.file}:${location}`)
+  }
+
   #newlineFrom(offset: number): number {
     const newline = this.text.indexOf('\n', offset)
     return newline < 0 ? this.text.length : newline
@@ -174,6 +231,7 @@ export class TextSource {
   #decodeNext(): DecodedChunk {
     const { done, value } = this.#pieces.next()
     if (done) this.ended = true
+    else this.#bytesRead += value.length
     return this.#decoder.decode(done ? undefined : value)
   }
 }
@@ -182,6 +240,19 @@ export class TextSource {
 export function quoted(text: string): string {
   const line = text.replace(/[\p{Cc}\s]+/gu, ' ')
   return line.length <= 40 ? line : `${line.slice(0, 39)}…`
+}
+
+/** Estimates the number of elements in a line by counting its runs of spaces, commas and semicolons. */
+function countWords(text: string, from: number, to: number): number {
+  let words = 0
+  let wasSeparator = true
+  for (let at = from; at < to; at++) {
+    const code = text.charCodeAt(at)
+    const isSeparator = code <= 32 || code === 44 || code === 59
+    if (wasSeparator && !isSeparator) words++
+    wasSeparator = isSeparator
+  }
+  return words
 }
 
 function* splitChunks(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {

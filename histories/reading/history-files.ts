@@ -60,6 +60,7 @@ export function historyName(path: string, { file = path, merge = [] }: ReadFileO
 /**
  * Opens a history, merging `options.merge` into it.
  * @param streams whether to yield events as they are read, in which case an unsorted file is an `OrderError`
+ * @param isTimedByConsumer whether the consumer enforces the time limit between events, so that reading limits only the time for each
  * @throws HistoryError with the file and the source location
  */
 export function openHistoryFiles(
@@ -67,6 +68,7 @@ export function openHistoryFiles(
   options: ReadFileOptions,
   streams: boolean,
   notes: ReadNotes = new ReadNotes(),
+  isTimedByConsumer: boolean = streams,
 ): HistoryFiles {
   const { merge = [], onProgress } = options
   const parts = [{ path, file: options.file ?? path }, ...merge]
@@ -84,7 +86,11 @@ export function openHistoryFiles(
   const [first] = opens as [OpenFile]
   let isSorted = merged !== null
   const isOneClient = (): boolean => merged === null && first.clients.isOneClient
-  const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> => tap(open.events, () => count++)
+  const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> =>
+    tap(open.events, () => {
+      count++
+      if (isTimedByConsumer) open.restartClock()
+    })
   /** Reads all events before it yields the first. */
   function* readSorted(): Generator<HistoryEvent<Value>, void, undefined> {
     if (merged !== null) {

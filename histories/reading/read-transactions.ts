@@ -68,7 +68,7 @@ export function readTransactionsWith(
 ): { readonly open: OpenHistory; readonly read: ReadTransactions } {
   const file = historyName(path, options)
   const attempt = (streams: boolean): ReturnType<typeof readTransactionsWith> & { readonly isExact: boolean } => {
-    const open = openHistoryFiles(path, options, streams, notes)
+    const open = openHistoryFiles(path, options, streams, notes, false)
     const read = buildTransactionTable(open, options, file, streams ? null : open.ties)
     const isExact = !open.ties.hasOpenTies && !open.found().needsIndexOrder
     return { open, read: { ...read, warnings: describeUnusedReadOptions(open, options) }, isExact }

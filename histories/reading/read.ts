@@ -4,6 +4,7 @@
  * The pipeline: detect the format, parse raw events, inspect their non-standard fields, infer tuples and the time unit from the first
  * events, validate each event, and arrange events with equal times.
  */
+import type { Limits } from '../../core/budget.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import type { History, HistoryEvent, Reading, Value } from '../../properties/index.ts'
@@ -52,6 +53,8 @@ export interface ReadOptions {
   readonly renumber?: boolean
   /** Maps the columns and codes of a CSV or JSON file to fields and operations. */
   readonly map?: FieldMap
+  /** The time for reading, and the memory for a single line or value. Reaching either throws `LimitReached`. Unlimited by default. */
+  readonly limits?: Limits
 }
 
 export const readOptionNames: OptionNames<ReadOptions> = {
@@ -62,6 +65,7 @@ export const readOptionNames: OptionNames<ReadOptions> = {
   timeUnit: true,
   renumber: true,
   map: true,
+  limits: true,
 }
 
 /** A history that is being read. `line`, `annotations`, `setAside`, `mended` and `warnings` reflect the events consumed so far. */
@@ -104,6 +108,8 @@ export interface OpenFile extends OpenHistory {
   /** The `index` field of the most recently yielded event. */
   readonly fileIndex: number | undefined
   readonly close: () => void
+  /** Starts the time limit for reading again. A consumer that enforces the limit itself calls this after each event. */
+  readonly restartClock: () => void
 }
 
 /** State that the files of one history share. */
@@ -160,7 +166,7 @@ export function readHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
   return { ...publicFields(file), events: history, history, isSorted }
 }
 
-function publicFields({ times, clients, ties, fileIndex, close, ...open }: OpenFile): OpenHistory {
+function publicFields({ times, clients, ties, fileIndex, close, restartClock, ...open }: OpenFile): OpenHistory {
   return open
 }
 
@@ -183,7 +189,7 @@ export function readInOrder(
 
 /** Opens a history whose events come in the order of its lines, except that neighbours with equal times are arranged. */
 export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, shared: SharedReadState = {}): OpenFile {
-  const source = new TextSource(chunks, options.file)
+  const source = new TextSource(chunks, options.file, options.limits)
   try {
     return buildReader(source, options, shared)
   } catch (error) {
@@ -194,7 +200,7 @@ export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, sha
 
 /** The specification that the beginning of a file names, without reading its events; null if it names none. */
 export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOptions): string | null {
-  const source = new TextSource(chunks, options.file)
+  const source = new TextSource(chunks, options.file, options.limits)
   try {
     return detectFormat(source, options).model
   } finally {
@@ -301,6 +307,9 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
     times,
     clients,
     close: () => source.close(),
+    restartClock: () => {
+      source.restartsClock = true
+    },
   }
 }
 

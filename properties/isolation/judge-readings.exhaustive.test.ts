@@ -44,13 +44,13 @@ describe('registers that are rewritten with their initial value', () => {
     const seen = { holds: 0, violated: 0, several: 0 }
     const histories = transactionsArb({ kind: 'register', transactionsMax: 5, keys: 2, ordersMax: 30, faults: true })
     fc.assert(
-      fc.property(histories, fc.constantFrom(null, 0), fc.constantFrom(1, 2), (transactions, initial, value) => {
+      fc.property(histories, fc.constantFrom(null, 0), fc.subarray([1, 2, 3, 4], { minLength: 1 }), (transactions, initial, values) => {
         const given = transactions.map((transaction): Transaction => {
-          const steps = transaction.steps.map((step) => (step.value === value ? { ...step, value: initial } : step))
+          const steps = transaction.steps.map((step) => (values.includes(step.value as number) ? { ...step, value: initial } : step))
           return { ...transaction, steps }
         })
         const readings = initialReadings(given, initial)
-        fc.pre(readings.length <= 16)
+        fc.pre(readings.length <= 36)
         fc.pre(given.some(({ status, steps }) => status === 'committed' && steps.some(({ f }) => f === 'write')))
         const expected = readings.map((reading) => referenceLevels(reading))
         const { levels } = judgeIsolation(tableOf(given, { initial }), { levels: isolationLevels })

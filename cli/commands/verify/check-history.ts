@@ -12,7 +12,7 @@ import { isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
 import { loadSpec } from './load-spec.ts'
-import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
+import { flagOf, type VerifyFlags } from './options.ts'
 
 export const workloadNames = Object.keys(workloads) as WorkloadName[]
 
@@ -51,7 +51,6 @@ function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found
   return describeUnusedOptions([
     ['--merge', flags.merge === true && merge.length === 0, 'there is only one file'],
     ['--algorithm', flags.algorithm === 'general' && !searches, 'it applies only to linearizability'],
-    ['--time', flags.time !== defaultTimeMs && kind === 'workload', 'invariant checks have no time limit'],
     ...(['k', 'delta', 'quiet'] as const).map(
       (name) => [flagOf(name), flags[name] !== undefined && kind !== 'operations', onlyOperations] as const,
     ),
@@ -75,9 +74,8 @@ function hasTransactions({ path, file, merge }: HistorySource, flags: VerifyFlag
   const [isIsolationLevel, isOperationLevel] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
   // The level decides only if it belongs to exactly one kind; `causal` belongs to both.
   if (isIsolationLevel !== isOperationLevel) return isIsolationLevel === true
-  return [{ path, file }, ...merge].some(
-    (part) => historyKind(part.path, { file: part.file, ...pick(flags, ['format', 'map', 'timeUnit', 'renumber']) }) === 'transactions',
-  )
+  const options = { ...pick(flags, ['format', 'map', 'timeUnit', 'renumber']), limits: limitsOf(flags) }
+  return [{ path, file }, ...merge].some((part) => historyKind(part.path, { ...options, file: part.file }) === 'transactions')
 }
 
 async function checkOperations(
@@ -139,14 +137,10 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
       'bad-option',
       `--level ${level}: ${model} supports only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
     )
-  rejectFlags(
-    flags,
-    ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'],
-    'levels other than invariant',
-  )
+  rejectFlags(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'anomalies', 'graph'], 'levels other than invariant')
   const options = pick(flags, ['format', 'map', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
-  return verifyWorkloadFile(path, { ...options, ...(model && { model }), file, merge, onProgress })
+  return verifyWorkloadFile(path, { ...options, ...(model && { model }), limits: limitsOf(flags), file, merge, onProgress })
 }
 
 function selectLevels<Level extends string>(levels: readonly Level[], name: string): readonly Level[] {

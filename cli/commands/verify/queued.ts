@@ -22,7 +22,7 @@ import { packageBuild } from '../../package.ts'
 import { loadSpec } from './load-spec.ts'
 import type { VerifyFlags } from './options.ts'
 import type { CheckedHistory, HistoryJobOptions, HistoryOutcome } from './remote-job.ts'
-import { exitStatusOf, reportDocument, reportFiles } from './report.ts'
+import { exitStatusOf, reportDocument, reportFiles, toUncheckedFile } from './report.ts'
 import { formatFileLine } from './verdicts.ts'
 
 /** The payload of a queue job: a history's files and the options for checking it. */
@@ -71,7 +71,7 @@ export async function verifyQueued(
       io.stderr.write(`error: ${visible(outcome.unread)}\n`)
       return
     }
-    const one = 'failed' in outcome ? toFailedResult(files.join(' + '), outcome.failed) : outcome
+    const one = 'failed' in outcome ? { ...toUncheckedFile(files.join(' + '), outcome.failed), text: null } : outcome
     judged.push(one)
     if (!json && !isSingle) io.stdout.write(formatFileLine(one.summary, printing, io.stdout.isTTY))
   }
@@ -129,13 +129,6 @@ export async function verifyQueued(
   )
   if (outage !== null && status !== exitStatus.violated) throw outage
   return status
-}
-
-/** Builds the `unknown` result for a history whose job failed. */
-function toFailedResult(file: string, why: string): CheckedHistory {
-  const judged = { level: 'consistency', verdict: 'unknown' } as const
-  const summary = { file, verdict: judged.verdict, judged, extent: 'not checked', seconds: 0, allSeconds: 0, skippedLines: 0, why }
-  return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why }, text: null }
 }
 
 /** @throws HistoryError if the file cannot be read or exceeds `maxMegabytes` */

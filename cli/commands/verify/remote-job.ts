@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { z } from 'zod'
 import { isUserError, UserError } from '../../../core/errors.ts'
 import { isHistoryError } from '../../../core/history-error.ts'
+import { ReadLimitReached } from '../../../histories/formats/read-limits.ts'
 import { jsonText } from '../../../histories/verdicts/verdict-document.ts'
 import type { Io, TextOutputOptions } from '../../io.ts'
 import { digestLateFiles, type WithLateFiles } from '../../jobs/snapshot.ts'
@@ -96,6 +97,7 @@ export async function runHistoryJob({ parts, flags, printing, edition }: History
     }
   } catch (error) {
     if (isHistoryError(error)) return { unread: error.message }
+    if (error instanceof ReadLimitReached) return { failed: error.message }
     if (isUserError(error)) return { refused: error.message }
     throw error
   }

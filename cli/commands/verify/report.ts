@@ -10,26 +10,31 @@ import { shellQuote } from '../../output/reproduce.ts'
 import { formatBytes } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './reproduce.ts'
-import { type FileSummary, formatTotals, formatVerdictReport, summaryOf } from './verdicts.ts'
+import { type FileSummary, formatFileLine, formatTotals, formatVerdictReport, summaryOf } from './verdicts.ts'
 
 export interface VerifyResults {
   /** The paths as the user wrote them. With `--merge`, they are the parts of one history. */
   readonly files: readonly string[]
   readonly found: readonly AnyVerdict[]
+  /** The histories whose reading was stopped by a limit. */
+  readonly stopped: readonly CheckedFile[]
   /** One message for each file that could not be read. */
   readonly errors: readonly string[]
 }
 
 export async function reportResults(
-  { files, found, errors }: VerifyResults,
+  { files, found, stopped, errors }: VerifyResults,
   flags: VerifyFlags,
   printing: TextOutputOptions,
   io: Io,
 ): Promise<void> {
   const { json, graph, html } = flags
   const [first] = found
-  const only = files.length === 1 || flags.merge ? first : undefined
-  if (only === undefined) return reportFiles(found.map(toCheckedFile), errors, flags, printing, io)
+  const isSingle = files.length === 1 || flags.merge
+  const [unread] = stopped
+  if (isSingle && unread) return reportDocument(unread.document, () => formatFileLine(unread.summary, printing, false), flags, io)
+  const only = isSingle ? first : undefined
+  if (only === undefined) return reportFiles([...found.map(toCheckedFile), ...stopped], errors, flags, printing, io)
   const print = (text: string): void => {
     if (!json) io.stdout.write(text)
   }
@@ -55,6 +60,13 @@ export interface CheckedFile {
 
 export function toCheckedFile(found: AnyVerdict): CheckedFile {
   return { summary: summaryOf(found), document: anyDocument(found) }
+}
+
+/** Returns the unknown result of a history whose check could not start or finish. */
+export function toUncheckedFile(file: string, why: string): CheckedFile {
+  const judged = { level: 'consistency', verdict: 'unknown' } as const
+  const summary = { file, verdict: judged.verdict, judged, extent: 'not checked', seconds: 0, allSeconds: 0, skippedLines: 0, why }
+  return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why } }
 }
 
 export function reportFiles(

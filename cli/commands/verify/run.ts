@@ -5,13 +5,14 @@ import { UserError } from '../../../core/errors.ts'
 import { isHistoryError } from '../../../core/history-error.ts'
 import { formatCount } from '../../../core/text/quantities.ts'
 import { visible } from '../../../core/text/text.ts'
+import { ReadLimitReached } from '../../../histories/formats/read-limits.ts'
 import { clock, type Io, textOptionsFor } from '../../io.ts'
 import { looksLikeFile } from '../../loading/load-model.ts'
 import { type InputFile, inputPath, type OutputFile, redirectForOutputs, validateOutputs } from '../../output/files.ts'
 import { progressLine, silentProgress } from '../../output/progress.ts'
 import { checkHistory, loadSpecFromFlags, validateLevelOptions } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
-import { exitStatusOf, reportResults } from './report.ts'
+import { type CheckedFile, exitStatusOf, reportResults, toUncheckedFile } from './report.ts'
 import { formatFileLine, summaryOf } from './verdicts.ts'
 
 export async function runVerify(files: readonly string[], flags: VerifyFlags, baseIo: Io): Promise<number> {
@@ -24,6 +25,7 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, ba
     return (await import('./queued.ts')).verifyQueued(histories, { ...flags, queue: flags.queue }, printing, io)
   const progress = flags.json ? silentProgress() : progressLine(io.stderr, 'bfs', clock(io))
   const found: AnyVerdict[] = []
+  const stopped: CheckedFile[] = []
   const errors: string[] = []
   for (const parts of histories) {
     const name = parts.join(' + ')
@@ -38,14 +40,20 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, ba
       if (!flags.json && histories.length > 1) io.stdout.write(formatFileLine(summaryOf(verdict), printing, io.stdout.isTTY))
     } catch (error) {
       progress.clear()
+      if (error instanceof ReadLimitReached) {
+        const result = toUncheckedFile(name, error.message)
+        stopped.push(result)
+        if (!flags.json && histories.length > 1) io.stdout.write(formatFileLine(result.summary, printing, io.stdout.isTTY))
+        continue
+      }
       if (!isHistoryError(error) || histories.length === 1) throw error
       // With several files, an unreadable one must not hide the results of the others.
       errors.push(error.message)
       io.stderr.write(`error: ${visible(error.message)}\n`)
     }
   }
-  await reportResults({ files, found, errors }, flags, printing, io)
-  return exitStatusOf(found.map(summaryOf), errors)
+  await reportResults({ files, found, stopped, errors }, flags, printing, io)
+  return exitStatusOf([...found.map(summaryOf), ...stopped.map(({ summary }) => summary)], errors)
 }
 
 /** Validates the output options, and that no output overwrites an input. Returns the `Io` to print with. */

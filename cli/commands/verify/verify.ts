@@ -60,7 +60,7 @@ export const defineVerify: Command = (command, io, end) => {
         .argParser(parseDuration)
         .default(defaultTimeMs, '1m'),
     )
-    .option('--memory <size>', 'maximum memory for the search, such as 500m or 4g', parseBytes)
+    .option('--memory <size>', 'maximum memory for the search and for reading one value, such as 500m or 4g', parseBytes)
     .addOption(
       new Option('--algorithm <name>', 'general always uses search; auto uses a polynomial-time algorithm if one applies')
         .choices(['auto', 'general'])

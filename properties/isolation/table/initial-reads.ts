@@ -1,6 +1,11 @@
 /** Handles reads of a register's initial value when a transaction also writes that value, as a deletion writes null. */
 import { aborted, initialVersion, type TransactionTable, writeStep } from './transaction-table.ts'
 
+/** Returns the versions of all writes of an initial value to a key, given the first. */
+export function deletionsOf({ repeatedDeletions }: TransactionTable, first: number): readonly number[] {
+  return repeatedDeletions?.get(first) ?? [first]
+}
+
 /**
  * Resolves the reads for which only one version is possible, updating `table.version` in place. A read after the transaction's own write of
  * the value observed that write. A read never observed an aborted write. A write that began after the reader ended remains possible,
@@ -29,11 +34,11 @@ export function resolveInitialReads(table: TransactionTable, reads: Int32Array):
   }
   return reads.filter((read, i) => {
     const t = reader[i] as number
-    const write = versions.writer[version[read] as number] as number
-    const writer = versions.transaction[version[read] as number] as number
-    if (own[i] === write) return false
-    if (own[i] === -1 && writer !== t && status[writer] !== aborted) return true
-    version[read] = initialVersion
+    const deletions = deletionsOf(table, version[read] as number)
+    const isVisible = (writer: number): boolean => writer !== t && status[writer] !== aborted
+    if (own[i] === -1 && deletions.some((deletion) => isVisible(versions.transaction[deletion] as number))) return true
+    const written = version[own[i] as number] ?? initialVersion
+    version[read] = deletions.includes(written) ? written : initialVersion
     return false
   })
 }

@@ -33,6 +33,14 @@ export class PairInterner {
     return this.count - 1
   }
 
+  /** Assigns another ID to a pair that is present. `find` and `intern` keep returning its first ID. */
+  duplicate(id: number): number {
+    this.left.push(this.left.array[id] as number)
+    this.right.push(this.right.array[id] as number)
+    if (2 * this.count >= this.#buckets.length) this.#grow()
+    return this.count - 1
+  }
+
   #bucketOf(left: number, right: number): number {
     const buckets = this.#buckets
     const mask = buckets.length - 1
@@ -48,11 +56,9 @@ export class PairInterner {
 
   #grow(): void {
     this.#buckets = new Int32Array(2 * this.#buckets.length)
-    const mask = this.#buckets.length - 1
     for (let number = 0; number < this.count; number++) {
-      let bucket = hashPair(this.left.array[number] as number, this.right.array[number] as number) & mask
-      while (this.#buckets[bucket] !== 0) bucket = (bucket + 1) & mask
-      this.#buckets[bucket] = number + 1
+      const bucket = this.#bucketOf(this.left.array[number] as number, this.right.array[number] as number)
+      if (this.#buckets[bucket] === 0) this.#buckets[bucket] = number + 1
     }
   }
 }

@@ -126,6 +126,7 @@ export class TableBuilder {
   readonly #lists = new ListReads()
   /** The steps that read a register's initial value when that value is also written to it. */
   readonly #initialReads = new GrowingArray(Int32Array)
+  readonly #repeatedDeletions = new Map<number, number[]>()
   #hasTimes = true
 
   constructor(options: TransactionTableOptions = {}) {
@@ -137,8 +138,8 @@ export class TableBuilder {
 
   /**
    * Appends a transaction.
-   * @throws HistoryError `history-events` if a value is written twice to a key, a key is both written and appended to, or a position is
-   * invalid; `history-operation` for an unknown step kind or status; `not-plain-data` for an unsupported value
+   * @throws HistoryError `history-events` if a value other than the initial one is written twice to a key, a key is both written and
+   * appended to, or a position is invalid; `history-operation` for an unknown step kind or status; `not-plain-data` for an unsupported value
    */
   add(transaction: Transaction): void {
     requireTransaction(transaction, this.#status.length)
@@ -180,6 +181,7 @@ export class TableBuilder {
       lists,
       keys: Array.from({ length: this.#keys.count }, (_, key) => this.#keyValue(key)),
       versions: this.#buildVersions(),
+      ...(this.#repeatedDeletions.size > 0 && { repeatedDeletions: this.#repeatedDeletions }),
     }
     return { ...table, initialReads: resolveInitialReads(table, this.#initialReads.take()) }
   }
@@ -233,11 +235,27 @@ export class TableBuilder {
   #addWrite(f: 'write' | 'append', key: number, value: Value, transaction: number): void {
     const flags = this.#flag(key, f === 'write' ? isWritten : isAppended)
     if ((flags & (isWritten | isAppended)) === (isWritten | isAppended)) throw this.#mixedKindsError(key, f, transaction)
-    const version = this.#versionOf(key, this.#codes.codeOf(value))
-    if (this.#writer.array[version] !== -1) throw this.#duplicateWriteError(f, version, transaction)
+    const code = this.#codes.codeOf(value)
+    let version = this.#versionOf(key, code)
+    if (this.#writer.array[version] !== -1) {
+      const isDeletion = f === 'write' && (value === null || (code === this.#initialCode && !this.#explicitSetup))
+      if (!isDeletion) throw this.#duplicateWriteError(f, version, transaction)
+      version = this.#repeatDeletion(version)
+    }
     this.#writer.array[version] = this.#kind.length
     this.#writerTransaction.array[version] = transaction
     this.#addStep(f === 'write' ? writeStep : appendStep, key, version)
+  }
+
+  /** Returns a new version with the key and value of an earlier deletion. */
+  #repeatDeletion(first: number): number {
+    const version = this.#versions.duplicate(first)
+    this.#writer.push(-1)
+    this.#writerTransaction.push(-1)
+    const deletions = this.#repeatedDeletions.get(first) ?? [first]
+    deletions.push(version)
+    this.#repeatedDeletions.set(first, deletions)
+    return version
   }
 
   #flag(key: number, flag: number): number {

@@ -49,9 +49,13 @@ export interface TransactionTable {
   readonly versions: Versions
   /**
    * The steps of ambiguous reads, which observed either the initial version or a write of the same value. Their `version` entry is the
-   * write's. Absent means none.
+   * first such write's. Absent means none.
    */
   readonly initialReads?: Int32Array
+  /**
+   * If the initial value is written to a key several times, each write has its own version. This maps the first of them to all of them.
+   */
+  readonly repeatedDeletions?: ReadonlyMap<number, readonly number[]>
 }
 
 export interface Versions {

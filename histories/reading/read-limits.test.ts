@@ -1,0 +1,74 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { afterAll, describe, expect, it } from 'vitest'
+import { fileChunks } from './file-chunks.ts'
+import { type ReadOptions, readHistory } from './read.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'counterpoint-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const json = '{"process":0,"type":"invoke","f":"write","value":'
+const edn = '{:process 0 :type :invoke :f :write :value '
+
+/** Reads a file that never ends, so the test passes only if a limit stops the reading. */
+function readEndless(start: string, repeated: string, limits: ReadOptions['limits'] = {}): void {
+  const chunk = Buffer.from(repeated.repeat(2 ** 18))
+  function* chunks(): Generator<Uint8Array> {
+    yield Buffer.from(start)
+    for (;;) yield chunk
+  }
+  readHistory(chunks(), { file: 'h', limits })
+}
+
+describe('reading', () => {
+  it.each([
+    ['a JSON string', `${json}"`, 'a', 1],
+    ['a JSON list', `${json}[`, '[],', 1],
+    ['an EDN list', `${edn}[`, '1 ', 1],
+    ['a nested EDN field', `${edn}1 :other `, '[', 1],
+    ['a line', '# queue\nenq 1 0 5\nenq ', '1 ', 3],
+    ['a CSV row', 'client,op,value,start,end\n0,write,1,0,1\n0,write,', 'a', 3],
+  ])('stops at the time and memory limits inside %s', (_, start, repeated, line) => {
+    expect(() => readEndless(start, repeated, { megabytes: 10 })).toThrow(`h:${line}:1: reading was stopped by the memory limit`)
+    expect(() => readEndless(start, repeated, { seconds: 0 })).toThrow(`h:${line}:1: reading was stopped by the time limit`)
+  })
+
+  it('rejects a value beyond a fixed limit with its location', () => {
+    expect(() => readEndless(`${json}"`, 'a')).toThrow('h:1:1: the line or value that starts here has more than 64 MiB')
+    expect(() => readEndless(`${json}[`, '1,')).toThrow('h:1:1: the line or value that starts here has more than 10,000,000 elements')
+    expect(() => readEndless(edn, '^')).toThrow('nested more than 512 levels deep')
+    for (const start of [json, edn])
+      expect(() => readHistory([Buffer.from(`${start}${'1'.repeat(10_001)}}`)], { file: 'h' })).toThrow('more than 10,000 characters')
+  })
+
+  it('reports an unknown format for endless brackets or comments', () => {
+    for (const repeated of ['[', ';\n']) expect(() => readEndless('', repeated)).toThrow('unknown format')
+  })
+
+  it.each([json, edn])('accepts a million elements within 100 MiB after %s', (start) => {
+    const text = `${start}[${Array.from({ length: 1e6 }, (_, i) => i).join(',')}]}`
+    expect(readHistory([Buffer.from(text)], { file: 'h', limits: { megabytes: 100 } }).history[0]?.value).toHaveLength(1e6)
+  })
+
+  it.each([
+    [`${json}"${'a'.repeat(50_000)}"}`, ','],
+    [`${edn}"${'a'.repeat(50_000)}"}`, ' '],
+  ])('does not count the collection of all events as one value (%#)', (event, separator) => {
+    const text = `[${Array.from({ length: 120 }, (_, i) => event.replace('0', String(i))).join(separator)}]`
+    expect(readHistory([Buffer.from(text)], { file: 'h', limits: { megabytes: 1 } }).history).toHaveLength(120)
+  })
+
+  it('decompresses a large gzip file in small chunks, and detects its truncation', () => {
+    const path = join(folder, 'large.gz')
+    const bytes = Buffer.alloc(20 * 2 ** 20, 'abcdefg')
+    const packed = gzipSync(bytes, { level: 1 })
+    writeFileSync(path, packed)
+    const chunks = [...fileChunks(path)]
+    expect(chunks.every(({ length }) => length <= 2 ** 20)).toBe(true)
+    expect(Buffer.concat(chunks).equals(bytes)).toBe(true)
+    writeFileSync(path, packed.subarray(0, -4))
+    expect(() => [...fileChunks(path)]).toThrow('its gzip data is damaged or truncated')
+  })
+})

@@ -1,0 +1,139 @@
+/** Lists the versions that an ambiguous read may have observed, most likely first. The order affects only speed, not the verdict. */
+import { firstWhere } from '../../../core/bisect.ts'
+import { sortBy } from '../../../core/collections.ts'
+import { deletionsOf } from '../table/initial-reads.ts'
+import {
+  aborted,
+  committed,
+  initialVersion,
+  readStep,
+  type TransactionTable,
+  transactionOfStep,
+  writeStep,
+} from '../table/transaction-table.ts'
+
+/**
+ * Assumes that transactions took effect when they ended, and that each read a snapshot: the latest one that agrees with all its reads. A
+ * candidate is more likely the closer its lifetime is to that snapshot.
+ */
+export class ReadCandidates {
+  readonly #table: TransactionTable
+  readonly #isAmbiguous: ReadonlySet<number>
+  /** Per key: the versions that probably took effect, in that order. */
+  readonly #timelines: number[][]
+  /** The written versions that some ambiguous read may have observed. */
+  readonly #deletions = new Set<number>()
+  /** Per transaction: the time at which it probably took effect. */
+  readonly #times: Float64Array
+  readonly #lists = new Map<number, readonly number[]>()
+
+  /** @param reads the steps of the ambiguous reads */
+  constructor(table: TransactionTable, reads: Int32Array) {
+    const { kind, key, version, status, stepsFrom } = table
+    this.#table = table
+    this.#isAmbiguous = new Set(reads)
+    this.#times = estimateCommitTimes(table, this.#isAmbiguous)
+    for (const first of new Set(Array.from(reads, (read) => version[read] as number)))
+      for (const deletion of deletionsOf(table, first)) this.#deletions.add(deletion)
+    const observed = new Set(version.filter((_, step) => kind[step] === readStep))
+    const timelines = table.keys.map((): number[] => [])
+    for (let t = 0; t < table.count; t++) {
+      if (status[t] === aborted) continue
+      for (let step = stepsFrom[t] as number; step < (stepsFrom[t + 1] as number); step++) {
+        const written = version[step] as number
+        if (kind[step] === writeStep && (status[t] === committed || observed.has(written) || this.#deletions.has(written)))
+          timelines[key[step] as number]?.push(written)
+      }
+    }
+    this.#timelines = timelines.map((timeline) => sortBy(timeline, (written) => this.#writeTime(written)))
+  }
+
+  /** Returns the first element of `all(read)`, usually without listing the others. */
+  likeliest(read: number): number {
+    const reader = transactionOfStep(this.#table, read)
+    const current = this.#versionBefore(read, this.#snapshotTime(reader))
+    return this.#isCandidate(read, reader, current) ? current : (this.all(read)[0] as number)
+  }
+
+  /** Returns the initial version and every deletion by another transaction that did not abort. */
+  all(read: number): readonly number[] {
+    const known = this.#lists.get(read)
+    if (known !== undefined) return known
+    const reader = transactionOfStep(this.#table, read)
+    const time = this.#snapshotTime(reader)
+    const timeline = [initialVersion, ...this.#timelineOf(read)]
+    const current = timeline.indexOf(this.#versionBefore(read, time))
+    const positions = [...timeline.keys()].filter((i) => this.#isCandidate(read, reader, timeline[i] as number))
+    const distance = (i: number): number => {
+      if (i === current) return -1
+      return i < current ? time - this.#writeTime(timeline[i + 1] as number) : this.#writeTime(timeline[i] as number) - time
+    }
+    const list = sortBy(positions, distance).map((i) => timeline[i] as number)
+    this.#lists.set(read, list)
+    return list
+  }
+
+  #isCandidate(read: number, reader: number, candidate: number): boolean {
+    if (candidate === initialVersion) return true
+    const { versions, version } = this.#table
+    if (!this.#deletions.has(candidate) || versions.transaction[candidate] === reader) return false
+    // With a custom initial value, a key can be reset to that value and to null.
+    return (versions.value(candidate) === null) === (versions.value(version[read] as number) === null)
+  }
+
+  /** Returns the latest time at which all reads of a transaction match the versions written before, or else its own time. */
+  #snapshotTime(reader: number): number {
+    const { stepsFrom, kind, version, versions } = this.#table
+    const reads: number[] = []
+    for (let step = stepsFrom[reader] as number; step < (stepsFrom[reader + 1] as number); step++) {
+      const seen = version[step] as number
+      const isExternal = seen === initialVersion || (seen >= 0 && versions.transaction[seen] !== reader)
+      if (kind[step] === readStep && (isExternal || this.#isAmbiguous.has(step))) reads.push(step)
+    }
+    let time = this.#timeOf(reader)
+    for (let moves = 0; moves < snapshotMovesMax; moves++) {
+      const stale = reads.find((read) => {
+        const current = this.#versionBefore(read, time)
+        return this.#isAmbiguous.has(read) ? !this.#isCandidate(read, reader, current) : current !== version[read]
+      })
+      if (stale === undefined) return time
+      const current = this.#versionBefore(stale, time)
+      if (current === initialVersion) break
+      time = this.#writeTime(current)
+    }
+    return this.#timeOf(reader)
+  }
+
+  /** Returns the last version of a read's key that was written before a time. */
+  #versionBefore(read: number, time: number): number {
+    const timeline = this.#timelineOf(read)
+    return timeline[firstWhere(0, timeline.length, (i) => this.#writeTime(timeline[i] as number) >= time) - 1] ?? initialVersion
+  }
+
+  #timelineOf(read: number): readonly number[] {
+    return this.#timelines[this.#table.key[read] as number] as number[]
+  }
+
+  #writeTime(version: number): number {
+    return this.#timeOf(this.#table.versions.transaction[version] as number)
+  }
+
+  #timeOf(transaction: number): number {
+    return this.#times[transaction] as number
+  }
+}
+
+/** Returns the end of each transaction, moved back if another transaction read its write before then. Without times, returns row numbers. */
+function estimateCommitTimes(table: TransactionTable, isAmbiguous: ReadonlySet<number>): Float64Array {
+  const { count, hasTimes, began, ended, stepsFrom, kind, version, versions } = table
+  const times = Float64Array.from({ length: count }, (_, t) => (hasTimes ? Math.max(began[t] as number, ended[t] as number) : t))
+  for (const reader of sortBy([...times.keys()], (t) => -(times[t] as number)))
+    for (let step = stepsFrom[reader] as number; step < (stepsFrom[reader + 1] as number); step++) {
+      const writer = kind[step] === readStep && !isAmbiguous.has(step) ? (versions.transaction[version[step] as number] ?? -1) : -1
+      if (writer !== -1 && writer !== reader) times[writer] = Math.min(times[writer] as number, (times[reader] as number) - 0.01)
+    }
+  return times
+}
+
+/** The most writes that a snapshot is moved back over. It bounds the work for a transaction whose reads match no snapshot. */
+const snapshotMovesMax = 32
