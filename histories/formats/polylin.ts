@@ -6,6 +6,7 @@
 import type { Value } from '../../properties/index.ts'
 import { operationOfMethod, parseScalar } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
+import { numberLengthMax } from './read-limits.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
@@ -104,6 +105,8 @@ function parseInterval(text: string, model: string | null, line: number, column:
     !/^(?:[01]|true|false)$/.test(flag ?? '0')
   )
     throw source.refuse(line, column, `found ${quoted(text)}, expected a line such as enq 1 0 5 (method value start end) or insert 7 1 0 5`)
+  if (Math.max(start?.length ?? 0, end?.length ?? 0) > numberLengthMax)
+    throw source.refuse(line, column, 'found a time that is too long; use at most 10,000 digits')
   const interval = { f: operationOfMethod(method, model), start: timeOf(start), end: timeOf(end), line, lane: 0 }
   if (interval.end < interval.start)
     throw source.refuse(line, column, `found ${method} that ends at ${end}, before it starts at ${start}; expected start before end`)

@@ -49,8 +49,12 @@ describe('registers that are rewritten with their initial value', () => {
           const steps = transaction.steps.map((step) => (values.includes(step.value as number) ? { ...step, value: initial } : step))
           return { ...transaction, steps }
         })
+        const all = given.flatMap(({ steps }) => steps)
+        const sources = all
+          .filter(({ f, value }) => f === 'read' && (value === null || value === initial))
+          .map((read) => 1 + all.filter(({ f, key, value }) => f === 'write' && key === read.key && value === read.value).length)
+        fc.pre(sources.reduce((product, count) => product * count, 1) <= 36)
         const readings = initialReadings(given, initial)
-        fc.pre(readings.length <= 36)
         fc.pre(given.some(({ status, steps }) => status === 'committed' && steps.some(({ f }) => f === 'write')))
         const expected = readings.map((reading) => referenceLevels(reading))
         const { levels } = judgeIsolation(tableOf(given, { initial }), { levels: isolationLevels })
