@@ -46,7 +46,7 @@ export class TextSource {
   lineNumber = 0
   /** The lines skipped so far; null if there are none. */
   aside: SetAside | null = null
-  /** Whether an event was read since the last `fill`. If so, the time limit starts again. Set it only if the consumer enforces that limit. */
+  /** Whether the next `fill` starts the time limit again. A consumer that enforces that limit itself sets this after each event. */
   restartsClock = false
   readonly #seconds: number
   /** The most memory for one value, in bytes. */

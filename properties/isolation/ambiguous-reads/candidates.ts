@@ -123,7 +123,7 @@ export class ReadCandidates {
   }
 }
 
-/** Returns the end of each transaction, moved back if another transaction read its write before then. Without times, returns row numbers. */
+/** Returns each transaction's end (its row number, without times), moved back if a reader of its writes ended earlier. */
 function estimateCommitTimes(table: TransactionTable, isAmbiguous: ReadonlySet<number>): Float64Array {
   const { count, hasTimes, began, ended, stepsFrom, kind, version, versions } = table
   const times = Float64Array.from({ length: count }, (_, t) => (hasTimes ? Math.max(began[t] as number, ended[t] as number) : t))

@@ -70,7 +70,7 @@ export class NogoodSolver {
     return nogood
   }
 
-  /** Makes the most likely change to one read that avoids all nogoods, if there is one. Backtracking alone would try unlikely ones first. */
+  /** Makes the most likely change to one read that avoids all nogoods, if any. Backtracking would try unlikely changes first. */
   #changeOneRead(reads: readonly number[]): boolean {
     let best: { readonly read: number; readonly rank: number } | null = null
     for (const read of reads) {

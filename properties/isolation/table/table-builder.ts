@@ -139,7 +139,8 @@ export class TableBuilder {
   /**
    * Appends a transaction.
    * @throws HistoryError `history-events` if a value other than the initial one is written twice to a key, a key is both written and
-   * appended to, or a position is invalid; `history-operation` for an unknown step kind or status; `not-plain-data` for an unsupported value
+   * appended to, or a position is invalid; `history-operation` for an unknown step kind or status; `not-plain-data` for an unsupported
+   * value
    */
   add(transaction: Transaction): void {
     requireTransaction(transaction, this.#status.length)
