@@ -22,5 +22,6 @@ const { history, reading } = readHistoryFile(file)
 const before = cpuUsage()
 const { verdict } = judge(operationsOf(history, spec, { ...reading, nil: 'value' }), spec, { ...start, limits: { seconds: Number(limit) } })
 const { user, system } = cpuUsage(before)
+if (verdict === 'inapplicable') throw new Error(`linearizability does not apply to ${name}`)
 const figures: PeerFigures = { verdict, seconds: (user + system) / 1e6, peakBytes: resourceUsage().maxRSS * 1024 }
 console.log(JSON.stringify(figures))

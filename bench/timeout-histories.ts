@@ -5,7 +5,7 @@
 import type { Value } from 'counterpoint/properties'
 import { type Random, seeded } from '../core/random.ts'
 
-export type HistoryFamily = keyof typeof families
+export type HistoryFamily = 'reg' | 'cas' | 'kv' | 'queue' | 'counter' | 'set' | 'ver'
 
 export interface TimeoutWorkload {
   readonly family: HistoryFamily
@@ -47,7 +47,7 @@ function register(random: Random, fresh: () => number, hasCas: boolean, isUnique
   }
 }
 
-const families = {
+const families: Readonly<Record<HistoryFamily, (random: Random, fresh: () => number, isUnique: boolean) => AtomicObject>> = {
   reg: (random, fresh, isUnique) => register(random, fresh, false, isUnique),
   cas: (random, fresh, isUnique) => register(random, fresh, true, isUnique),
   kv: (random, fresh) => {
@@ -114,7 +114,7 @@ const families = {
       plant: () => ({ commands: [['get', null]], result: [0, 0] }),
     }
   },
-} satisfies Record<string, (random: Random, fresh: () => number, isUnique: boolean) => AtomicObject>
+}
 
 interface Client {
   process: number
