@@ -9,12 +9,12 @@ import type { CheckResult, Progress, PropertyResult } from './search/result.ts'
 import { ProgressTimer, progressOf, type Search } from './search/search.ts'
 
 /** A result before its warnings are known. */
-export type SearchConclusion = Omit<CheckResult, 'unreduced' | 'warnings'>
+export type ResultBeforeWarnings = Omit<CheckResult, 'unreduced' | 'warnings'>
 
 /** Returns the result with the verdicts that the hooks decide. The caller must recompute the overall verdict. */
-export function* concludeSearch(hooks: SearchHooks, search: Search, result: SearchConclusion): Generator<Progress, SearchConclusion, void> {
+export function* concludeSearch(hooks: SearchHooks, search: Search, result: ResultBeforeWarnings): Generator<Progress, ResultBeforeWarnings, void> {
   const { distinct, generated, depth, levels, violations } = result
-  const undecided = (limit: CheckResult['limit']): SearchConclusion => {
+  const undecided = (limit: CheckResult['limit']): ResultBeforeWarnings => {
     const message = 'not evaluated, because the search did not finish'
     const verdicts = new Map(hooks.properties.map((name) => [name, { verdict: 'inconclusive', message } as const]))
     return { ...result, limit, properties: withVerdicts(result, (name) => verdicts.get(name)) }
@@ -53,7 +53,7 @@ export function* concludeSearch(hooks: SearchHooks, search: Search, result: Sear
 }
 
 function withVerdicts(
-  { properties }: SearchConclusion,
+  { properties }: ResultBeforeWarnings,
   verdictOf: (name: string, property: PropertyResult) => FinalVerdict | undefined,
 ): CheckResult['properties'] {
   return Object.fromEntries(

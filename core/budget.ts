@@ -5,6 +5,8 @@ import { clock } from './clock.ts'
 export interface Limits {
   /** The time limit for one file or history, across all its keys. Unlimited by default. */
   readonly seconds?: number
+  /** The time limit for reading a file before it is checked. Defaults to `seconds`. */
+  readonly readSeconds?: number
   /** The memory limit for a search's configurations, in MiB. The default is 1,024. */
   readonly megabytes?: number
 }

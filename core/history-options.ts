@@ -23,7 +23,7 @@ export interface Reading {
 
 export type FailReading = 'did-not-happen' | 'observed'
 
-const limitNames: OptionNames<Limits> = { seconds: true, megabytes: true }
+const limitNames: OptionNames<Limits> = { seconds: true, readSeconds: true, megabytes: true }
 export const readingNames: OptionNames<Reading> = {
   fail: ['did-not-happen', 'observed'],
   nil: ['value', 'unknown'],

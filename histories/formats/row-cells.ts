@@ -3,7 +3,7 @@ import type { Value } from '../../core/value.ts'
 import type { FieldMap } from './field-map.ts'
 import { parseJson } from './json.ts'
 import type { ReadNotes } from './read-notes.ts'
-import type { RowTable, TableRow } from './row-table.ts'
+import type { RowTable, HistoryRow } from './row-table.ts'
 import { quoted } from './text-source.ts'
 
 export const nullText: RegExp = /^(?:null|nil|<nil>|none|undefined|\\N)$/i
@@ -29,7 +29,7 @@ export function createCellParser(
   map: FieldMap,
   notes: ReadNotes,
   { written, appendsText }: CellContext,
-): (cell: Value, row: TableRow) => Value {
+): (cell: Value, row: HistoryRow) => Value {
   if (!table.isUntyped) return (cell) => cell
   const { initial } = notes.context
   const { cells = appendsText || typeof initial === 'string' ? 'text' : undefined, empty = initial === '' ? 'text' : 'null' } = map

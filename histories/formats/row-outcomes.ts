@@ -6,7 +6,7 @@ import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { nullText, parseCanonicalNumber } from './row-cells.ts'
 import type { RowLayout } from './row-layout.ts'
-import { isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
+import { isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
 
 export interface RowOutcome {
   /** Null if the row reports nothing. */
@@ -29,7 +29,7 @@ export class RowOutcomes {
   }
 
   /** @param failure a result that reports a failure, such as `"timeout"` */
-  read(row: TableRow, f: string, failure: Value = null): RowOutcome {
+  read(row: HistoryRow, f: string, failure: Value = null): RowOutcome {
     const fields: OutcomeField[] = []
     let stated: Completion | undefined
     const cells = this.#layout.outcomes.map(([name, path]) => [name, readCell(row, path)] as const)
@@ -64,7 +64,7 @@ export class RowOutcomes {
     return this.#readFailure(row, f, decisive)
   }
 
-  #readFailure({ line }: TableRow, f: string, { name, value, signal }: OutcomeField): RowOutcome {
+  #readFailure({ line }: HistoryRow, f: string, { name, value, signal }: OutcomeField): RowOutcome {
     const place = `${this.#table.source.file}:${line}`
     const shown = `${name}: ${showValue(value, 40)}`
     if (isLookupName(f) && signal === 'negative') {

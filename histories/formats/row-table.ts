@@ -6,7 +6,7 @@ import { valueLengthMax } from './read-limits.ts'
 import { guessField } from './row-names.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
-export interface TableRow {
+export interface HistoryRow {
   readonly cells: { readonly [name: string]: Value }
   readonly line: number
   readonly column: number
@@ -14,7 +14,7 @@ export interface TableRow {
 
 export interface RowTable {
   readonly source: TextSource
-  readonly rows: readonly TableRow[]
+  readonly rows: readonly HistoryRow[]
   /** The names of the top-level columns. */
   readonly names: readonly string[]
   /** Whether all cells are text, as in CSV. */
@@ -24,17 +24,17 @@ export interface RowTable {
 }
 
 /** Returns the cell of a column or of a nested path such as `request.args.0`. Returns null if it is absent. */
-export function readCell(row: TableRow, path: string): Value {
+export function readCell(row: HistoryRow, path: string): Value {
   return findCell(row, path) ?? null
 }
 
 /** Like `readCell`, but returns undefined if the cell is absent. */
-export function findCell({ cells }: TableRow, path: string): Value | undefined {
+export function findCell({ cells }: HistoryRow, path: string): Value | undefined {
   if (Object.hasOwn(cells, path)) return cells[path] as Value
   let value: Value = cells
   for (const step of path.split('.')) {
     if (!(isRecord(value) || isList(value)) || !Object.hasOwn(value, step)) return undefined
-    value = (value as TableRow['cells'])[step] as Value
+    value = (value as HistoryRow['cells'])[step] as Value
   }
   return value
 }
@@ -46,11 +46,11 @@ export function isBlank(cell: Value): boolean {
 export function readJsonTable(source: TextSource): RowTable {
   const names = new Set<string>()
   const rows = [
-    ...jsonItems(source, 'operation', (reader): TableRow => {
+    ...jsonItems(source, 'operation', (reader): HistoryRow => {
       if (reader.code() !== 123) reader.unexpected('an operation such as {"op": "write", "value": 1, "start": 100, "end": 110}')
       const line = source.locate(source.at)
       const { column } = source
-      const cells = reader.value() as TableRow['cells']
+      const cells = reader.value() as HistoryRow['cells']
       for (const name in cells) names.add(name)
       return { cells, line, column }
     }),
@@ -96,7 +96,7 @@ export function readCsvTable(source: TextSource): RowTable {
   if (delimiter === undefined) throw source.refuse(line, 1, 'found no header, expected names such as client,op,value,start,end; add them')
   // Loaded here, so that the parser does not slow the start of commands that read no CSV.
   const { parse, CsvError } = createRequire(import.meta.url)('csv-parse/sync') as typeof import('csv-parse/sync')
-  const rows: TableRow[] = []
+  const rows: HistoryRow[] = []
   let header: readonly string[] | undefined
   let names: string[] = []
   let nextLine = line

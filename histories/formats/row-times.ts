@@ -3,7 +3,7 @@ import { showValue, type Value } from '../../core/value.ts'
 import { type FieldMap, formatMapOption } from './field-map.ts'
 import type { RowLayout } from './row-layout.ts'
 import { findUnitInName } from './row-names.ts'
-import { isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
+import { isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
 import { findEpochUnit, nanosecondsIn, parseTimestamp, type TimeUnit } from './time-unit.ts'
 
 export interface RowInterval {
@@ -47,10 +47,10 @@ export function readIntervals(table: RowTable, { paths }: RowLayout, map: FieldM
     const option = formatMapOption({ 'duration-ms': paths.duration })
     throw source.refuse(table.line, 1, `the unit of ${paths.duration} is unknown; add ${option}, or the same with ns, us or s`)
   }
-  const refuse = (row: TableRow, path: string, expected: string): never => {
+  const refuse = (row: HistoryRow, path: string, expected: string): never => {
     throw source.refuse(row.line, row.column, `found the ${path} ${showValue(readCell(row, path), 50)}, expected ${expected}; correct it`)
   }
-  const createReader = (path: string | undefined, texts: readonly string[]): ((row: TableRow, i: number) => bigint | null) => {
+  const createReader = (path: string | undefined, texts: readonly string[]): ((row: HistoryRow, i: number) => bigint | null) => {
     const ownUnit = timeUnit ?? findUnitInName(path ?? '') ?? unit
     return (row, i) => {
       const text = texts[i] ?? ''

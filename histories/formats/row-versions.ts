@@ -6,10 +6,10 @@ import type { ReadNotes } from './read-notes.ts'
 import { parseCanonicalNumber } from './row-cells.ts'
 import type { RowLayout } from './row-layout.ts'
 import { guessField } from './row-names.ts'
-import { isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
+import { isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
 
 interface UnversionedCall {
-  readonly row: TableRow
+  readonly row: HistoryRow
   readonly f: string
   readonly input: Value | undefined
   readonly output: Value | undefined
@@ -37,7 +37,7 @@ export function joinVersions<Call extends UnversionedCall>(
   const { hasVersions } = notes.context
   if (puts.length === 0 || hasVersions === false) for (const path of mapped) notes.ignoreField(path)
   if (columns.length === 0 || puts.length === 0 || hasVersions === false) return { layout, calls }
-  const cellOf = (row: TableRow, path: string | undefined): Value => {
+  const cellOf = (row: HistoryRow, path: string | undefined): Value => {
     const cell = path === undefined ? null : readCell(row, path)
     return isBlank(cell) ? null : table.isUntyped ? parseCanonicalNumber(cell as string) : cell
   }

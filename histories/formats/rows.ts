@@ -13,7 +13,7 @@ import { createCellParser, parseCanonicalNumber } from './row-cells.ts'
 import { type RowLayout, resolveLayout } from './row-layout.ts'
 import { normalizeOperation } from './row-names.ts'
 import { type RowOutcome, RowOutcomes } from './row-outcomes.ts'
-import { findCell, isBlank, type RowTable, readCell, type TableRow } from './row-table.ts'
+import { findCell, isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
 import { type RowInterval, readIntervals, toEventTime } from './row-times.ts'
 import { joinVersions } from './row-versions.ts'
 import type { TimeUnit } from './time-unit.ts'
@@ -26,7 +26,7 @@ export interface RowEvents {
 
 /** The fields of a row other than its times and outcome. */
 interface RowCall {
-  readonly row: TableRow
+  readonly row: HistoryRow
   readonly client: Value
   readonly f: string
   readonly key: Value | undefined
@@ -68,13 +68,13 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
   const { rows, source } = table
   const { paths } = layout
   const names = readOperationNames(table, paths.f as string, map, notes)
-  const cellOf = (row: TableRow, path: string | undefined): Value => (path === undefined ? null : readCell(row, path))
+  const cellOf = (row: HistoryRow, path: string | undefined): Value => (path === undefined ? null : readCell(row, path))
   const labelOf = (cell: Value): Value => (table.isUntyped && typeof cell === 'string' ? parseCanonicalNumber(cell) : cell)
   const queries = rows.filter((_, i) => isQuery(names[i] as string))
   const updates = rows.filter((_, i) => !isQuery(names[i] as string))
-  const isFilled = (some: readonly TableRow[], path: string | undefined): boolean => some.some((row) => !isBlank(cellOf(row, path)))
+  const isFilled = (some: readonly HistoryRow[], path: string | undefined): boolean => some.some((row) => !isBlank(cellOf(row, path)))
   const resultPath = isFilled(queries, paths.output) ? paths.output : (paths.value ?? paths.output)
-  const findFunctions = (path: string | undefined): Set<string> => new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as TableRow, path))))
+  const findFunctions = (path: string | undefined): Set<string> => new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as HistoryRow, path))))
   const [inputFunctions, resultFunctions] = [findFunctions(paths.input), findFunctions(paths.output)]
   const argumentPathOf = (f: string): string | undefined => (inputFunctions.has(f) ? paths.input : (paths.value ?? paths.input))
   if (queries.length > 0 && !isFilled(queries, resultPath)) {
@@ -87,7 +87,7 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
     }
   }
   const parse = createCellParser(table, map, notes, {
-    written: new Set(names.flatMap((f, i) => (isQuery(f) ? [] : [cellOf(rows[i] as TableRow, argumentPathOf(f))]))),
+    written: new Set(names.flatMap((f, i) => (isQuery(f) ? [] : [cellOf(rows[i] as HistoryRow, argumentPathOf(f))]))),
     appendsText: names.includes('append') && paths.key !== undefined && !queries.some((row) => String(cellOf(row, resultPath))[0] === '['),
   })
   const hasKeys = isFilled(rows, paths.key)
@@ -127,7 +127,7 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
 }
 
 /** Proposes the column in which `some` rows most often repeat a cell of the other rows, as reads repeat the values of writes. */
-function proposeValueColumn(rows: readonly TableRow[], some: readonly TableRow[], columns: readonly string[]): string | undefined {
+function proposeValueColumn(rows: readonly HistoryRow[], some: readonly HistoryRow[], columns: readonly string[]): string | undefined {
   const chosen = new Set(some)
   const scores = columns.map((path) => {
     const cells = new Set(some.map((row) => readCell(row, path)).filter((cell) => !isBlank(cell)))

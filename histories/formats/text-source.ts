@@ -63,7 +63,7 @@ export class TextSource {
 
   constructor(chunks: Iterable<Uint8Array>, file: string, limits: Limits = {}) {
     this.file = file
-    this.#seconds = limits.seconds ?? Number.POSITIVE_INFINITY
+    this.#seconds = limits.readSeconds ?? limits.seconds ?? Number.POSITIVE_INFINITY
     this.#valueBytesMax = Math.max((limits.megabytes ?? Number.POSITIVE_INFINITY) * 2 ** 20, bytesPerCharacter * freeBytes)
     this.#pieces = splitChunks(chunks)
   }

@@ -2,6 +2,7 @@
  * A beam search for a linearization of puts, appends and reads whose values repeat. It applies an update only if that leads towards a read
  * that can come next, or if the update is about to return. In the second case the update is hidden: it takes effect just before a put.
  */
+import type { Budget } from '../../core/budget.ts'
 import type { Operation } from '../spec.ts'
 import type { TextHistory, TextValue } from './appends-table.ts'
 import { advanceNode, type BeamNode, Reserve, searchBeam } from './beam.ts'
@@ -25,7 +26,7 @@ const crashedPenalty = 2
 const abandonPenalty = 5
 
 /** Returns a linearization of the updates and the reads with known results, or null if it finds none. */
-export function searchAppends(history: TextHistory): Operation[] | null {
+export function searchAppends(history: TextHistory, budget: Budget | undefined): Operation[] | null {
   const reserve = new Reserve(
     history.updates.filter(({ completion }) => completion === 'info'),
     ({ f, input }) => nameKind(f === 'append', input as TextValue),
@@ -36,7 +37,7 @@ export function searchAppends(history: TextHistory): Operation[] | null {
     updates: history.updates.filter(({ completion }) => completion === 'ok'),
     expand: (node) => listSuccessors(node, history, reserve),
     isSameState: (a, b) => a.text === b.text && a.putAt === b.putAt,
-  })
+  }, budget)
   if (found === null) return null
   const isHidden = new Set<Operation>()
   for (let hidden = found.state.hidden; hidden !== null; hidden = hidden.rest) isHidden.add(hidden.operation)

@@ -5,6 +5,7 @@
  * order is fixed and which nothing can interrupt. An append that no read saw is as good as an unread put, so it forms a chain of its own.
  * The chains are then ordered like the zones of a register (Gibbons & Korach 1997). Otherwise, appends-search.ts looks for a linearization.
  */
+import type { Budget } from '../../core/budget.ts'
 import { firstWhere } from '../../core/bisect.ts'
 import { sortBy } from '../../core/collections.ts'
 import { showValue, type Value } from '../../core/value.ts'
@@ -19,7 +20,7 @@ export const appendsMonitor: DecisionProcedure = { name: 'appends in the order o
 /** Like `appendsMonitor`, for a store in which a missing key and `""` are one value. */
 export const appendsWithEmptyAsMissingMonitor: DecisionProcedure = {
   name: appendsMonitor.name,
-  judge(operations, initial) {
+  judge(operations, initial, budget) {
     if (initial === null) return { verdict: 'inapplicable', reason: 'the initial value is not a string' }
     const originals = new Map<Operation, Operation>()
     const respelled = operations.map((operation) => {
@@ -31,18 +32,18 @@ export const appendsWithEmptyAsMissingMonitor: DecisionProcedure = {
       return copy
     })
     const restore = (operation: Operation): Operation => originals.get(operation) ?? operation
-    const decision = checkAppends(respelled, initial)
+    const decision = checkAppends(respelled, initial, budget)
     if (decision.verdict === 'inapplicable' || originals.size === 0) return decision
     if (decision.verdict === 'holds') return { ...decision, order: decision.order.map(restore) }
     return { ...decision, core: decision.core.map(restore), failing: restore(decision.failing) }
   },
 }
 
-function checkAppends(operations: readonly Operation[], initial: Value): MonitorDecision {
+function checkAppends(operations: readonly Operation[], initial: Value, budget?: Budget): MonitorDecision {
   const history = classifyTextOperations(operations, initial)
   if (typeof history === 'string') return { verdict: 'inapplicable', reason: history }
   const links = linkUpdates(history)
-  const decision = links === null ? checkAmbiguous(history) : 'verdict' in links ? links : orderChains(history, links)
+  const decision = links === null ? checkAmbiguous(history, budget) : 'verdict' in links ? links : orderChains(history, links)
   return decision.verdict === 'holds' ? { verdict: 'holds', order: withObservers(decision.order, history.blindReads) } : decision
 }
 
@@ -190,10 +191,10 @@ function orderChains(history: TextHistory, { next, seenBy, reads }: Links): Moni
   return { verdict: 'holds', order: sorted.flatMap(({ operations }) => operations) }
 }
 
-function checkAmbiguous(history: TextHistory): MonitorDecision {
+function checkAmbiguous(history: TextHistory, budget: Budget | undefined): MonitorDecision {
   const violation = findOverwrittenRead(history)
   if (violation) return violation
-  const order = searchAppends(history)
+  const order = searchAppends(history, budget)
   return order ? { verdict: 'holds', order } : { verdict: 'inapplicable', reason: 'a value splits into updates in several ways' }
 }
 

@@ -6,6 +6,7 @@
  * well go first, and an indeterminate operation may as well go last. The beam is narrow until all its configurations get stuck. It then
  * backs up and passes that point with a greater width.
  */
+import type { Budget } from '../../core/budget.ts'
 import type { Value } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
 
@@ -144,15 +145,15 @@ interface BeamSolution<S> {
 }
 
 /** Returns moves that explain all results, or null if the search gives up. */
-export function searchBeam<S>(problem: BeamProblem<S>): BeamSolution<S> | null {
+export function searchBeam<S>(problem: BeamProblem<S>, budget: Budget | undefined): BeamSolution<S> | null {
   for (const width of narrowWidths) {
-    const found = searchWithWidth(problem, width)
+    const found = searchWithWidth(problem, width, budget)
     if (found) return found
   }
   return null
 }
 
-function searchWithWidth<S>(problem: BeamProblem<S>, narrowWidth: number): BeamSolution<S> | null {
+function searchWithWidth<S>(problem: BeamProblem<S>, narrowWidth: number, budget: Budget | undefined): BeamSolution<S> | null {
   const { state, updates, results, expand, isSameState } = problem
   let beam: readonly BeamNode<S>[] = [
     { state, updates: new Backlog(updates), results: new Backlog(results), used: [], cost: 0, urgency: 0, hash: 0, trail: null },
@@ -163,6 +164,7 @@ function searchWithWidth<S>(problem: BeamProblem<S>, narrowWidth: number): BeamS
   let stuckAt = -1
   let attempt = -1
   for (let depth = 0; steps > 0; ) {
+    if (depth % 16 === 0 && budget?.exhausted()) return null
     saved.set(depth, beam.slice(0, 16))
     saved.delete(depth - 1024)
     const successors: BeamNode<S>[] = []

@@ -2,6 +2,7 @@
  * Checks a counter that only grows. The values of the reads then fix their order, and the additions between two reads must sum to their
  * difference. A beam search chooses those additions. A read that is smaller than an earlier one allows proves a violation.
  */
+import type { Budget } from '../../core/budget.ts'
 import { firstWhere } from '../../core/bisect.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { Value } from '../../core/value.ts'
@@ -11,12 +12,12 @@ import { describeInvocation, describeOutcome, joinWithAnd } from './wording.ts'
 
 /** Creates the monitor for a counter whose `effect` reads and adds to the number `total`. */
 export function counterMonitor(effect: Addition['effect']): DecisionProcedure {
-  return { name: 'additions between increasing reads', judge: (operations, initial) => checkCounter(operations, initial, effect) }
+  return { name: 'additions between increasing reads', judge: (operations, initial, budget) => checkCounter(operations, initial, effect, budget) }
 }
 
 type Amounts = ReadonlyMap<Operation, number>
 
-function checkCounter(operations: readonly Operation[], initial: Value, effect: Addition['effect']): MonitorDecision {
+function checkCounter(operations: readonly Operation[], initial: Value, effect: Addition['effect'], budget?: Budget): MonitorDecision {
   const reads: Operation[] = []
   const updates: Operation[] = []
   const crashed: Operation[] = []
@@ -38,7 +39,7 @@ function checkCounter(operations: readonly Operation[], initial: Value, effect: 
   if (!Number.isSafeInteger(magnitude)) return { verdict: 'inapplicable', reason: 'the sums may not be exact' }
   const violation = findStaleRead(reads, updates, amounts)
   if (violation) return violation
-  const order = findOrder(initial as number, reads, updates, crashed, amounts)
+  const order = findOrder(initial as number, reads, updates, crashed, amounts, budget)
   return order ? { verdict: 'holds', order } : { verdict: 'inapplicable', reason: 'no additions were found that explain the reads' }
 }
 
@@ -78,6 +79,7 @@ function findOrder(
   updates: readonly Operation[],
   crashed: readonly Operation[],
   amounts: Amounts,
+  budget: Budget | undefined,
 ): Operation[] | null {
   const amountOf = (operation: Operation): number => amounts.get(operation) as number
   const reserve = new Reserve(crashed, amountOf)
@@ -109,6 +111,6 @@ function findOrder(
     }
     return successors
   }
-  const found = searchBeam({ state: initial, results: reads, updates, expand, isSameState: (a, b) => a === b })
+  const found = searchBeam({ state: initial, results: reads, updates, expand, isSameState: (a, b) => a === b }, budget)
   return found && [...found.moves, ...found.rest]
 }

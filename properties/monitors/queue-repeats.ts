@@ -2,6 +2,7 @@
  * Checks a FIFO queue whose values repeat. Enqueues and dequeues take effect in the same order of values, so a beam search pairs them up in
  * that order, and never has to guess the contents of the queue. A value that is dequeued more often than enqueued proves a violation.
  */
+import type { Budget } from '../../core/budget.ts'
 import { sortBy } from '../../core/collections.ts'
 import { Interner } from '../../core/interner.ts'
 import { isList, shortKey, showValue, type Value } from '../../core/value.ts'
@@ -16,7 +17,7 @@ type Items = ReadonlyMap<Operation, number>
 const noItem = -1
 const unknownItem = -2
 
-function checkQueue(operations: readonly Operation[], initial: Value): MonitorDecision {
+function checkQueue(operations: readonly Operation[], initial: Value, budget?: Budget): MonitorDecision {
   if (!isList(initial) || initial.length > 0) return { verdict: 'inapplicable', reason: 'the queue must start empty' }
   const values = new Interner(shortKey)
   const items = new Map<Operation, number>()
@@ -42,7 +43,7 @@ function checkQueue(operations: readonly Operation[], initial: Value): MonitorDe
     updates: enqueues.filter(({ completion }) => completion === 'ok'),
     expand: (node) => pairNextItem(node, items, reserve),
     isSameState: (a, b) => a === b,
-  })
+  }, budget)
   if (found === null) return { verdict: 'inapplicable', reason: 'no pairing of enqueues and dequeues was found' }
   return { verdict: 'holds', order: interleave([...found.moves, ...found.rest]) }
 }

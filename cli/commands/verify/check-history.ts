@@ -12,7 +12,7 @@ import { isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
 import { loadSpec } from './load-spec.ts'
-import { flagOf, type VerifyFlags } from './options.ts'
+import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
 
 export const workloadNames = Object.keys(workloads) as WorkloadName[]
 
@@ -148,7 +148,9 @@ function selectLevels<Level extends string>(levels: readonly Level[], name: stri
 }
 
 function limitsOf({ time, memory }: VerifyFlags): NonNullable<VerifyFileOptions['limits']> {
-  return { seconds: time / 1000, ...(memory && { megabytes: memory / 2 ** 20 }) }
+  // The default time limit bounds only the search, so that a file of any size can be read.
+  const reading = time === defaultTimeMs && { readSeconds: Number.POSITIVE_INFINITY }
+  return { seconds: time / 1000, ...reading, ...(memory && { megabytes: memory / 2 ** 20 }) }
 }
 
 /** Throws if one of the flags is set, because it would otherwise be ignored silently. */
