@@ -29,6 +29,8 @@ const none = -1
 const stepsPerAdvance = 1 << 14
 /** Doubled for each attempt, this is the number of moves and backtracks to try before a crashed operation. */
 const firstPatience = 32
+/** The number of crashed writes to try for an observer that only needs the value to change. */
+const maxArbitraryWrites = 4
 const iterationsPerCheck = 1 << 12
 /** The estimated size of an entry of the visited set. */
 const bytesPerVisit = 40
@@ -101,10 +103,13 @@ export class GuidedSearch {
   readonly #maxVisits: number
   /** The completed operations, in call order. */
   readonly #remaining = new Link()
-  /** By value: its completed readers in return order, and its completed and crashed writers in call order. */
+  /** By value: its completed readers in return order, and its completed writers in call order. */
   readonly #readers: Link[]
   readonly #writers: Link[]
-  readonly #crashedWriters: Link[]
+  /** By value: one list for each class of its crashed writers, in call order. Only the first of a class is ever tried. */
+  readonly #crashedWriters: Link[][]
+  /** The values that have crashed writers. */
+  readonly #crashedValues: readonly number[]
   /** By value: the last call of `#findMoves` in which a candidate read it. */
   readonly #wantedIn: Int32Array
   #round = 0
@@ -141,15 +146,24 @@ export class GuidedSearch {
     const createLists = (): Link[] => values.values.map(() => new Link())
     this.#readers = createLists()
     this.#writers = createLists()
-    this.#crashedWriters = createLists()
+    this.#crashedWriters = values.values.map(() => [])
     this.#wantedIn = new Int32Array(values.size)
     const readers: Candidate[] = []
+    const crashedByClass = new Map<number, Link>()
     for (const candidate of candidates) {
       const isCrashed = candidate.return === Number.POSITIVE_INFINITY
       if (!isCrashed) this.#remaining.append(candidate)
       if (!isCrashed && candidate.reads !== none) readers.push(candidate)
-      if (candidate.writes !== none) (isCrashed ? this.#crashedWriters : this.#writers)[candidate.writes]?.append(candidate)
+      if (candidate.writes === none) continue
+      if (isCrashed && !crashedByClass.has(candidate.classId)) {
+        const list = new Link()
+        crashedByClass.set(candidate.classId, list)
+        this.#crashedWriters[candidate.writes]?.push(list)
+      }
+      const writers = isCrashed ? crashedByClass.get(candidate.classId) : this.#writers[candidate.writes]
+      writers?.append(candidate)
     }
+    this.#crashedValues = this.#crashedWriters.flatMap((lists, id) => (lists.length > 0 ? [id] : []))
     for (const reader of readers.sort((a, b) => a.return - b.return)) this.#readers[reader.reads]?.append(reader)
     const hiddenBefore = Number.NEGATIVE_INFINITY
     this.#enter({ move: null, state: start, value, hash: 0, hiddenBefore, crashesUsed: 0, bound: 0, moves: [] })
@@ -239,7 +253,8 @@ export class GuidedSearch {
   #lacksWriter(value: number): boolean {
     const reader = this.#readers[value]?.next.candidate
     if (!reader) return false
-    return firstCall(this.#writers[value]) > reader.return && firstCall(this.#crashedWriters[value]) > reader.return
+    const isTooLate = (list: Link | undefined): boolean => firstCall(list) > reader.return
+    return isTooLate(this.#writers[value]) && (this.#crashedWriters[value] as Link[]).every(isTooLate)
   }
 
   /** Returns the moves from a frame, best last, and sets its `bound`. */
@@ -278,16 +293,22 @@ export class GuidedSearch {
     }
     const proposeCrashed = (value: number): void => {
       if (!allowsCrashed) return
-      for (let link = (this.#crashedWriters[value] as Link).next; link.candidate !== null; link = link.next) {
-        const { candidate } = link
-        if (candidate.call > frame.bound) break
+      for (const list of this.#crashedWriters[value] as Link[]) {
+        const { candidate } = list.next
+        if (candidate === null || candidate.call > frame.bound) continue
         if (candidate.reads !== none && candidate.reads !== frame.value) want(candidate.reads)
         else propose(candidate, (value === target ? 5 : 9) + (candidate.reads === none ? 1 : 0))
       }
     }
     // `want` appends to the list during the loop, to follow chains of crashed conditional updates.
     for (const value of wanted) proposeCrashed(value)
-    if (needsAnyChange) for (let value = 0; value < this.#wantedIn.length; value++) if (value !== frame.value) proposeCrashed(value)
+    if (needsAnyChange && allowsCrashed) {
+      const enough = moves.length + maxArbitraryWrites
+      for (const value of this.#crashedValues) {
+        if (moves.length >= enough) break
+        if (value !== frame.value) proposeCrashed(value)
+      }
+    }
     const isBlind = machine.isBlindWriteClass(urgent.classId)
     const isBlocked = target !== none && target !== frame.value
     const enablers = isBlocked ? minimal.filter(({ writes }) => writes === target).map(({ reads }) => reads) : []

@@ -6,8 +6,8 @@
  * - The current state is in `#possible`.
  * - If a pending operation has taken effect, the current state is also in that operation's `after` set.
  *
- * All sets are closed under the pending and crashed operations. At a return, the operation has taken effect, so its set becomes `#possible`.
- * If that set is empty, the history is not linearizable.
+ * All sets are closed under the pending and crashed operations. At a return, the operation has taken effect, so its set becomes
+ * `#possible`. If that set is empty, the history is not linearizable.
  */
 import type { CallEntry } from './depth-first.ts'
 import { illegal, type SpecMachine } from './machine.ts'
