@@ -108,6 +108,8 @@ export class GuidedSearch {
   readonly #writers: Link[]
   /** By value: one list for each class of its crashed writers, in call order. Only the first of a class is ever tried. */
   readonly #crashedWriters: Link[][]
+  /** By value: the values to which crashed conditional updates change it. */
+  readonly #crashedSuccessors: number[][]
   /** The values that have crashed writers. */
   readonly #crashedValues: readonly number[]
   /** By value: the last call of `#findMoves` in which a candidate read it. */
@@ -147,6 +149,7 @@ export class GuidedSearch {
     this.#readers = createLists()
     this.#writers = createLists()
     this.#crashedWriters = values.values.map(() => [])
+    this.#crashedSuccessors = values.values.map(() => [])
     this.#wantedIn = new Int32Array(values.size)
     const readers: Candidate[] = []
     const crashedByClass = new Map<number, Link>()
@@ -159,6 +162,7 @@ export class GuidedSearch {
         const list = new Link()
         crashedByClass.set(candidate.classId, list)
         this.#crashedWriters[candidate.writes]?.push(list)
+        this.#crashedSuccessors[candidate.reads]?.push(candidate.writes)
       }
       const writers = isCrashed ? crashedByClass.get(candidate.classId) : this.#writers[candidate.writes]
       writers?.append(candidate)
@@ -303,6 +307,8 @@ export class GuidedSearch {
     // `want` appends to the list during the loop, to follow chains of crashed conditional updates.
     for (const value of wanted) proposeCrashed(value)
     if (needsAnyChange && allowsCrashed) {
+      // A conditional update from the current value may be needed later, and this may be its only chance.
+      for (const value of this.#crashedSuccessors[frame.value] as number[]) proposeCrashed(value)
       const enough = moves.length + maxArbitraryWrites
       for (const value of this.#crashedValues) {
         if (moves.length >= enough) break
