@@ -57,9 +57,19 @@ function measure(workload: TimeoutWorkload): string[] {
   const theirs = peer === undefined ? null : (JSON.parse(execFileSync(peer, args, { encoding: 'utf8' })) as PeerFigures)
   for (const figures of [ours, theirs])
     if (figures?.verdict === (isViolated ? 'holds' : 'violated'))
-      throw new Error(`${title}, ${operations} operations: ${figures === ours ? 'Counterpoint' : 'the peer'} gave the verdict ${figures.verdict}`)
+      throw new Error(
+        `${title}, ${operations} operations: ${figures === ours ? 'Counterpoint' : 'the peer'} gave the verdict ${figures.verdict}`,
+      )
   const columns = (figures: PeerFigures | null): string[] =>
-    figures === null ? ['', ''] : [figures.verdict === 'unknown' ? 'unknown' : figures.seconds.toFixed(3), formatMegabytes(figures.peakBytes)]
+    figures === null
+      ? ['', '']
+      : [figures.verdict === 'unknown' ? 'unknown' : figures.seconds.toFixed(3), formatMegabytes(figures.peakBytes)]
   const isComparable = theirs !== null && theirs.verdict !== 'unknown' && ours.verdict !== 'unknown'
-  return [title, formatCount(operations), ...columns(ours), ...columns(theirs), isComparable ? (ours.seconds / theirs.seconds).toFixed(2) : '']
+  return [
+    title,
+    formatCount(operations),
+    ...columns(ours),
+    ...columns(theirs),
+    isComparable ? (ours.seconds / theirs.seconds).toFixed(2) : '',
+  ]
 }

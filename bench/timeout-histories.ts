@@ -43,7 +43,14 @@ function register(random: Random, fresh: () => number, hasCas: boolean, isUnique
       held = next
       return input
     },
-    plant: () => ({ commands: [['write', -1], ['write', -2], ['read', null]], result: -1 }),
+    plant: () => ({
+      commands: [
+        ['write', -1],
+        ['write', -2],
+        ['read', null],
+      ],
+      result: -1,
+    }),
   }
 }
 
@@ -62,7 +69,14 @@ const families: Readonly<Record<HistoryFamily, (random: Random, fresh: () => num
         text = `${f === 'append' ? text : ''}${input}`
         return input
       },
-      plant: () => ({ commands: [['put', 'old '], ['put', 'new '], ['get', null]], result: 'old ' }),
+      plant: () => ({
+        commands: [
+          ['put', 'old '],
+          ['put', 'new '],
+          ['get', null],
+        ],
+        result: 'old ',
+      }),
     }
   },
   queue: (random, fresh) => {
@@ -97,7 +111,13 @@ const families: Readonly<Record<HistoryFamily, (random: Random, fresh: () => num
         if (f === 'contains') return members.has(input)
         return f === 'remove' ? members.delete(input) : members.size < members.add(input).size
       },
-      plant: () => ({ commands: [['insert', -1], ['contains', -1]], result: false }),
+      plant: () => ({
+        commands: [
+          ['insert', -1],
+          ['contains', -1],
+        ],
+        result: false,
+      }),
     }
   },
   ver: (random, fresh) => {

@@ -12,7 +12,11 @@ import { ProgressTimer, progressOf, type Search } from './search/search.ts'
 export type ResultBeforeWarnings = Omit<CheckResult, 'unreduced' | 'warnings'>
 
 /** Returns the result with the verdicts that the hooks decide. The caller must recompute the overall verdict. */
-export function* concludeSearch(hooks: SearchHooks, search: Search, result: ResultBeforeWarnings): Generator<Progress, ResultBeforeWarnings, void> {
+export function* concludeSearch(
+  hooks: SearchHooks,
+  search: Search,
+  result: ResultBeforeWarnings,
+): Generator<Progress, ResultBeforeWarnings, void> {
   const { distinct, generated, depth, levels, violations } = result
   const undecided = (limit: CheckResult['limit']): ResultBeforeWarnings => {
     const message = 'not evaluated, because the search did not finish'

@@ -568,10 +568,7 @@ describe('an invalid configuration is rejected', () => {
     "VARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == x' = 1 - x\nP == <>[]<>(x = 0)\nSpec == Init /\\ [][Next]_x\nQ == \\A n \\in 0..x : x = n ~> x = 0"
   it.each([
     ['INIT Init NEXT Next', "Test.tla:5:9: this action does not assign a value to y'; add UNCHANGED y"],
-    [
-      'INIT Init NEXT Next PROPERTY Q',
-      'a quantifier around a temporal formula must range over a small constant set',
-    ],
+    ['INIT Init NEXT Next PROPERTY Q', 'a quantifier around a temporal formula must range over a small constant set'],
     ['INIT Init', 'the configuration specifies no behaviour; add SPECIFICATION Spec, or INIT and NEXT'],
     ['INIT Init NEXT Next INVARIANTS', "Test.tla:5:9: this action does not assign a value to y'"],
     ['SPECIFICATION Spec', 'Test.tla:7:25: Spec allows y to change arbitrarily; the subscript of [Next]_ must include all variables'],

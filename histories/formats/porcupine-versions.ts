@@ -51,7 +51,8 @@ export function readVersionedCall(exchange: VersionedExchange, notes: ReadNotes)
     if (!isValueField(name) && classifyVersionField(name) === null)
       refuse(`found the Input field ${name}, expected only the operation, key, value and version; remove it`)
   for (const [name, value] of isRecord(output) ? Object.entries(output) : [])
-    if (!isValueField(name) && classifyVersionField(name) === null && findOutcomeFields({ [name]: value }).length === 0) notes.ignoreField(name)
+    if (!isValueField(name) && classifyVersionField(name) === null && findOutcomeFields({ [name]: value }).length === 0)
+      notes.ignoreField(name)
   const [name = 'version', expected = null] = findVersion(argument) ?? []
   const value = isRecord(argument) ? (findField(argument, isValueField)?.[1] ?? null) : argument
   const condition = classifyVersionField(name) === 'tag' ? 'ifMatch' : 'expectedVersion'

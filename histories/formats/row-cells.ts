@@ -3,7 +3,7 @@ import type { Value } from '../../core/value.ts'
 import type { FieldMap } from './field-map.ts'
 import { parseJson } from './json.ts'
 import type { ReadNotes } from './read-notes.ts'
-import type { RowTable, HistoryRow } from './row-table.ts'
+import type { HistoryRow, RowTable } from './row-table.ts'
 import { quoted } from './text-source.ts'
 
 export const nullText: RegExp = /^(?:null|nil|<nil>|none|undefined|\\N)$/i

@@ -67,7 +67,9 @@ export function resolveLayout(table: RowTable, map: FieldMap): RowLayout {
   }
   const outcomes = [
     ...(['status', 'error', 'found'] as const).flatMap((name) => (paths[name] === undefined ? [] : [[name, paths[name]] as const])),
-    ...unused.filter((path) => !others.includes(path)).map((path) => [isOutcomeField(leafOf(path)) ? leafOf(path) : 'status', path] as const),
+    ...unused
+      .filter((path) => !others.includes(path))
+      .map((path) => [isOutcomeField(leafOf(path)) ? leafOf(path) : 'status', path] as const),
   ]
   return { paths, outcomes, others }
 }

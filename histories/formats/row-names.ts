@@ -27,7 +27,10 @@ const patterns: readonly (readonly [RowField, RegExp])[] = [
   ['expected', /^(?:expected|expect|from|compare)(?:value|val)?$/],
   ['start', /^(?:t|ts|time|op)?(?:start(?:ed)?|begin|began|call(?:ed)?|invoked?|invocation|sent|send)(?:at|time|ts|timestamp)?$/],
   ['start', /^(?:t0|request(?:time|ts)|requestedat)$/],
-  ['end', /^(?:t|ts|time|op)?(?:end(?:ed)?|finish(?:ed)?|stop(?:ped)?|return|completed?|completion|done|recv|received?)(?:at|time|ts|timestamp)?$/],
+  [
+    'end',
+    /^(?:t|ts|time|op)?(?:end(?:ed)?|finish(?:ed)?|stop(?:ped)?|return|completed?|completion|done|recv|received?)(?:at|time|ts|timestamp)?$/,
+  ],
   ['end', /^(?:response|returned|reply)(?:at|ts)$/],
   ['duration', /^(?:duration|dur|latency|elapsed|took|rtt)(?:time)?$/],
   ['type', /^(?:type|kind|event|phase)$/],

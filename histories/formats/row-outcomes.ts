@@ -6,7 +6,7 @@ import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { nullText, parseCanonicalNumber } from './row-cells.ts'
 import type { RowLayout } from './row-layout.ts'
-import { isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
+import { type HistoryRow, isBlank, type RowTable, readCell } from './row-table.ts'
 
 export interface RowOutcome {
   /** Null if the row reports nothing. */
@@ -44,7 +44,8 @@ export class RowOutcomes {
       // If 1 means success, then 0 does not.
       const isInverted = value === 0 && name !== 'error' && this.#map['status.1'] === 'ok'
       const signal = isInverted ? 'unrecognized' : classifyField(name, value)
-      if (signal === 'unrecognized' || (signal === null && typeof value === 'string')) fields.push({ name, value: cell, signal: 'unrecognized' })
+      if (signal === 'unrecognized' || (signal === null && typeof value === 'string'))
+        fields.push({ name, value: cell, signal: 'unrecognized' })
       else if (signal === null) this.#notes.ignoreField(name)
       else fields.push({ name, value, signal })
     }
@@ -77,7 +78,8 @@ export class RowOutcomes {
       if (isMissing) return { type: 'ok', fields: [['found', false]] }
     }
     const { failures } = this.#map
-    if (signal === 'conflict' || signal === 'missing' || /swapped/i.test(name) || /^(?:get|read)$/.test(f)) return { type: 'fail', fields: [] }
+    if (signal === 'conflict' || signal === 'missing' || /swapped/i.test(name) || /^(?:get|read)$/.test(f))
+      return { type: 'fail', fields: [] }
     const mayHaveHappened =
       failures === undefined
         ? this.#notes.raise('failed row', () => ({

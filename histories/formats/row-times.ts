@@ -3,7 +3,7 @@ import { showValue, type Value } from '../../core/value.ts'
 import { type FieldMap, formatMapOption } from './field-map.ts'
 import type { RowLayout } from './row-layout.ts'
 import { findUnitInName } from './row-names.ts'
-import { isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
+import { type HistoryRow, isBlank, type RowTable, readCell } from './row-table.ts'
 import { findEpochUnit, nanosecondsIn, parseTimestamp, type TimeUnit } from './time-unit.ts'
 
 export interface RowInterval {
@@ -66,7 +66,9 @@ export function readIntervals(table: RowTable, { paths }: RowLayout, map: FieldM
     const text = durations[i] ?? ''
     const duration = unsetTime.test(text)
       ? null
-      : (parseDuration(text) ?? scaleDecimal(text, durationUnit ?? 's') ?? refuse(row, paths.duration as string, 'a duration such as 1.5ms'))
+      : (parseDuration(text) ??
+        scaleDecimal(text, durationUnit ?? 's') ??
+        refuse(row, paths.duration as string, 'a duration such as 1.5ms'))
     const logged = readEnd(row, i)
     const derived = startPath === undefined && logged !== null && duration !== null ? logged - duration : null
     const start = readStart(row, i) ?? derived ?? refuse(row, startPath ?? (paths.duration as string), 'the time when the operation began')
@@ -103,7 +105,11 @@ function normalizeNumbers({ rows, source }: RowTable, path: string): string[] {
   const isUnclear = withComma.length < numbers.length && withComma.every((text) => /^[1-9]\d{0,2},\d{3}$/.test(text))
   const unclear = group === undefined && isUnclear ? rows[texts.indexOf(withComma[0] ?? ',')] : undefined
   if (unclear !== undefined)
-    throw source.refuse(unclear.line, 1, `the comma in the ${path} ${withComma[0]} may group digits or begin a fraction; remove it or use a point`)
+    throw source.refuse(
+      unclear.line,
+      1,
+      `the comma in the ${path} ${withComma[0]} may group digits or begin a fraction; remove it or use a point`,
+    )
   return texts.map((text) => (text.includes(':') ? text : (group === undefined ? text : text.replaceAll(group, '')).replace(',', '.')))
 }
 
@@ -124,8 +130,13 @@ function scaleDecimal(text: string, unit: TimeUnit): bigint | null {
 
 /** Parses a duration with units to nanoseconds, as Go (`1m2.5s`), Java (`PT0.5S`) and Python (`0:00:00.5`) print it. */
 function parseDuration(text: string): bigint | null {
-  const spelled = text.replace(/^PT/, '').replace(/^(\d+):(\d\d):([\d.]+)$/, '$1h$2m$3s').replace(/[µμ]/, 'u')
-  const [, hours = '0', minutes = '0', rest = '0', unit = 's'] = /^(?:(\d{1,9})h)?(?:(\d{1,9})m)?(?:([\d.]+) ?([num]?s))?$/i.exec(spelled) ?? ['', '']
+  const spelled = text
+    .replace(/^PT/, '')
+    .replace(/^(\d+):(\d\d):([\d.]+)$/, '$1h$2m$3s')
+    .replace(/[µμ]/, 'u')
+  const [, hours = '0', minutes = '0', rest = '0', unit = 's'] = /^(?:(\d{1,9})h)?(?:(\d{1,9})m)?(?:([\d.]+) ?([num]?s))?$/i.exec(
+    spelled,
+  ) ?? ['', '']
   const nanoseconds = scaleDecimal(rest, unit.toLowerCase() as TimeUnit)
   if (text === '' || hours === '' || nanoseconds === null) return null
   return (BigInt(hours) * 60n + BigInt(minutes)) * 60n * billion + nanoseconds

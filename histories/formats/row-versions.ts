@@ -6,7 +6,7 @@ import type { ReadNotes } from './read-notes.ts'
 import { parseCanonicalNumber } from './row-cells.ts'
 import type { RowLayout } from './row-layout.ts'
 import { guessField } from './row-names.ts'
-import { isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
+import { type HistoryRow, isBlank, type RowTable, readCell } from './row-table.ts'
 
 interface UnversionedCall {
   readonly row: HistoryRow
@@ -83,7 +83,12 @@ export function joinVersions<Call extends UnversionedCall>(
     // A result that is the argument is an echo.
     const result = isZeroValue(version) ? (output === input || output === '' ? true : output) : { version }
     const argument = f === 'create' ? input : f === 'delete' ? cellOf(row, expected) : { value: input, [condition]: cellOf(row, expected) }
-    return { ...call, input: argument, output: answer ?? (output === false && input !== false ? false : result), isAnswered: answer !== undefined }
+    return {
+      ...call,
+      input: argument,
+      output: answer ?? (output === false && input !== false ? false : result),
+      isAnswered: answer !== undefined,
+    }
   }
   notes.map = { ...notes.map, version: expected, ...(observed !== undefined && observed !== expected && { 'read-version': observed }) }
   const used = [expected, observed, returned]

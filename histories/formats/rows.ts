@@ -13,7 +13,7 @@ import { createCellParser, parseCanonicalNumber } from './row-cells.ts'
 import { type RowLayout, resolveLayout } from './row-layout.ts'
 import { normalizeOperation } from './row-names.ts'
 import { type RowOutcome, RowOutcomes } from './row-outcomes.ts'
-import { findCell, isBlank, type RowTable, readCell, type HistoryRow } from './row-table.ts'
+import { findCell, type HistoryRow, isBlank, type RowTable, readCell } from './row-table.ts'
 import { type RowInterval, readIntervals, toEventTime } from './row-times.ts'
 import { joinVersions } from './row-versions.ts'
 import type { TimeUnit } from './time-unit.ts'
@@ -41,7 +41,10 @@ interface RowCall {
 export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit | undefined, notes: ReadNotes): RowEvents {
   if (table.rows.length === 0) throw table.source.refuse(table.line, 1, 'found no rows, expected one for each operation')
   const layout = resolveLayout(table, map)
-  const outcomes = layout.outcomes.map(([name, path]) => [/err|exception/i.test(name) ? 'error' : /found|exist/i.test(name) ? 'found' : 'status', path])
+  const outcomes = layout.outcomes.map(([name, path]) => [
+    /err|exception/i.test(name) ? 'error' : /found|exist/i.test(name) ? 'found' : 'status',
+    path,
+  ])
   const { duration, ...paths } = layout.paths
   const hasDuration = duration !== undefined && !Object.keys(map).some((name) => name.startsWith('duration'))
   notes.map ??= { ...paths, ...(hasDuration && { duration }), ...Object.fromEntries(outcomes), ...map }
@@ -74,7 +77,8 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
   const updates = rows.filter((_, i) => !isQuery(names[i] as string))
   const isFilled = (some: readonly HistoryRow[], path: string | undefined): boolean => some.some((row) => !isBlank(cellOf(row, path)))
   const resultPath = isFilled(queries, paths.output) ? paths.output : (paths.value ?? paths.output)
-  const findFunctions = (path: string | undefined): Set<string> => new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as HistoryRow, path))))
+  const findFunctions = (path: string | undefined): Set<string> =>
+    new Set(names.filter((_, i) => !isBlank(cellOf(rows[i] as HistoryRow, path))))
   const [inputFunctions, resultFunctions] = [findFunctions(paths.input), findFunctions(paths.output)]
   const argumentPathOf = (f: string): string | undefined => (inputFunctions.has(f) ? paths.input : (paths.value ?? paths.input))
   if (queries.length > 0 && !isFilled(queries, resultPath)) {
@@ -82,7 +86,9 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
     const onlyInQueries = filled.find((path) => !isFilled(updates, path))
     const proposal = onlyInQueries ?? (resultPath === undefined ? (proposeValueColumn(rows, queries, filled) ?? 'COLUMN') : undefined)
     if (proposal !== undefined && map['output'] === undefined) {
-      const option = formatMapOption({ [onlyInQueries === undefined && (paths.value ?? paths.input) === undefined ? 'value' : 'output']: proposal })
+      const option = formatMapOption({
+        [onlyInQueries === undefined && (paths.value ?? paths.input) === undefined ? 'value' : 'output']: proposal,
+      })
       throw source.refuse(table.line, 1, `no column is known to hold the results of reads; add ${option} if that is right`)
     }
   }
@@ -117,7 +123,11 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
       if (findCell(row, argumentPath) === undefined)
         throw source.refuse(row.line, row.column, `found a ${f} without a ${argumentPath}; add its argument, even if it is null or zero`)
       if (table.isUntyped && cellOf(row, argumentPath) === '' && map['empty'] === undefined)
-        throw source.refuse(row.line, 1, `found a ${f} with an empty ${argumentPath}; add --map empty=null, or --map empty=text if it is ""`)
+        throw source.refuse(
+          row.line,
+          1,
+          `found a ${f} with an empty ${argumentPath}; add --map empty=null, or --map empty=text if it is ""`,
+        )
     }
     const argument = read(argumentPath)
     const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, argument ?? null] : argument
@@ -188,7 +198,8 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
   for (const { call, number, start, end } of operations) {
     const { row, client, f, input, output } = call
     const place = `${table.source.file}:${row.line}`
-    const hasFailed = !isQuery(f) && typeof output === 'string' && output !== input && !notes.context.hasCustomSpec && reportsFailure(output)
+    const hasFailed =
+      !isQuery(f) && typeof output === 'string' && output !== input && !notes.context.hasCustomSpec && reportsFailure(output)
     const outcome: RowOutcome = call.isAnswered ? { type: 'ok', fields: [] } : outcomes.read(row, f, hasFailed ? output : null)
     if (end === null && outcome.type === 'ok' && outcome.fields.length === 0)
       throw table.source.refuse(row.line, row.column, `found a ${f} that succeeded but has no end time; add the time`)
@@ -200,7 +211,10 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
     // Only the order of the rows can order two operations of one client that take no time.
     const busyUntil = type === 'info' ? Number.POSITIVE_INFINITY : (end ?? start) + (end === start && unsortedClients.has(client) ? 1n : 0n)
     const process = isBlank(client) ? `${basename(table.source.file)}#${number}` : assignProcess(clients, client, start, busyUntil)
-    timed.push({ time: start, event: createEvent(context, call, { process, type: 'invoke', value: input, time: toEventTime(start, times) }) })
+    timed.push({
+      time: start,
+      event: createEvent(context, call, { process, type: 'invoke', value: input, time: toEventTime(start, times) }),
+    })
     if (end === null && type === 'info') continue
     const time = end ?? start
     const others = outcome.fields.length === 0 ? undefined : new Map(outcome.fields)

@@ -48,7 +48,11 @@ describe('a versioned store in the format of MIT 6.5840', () => {
     ] as const
 
   it.each([
-    ['holds', 'refusals are correct', [get('', 0, 'ErrNoKey'), put('a', 3, 'ErrNoKey'), put('a', 0, 'OK'), put('b', 0, 'ErrVersion'), get('a', 1)]],
+    [
+      'holds',
+      'refusals are correct',
+      [get('', 0, 'ErrNoKey'), put('a', 3, 'ErrNoKey'), put('a', 0, 'OK'), put('b', 0, 'ErrVersion'), get('a', 1)],
+    ],
     ['holds', 'ErrMaybe took effect', [put('a', 0, 'ErrMaybe'), get('a', 1), put('b', 0, 'ErrMaybe'), get('a', 1)]],
     ['holds', 'a timeout takes effect late', [put('a', 0, 'timeout'), get('', 0, 'ErrNoKey'), get('a', 1)]],
     ['violated', 'two puts of one version succeed', [put('a', 0, 'OK'), put('b', 0, 'OK')]],
@@ -84,7 +88,9 @@ describe('inferring a versioned store from events', () => {
       ['put', { value: 'b', ifMatch: 'x' }, true],
     ]
     const stale = { value: 'c', ifMatch: 'x' }
-    expect(check(saveEvents(...start, ['put', stale, { status: 412 }], ['get', null, { value: 'b', etag: 'y' }]))).toBe('tagged-key-value holds')
+    expect(check(saveEvents(...start, ['put', stale, { status: 412 }], ['get', null, { value: 'b', etag: 'y' }]))).toBe(
+      'tagged-key-value holds',
+    )
     expect(check(saveEvents(...start, ['put', stale, true]))).toBe('tagged-key-value violated')
     expect(check(saveEvents(...start, ['put', ['c', 'y'], false], ['get', null, ['b', 'y']]))).toBe('tagged-key-value violated')
   })

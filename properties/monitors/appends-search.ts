@@ -31,13 +31,16 @@ export function searchAppends(history: TextHistory, budget: Budget | undefined):
     history.updates.filter(({ completion }) => completion === 'info'),
     ({ f, input }) => nameKind(f === 'append', input as TextValue),
   )
-  const found = searchBeam<TextState>({
-    state: { text: history.initial, putAt: Number.NEGATIVE_INFINITY, hidden: null },
-    results: history.reads,
-    updates: history.updates.filter(({ completion }) => completion === 'ok'),
-    expand: (node) => listSuccessors(node, history, reserve),
-    isSameState: (a, b) => a.text === b.text && a.putAt === b.putAt,
-  }, budget)
+  const found = searchBeam<TextState>(
+    {
+      state: { text: history.initial, putAt: Number.NEGATIVE_INFINITY, hidden: null },
+      results: history.reads,
+      updates: history.updates.filter(({ completion }) => completion === 'ok'),
+      expand: (node) => listSuccessors(node, history, reserve),
+      isSameState: (a, b) => a.text === b.text && a.putAt === b.putAt,
+    },
+    budget,
+  )
   if (found === null) return null
   const isHidden = new Set<Operation>()
   for (let hidden = found.state.hidden; hidden !== null; hidden = hidden.rest) isHidden.add(hidden.operation)

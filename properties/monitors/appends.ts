@@ -5,8 +5,9 @@
  * order is fixed and which nothing can interrupt. An append that no read saw is as good as an unread put, so it forms a chain of its own.
  * The chains are then ordered like the zones of a register (Gibbons & Korach 1997). Otherwise, appends-search.ts looks for a linearization.
  */
-import type { Budget } from '../../core/budget.ts'
+
 import { firstWhere } from '../../core/bisect.ts'
+import type { Budget } from '../../core/budget.ts'
 import { sortBy } from '../../core/collections.ts'
 import { showValue, type Value } from '../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../spec.ts'
@@ -84,7 +85,8 @@ function splitText(history: TextHistory, text: string): Splits {
   for (let start = 0; start < text.length; start++) {
     if (ways[start] === 0) continue
     for (const length of history.appendLengths)
-      if (start + length <= text.length) reach(start + length, history.appends.get(text.slice(start, start + length)), ways[start] as number)
+      if (start + length <= text.length)
+        reach(start + length, history.appends.get(text.slice(start, start + length)), ways[start] as number)
   }
   return { ways, last }
 }
@@ -182,7 +184,8 @@ function orderChains(history: TextHistory, { next, seenBy, reads }: Links): Moni
   for (const chain of sorted) {
     if (before && chain.earliest && chain.earliest.return < before.latest.call) {
       const origin = before.root === null ? 'the initial value' : `the ${describeInvocation(before.root)}`
-      const since = before.earliest === null ? '' : `, and the ${describeStep(before.earliest)} before the ${describeInvocation(chain.latest)} began`
+      const since =
+        before.earliest === null ? '' : `, and the ${describeStep(before.earliest)} before the ${describeInvocation(chain.latest)} began`
       const sentence = `stale read: the values that were read place the ${describeInvocation(before.latest)} after ${origin}, with no ${describeInvocation(chain.root as Operation)} in between, but the ${describeStep(chain.earliest)} before it began${since}`
       return refute(withReads([before.root, before.earliest, before.latest, chain.root, chain.earliest, chain.latest]), sentence)
     }

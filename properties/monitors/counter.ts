@@ -2,8 +2,9 @@
  * Checks a counter that only grows. The values of the reads then fix their order, and the additions between two reads must sum to their
  * difference. A beam search chooses those additions. A read that is smaller than an earlier one allows proves a violation.
  */
-import type { Budget } from '../../core/budget.ts'
+
 import { firstWhere } from '../../core/bisect.ts'
+import type { Budget } from '../../core/budget.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { Value } from '../../core/value.ts'
 import type { Addition, DecisionProcedure, MonitorDecision, Operation } from '../spec.ts'
@@ -12,7 +13,10 @@ import { describeInvocation, describeOutcome, joinWithAnd } from './wording.ts'
 
 /** Creates the monitor for a counter whose `effect` reads and adds to the number `total`. */
 export function counterMonitor(effect: Addition['effect']): DecisionProcedure {
-  return { name: 'additions between increasing reads', judge: (operations, initial, budget) => checkCounter(operations, initial, effect, budget) }
+  return {
+    name: 'additions between increasing reads',
+    judge: (operations, initial, budget) => checkCounter(operations, initial, effect, budget),
+  }
 }
 
 type Amounts = ReadonlyMap<Operation, number>

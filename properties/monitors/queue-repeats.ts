@@ -37,13 +37,16 @@ function checkQueue(operations: readonly Operation[], initial: Value, budget?: B
     operations.filter(({ completion }) => completion === 'info'),
     (operation) => items.get(operation) as number,
   )
-  const found = searchBeam({
-    state: Number.NEGATIVE_INFINITY,
-    results: dequeues,
-    updates: enqueues.filter(({ completion }) => completion === 'ok'),
-    expand: (node) => pairNextItem(node, items, reserve),
-    isSameState: (a, b) => a === b,
-  }, budget)
+  const found = searchBeam(
+    {
+      state: Number.NEGATIVE_INFINITY,
+      results: dequeues,
+      updates: enqueues.filter(({ completion }) => completion === 'ok'),
+      expand: (node) => pairNextItem(node, items, reserve),
+      isSameState: (a, b) => a === b,
+    },
+    budget,
+  )
   if (found === null) return { verdict: 'inapplicable', reason: 'no pairing of enqueues and dequeues was found' }
   return { verdict: 'holds', order: interleave([...found.moves, ...found.rest]) }
 }

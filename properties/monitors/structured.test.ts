@@ -13,9 +13,15 @@ const dequeue = ['dequeue', null] as const
 
 /** `isExact`: the monitors decide every history of the workload. */
 const workloads: Record<string, Clients & { readonly isExact?: boolean }> = {
-  'unique appends': { spec: keyValue, calls: [(n) => ['append', `a${n} `], (n) => ['append', `b${n} `], (n) => ['put', `p${n} `], get, get] },
+  'unique appends': {
+    spec: keyValue,
+    calls: [(n) => ['append', `a${n} `], (n) => ['append', `b${n} `], (n) => ['put', `p${n} `], get, get],
+  },
   'repeated appends': { spec: keyValue, initial: '', calls: [['append', 'a'], ['append', 'b'], ['put', 'p'], ['put', 'q'], get, get] },
-  'ambiguous appends': { spec: keyValue, calls: [['append', 'a'], ['append', 'aa'], ['put', 'a'], ['put', ''], ['delete', null], get, get] },
+  'ambiguous appends': {
+    spec: keyValue,
+    calls: [['append', 'a'], ['append', 'aa'], ['put', 'a'], ['put', ''], ['delete', null], get, get],
+  },
   'appends where a missing key is empty': {
     spec: keyValueWithEmptyAsMissing,
     initial: '',

@@ -10,7 +10,13 @@ import { versionOrder } from './versions.ts'
 const spec = versionedKeyValue as unknown as Spec
 
 /** Simulates an atomic store with timeouts and repeated values, and forges about one result in `forgeryPeriod`. */
-function simulate(random: Random, length: number, width: number, initial: readonly [number, number] | null, forgeryPeriod: number): Operation[] {
+function simulate(
+  random: Random,
+  length: number,
+  width: number,
+  initial: readonly [number, number] | null,
+  forgeryPeriod: number,
+): Operation[] {
   let [value, version] = initial ?? [0, 0]
   const operations = Array.from({ length }, (_, i): Omit<Operation, 'id'> => {
     const [before, after] = [random(width), random(width)]

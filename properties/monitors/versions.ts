@@ -46,7 +46,9 @@ export const versionOrder: DecisionProcedure = {
     if (!operations.every(isSupported)) return { verdict: 'inapplicable', reason: 'a delete or an unconditional put may set any version' }
     versionAt(versions, first)
     for (const operation of operations) {
-      const conflict = isRead(operation) ? addRead(operation, versions, first, initial, free) : addPut(operation, versions, first, initial, free)
+      const conflict = isRead(operation)
+        ? addRead(operation, versions, first, initial, free)
+        : addPut(operation, versions, first, initial, free)
       if (conflict !== null) return conflict
     }
     return schedule(versions, first) ?? { verdict: 'holds', order: linearize(versions, first, free) }
@@ -80,7 +82,13 @@ function addDeadline(version: Version, operation: Operation): void {
   if (version.deadline === null || operation.return < version.deadline.return) version.deadline = operation
 }
 
-function addRead(read: Operation, versions: Map<number, Version>, first: number, initial: Value, free: Operation[]): MonitorDecision | null {
+function addRead(
+  read: Operation,
+  versions: Map<number, Version>,
+  first: number,
+  initial: Value,
+  free: Operation[],
+): MonitorDecision | null {
   const { output } = read
   if (output === undefined) {
     if (read.completion === 'ok') free.push(read)

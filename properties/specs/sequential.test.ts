@@ -64,14 +64,23 @@ const table: readonly (readonly [Spec, Sequences])[] = [
   }),
   rows(versionedKeyValue, {
     allows: ['put [7,0] = true; put [8,0] = false; get = [7,1]', 'put [7,0] = 1; delete 1 = true; put [8,0] = 1; put [9,null] = 2'],
-    refuses: ['put [7,1] = true', 'put [7,0] = false', 'put [7,0] = 2', 'put [7,0] = true; get = null', 'put [7,0] = true; delete 2 = true'],
+    refuses: [
+      'put [7,1] = true',
+      'put [7,0] = false',
+      'put [7,0] = 2',
+      'put [7,0] = true; get = null',
+      'put [7,0] = true; delete 2 = true',
+    ],
   }),
   rows(zookeeper, {
     allows: ['create 7 = true; get = [7,0]; put [8,0] = 1; create 9 = false'],
     refuses: ['put [7,0] = true', 'get = [0,0]', 'create 7 = true; create 8 = true'],
   }),
   rows(taggedKeyValue, {
-    allows: ['put [7,0] = true; get = [7,40]; put [8,40] = true; put [9,40] = false', 'put [7,null] = 40; put [8,40] = 41; put [7,41] = 40'],
+    allows: [
+      'put [7,0] = true; get = [7,40]; put [8,40] = true; put [9,40] = false',
+      'put [7,null] = 40; put [8,40] = 41; put [7,41] = 40',
+    ],
     refuses: ['put [7,40] = true', 'put [7,0] = 40; put [8,40] = 40', 'put [7,0] = 40; get = [7,41]', 'put [7,0] = true; put [8,0] = true'],
   }),
   rows(casRegister, {

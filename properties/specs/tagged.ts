@@ -5,7 +5,14 @@
 import { equal, isList, isRecord, type Value } from '../../core/value.ts'
 import { noArgument } from '../signature.ts'
 import { defineSpec, type Operation, type Outcome, type Signature, type Spec } from '../spec.ts'
-import { isMissingResult, isZeroValue, parseVersioned, parseVersionedResult, type VersionedResult, type VersionedValue } from './versioned-values.ts'
+import {
+  isMissingResult,
+  isZeroValue,
+  parseVersioned,
+  parseVersionedResult,
+  type VersionedResult,
+  type VersionedValue,
+} from './versioned-values.ts'
 
 type TaggedEntry = {
   readonly exists: boolean
@@ -43,7 +50,8 @@ function get(entry: TaggedEntry, _: never, { output }: Operation): Outcome<Tagge
 function parseResult(operation: Operation): VersionedResult | null {
   const { input, output } = operation
   const expected = parseVersioned(input)?.[1] ?? input
-  const isHttpStatus = typeof output === 'number' && (typeof expected === 'string' || (typeof expected !== 'number' && /^20[014]$/.test(`${output}`)))
+  const isHttpStatus =
+    typeof output === 'number' && (typeof expected === 'string' || (typeof expected !== 'number' && /^20[014]$/.test(`${output}`)))
   if (isHttpStatus) return parseVersionedResult({ ...operation, output: String(output) })
   const isTag = typeof output === 'string' && /^(?:W\/)?".*"$|^[\da-f-]{4,}$|^[a-z]?\d+$/i.test(output) && !/^[2-5]\d\d$/.test(output)
   return isTag ? { kind: 'applied', version: output } : parseVersionedResult(operation)
@@ -57,7 +65,12 @@ function match(entry: TaggedEntry, expected: Value): TaggedEntry | null {
 }
 
 /** @param expected a tag; null for no condition; "*" if the key must exist; 0 or "" if it must be missing */
-function update(entry: TaggedEntry, expected: Value, written: Pick<TaggedEntry, 'exists' | 'value'>, operation: Operation): Outcome<TaggedEntry>[] | string {
+function update(
+  entry: TaggedEntry,
+  expected: Value,
+  written: Pick<TaggedEntry, 'exists' | 'value'>,
+  operation: Operation,
+): Outcome<TaggedEntry>[] | string {
   const result = parseResult(operation) as VersionedResult
   const outcomes: Outcome<TaggedEntry>[] = []
   const matching = match(entry, expected)
@@ -74,7 +87,9 @@ function update(entry: TaggedEntry, expected: Value, written: Pick<TaggedEntry, 
     outcomes.push({ state, completes: operation.completion === 'fail' ? 'fail' : 'ok' })
   }
   if (outcomes.length > 0) return outcomes
-  return matching === null ? 'the key does not have the expected tag' : 'the key has the expected tag, or the new tag belongs to another value'
+  return matching === null
+    ? 'the key does not have the expected tag'
+    : 'the key has the expected tag, or the new tag belongs to another value'
 }
 
 function put(entry: TaggedEntry, input: Value, operation: Operation): Outcome<TaggedEntry>[] | string {
@@ -93,7 +108,10 @@ const readSignature: Signature = {
     fits: (output) => isMissingResult(output) || parseVersioned(output) !== null,
   },
 }
-const putSignature: Signature = { takes: { expected: '[value tag] or {value, etag}', fits: (input) => parseVersioned(input) !== null }, returns }
+const putSignature: Signature = {
+  takes: { expected: '[value tag] or {value, etag}', fits: (input) => parseVersioned(input) !== null },
+  returns,
+}
 const missingEntry: TaggedEntry = { exists: false, value: null, tag: null, excluded: [], issued: [] }
 
 /** `put [value tag]` succeeds if the key has that tag, and `get` returns `[value tag]`. */
@@ -106,7 +124,8 @@ export const taggedKeyValue: Spec<Value> = defineSpec<TaggedEntry>({
     read: get,
     put,
     write: put,
-    delete: (entry, input: Value, operation) => update(entry, (parseVersioned(input) ?? [null, input])[1], { exists: false, value: null }, operation),
+    delete: (entry, input: Value, operation) =>
+      update(entry, (parseVersioned(input) ?? [null, input])[1], { exists: false, value: null }, operation),
   },
   signatures: { get: readSignature, read: readSignature, put: putSignature, write: putSignature, delete: { returns } },
   states: {

@@ -73,7 +73,11 @@ export const parseVersionedStatus: (text: string) => VersionedResult | null = me
 })
 
 /** Returns null if the result of the update has no known meaning. */
-export function parseVersionedResult({ input, output, completion }: Pick<Operation, 'input' | 'output' | 'completion'>): VersionedResult | null {
+export function parseVersionedResult({
+  input,
+  output,
+  completion,
+}: Pick<Operation, 'input' | 'output' | 'completion'>): VersionedResult | null {
   if (completion === 'fail' || output === false) return refused
   if (output === undefined) return either
   if (typeof output === 'number') return { kind: 'applied', version: output }

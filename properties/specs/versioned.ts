@@ -110,7 +110,8 @@ function defineStore(isMissingVersionZero: boolean): Omit<SpecDefinition<Entry>,
     arranged: (initial) => (isList(initial) ? initial : null),
     observers: ['get', 'read'],
     results: ['put', 'write', 'delete'],
-    changesNothing: (operation) => operation.output !== undefined && /^(?:refused|missing)$/.test(parseVersionedResult(operation)?.kind ?? ''),
+    changesNothing: (operation) =>
+      operation.output !== undefined && /^(?:refused|missing)$/.test(parseVersionedResult(operation)?.kind ?? ''),
   }
 }
 

@@ -252,7 +252,10 @@ describe('verify of workloads', () => {
     [[torn], 'torn.edn: event 2: transfer {from: 0}, expected {from, to, amount} with an integer amount, in the smallest unit'],
     [[words, '--model', 'counter'], 'words.edn: event 1: a read of a counter returned a, expected an integer'],
     [[good.bank, '--model', 'set'], 'error: bank-good.edn: event 2: set workload: unknown operation "transfer"; expected one of add, read'],
-    [[good.bank, '--model', 'queue'], '--level invariant: applies only to --model bank, counter, set, long-fork, kafka, broadcast, not to queue'],
+    [
+      [good.bank, '--model', 'queue'],
+      '--level invariant: applies only to --model bank, counter, set, long-fork, kafka, broadcast, not to queue',
+    ],
     [[good.counter, '--initial', '0.5'], '--initial 0.5: the initial value of a counter must be an integer'],
     [
       [good.bank, '--initial', '"a"'],
