@@ -18,7 +18,7 @@ const functionKeys = [
   'roles',
   'calls',
   'itf',
-  'tlc',
+  'tlc', 'direct',
   'alphabetical',
   'searchHooks',
   'warnings',

@@ -4,6 +4,7 @@
 import type { Json } from '../../core/json.ts'
 import type { ActionBuilder, ActionRecord } from './actions.ts'
 import type { ConstantDecls, Constants } from './constants.ts'
+import type { DirectEvaluator, ValueIds } from './direct-evaluator.ts'
 import type { FairSteps } from './fairness.ts'
 import type { PropertyBuilder, PropertyRecord } from './properties.ts'
 import type { Call, Roles, StepTaken } from './roles.ts'
@@ -199,6 +200,8 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly itf?: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
   /** Set by TLA+ specifications, for traces in TLC's format. */
   readonly tlc?: (c: Constants<C>) => TlcFormat
+  /** For front ends: evaluates the model's functions on value IDs. */
+  readonly direct?: (c: Constants<C>) => (values: ValueIds) => DirectEvaluator
   /** Set by TLA+ specifications, for properties that are decided after the search. */
   readonly searchHooks?: (c: Constants<C>) => SearchHooks
   /** Returns warnings about the model itself, as complete sentences. Called after a search, and added to its result. */

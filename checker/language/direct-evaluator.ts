@@ -1,0 +1,39 @@
+/**
+ * Lets a front end evaluate actions and predicates on vectors of value IDs, without state objects. The engine uses these functions when it
+ * does not cache the results. Each must agree with the model function that it stands for. If one throws, the engine calls that model
+ * function instead, so that errors are reported in one way.
+ */
+import type { Json } from '../../core/json.ts'
+import type { Judgement } from './properties.ts'
+
+/** Translates between the values of slots and their IDs. */
+export interface ValueIds {
+  valueOf(slot: number, id: number): Json
+  intern(slot: number, value: unknown): number
+}
+
+export interface SuccessorSink {
+  /** Sets a slot of the next successor, at most once. The value may equal the current one. */
+  write(slot: number, id: number): void
+  /** Completes a successor. */
+  emit(): void
+}
+
+/**
+ * Emits one successor for each enabled instance of an action with one element of its `each`, in the order of `over`. The successors carry
+ * no arguments; the engine gets those from the model's own functions when it needs them.
+ */
+export type DirectMember = (state: Int32Array, sink: SuccessorSink) => void
+export type DirectPredicate = (state: Int32Array) => Judgement
+export type DirectStepPredicate = (before: Int32Array, after: Int32Array) => Judgement
+
+/** `null` selects the model's own function. */
+export interface DirectEvaluator {
+  member(action: string, each: Json | undefined): DirectMember | null
+  /** @param check a function of the program, such as a part of a state property */
+  predicate(check: object): DirectPredicate | null
+  /** @param check a function of the program that takes two whole states */
+  stepPredicate(check: object): DirectStepPredicate | null
+  /** Stands for `boundary` of the model. */
+  readonly boundary: DirectPredicate | null
+}
