@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parseChildSeconds } from './process-usage.ts'
 
 export interface SpinRun {
   readonly version: string
@@ -25,16 +26,12 @@ export function runSpin(resourceManagers: number): SpinRun | null {
     if (run('command -v spin && command -v cc || true').split('\n').length < 3) return null
     writeFileSync(join(folder, 'model.pml'), generatePromela(resourceManagers))
     run('spin -a model.pml && cc -O2 -w -DNOREDUCE -DSAFETY -o search pan.c')
-    // The last line of `times` is the CPU time of the shell's children.
     const output = run(`./search -n -w${3 * resourceManagers} && times`)
-    const [user = 0, system = 0] = [...(output.trim().split('\n').at(-1) ?? '').matchAll(/(\d+)m([\d.]+)s/g)].map(
-      ([, minutes, seconds]) => 60 * Number(minutes) + Number(seconds),
-    )
     return {
       version: run('spin -V').split(' ')[2] ?? '',
       distinct: Number(/(\S+) states, stored/.exec(output)?.[1]),
       generated: Number(/(\S+) transitions/.exec(output)?.[1]),
-      cpuSeconds: user + system,
+      cpuSeconds: parseChildSeconds(output),
     }
   } finally {
     rmSync(folder, { recursive: true })

@@ -22,3 +22,7 @@ export function slope(points: readonly (readonly [x: number, y: number])[]): num
   const meanY = sum(points.map(([, y]) => y)) / points.length
   return sum(points.map(([x, y]) => (x - meanX) * (y - meanY))) / sum(points.map(([x]) => (x - meanX) ** 2))
 }
+
+export function geometricMean(numbers: readonly number[]): number {
+  return Math.exp(sum(numbers.map((number) => Math.log(number))) / numbers.length)
+}

@@ -2,6 +2,8 @@
 import type { CheckOptions, Model } from 'counterpoint'
 import { abdRegister, raft, raftMembership, singleCopyRegister, twoPhaseCommit } from 'counterpoint/models'
 import { fairRaft } from './fair-raft.ts'
+import { jobQueue } from './ordinary/job-queue.ts'
+import { orSet } from './ordinary/or-set.ts'
 import { readsEverything } from './reads-everything.ts'
 import { reconfiguration } from './reconfiguration.ts'
 
@@ -88,6 +90,14 @@ export function workloads(smoke: boolean): Record<string, Workload> {
       model: readsEverything,
       options: { constants: { cells: smoke ? 4 : 6, values: smoke ? 4 : 6 }, memoize: false },
     },
+  }
+}
+
+/** Returns the models that the naive search can run. */
+export function ordinaryWorkloads(smoke: boolean): Record<string, Workload> {
+  return {
+    'job-queue': { title: 'a reducer over one value', model: jobQueue, options: { constants: { jobs: smoke ? 2 : 6 } } },
+    'or-set': { title: 'an add-wins set', model: orSet, options: { constants: { adds: smoke ? 1 : 3 } } },
   }
 }
 

@@ -1,0 +1,43 @@
+/** Measures the CPU time and peak memory of another program. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+
+export interface ProcessUsage {
+  readonly output: string
+  /** The CPU time of all threads, including start-up. */
+  readonly cpuSeconds: number
+  /** Sampled ten times a second. Zero without Linux's /proc. */
+  readonly peakBytes: number
+}
+
+/** Parses the output of the shell's `times`, whose last line is the CPU time of its children. */
+export function parseChildSeconds(output: string): number {
+  const fields = [...(output.trim().split('\n').at(-1) ?? '').matchAll(/(\d+)m([\d.]+)s/g)]
+  return fields.reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0)
+}
+
+export async function measureProcess(command: readonly string[], cwd: string): Promise<ProcessUsage> {
+  const shell = spawn('sh', ['-c', '"$@" & echo $! >&3; wait; times >&3', 'sh', ...command], { cwd, stdio: ['ignore', 'pipe', 'inherit', 'pipe'] })
+  let [output, report, peakBytes] = ['', '', 0]
+  shell.stdout?.on('data', (chunk: Buffer) => {
+    output += chunk
+  })
+  shell.stdio[3]?.on('data', (chunk: Buffer) => {
+    report += chunk
+  })
+  const sampler = setInterval(() => {
+    peakBytes = Math.max(peakBytes, readPeakBytes(Number.parseInt(report, 10)))
+  }, 100)
+  await once(shell, 'close')
+  clearInterval(sampler)
+  return { output, cpuSeconds: parseChildSeconds(report), peakBytes }
+}
+
+function readPeakBytes(pid: number): number {
+  try {
+    return 1024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0)
+  } catch {
+    return 0
+  }
+}
