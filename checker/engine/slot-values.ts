@@ -114,6 +114,10 @@ export class SlotValues implements TrackedValues {
     return this.#cellInternerOf(slot).termOf(id)
   }
 
+  idOfTerm(slot: number, term: number): number {
+    return this.#cellInternerOf(slot).idOfTerm(term)
+  }
+
   intern(slot: number, value: unknown, reveal?: Reveal): number {
     return this.#internerOf(slot).idOf(value, this.nameOf(slot), reveal)
   }

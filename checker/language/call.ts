@@ -23,6 +23,8 @@ export interface ModelCall {
   nextPick: number
   /** The element that `fifo.shift()` returned last. An effect may return it, whatever its fields are called. */
   shifted: unknown
+  /** Runs after the function has returned, and throws if it has changed objects that it may only read. */
+  verify: (() => void) | null
 }
 
 interface Pick {
@@ -53,18 +55,22 @@ const shared = globalThis as { [key]?: Calls }
 shared[key] ??= { current: null, version: 0 }
 export const calls: Calls = shared[key]
 
+function createCall(): ModelCall {
+  return { isNative: false, needsNative: false, isAborted: false, failure: null, picks: [], nextPick: 0, shifted: undefined, verify: null }
+}
+
+/** Reused for all calls that are not nested. */
+const outermost = createCall()
+
 /** Calls a model function, repeating it as described above, and returns its result. Calls may be nested. */
 export function callModel<T>(host: CallHost<T>): T {
   const outer = calls.current
-  const call: ModelCall = {
-    isNative: host.isNative,
-    needsNative: false,
-    isAborted: false,
-    failure: null,
-    picks: [],
-    nextPick: 0,
-    shifted: undefined,
-  }
+  const call = outer === null ? outermost : createCall()
+  call.isNative = host.isNative
+  call.needsNative = false
+  call.failure = null
+  call.shifted = undefined
+  if (call.picks.length > 0) call.picks.length = 0
   calls.current = call
   try {
     const result = attempt(call, host)
@@ -83,9 +89,11 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
     calls.version++
     call.isAborted = false
     call.nextPick = 0
+    call.verify = null
     let result: T | undefined
     try {
       result = host.run()
+      verify(call)
     } catch (error) {
       // As in `Set.prototype.has.call(s.seen, x)`.
       call.needsNative ||= !call.isNative && error instanceof TypeError && error.message.includes('incompatible receiver')
@@ -97,6 +105,10 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
     call.isNative = true
     host.rollBack()
   }
+}
+
+function verify(call: ModelCall): void {
+  call.verify?.()
 }
 
 /** Moves to the next combination of picks, like an odometer. Returns the pick that changed, or `undefined` after the last combination. */

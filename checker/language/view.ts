@@ -61,6 +61,9 @@ export abstract class View implements ProxyHandler<object> {
     return false
   }
 
+  /** Called on the list and on the wanted object when a search by identity finds nothing, and an equal copy would be an error. */
+  noteFailedSearch(): void {}
+
   /**
    * Whether the equal elements of `list` are certainly other objects than this one, given the effects that have run so far.
    * @param _createError builds the error to throw if a later effect invalidates the answer
@@ -168,6 +171,8 @@ function hasOnlyCopy(list: unknown[], wanted: unknown, createError: () => Error)
   if (typeof wanted !== 'object' || wanted === null || owner === undefined) return false
   // Constants are frozen when they enter a state, so an object that is not frozen has never been in one.
   if (view === undefined ? !Object.isFrozen(wanted) : view.isTracedIn(owner)) return false
+  owner.noteFailedSearch()
+  view?.noteFailedSearch()
   const elements = [...list]
   const key = keyIfPlain(wanted)
   if (key === null || elements.includes(wanted) || !elements.some((element) => keyIfPlain(element) === key)) return false

@@ -36,6 +36,7 @@ export interface DraftReads {
   whole(place: AccessPath): void
   /** See `SharingDetector.assumeUnshared`. */
   assumeUnshared(createError: () => Error): boolean
+  noteSearch(): void
   /** Records the read of a member that the current value does not have. */
   missing(place: AccessPath, name: string, value: object): void
 }
@@ -213,6 +214,10 @@ class DraftNode extends View {
 
   override isTracedIn(list: View): boolean {
     return this.parent === list
+  }
+
+  override noteFailedSearch(): void {
+    this.drafts.reads.noteSearch()
   }
 
   override isDistinctFromCopies(list: View, createError: () => Error): boolean {

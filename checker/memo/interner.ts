@@ -68,6 +68,10 @@ export class TermInterner {
     return this.#ids.id(this.#terms.of(value, path, reveal))
   }
 
+  idOfTerm(term: number): number {
+    return this.#ids.id(term)
+  }
+
   /** Returns the ID of a value after a patch. */
   patched(id: number, patch: TermPatch): number {
     return this.#ids.id(patch.apply(this.termOf(id)))

@@ -95,6 +95,10 @@ export class Probes {
     return this.#matrices.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
+  termOf(slot: number, id: number): number {
+    return this.#context.termOf(slot, id)
+  }
+
   slotOf(probe: number): number {
     return this.#packed.array[3 * probe] as number
   }

@@ -16,6 +16,7 @@ export interface ReaderReads {
   open(place: AccessPath, value: object): Reader
   /** See `SharingDetector.assumeUnshared`. */
   assumeUnshared(createError: () => Error): boolean
+  noteSearch(): void
   rejectWrite(reader: Reader): never
 }
 
@@ -41,6 +42,10 @@ export class Reader extends View {
 
   override isTracedIn(): boolean {
     return this.reads.isStep
+  }
+
+  override noteFailedSearch(): void {
+    this.reads.noteSearch()
   }
 
   override isDistinctFromCopies(list: View, createError: () => Error): boolean {

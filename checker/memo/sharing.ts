@@ -5,6 +5,8 @@
 import { View } from '../language/view.ts'
 
 export class SharingDetector {
+  /** Whether a search by identity that involved a part of a cell has ever found nothing. */
+  isSearched = false
   readonly #stored: WeakSet<object> = new WeakSet()
   #isSharing = false
   /** The error of the first search that was answered on the assumption that nothing is shared. */
@@ -25,6 +27,10 @@ export class SharingDetector {
   assumeUnshared(createError: () => Error): boolean {
     if (!this.#isSharing) this.#deferred ??= createError()
     return !this.#isSharing
+  }
+
+  noteSearch(): void {
+    this.isSearched = true
   }
 
   #addAll(values: readonly unknown[]): boolean {

@@ -54,6 +54,31 @@ export class TermTable {
     return this.#words.byteLength + this.#index.byteLength
   }
 
+  /** The storage of lists and records, for decoders. It is replaced when it grows. */
+  get words(): Int32Array {
+    return this.#words
+  }
+
+  /** The value of a primitive is at index `~term`. */
+  get primitives(): readonly Json[] {
+    return this.#primitives
+  }
+
+  /**
+   * Returns the term of a value that may have parts in common with the term `similar`. Parts that are equal and in the same place are only
+   * compared, not hashed. Freezes nothing, and returns `noTerm` unless the value is plain data.
+   * @throws RangeError if the value is circular
+   */
+  ofSimilar(value: unknown, similar: number): number {
+    // A getter or a proxy in the value may intern another value meanwhile.
+    const { length } = this.#stack
+    try {
+      return this.#encodeSimilar(value, similar)
+    } finally {
+      this.#stack.length = length
+    }
+  }
+
   /**
    * Returns the term of a value, resolving proxies with `reveal`. Freezes the same objects as `plain` would.
    * @throws UserError `not-plain-data`, naming `path` and the offending member
@@ -152,13 +177,15 @@ export class TermTable {
 
   /** The fast path of `of`. Returns `noTerm` unless the value is evidently plain data. */
   #tryEncode(value: unknown, reveal: Reveal | undefined): number {
-    this.#stack.length = 0
+    const { length } = this.#stack
     try {
       return this.#encode(value, reveal)
     } catch (error) {
       // The value may be circular.
       if (error instanceof RangeError) return noTerm
       throw error
+    } finally {
+      this.#stack.length = length
     }
   }
 
@@ -185,6 +212,89 @@ export class TermTable {
     }
     if (isAsKept) Object.freeze(value)
     return this.#internTop(from, names === null ? 1 : 0)
+  }
+
+  #encodeSimilar(value: unknown, similar: number): number {
+    if (typeof value !== 'object' || value === null)
+      return similar < 0 && this.#primitives[~similar] === value ? similar : this.#ofPrimitive(value)
+    return Array.isArray(value) ? this.#encodeList(value, similar) : this.#encodeRecord(value as Record<string, unknown>, similar)
+  }
+
+  #encodeList(list: readonly unknown[], similar: number): number {
+    const { length } = list
+    // The list has holes, or named members as after `list[null] = x`.
+    if (Object.values(list).length !== length) return noTerm
+    const stack = this.#stack
+    const from = stack.length
+    const known = this.isList(similar) ? this.length(similar) : -1
+    let isSame = known === length
+    for (let i = 0; i < length; i++) {
+      const old = i < known ? (this.#words[similar + 1 + i] as number) : noTerm
+      const term = this.#encodeSimilar(list[i], old)
+      if (term === noTerm) return noTerm
+      stack.push(term)
+      isSame &&= term === old
+    }
+    if (!isSame) return this.#internTop(from, 1)
+    stack.length = from
+    return similar
+  }
+
+  #encodeRecord(record: Record<string, unknown>, similar: number): number {
+    // Reading the constructor is faster than getting the prototype.
+    if (record['constructor'] !== Object && !isPlainContainer(record)) return noTerm
+    const stack = this.#stack
+    const words = this.#words
+    const from = stack.length
+    const isRecord = similar > 0 && !this.isList(similar)
+    const start = isRecord ? similar + 1 : 0
+    const end = isRecord ? start + ((words[similar] as number) >> 1) : 0
+    let next = start
+    let isInOrder = true
+    let isSame = isRecord
+    for (const name in record) {
+      // biome-ignore lint/suspicious/noPrototypeBuiltins: V8 optimizes this form away inside for...in, but not Object.hasOwn
+      if (!Object.prototype.hasOwnProperty.call(record, name)) return noTerm
+      let at = next
+      if (at < end && this.#primitives[~(words[at] as number)] === name) stack.push(words[at] as number)
+      else {
+        const term = this.#ofPrimitive(name)
+        stack.push(term)
+        isInOrder = false
+        at = start
+        while (at < end && words[at] !== term) at += 2
+      }
+      const old = at < end ? (words[at + 1] as number) : noTerm
+      if (at < end) next = at + 2
+      const member = this.#encodeSimilar(record[name], old)
+      if (member === noTerm) return noTerm
+      stack.push(member)
+      isSame &&= member === old
+    }
+    if (isSame && stack.length - from === end - start) {
+      stack.length = from
+      return similar
+    }
+    if (Object.getOwnPropertySymbols(record).length > 0) return noTerm
+    if (!isInOrder) this.#sortTop(from)
+    return this.#internTop(from, 0)
+  }
+
+  /** Sorts the pairs of name and member from offset `from` of the stack. They are usually few or almost sorted. */
+  #sortTop(from: number): void {
+    const { array, length } = this.#stack
+    const names = this.#primitives as readonly string[]
+    for (let next = from + 2; next < length; next += 2) {
+      const name = array[next] as number
+      const member = array[next + 1] as number
+      let at = next
+      for (; at > from && (names[~(array[at - 2] as number)] as string) > (names[~name] as string); at -= 2) {
+        array[at] = array[at - 2] as number
+        array[at + 1] = array[at - 1] as number
+      }
+      array[at] = name
+      array[at + 1] = member
+    }
   }
 
   #ofPrimitive(value: unknown): number {
@@ -276,7 +386,8 @@ const loadMax = 0.6
 /** Bounds the decode cache, because objects take many times the memory of terms. */
 const decodedWordsMax = 2 ** 18
 
-function setMember(record: Record<string, Json>, name: string, value: Json): void {
-  if (name === '__proto__') Object.defineProperty(record, name, { value, enumerable: true })
+/** Sets an own member, even one named `__proto__`. */
+export function setMember<T>(record: Record<string, T>, name: string, value: T): void {
+  if (name === '__proto__') Object.defineProperty(record, name, { value, enumerable: true, writable: true, configurable: true })
   else record[name] = value
 }

@@ -48,6 +48,8 @@ export interface TrackedValues {
   nameOf(slot: number): string
   valueOf(slot: number, id: number): Json
   intern(slot: number, value: unknown, reveal: Reveal): number
+  /** Returns the value ID of a cell's term. Absent if the functions only read. */
+  idOfTerm?(slot: number, term: number): number
   /** Returns the ID of an operation with its argument. */
   operation(slot: number, name: string, argument: Json): number
   /** Returns the value ID after an operation. */
@@ -133,6 +135,7 @@ export class Tracker implements SlotAccess {
       isStep: afterOffset !== null,
       open: (place, value) => this.#open(place, value),
       assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
+      noteSearch: () => this.sharing.noteSearch(),
       rejectWrite: (reader) => this.#rejectWrite(reader),
     }
     this.#parts = new Drafts(
@@ -142,6 +145,7 @@ export class Tracker implements SlotAccess {
         keys: (place) => this.#readPath('keys', place),
         whole: (place) => this.#readPath('whole', place),
         assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
+        noteSearch: () => this.sharing.noteSearch(),
         missing: (place, name, value) => this.#miss(place, name, value),
       },
       values.terms,
@@ -179,6 +183,11 @@ export class Tracker implements SlotAccess {
     if (this.#readers.size > 0) this.#readers = new Map()
     if (this.#watchers.size > 0) this.#watchers = new Map()
     this.#parts.clear()
+  }
+
+  /** Returns the term of a cell's value. Records no read. */
+  termOf(slot: number, id: number): number {
+    return this.#probes.termOf(slot, id)
   }
 
   get isWatching(): boolean {
