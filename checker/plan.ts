@@ -107,10 +107,10 @@ function listDowngrades(program: Program, options: PlanOptions, decisions: Decis
   const view = program.alikeBy
   const requires = (...strategies: readonly Strategy[]): string | false =>
     !strategies.includes(strategy) &&
-    `it applies only to the ${strategies.length > 1 ? 'strategies' : 'strategy'} ${strategies.join(' and ')}, not to ${strategy}`
+    `it applies only to the ${strategies.length > 1 ? 'strategies' : 'strategy'} ${strategies.join(', ').replace(/, (?=\w+$)/, ' and ')}, not to ${strategy}`
   const rules: readonly OptionRule[] = [
-    ['seed', '--seed', seed !== undefined && requires('random', 'pct')],
-    ['walks', '--walks', walks !== undefined && requires('random', 'pct')],
+    ['seed', '--seed', seed !== undefined && requires('random', 'pct', 'simulate')],
+    ['walks', '--walks', walks !== undefined && requires('random', 'pct', 'simulate')],
     ['bugDepth', '--bug-depth (bugDepth)', bugDepth !== undefined && requires('pct')],
     [
       'maxViolations',
@@ -157,6 +157,7 @@ function planWalks(strategy: Strategy, options: CheckOptions): WalkSettings | nu
       return null
     case 'random':
     case 'pct':
+    case 'simulate':
       return {
         seed: requireWhole('seed', options.seed ?? walkDefaults.seed, Number.MIN_SAFE_INTEGER),
         count: requireWhole('walks', options.walks ?? walkDefaults.count, 1),
@@ -164,7 +165,7 @@ function planWalks(strategy: Strategy, options: CheckOptions): WalkSettings | nu
         bugDepth: requireWhole('bugDepth', options.bugDepth ?? walkDefaults.bugDepth, 1),
       }
     default:
-      throw badOption(`strategy must be bfs, dfs, random or pct, not ${String(strategy satisfies never)}`)
+      throw badOption(`strategy must be bfs, dfs, random, pct or simulate, not ${String(strategy satisfies never)}`)
   }
 }
 

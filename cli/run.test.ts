@@ -343,7 +343,7 @@ describe('bad usage', () => {
       "option '--time <duration>' argument '30' is invalid. Expected a duration such as 500ms, 30s, 5m or 2h.",
     )
     expect(await refusal('check', 'raft', '--memory', '4x')).toContain('Expected a size such as 500m or 4g.')
-    expect(await refusal('check', 'raft', '--strategy', 'best')).toContain('Allowed choices are bfs, dfs, random, pct.')
+    expect(await refusal('check', 'raft', '--strategy', 'best')).toContain('Allowed choices are bfs, dfs, random, pct, simulate.')
   })
 
   it('rejects an unwritable --out before the search', async () => {

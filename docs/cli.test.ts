@@ -50,7 +50,7 @@ export default defineModel({
 
   const flagsOf: Record<string, () => string[]> = {
     '`dfs`': () => ['--strategy', 'dfs'],
-    '`random`, `pct`': () => ['--strategy', 'random', '--walks', '5'],
+    '`random`, `pct`, `simulate`': () => ['--strategy', 'random', '--walks', '5'],
     'liveness properties': () => ['--set', 'isLive=true'],
     '`--workers` > 1': () => ['--workers', '2'],
     '`--disk`, `--resume`': () => ['--disk', `checkpoint-${checkpoints++}`],

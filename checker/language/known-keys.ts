@@ -23,6 +23,7 @@ const functionKeys = [
   'alphabetical',
   'searchHooks',
   'warnings',
+  'releaseValues',
 ] as const
 const dataKeys = [
   'name',

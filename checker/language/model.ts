@@ -206,6 +206,8 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly searchHooks?: (c: Constants<C>) => SearchHooks
   /** Returns warnings about the model itself, as complete sentences. Called after a search, and added to its result. */
   readonly warnings?: (c: Constants<C>) => readonly string[]
+  /** Frees the values that a front end keeps for states that are no longer needed. Called between walks; it must not change any result. */
+  readonly releaseValues?: (c: Constants<C>) => void
   /**
    * Set by TLA+ specifications whose CHOOSE uses TLC's order of values. Returns the same model with the alphabetical order, in which traces
    * without a `valueOrder` are replayed.
@@ -257,6 +259,7 @@ export interface ErasedSpec {
   readonly alphabetical?: () => Model
   readonly searchHooks?: (c: object) => SearchHooks
   readonly warnings?: (c: object) => readonly string[]
+  readonly releaseValues?: (c: object) => void
 }
 
 /** Whether a value is a model, even one created by another copy of this package. */

@@ -3,10 +3,15 @@ import type { Json } from '../../core/json.ts'
 import type { ConstantValue } from './constants.ts'
 import type { LivenessKind } from './properties.ts'
 
-export type Strategy = 'bfs' | 'dfs' | 'random' | 'pct'
+export type Strategy = 'bfs' | 'dfs' | 'random' | 'pct' | 'simulate'
 export type PropertyKind = 'always' | 'sometimes' | 'step' | 'deadlock' | LivenessKind
 /** The kind of property that a trace violates or witnesses, or `path` if it only shows that the steps are possible. */
 export type TraceKind = PropertyKind | 'path'
+
+/** Whether a strategy takes seeded random walks. The others are exhaustive. */
+export function isWalkStrategy(strategy: Strategy): boolean {
+  return strategy !== 'bfs' && strategy !== 'dfs'
+}
 
 export interface TraceStep {
   readonly action: string

@@ -59,22 +59,24 @@ export function* attachErrorTrace(
     // Step properties are also evaluated on stuttering steps, which no action takes.
     const instances = all.slice(1).flatMap((after, i) => findInstance(machine, all[i] as Int32Array, after) ?? [])
     if (instances.length < states.length - 1) return
-    const trace: Trace = {
+    setErrorTrace(error, {
       ...traceHeaderOf(machine.program),
       ...provenance,
-      property: '',
-      kind: 'path',
-      message: `led to an error: ${error.message}`,
-      endsInError: true,
       initial: stateRecord(search, states[0] as Int32Array),
       steps: instances.map((instance) => stepOf(search, instance)),
-    }
-    // Not enumerable, so that test runners and `console.log` print the error without every step.
-    Object.defineProperty(error, 'trace', { value: trace })
+    })
   } catch (second) {
     // The first error is the one to report.
     if (!isUserError(second) && !isOutOfMemory(second)) throw second
   }
+}
+
+/** Gives an error the property `trace`, made from the path that led to it. */
+export function setErrorTrace(error: UserError, { initial, steps, ...header }: Omit<Trace, 'property' | 'kind' | 'message'>): void {
+  const message = `led to an error: ${error.message}`
+  const trace: Trace = { ...header, property: '', kind: 'path', message, endsInError: true, initial, steps }
+  // Not enumerable, so that test runners and `console.log` print the error without every step.
+  Object.defineProperty(error, 'trace', { value: trace })
 }
 
 /** Returns the state on which the call failed, followed by its successor if the call was about a step. */

@@ -66,7 +66,7 @@ export interface CheckResult {
   readonly verdict: Verdict
   /** The limit that ended the check, if one did. */
   readonly limit: Limit | null
-  /** Structurally different states reached, initial ones included. */
+  /** Structurally different states reached, initial ones included. `simulate` stores no states, so it counts every visit. */
   readonly distinct: number
   /** With symmetry reduction: the number of orbits explored, which equals `distinct`, and the total number of states in them. */
   readonly symmetry: {

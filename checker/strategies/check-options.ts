@@ -7,7 +7,10 @@ import type { Journal } from '../search/checkpoint.ts'
 import type { ParallelWalks } from './walks.ts'
 
 export interface CheckOptions extends ProgramOptions {
-  /** `bfs` (the default) finds shortest counterexamples; `random` walks uniformly; `pct` walks by random priorities. */
+  /**
+   * `bfs` (the default) finds shortest counterexamples; `random` walks uniformly; `pct` walks by random priorities; `simulate` evaluates
+   * only the steps that it takes and stores no states, which suits large models.
+   */
   readonly strategy?: Strategy
   /** Reproduces a randomized run; 1 by default. */
   readonly seed?: number

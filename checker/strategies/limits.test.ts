@@ -86,7 +86,7 @@ describe.each(['bfs', 'dfs'] as const)('limits of %s', (strategy) => {
   })
 })
 
-describe.each(['random', 'pct'] as const)('limits of %s', (strategy) => {
+describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy) => {
   it.each<[string, CheckOptions]>([
     ['walks', { walks: 5 }],
     ['states', { maxStates: 100 }],
@@ -167,7 +167,7 @@ describe('invalid options', () => {
     [{ bugDepth: 0, strategy: 'pct' }, /bugDepth.*at least 1, not 0/],
     [{ seed: 0.5, strategy: 'random' }, /seed.*not 0.5/],
     [{ seed: Number.NaN, strategy: 'pct' }, /seed.*not NaN/],
-    [{ strategy: 'astar' as 'bfs' }, /strategy must be bfs, dfs, random or pct, not astar/],
+    [{ strategy: 'astar' as 'bfs' }, /strategy must be bfs, dfs, random, pct or simulate, not astar/],
     [{ strategy: 'pct', maxDepth: 0 }, /maxDepth/],
   ])('rejects %j', (options, message) => {
     let error: unknown

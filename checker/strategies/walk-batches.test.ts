@@ -42,7 +42,7 @@ function runOnThreads(model: Model, options: CheckOptions, threads: number): rea
   })
 }
 
-describe.each(['random', 'pct'] as const)('%s', (strategy) => {
+describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
   it.each([1, 2, 3])('returns the same result on %i threads as without batches', (threads) => {
     batchSize.walks = 4
     fc.assert(

@@ -44,7 +44,7 @@ export function* runBatches(
       queue.end()
       break
     }
-    const { limit, walks, generated, depth, ends, reached } = walked
+    const { limit, walks, generated, depth, terminal, ends, reached } = walked
     if (limit !== 'walks') queue.end()
     const { layout, size } = space.table
     const words = new Int32Array(size * layout.words)
@@ -55,6 +55,7 @@ export function* runBatches(
       limit: limit === 'walks' ? null : limit,
       generated,
       depth,
+      terminal,
       values: reportedValues.map((from, family) => [...machine.values.valuesOf(family, from)]),
       bits: layout.bits,
       words,

@@ -45,7 +45,7 @@ const wandering: Model = defineModel({
 
 const timeless = ({ seconds: _seconds, statesPerSecond: _rate, ...result }: CheckResult): unknown => result
 
-describe.each(['random', 'pct'] as const)('%s', (strategy) => {
+describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
   const run = (options: CheckOptions = {}): CheckResult =>
     check(wandering, { strategy, walks: 30, maxDepth: 40, maxViolations: 1e6, ...options })
 

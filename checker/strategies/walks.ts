@@ -108,7 +108,7 @@ export function* walk(
   }
   const runWalk = function* (): Generator<Progress, void, void> {
     if (walks % batchSize.walks === 0) {
-      random = seeded(foldSeed(options.seed) ^ Math.imul(walks / batchSize.walks, 0x85ebca6b))
+      random = seedBatch(options.seed, walks / batchSize.walks)
       scheduler = schedulerOf(random, reached)
     }
     const initial = random(search.initial.length)
@@ -210,8 +210,13 @@ export function uniformScheduler(random: Random): Scheduler {
   return { start: () => {}, choose: (candidates) => random(candidates.length), taken: () => {}, guarantee: () => null }
 }
 
-function isPowerOfTwo(count: number): boolean {
+export function isPowerOfTwo(count: number): boolean {
   return Number.isInteger(Math.log2(count))
+}
+
+/** Creates the random numbers of the batch with this number. */
+export function seedBatch(seed: number, batch: number): Random {
+  return seeded(foldSeed(seed) ^ Math.imul(batch, 0x85ebca6b))
 }
 
 /** Folds a safe integer into the generator's 32-bit seed, so that its high bits matter too. */
@@ -278,7 +283,7 @@ function messageKey(slot: number, argument: unknown): string {
 }
 
 /** The serializable result of one batch of walks. State and value IDs are local to the thread that ran it. */
-export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth'> {
+export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth' | 'terminal'> {
   readonly block: number
   readonly walks: number
   /** The limit that cut the batch short, if any. */

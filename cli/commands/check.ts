@@ -75,8 +75,8 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--no-fairness', 'ignore fairness constraints, so an execution may stop in any state')
     .optionsGroup('Search:')
     .addOption(
-      new Option('--strategy <name>', 'search strategy; bfs finds shortest counterexamples, random and pct run random walks')
-        .choices(['bfs', 'dfs', 'random', 'pct'])
+      new Option('--strategy <name>', 'search strategy; bfs finds shortest traces, simulate suits random walks on large models')
+        .choices(['bfs', 'dfs', 'random', 'pct', 'simulate'])
         .default('bfs'),
     )
     .option('--seed <n>', 'seed for random walks (default: 1)', integerAtLeast(Number.MIN_SAFE_INTEGER))
@@ -97,7 +97,7 @@ export const defineCheck: Command = (command, io, end) => {
     .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
     .optionsGroup('Sweeps and queues:')
     .option('--sweep <name=range>', 'run one check per value of a constant, such as nodes=3..5 (repeatable)', collect)
-    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random and pct only)')
+    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random walks only)')
     .option('--queue <url>', 'submit the checks to a Redis or Valkey queue, for `counterpoint worker` to run')
     .option('--fail-fast', 'cancel the remaining checks after the first violation')
     .optionsGroup('Limits (reaching one makes the verdict inconclusive):')

@@ -1,4 +1,5 @@
 /** Expands `--sweep` and `--seeds` into one check for each combination of their values. */
+import { isWalkStrategy } from '../../checker/language/trace.ts'
 import { UserError } from '../../core/errors.ts'
 import { parseAssignments } from '../commands/command.ts'
 import { type CheckRequest, shellQuote } from '../output/reproduce.ts'
@@ -24,8 +25,8 @@ export function expandSweep(request: CheckRequest, { sweep = [], seeds }: SweepF
       throw new UserError('bad-option', `constant ${name} is set by both --set and --sweep; remove one of them`)
     return { name, values: parseValues(text, `--sweep ${name}=`) }
   })
-  if (seeds !== undefined && strategy !== 'random' && strategy !== 'pct')
-    throw new UserError('bad-option', '--seeds applies only to random walks; add --strategy random or --strategy pct')
+  if (seeds !== undefined && !isWalkStrategy(strategy))
+    throw new UserError('bad-option', '--seeds applies only to random walks; add --strategy random, pct or simulate')
   const all = [...swept.map(({ values }) => values), ...(seeds === undefined ? [] : [parseValues(seeds, '--seeds ')])]
   const count = all.reduce((product, values) => product * values.length, 1)
   if (count > maxRequests) throw new UserError('bad-option', `--sweep and --seeds expand to ${count} checks; the maximum is ${maxRequests}`)

@@ -46,7 +46,7 @@ const request = z
     properties: z.array(z.string()),
     fairness: z.boolean(),
     witness: z.string(),
-    strategy: z.enum(['bfs', 'dfs', 'random', 'pct']),
+    strategy: z.enum(['bfs', 'dfs', 'random', 'pct', 'simulate']),
     seed: z.number(),
     walks: z.number(),
     bugDepth: z.number(),

@@ -13,7 +13,6 @@ import type { Progress } from '../../checker/search/result.ts'
 import type { ParallelWalks, WalkBatch } from '../../checker/strategies/walks.ts'
 import { batchSize } from '../../checker/strategies/walks.ts'
 import { pick } from '../../core/collections.ts'
-import { finish } from '../../core/generators.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { runInSlices } from '../interrupt.ts'
 import type { Io } from '../io.ts'
@@ -87,7 +86,8 @@ export async function runParallelWalks(
 /** The worker thread's side: loads the model and runs batches until none is left. */
 export async function runWalkTask(task: WalkTask, io: Io): Promise<readonly WalkBatch[]> {
   const { model } = await loadModel(task.walks.model, io.cwd)
-  return finish(runBatches(model, task))
+  // Weakly held values can be collected only after the thread has returned to its event loop.
+  return runInSlices(runBatches(model, task), () => undefined)
 }
 
 function runBatches(model: Model, { walks: request, turns, began }: WalkTask): Generator<Progress, readonly WalkBatch[], void> {

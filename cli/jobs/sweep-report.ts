@@ -40,13 +40,14 @@ export function sweepText(
   const totals = Object.entries(count).map(([name, number]) => `${formatCount(number)} ${name === 'holds' && number > 1 ? 'hold' : name}`)
   const actions = Object.keys(results[0]?.actions ?? {})
   const never = actions.filter((name) => results.every((result) => result.actions[name]?.enabled === 0))
+  const neverText = results[0]?.strategy === 'simulate' ? 'never taken' : 'never enabled'
   const lines: StyledText[] = [
     [span(model.name, 'bold'), span(`: ${plural(checked.length, 'check')}`)],
     [],
     ...rows.flatMap((row) => wrap(row, { width, indent: 4 })),
     [],
     ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${formatSeconds(seconds)} of search`)], { width, indent: 2 }),
-    ...(never.length === 0 ? [] : wrap([span(`never enabled in any check: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
+    ...(never.length === 0 ? [] : wrap([span(`${neverText} in any check: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
   ]
   const summary = `${renderLines(lines, colour)}${warningsText(warnings, printing)}`
   const found = findShortestTrace(checked)

@@ -1,5 +1,6 @@
 /** Throttled progress output: one line that is redrawn on a terminal, and otherwise a new line every ten seconds. */
 import type { Progress, Strategy } from '../../checker/index.ts'
+import { isWalkStrategy } from '../../checker/language/trace.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { clock, type Io, type Output } from '../io.ts'
@@ -56,7 +57,7 @@ export function progressText(progress: Progress, strategy: Strategy): string {
     : ''
   const rate = seconds > 0 ? ` (${formatCount((distinct - earlier) / seconds)}/s)` : ''
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
-  const left = strategy === 'random' || strategy === 'pct' ? 'walks left' : 'frontier'
+  const left = isWalkStrategy(strategy) ? 'walks left' : 'frontier'
   return `${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated, ${left} ${formatCount(frontier)}, depth ${depth}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
 }
 

@@ -1,5 +1,6 @@
 /** Builds shell commands, in particular the one that reproduces a check. */
 import type { CheckOptions } from '../../checker/index.ts'
+import { isWalkStrategy } from '../../checker/language/trace.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
 import { splitModelName } from '../loading/specification-name.ts'
 
@@ -27,7 +28,7 @@ export interface CheckRequest extends CheckOptions, DriverFlags {
  */
 export function reproduceCommand(request: CheckRequest, more: readonly CommandOption[] = []): string {
   const { strategy = 'bfs', seed = 1, table, minimize } = request
-  const randomized = strategy === 'random' || strategy === 'pct'
+  const randomized = isWalkStrategy(strategy)
   const options: readonly CommandOption[] = [
     ...driverOptions(request),
     ...modelOptions(request),

@@ -24,6 +24,7 @@ export const strategyNames: Readonly<Record<CheckResult['strategy'], string>> = 
   dfs: 'depth-first search',
   random: 'random walks',
   pct: 'PCT walks',
+  simulate: 'simulation',
 }
 
 export function titleOf({ name, about }: Pick<Model, 'name' | 'about'>): StyledText {
@@ -163,7 +164,7 @@ function coverageLines(result: CheckResult, program: Program, stopped: boolean):
   const { strategy, symmetry, generated, depth, levels, terminal, outside, walks, limit } = result
   const lines: string[] = []
   const walked = walks === null ? '' : ` in ${plural(walks, 'walk')}`
-  const distinct = plural(statesSeen(result), 'distinct state')
+  const distinct = plural(statesSeen(result), strategy === 'simulate' ? 'state visit' : 'distinct state')
   const states =
     symmetry === null
       ? distinct
@@ -186,6 +187,8 @@ function coverageLines(result: CheckResult, program: Program, stopped: boolean):
     lines.push(
       `still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${program.tlc === null ? 'add a `boundary` to the model' : 'add a CONSTRAINT'}`,
     )
+  if (limit === 'memory' && (strategy === 'random' || strategy === 'pct'))
+    lines.push('these walks store every state; --strategy simulate stores none, and is faster on large models')
   if (limit === null && stopped)
     lines.push(`partial counts: the search stopped at the ${result.witness === null ? 'violation' : 'witness'}`)
   return lines.map((line) => [span(line)])
@@ -203,10 +206,12 @@ function levelsText(levels: readonly number[]): string {
 }
 
 /** Formats one row per action, and flags actions that were never enabled or never changed the state. */
-function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): StyledText[] {
+function actionRows({ strategy, actions, ineffective }: CheckResult, stopped: boolean): StyledText[] {
   const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, formatCount(taken), formatCount(enabled)] as const)
-  const never = stopped ? 'not enabled so far' : 'never enabled'
-  return formatTable(['action', 'taken', 'enabled in states'], rows, (i) => {
+  // A simulation does not evaluate every guard in every state.
+  const isPartial = strategy === 'simulate'
+  const never = isPartial ? 'not taken so far' : stopped ? 'not enabled so far' : 'never enabled'
+  return formatTable(['action', 'taken', isPartial ? 'found enabled' : 'enabled in states'], rows, (i) => {
     const name = rows[i]?.[0] ?? ''
     return actions[name]?.enabled === 0 ? never : ineffective.includes(name) ? 'never changed the state' : ''
   })

@@ -114,7 +114,7 @@ function statistics(result: CheckResult): Fact[] {
   const facts: readonly (readonly [string, string | number | null])[] = [
     ['strategy', strategyNames[strategy]],
     ['seed', seed],
-    ['states', symmetry?.isLowerBound ? null : statesSeen(result)],
+    [strategy === 'simulate' ? 'state visits' : 'states', symmetry?.isLowerBound ? null : statesSeen(result)],
     ['explored, one per orbit', symmetry?.orbits ?? null],
     ['without symmetry', unreduced],
     ['transitions', generated],

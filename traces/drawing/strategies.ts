@@ -6,5 +6,6 @@ export const strategyNames: Readonly<Record<TraceDocument['strategy'], string>> 
   dfs: 'depth-first search',
   random: 'random walk',
   pct: 'PCT walk',
+  simulate: 'simulation',
   'by-hand': 'hand',
 }

@@ -1,0 +1,101 @@
+/**
+ * Takes random steps without listing the successors of a state. It tries actions in random order, and runs only the effect of the first
+ * enabled one, as `tlc -simulate` does.
+ *
+ * A walker owns a machine, and with it all interned values, action instances and caches, so discarding the walker frees them. Its choices
+ * depend only on the state and the random numbers, never on IDs or on what is cached.
+ */
+import { invariant } from '../../core/invariant.ts'
+import { sameJson } from '../../core/json.ts'
+import type { Random } from '../../core/random.ts'
+import { Machine } from '../engine/machine.ts'
+import { Space } from '../engine/space.ts'
+import { StatePropertyChecker } from '../engine/state-properties.ts'
+import type { StepFailure } from '../engine/step-checks.ts'
+import type { RecordedEffect } from '../memo/tracking.ts'
+import type { Search } from '../search/search.ts'
+
+/** A transition that the walker has found to be enabled. */
+export interface SimulatedStep {
+  readonly instance: number
+  readonly action: number
+  readonly after: Int32Array
+}
+
+export class Walker {
+  /** A copy of the original search that evaluates the model on this walker's machine. It shares the limits and the findings. */
+  readonly search: Search
+  readonly machine: Machine
+  readonly #members: readonly number[]
+
+  constructor(original: Search) {
+    const { given, memoizes, memo } = original.space.machine
+    const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize: memoizes })
+    const judge = new StatePropertyChecker(machine, memoizes)
+    for (const { property, kind } of original.findings.first.values()) if (kind === 'sometimes') judge.retire(property)
+    // This interns the initial values under the same IDs as in the original machine, so the initial states need no second enumeration.
+    machine.initialStates()
+    const last = original.initial.at(original.initial.length - 1)
+    invariant(sameJson(machine.record(last), original.space.machine.record(last)), 'initial values must have the same IDs in every machine')
+    const { done } = given
+    this.machine = machine
+    this.search = {
+      ...original,
+      space: new Space(machine, original.limits.reserve),
+      judge,
+      done: done && machine.predicate('done', () => done(machine.view) === true),
+    }
+    this.#members = machine.actions.groups.flat()
+    machine.adapt()
+  }
+
+  /**
+   * Offers the transitions of a state to `accept` in random order, and returns the first one that it accepts, or `null`. The order is
+   * uniform at each level: an action with an element of its `each`, then an element of its `over`, then each `choose`.
+   */
+  findStep(state: Int32Array, random: Random, accept: (step: SimulatedStep) => boolean): SimulatedStep | null {
+    const { actions } = this.machine
+    const tryEffect = (instance: number): SimulatedStep | null => {
+      const outcome = actions.outcomeOrChoices(instance, state)
+      if (!('writes' in outcome)) return findInRandomOrder(outcome, random, tryEffect)
+      const step = { instance, action: actions.instances[instance]?.action as number, after: this.#apply(instance, outcome, state) }
+      return accept(step) ? step : null
+    }
+    const tryInstance = (instance: number): SimulatedStep | null => (actions.isEnabled(instance, state, []) ? tryEffect(instance) : null)
+    return findInRandomOrder(this.#members, random, (member) =>
+      findInRandomOrder(actions.instancesOf([member], state, []), random, tryInstance),
+    )
+  }
+
+  /** Returns the step properties that a transition violates, or `null` if it does not change the state. */
+  checkStep(before: Int32Array, after: Int32Array): readonly StepFailure[] | null {
+    const changes: [slot: number, value: number][] = []
+    for (let slot = 0; slot < after.length; slot++) if (after[slot] !== before[slot]) changes.push([slot, after[slot] as number])
+    if (changes.length === 0) return null
+    const { steps, actionProperties } = this.machine.successors.entries
+    const violated = actionProperties.hasProperties ? actionProperties.check(before, changes, []) : []
+    const failure = steps.check(changes, before, violated, [])
+    return failure < 0 ? [] : (steps.failures[failure] as readonly StepFailure[])
+  }
+
+  #apply(instance: number, { writes, operations }: RecordedEffect, state: Int32Array): Int32Array {
+    const after = state.slice()
+    for (const [slot, value] of writes) after[slot] = value
+    for (const [slot, operation] of operations) after[slot] = this.machine.actions.apply(slot, operation, after[slot] as number, instance)
+    this.machine.adapt()
+    return after
+  }
+}
+
+/** Returns the first result that is not `null`. It shuffles only as far as it gets (Fisher and Yates). */
+function findInRandomOrder<T>(ids: readonly number[], random: Random, attempt: (id: number) => T | null): T | null {
+  if (ids.length <= 1) return ids.length === 0 ? null : attempt(ids[0] as number)
+  const untried = ids.slice()
+  for (let count = untried.length; count > 0; count--) {
+    const index = random(count)
+    const found = attempt(untried[index] as number)
+    if (found !== null) return found
+    untried[index] = untried[count - 1] as number
+  }
+  return null
+}
