@@ -77,6 +77,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
       )
     },
     warnings: (c) => [...(settings.listFileWarnings?.() ?? []), ...at(c).diagnostics.warnings],
+    releaseValues: (c) => at(c).storage.releaseValues(),
     roles: (c) => processesAt(at(c)).roles,
     fair: (c) => fairnessAt(at(c)).steps,
     premises: (c) => Object.fromEntries(at(c).premises.map((claim, i) => [`premise ${i + 1}`, at(c).temporalFormula(claim)])),

@@ -143,7 +143,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
       }),
       { strategy, walks: 20, maxDepth: 50 },
     )
-    expect(result).toMatchObject({ verdict: 'inconclusive', limit: 'walks', distinct: 4 })
+    expect(result).toMatchObject({ verdict: 'inconclusive', limit: 'walks', distinct: strategy === 'simulate' ? 20 * 51 : 4 })
   })
 })
 

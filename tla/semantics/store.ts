@@ -13,7 +13,7 @@ import type { JoinedSlots } from '../../checker/language/model.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
 import { badModel } from '../../core/errors.ts'
 import { materialize, sizeOf } from '../values/operators.ts'
-import { storedText, storedValue } from '../values/stored.ts'
+import { releaseStoredValues, storedText, storedValue } from '../values/stored.ts'
 import {
   FunctionValue,
   functionOn,
@@ -197,6 +197,13 @@ export class Storage {
   #internQuery(what: string, question: StateQuery): StateQuery {
     this.#queries.set(what, question)
     return question
+  }
+
+  /** Empties the caches that grow with the number of states. */
+  releaseValues(): void {
+    this.#sets.clear()
+    for (const members of this.#members) members.clear()
+    releaseStoredValues()
   }
 
   /** Decodes a set from its key. */

@@ -3,14 +3,19 @@
  * early constant would touch some of the millions of values created after it.
  */
 export class ValueHashIndex<T> {
-  readonly #values: T[] = []
+  #values: T[] = []
   /** Pairs of a hash and a 1-based index into `#values` (0 if empty). The load factor is at most one half. */
   #index: Int32Array = new Int32Array(2 ** 10)
   /** The position of the last match. */
   #at = 0
+  /** The values that were added before the last call of `weaken`. */
+  #weak: ValueHashIndex<WeakRef<T & object>> | null = null
+  /** Whether the current lookup has moved on to `#weak`. */
+  #isInWeak = false
 
   first(hash: number): T | null {
     this.#at = ((hash << 1) - 2) | 0
+    this.#isInWeak = false
     return this.next(hash)
   }
 
@@ -23,7 +28,20 @@ export class ValueHashIndex<T> {
       this.#at = at
       return this.#values[(index[at + 1] as number) - 1] as T
     }
-    return null
+    return this.#weak === null ? null : this.#nextWeak(this.#weak, hash)
+  }
+
+  /**
+   * Holds all values so far weakly; they must be objects. The index still finds each one that is referenced elsewhere, so interned values
+   * keep their identity. The garbage collector can free the others once the thread has returned to its event loop.
+   */
+  weaken(): void {
+    const weak = new ValueHashIndex<WeakRef<T & object>>()
+    if (this.#weak !== null) this.#weak.#forEach((hash, reference) => reference.deref() !== undefined && weak.add(hash, reference))
+    this.#forEach((hash, value) => weak.add(hash, new WeakRef(value as T & object)))
+    this.#weak = weak
+    this.#values = []
+    this.#index = new Int32Array(2 ** 10)
   }
 
   add<Value extends T>(hash: number, value: Value): Value {
@@ -34,6 +52,22 @@ export class ValueHashIndex<T> {
     }
     this.#insert(hash, this.#values.push(value))
     return value
+  }
+
+  #nextWeak(weak: ValueHashIndex<WeakRef<T & object>>, hash: number): T | null {
+    let reference = this.#isInWeak ? weak.next(hash) : weak.first(hash)
+    this.#isInWeak = true
+    for (; reference !== null; reference = weak.next(hash)) {
+      const value = reference.deref()
+      if (value !== undefined) return value
+    }
+    return null
+  }
+
+  #forEach(visit: (hash: number, value: T) => void): void {
+    const index = this.#index
+    for (let at = 0; at < index.length; at += 2)
+      if (index[at + 1] !== 0) visit(index[at] as number, this.#values[(index[at + 1] as number) - 1] as T)
   }
 
   #insert(hash: number, number: number): void {

@@ -1,6 +1,6 @@
 /** Converts between values and the TLA+ text that represents them in model states. */
 import { invariant } from '../../core/invariant.ts'
-import { FunctionValue, functionOf, ListedSet, modelValue, sequence, setOf, type TlaValue, textOf } from './value.ts'
+import { FunctionValue, functionOf, ListedSet, modelValue, sequence, setOf, type TlaValue, textOf, weakenValues } from './value.ts'
 
 const byText = new Map<string, TlaValue>()
 
@@ -21,6 +21,12 @@ export function storedValue(text: string): TlaValue {
   const value = parseValueText(text)
   byText.set(text, value)
   return value
+}
+
+/** Stops keeping stored values alive. Their texts remain valid, because `storedValue` parses a text that it does not know. */
+export function releaseStoredValues(): void {
+  byText.clear()
+  weakenValues()
 }
 
 const token = /"(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|[[\]{}(),]|[^\s[\]{}(),>]+/g

@@ -190,6 +190,11 @@ const modelValues = new Map<string, ModelValue>()
 let nextId = 0
 const domainIndexes = new WeakMap<ListedSet, ReadonlyMap<TlaValue, number>>()
 
+/** Lets the garbage collector free the sets and functions that nothing references. The others keep their identity. */
+export function weakenValues(): void {
+  composites.weaken()
+}
+
 export function modelValue(name: string): ModelValue {
   const existing = modelValues.get(name)
   if (existing !== undefined) return existing

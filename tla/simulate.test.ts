@@ -1,0 +1,48 @@
+/** Tests that releasing values between walks frees them and changes no result. */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect, it } from 'vitest'
+import { check } from '../checker/index.ts'
+import { walkerLifetime } from '../checker/strategies/simulate.ts'
+import { setForTest } from '../checker/testing/settings.ts'
+import { specification } from './testing/specification.ts'
+import { releaseStoredValues, storedText, storedValue } from './values/stored.ts'
+import { sequence, setOf } from './values/value.ts'
+
+async function collectGarbage(): Promise<void> {
+  await new Promise((done) => setImmediate(done))
+  setFlagsFromString('--expose-gc')
+  ;(runInNewContext('gc') as () => void)()
+}
+
+it('frees unreferenced values, and keeps the identity of the others', async () => {
+  const kept = setOf([sequence([7001, 'kept'])])
+  const text = storedText(sequence([7002, kept]))
+  const dropped = new WeakRef(storedValue(text) as object)
+  for (let round = 0; round < 2; round++) {
+    releaseStoredValues()
+    await collectGarbage()
+    expect(dropped.deref()).toBeUndefined()
+    expect(setOf([sequence([7001, 'kept'])])).toBe(kept)
+    expect(storedValue(text)).toBe(sequence([7002, kept]))
+  }
+})
+
+it('takes the same walks if values are released after each', () => {
+  const journal = String.raw`VARIABLES log, seen
+Entries == [key : 1..3, value : {"a", "b"}]
+Init == log = <<>> /\ seen = {}
+Write == \E entry \in Entries : log' = Append(log, entry) /\ seen' = seen \cup {entry}
+Drop == log # <<>> /\ log' = Tail(log) /\ seen' = seen \ {Head(log)}
+Next == Write \/ Drop
+Partial == seen # Entries`
+  const run = (): unknown => {
+    const model = specification(journal, 'INIT Init NEXT Next INVARIANT Partial')
+    const { generated, actions, violations } = check(model, { strategy: 'simulate', walks: 12, maxDepth: 30, maxViolations: 100 })
+    expect(violations.length).toBeGreaterThan(0)
+    return { generated, actions, violations }
+  }
+  const usual = run()
+  setForTest(walkerLifetime, { heapGrowth: 0, stepsPerMeasurement: 0 })
+  expect(run()).toEqual(usual)
+})
