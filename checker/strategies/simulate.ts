@@ -5,8 +5,8 @@
  * The machine of the original search takes no steps. It holds only the initial states, the states of findings, and the totals.
  */
 import { getHeapStatistics } from 'node:v8'
-import { isOutOfMemory } from '../../core/budget.ts'
 import { isUserError } from '../../core/errors.ts'
+import { recoverLimit } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { StepFailure } from '../engine/step-checks.ts'
 import { deadlockProperty, deadlockText } from '../language/program.ts'
@@ -88,8 +88,7 @@ class Simulator {
         if (this.#limit === null) yield* this.#runNextWalk()
       }
     } catch (error) {
-      if (!isOutOfMemory(error)) throw error
-      this.#limit = 'memory'
+      this.#limit = recoverLimit(error)
     }
     this.#discardWalker()
     return {
