@@ -49,7 +49,7 @@ describe('planSearch', () => {
     ['safety', 'walk options', { seed: 1, walks: 2, bugDepth: 3 }, 'bfs none memory 1', ['seed', 'walks', 'bugDepth']],
     ['safety', 'a witness and maxViolations', { witness: 'safe', maxViolations: 2 }, 'bfs none memory 1', ['maxViolations']],
     ['safety', 'dfs and workers', { strategy: 'dfs', workers: 4 }, 'dfs none memory 1', ['workers']],
-    ['safety', 'symmetry and workers', { symmetry: true, workers: 4 }, 'bfs symmetry memory 1', ['workers']],
+    ['safety', 'symmetry and workers', { symmetry: true, workers: 4 }, 'bfs symmetry memory 4', []],
     ['safety', 'a readable journal', { ...disk, workers: 4 }, 'bfs none spillable 4', []],
     ['safety', 'a write-only journal', { journal: { saved: null, save: () => {} } }, 'bfs none checkpointed 1', []],
     ['safety', 'many walks', manyWalks, 'random none memory 4', []],
@@ -101,12 +101,10 @@ describe('planSearch', () => {
     expect([safety, liveness, { ...live, done: () => true }].map(reasonFor)).toEqual([null, null, null])
   })
 
-  it.each<CheckOptions>([{ strategy: 'dfs' }, { symmetry: true }])(
-    'downgrades workers with %o for the reason that the CLI gives',
-    (options) => {
-      expect(downgradeReason(planSearch(safety, { ...options, workers: 2 }), 'workers')).toBe(findWorkersConflict(options))
-    },
-  )
+  it('downgrades workers with dfs for the reason that the CLI gives', () => {
+    const options: CheckOptions = { strategy: 'dfs', workers: 2 }
+    expect(downgradeReason(planSearch(safety, options), 'workers')).toBe(findWorkersConflict(options))
+  })
 
   it('drops optional symmetry after a failed attempt, and reports the failure', () => {
     const plan = planSearch(programs.SYMMETRY, {}, { symmetryFailure: 'not symmetric' })

@@ -216,9 +216,8 @@ function findSymmetryConflict({ model, properties, unchecked, alikeBy }: Program
  * Returns why these options limit a search of any model to one thread, or `false` if they do not. The command line rejects `--workers`
  * for this reason, before it loads the model; the API only warns.
  */
-export function findWorkersConflict({ strategy, symmetry }: Pick<CheckOptions, 'strategy' | 'symmetry'>): string | false {
-  if (strategy === 'dfs') return 'a depth-first search uses one thread'
-  return symmetry === true && 'a search with symmetry reduction uses one thread'
+export function findWorkersConflict({ strategy }: Pick<CheckOptions, 'strategy'>): string | false {
+  return strategy === 'dfs' && 'a depth-first search uses one thread'
 }
 
 /** Returns why the search is limited to one thread, or `false` if it is not. */
@@ -230,9 +229,10 @@ function explainSingleThread(
   { hasWalkThreads = false }: PlanContext,
 ): string | false {
   const { walks = 0, maxStates, maxViolations = 1 } = options
-  const conflict = findWorkersConflict({ strategy, symmetry: reduction.kind === 'symmetry' })
+  const conflict = findWorkersConflict({ strategy })
   if (conflict !== false) return conflict
-  if (strategy === 'bfs') return reduction.kind === 'view' && `a search with ${reduction.view.name} uses one thread`
+  if (strategy === 'bfs')
+    return reduction.kind !== 'none' && reduction.view !== undefined && `a search with ${reduction.view.name} uses one thread`
   if (!hasWalkThreads) return 'only the command line runs random walks in parallel'
   // Batches of walks can run in parallel only if none depends on the results of the others.
   const areIndependent = maxStates === undefined && maxViolations === 1 && !hasLiveness(program)

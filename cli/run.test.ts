@@ -325,9 +325,8 @@ describe('bad usage', () => {
 
   it('rejects an option that would have no effect', async () => {
     const parallel = ['check', 'raft', '--workers', '2']
-    expect(await refusal(...parallel, '--symmetry')).toBe('a search with symmetry reduction uses one thread; remove --workers')
     expect(await refusal(...parallel, '--strategy', 'dfs')).toBe('a depth-first search uses one thread; remove --workers')
-    expect((await runCli(['check', 'two-phase-commit', '--symmetry', '--workers', '1'])).status).toBe(0)
+    expect((await runCli(['check', 'two-phase-commit', '--symmetry', '--workers', '2'])).status).toBe(0)
     expect(await refusal('check', 'raft', '--fail-fast')).toBe(
       '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast',
     )

@@ -8,7 +8,7 @@
 
 import type { Space } from '../engine/space.ts'
 import type { StateEquivalence } from '../language/model.ts'
-import type { SymmetryReduction } from '../reduction/symmetry/reduction.ts'
+import type { CompiledSymmetry, SymmetryReduction } from '../reduction/symmetry/reduction.ts'
 import { ViewCanonicalizer } from '../reduction/view.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
 import { createCanonicalSet, isDiskSet } from '../store/disk-canonical-set.ts'
@@ -37,7 +37,7 @@ export class StoragePolicy {
   readonly #parents: StateIntArray
   readonly #onFinding: WasmExpanderOptions['found']
   readonly #workers: number
-  /** Replaces the journal in a symmetric search that has none: WebAssembly supports symmetry only with an external set. */
+  /** Replaces the journal in a symmetric search that has none: one thread supports symmetry only with an external set. */
   readonly #memoryStore: MemoryBlockStore | null
   /** The journal's states; `null` if spilling is not allowed. */
   readonly #disk: BlockStateLog | null
@@ -66,10 +66,10 @@ export class StoragePolicy {
     this.#parents = parents
     this.#onFinding = onFinding
     this.#workers = limitWorkers(limits.memoryMax, search.workers ?? 1)
-    this.#memoryStore = reduction?.orbits && journal === undefined ? new MemoryBlockStore() : null
+    this.#memoryStore = reduction?.orbits && journal === undefined && this.#workers === 1 ? new MemoryBlockStore() : null
     this.#disk = search.canSpill === true ? journalStates : null
     const hasStore = (this.#disk ?? this.#memoryStore) !== null
-    this.#isCompilable = reduction === undefined ? alikeBy === undefined : reduction.orbits !== null && hasStore
+    this.#isCompilable = reduction === undefined ? alikeBy === undefined : reduction.orbits !== null && (hasStore || this.#workers > 1)
   }
 
   /** Memory used for states outside the visited set. */
@@ -125,7 +125,9 @@ export class StoragePolicy {
   /** Disk-backed search is single-threaded. Spill at a quarter of the memory limit, because the workers' shared memory may not be freed promptly. */
   #shouldSpill(totalWords: number): boolean {
     if (this.#disk === null) return false
-    return this.#workers === 1 || totalWords * bytesPerWord >= Math.min(this.#search.limits.memoryMax / 4, tuning.sharedBytesMax)
+    // Workers also store the canonical form of each state.
+    const bytes = totalWords * (bytesPerWord + (this.#search.reduction === undefined ? 0 : 4))
+    return this.#workers === 1 || bytes >= Math.min(this.#search.limits.memoryMax / 4, tuning.sharedBytesMax)
   }
 
   /** Moves the states into a WebAssembly set and returns its expander, or `null` if WebAssembly cannot handle this search. */
@@ -152,6 +154,8 @@ export class StoragePolicy {
 
   #createCompiledSet(options: WasmSetOptions): VisitedSet | null {
     const { table } = this.#search.space
+    const orbits = this.#search.reduction?.orbits
+    if (orbits) return WasmMemorySet.of(table, this.#layOutImages(orbits).tight(), { ...options, orbits })
     // Take all spare bits that need no extra word, because widening later discards the transition cache.
     const wider = table.layout.wider()
     return WasmMemorySet.of(table, wider.words > table.layout.words ? table.layout : wider, options)
@@ -159,16 +163,20 @@ export class StoragePolicy {
 
   #createExternalSet(store: ExternalStateLog, { questions, reserve }: WasmSetOptions): VisitedSet | null {
     const { space, reduction } = this.#search
-    const { table, machine } = space
+    const { table } = space
     const orbits = reduction?.orbits ?? null
-    const layout =
-      orbits === null ? table.layout : new StateLayout({ familyOf: machine.values.familyOf, sizes: () => orbits.images.sizes() })
+    const layout = orbits === null ? table.layout : this.#layOutImages(orbits)
     store.flush()
     return WasmExternalSet.of(
       layout,
       { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits },
       isDiskSet(table) ? table.index : null,
     )
+  }
+
+  /** Returns a layout that can pack every image of a state. */
+  #layOutImages({ images }: CompiledSymmetry): StateLayout {
+    return new StateLayout({ familyOf: this.#search.space.machine.values.familyOf, sizes: () => images.sizes() })
   }
 
   /** Evicts states once they fill a window, switching to a disk-backed set first if necessary. An external WebAssembly set evicts its own. */

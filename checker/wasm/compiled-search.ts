@@ -124,11 +124,21 @@ export class WasmExpander implements Expander {
 
   /** Runs many rounds on all workers, and returns the number of states completed. */
   #runParallel(helpers: SearchWorkerPool, states: WasmVisitedSet, from: number, to: number, sizeMax: number): number {
+    const failures: unknown[] = []
+    let verified = from
     const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (report) => {
       this.#commitRounds(states, report)
       this.#sleep?.updateLimit()
-      return this.#cache?.isOutdated === false
+      // The rounds in flight are still reported after a failure, so it is thrown when the phase has ended.
+      try {
+        if (failures.length === 0) states.checkSymmetry(verified, report.expanded)
+      } catch (error) {
+        failures.push(error)
+      }
+      verified += report.expanded
+      return failures.length === 0 && this.#cache?.isOutdated === false
     })
+    if (failures.length > 0) throw failures[0]
     this.#backoff.recordPhase(run)
     return run.reached - from
   }
@@ -222,7 +232,7 @@ export class WasmExpander implements Expander {
   }
 
   #layOutRoundBuffers({ module, memory }: WasmVisitedSet): void {
-    const first = { scratch: 64, heads: module.HEAD.value * tuning.roundStates, candidates: module.CANDIDATE.value * candidatesMax }
+    const first = { scratch: 256, heads: module.HEAD.value * tuning.roundStates, candidates: module.CANDIDATE.value * candidatesMax }
     const parents = 4 * candidatesMax
     // Steps and lists share the remaining bytes equally.
     const half = (roundBytes - first.scratch - first.heads - first.candidates - parents) / 2

@@ -1,8 +1,10 @@
 /** Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs. */
 import { clamp } from '../../core/collections.ts'
+import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import { copyStates, type IndexedVisitedSet, type VisitedSet } from '../store/visited-set.ts'
+import { CompiledOrbits, withoutSymmetry } from './compiled-orbits.ts'
 import {
   type CompiledMemory,
   candidatesMax,
@@ -35,6 +37,8 @@ export interface WasmSetOptions {
   readonly helpers: (states: WasmMemorySet) => IndexOperations | null
   /** The number of round buffers for all workers together; 0 for a single thread. */
   readonly places: number
+  /** Makes the set hold one state per orbit. It requires several workers. */
+  readonly orbits?: CompiledSymmetry
 }
 
 /** A visited set whose states the WebAssembly loop can expand. */
@@ -45,11 +49,14 @@ export abstract class WasmVisitedSet<P extends MemoryLayout = MemoryLayout, E ex
   readonly isCompiled = true
   /** The peak memory of sleep sets. */
   sleepBytes = 0
+  readonly #orbits: CompiledOrbits | null
 
-  constructor(layout: StateLayout, memory: CompiledMemory<P>, module: E) {
+  constructor(layout: StateLayout, memory: CompiledMemory<P>, module: E, orbits: CompiledOrbits | null) {
     this.layout = layout
     this.memory = memory
     this.module = module
+    this.#orbits = orbits
+    orbits?.install(module, memory)
   }
 
   abstract readonly isIndexed: boolean
@@ -77,6 +84,14 @@ export abstract class WasmVisitedSet<P extends MemoryLayout = MemoryLayout, E ex
     return this.memory.cacheBytes
   }
 
+  get represented(): number {
+    return this.#orbits === null ? this.size : this.module.represented.value
+  }
+
+  hasRoom(): boolean {
+    return this.#orbits === null || this.layout.fits()
+  }
+
   put(words: Int32Array): number {
     return this.module.add(this.#scratch(words)) >>> 0
   }
@@ -90,8 +105,10 @@ export abstract class WasmVisitedSet<P extends MemoryLayout = MemoryLayout, E ex
     return to
   }
 
-  /** With symmetry reduction, checks the model's symmetry in the states that the last round expanded or pruned. */
-  checkSymmetry(_from: number, _count: number): void {}
+  /** With symmetry reduction, checks the model's symmetry in the states that the last rounds expanded or pruned. */
+  checkSymmetry(from: number, count: number): void {
+    this.#orbits?.verify(this, from, count)
+  }
 
   #scratch(words: Int32Array): number {
     const { round } = this.memory.places
@@ -113,9 +130,18 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
   #entries = 0
   /** The address of state 0. It lies behind the largest index of the initial memory, since untouched pages cost nothing. */
   #statesAddress: number
+  /** Words per state. With symmetry reduction, each state is preceded by its canonical form. */
+  readonly #stride: number
 
-  private constructor(layout: StateLayout, memory: CompiledMemory<IndexedMemoryLayout>, module: SearchExports, options: WasmSetOptions) {
-    super(layout, memory, module)
+  private constructor(
+    layout: StateLayout,
+    memory: CompiledMemory<IndexedMemoryLayout>,
+    module: SearchExports,
+    orbits: CompiledOrbits | null,
+    options: WasmSetOptions,
+  ) {
+    super(layout, memory, module, orbits)
+    this.#stride = (orbits === null ? 1 : 2) * layout.words
     this.#options = options
     this.#statesAddress = memory.places.index + 4 * memory.places.indexMax
     module.index.value = memory.places.index
@@ -128,13 +154,14 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
    * many.
    */
   static of(states: VisitedSet, layout: StateLayout, options: WasmSetOptions): WasmMemorySet | null {
-    const { words } = layout
-    const module = moduleFor(words, options.places > 0 ? 'shared' : 'alone')
-    if (webAssembly === undefined || module === null) return null
+    const module = moduleFor(layout.words, options.places > 0 ? 'shared' : 'alone')
+    const orbits = options.orbits && CompiledOrbits.of(options.orbits, layout)
+    if (webAssembly === undefined || module === null || orbits === null) return null
     let set: WasmMemorySet
     try {
-      const memory = createIndexedMemory(webAssembly, words, 2 * states.size, options.places)
-      set = new WasmMemorySet(layout, memory, instantiate(module, memory.memory, options.questions), options)
+      const memory = createIndexedMemory(webAssembly, (orbits ? 2 : 1) * layout.words, 2 * states.size, options.places, orbits?.tableBytes)
+      const questions = { ...options.questions, ...(orbits?.callbacksFor(memory) ?? withoutSymmetry) }
+      set = new WasmMemorySet(layout, memory, instantiate(module, memory.memory, questions), orbits ?? null, options)
     } catch (error) {
       if (error instanceof RangeError) return null
       throw error
@@ -145,7 +172,7 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
   }
 
   get bytes(): number {
-    return 4 * (this.#entries + this.layout.words * this.size) + this.sleepBytes
+    return 4 * (this.#entries + this.#stride * this.size) + this.sleepBytes
   }
 
   /** The part of the budget that the index leaves, even after its smallest growth step. */
@@ -176,18 +203,22 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
   }
 
   get(id: number, words: Int32Array): void {
-    const from = (this.#statesAddress >>> 2) + id * words.length
+    const from = (this.#statesAddress >>> 2) + (id + 1) * this.#stride - words.length
     const { words: all } = this.memory
     for (let i = 0; i < words.length; i++) words[i] = all[from + i] as number
   }
 
   copy(from: number, to: Int32Array): void {
-    const at = (this.#statesAddress >>> 2) + from * this.layout.words
-    to.set(this.memory.words.subarray(at, at + to.length))
+    const { words } = this.layout
+    const at = (this.#statesAddress >>> 2) + from * this.#stride
+    if (this.#stride === words) to.set(this.memory.words.subarray(at, at + to.length))
+    else for (let i = 0; i < to.length; i++) to[i] = this.memory.words[at + i + words * (Math.floor(i / words) + 1)] as number
   }
 
   widen(): VisitedSet {
     const layout = this.layout.wider()
+    // The image tables and the canonical forms depend on the layout, so orbits cannot be repacked in place.
+    if (this.#options.orbits) return WasmMemorySet.of(this, layout.tight(), this.#options) ?? this.plain(layout)
     if (layout.words !== this.layout.words) return WasmMemorySet.of(this, layout, this.#options) ?? this.plain(layout)
     this.#options.forget()
     const values = new Int32Array(layout.wordOf.length)
@@ -203,8 +234,8 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     return this
   }
 
-  plain(layout: StateLayout = this.layout): TreeCompressedSet {
-    const table = new TreeCompressedSet(layout, this.#options.reserve)
+  plain(layout: StateLayout = this.layout): VisitedSet {
+    const table = this.#options.orbits?.createVisitedSet(layout, null, null) ?? new TreeCompressedSet(layout, this.#options.reserve)
     copyStates(this, table)
     return table
   }
@@ -221,7 +252,7 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     const wanted = Math.max(indexEntriesMin, allowed, (needed + 1) / loadMax)
     const entries = Math.min(16 * Math.ceil(wanted / 16), this.memory.places.indexMax)
     const room = Math.floor(loadMax * entries)
-    this.#options.reserve(4 * (entries - this.#entries) + 4 * this.layout.words * (room - this.size))
+    this.#options.reserve(4 * (entries - this.#entries) + 4 * this.#stride * (room - this.size))
     this.#entries = entries
     this.room = room
     this.#reindex()
@@ -238,7 +269,7 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     const { module, memory } = this
     const first = Math.max(this.#statesAddress, memory.places.index + 4 * this.#entries)
     const work = this.#options.helpers(this) ?? module
-    if (first > this.#statesAddress) work.move(first, this.#statesAddress, 4 * this.layout.words * this.size)
+    if (first > this.#statesAddress) work.move(first, this.#statesAddress, 4 * this.#stride * this.size)
     this.#statesAddress = first
     module.states.value = first
     module.entryCount.value = this.#entries

@@ -10,18 +10,11 @@ import type { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import { copyStates, type VisitedSet } from '../store/visited-set.ts'
 import { CompactHashSet } from './compact-hash-set.ts'
+import { CompiledOrbits, withoutSymmetry } from './compiled-orbits.ts'
 import { WasmVisitedSet } from './compiled-states.ts'
-import { ImageTables } from './image-tables.ts'
 import { CompactKeyBackend, type ExternalInstance, FingerprintKeyBackend, type KeyBackend, type KeySet } from './key-backends.ts'
 import { createExternalMemory, type ExternalMemoryLayout } from './memory.ts'
-import {
-  type ExternalSearchCallbacks,
-  type ExternalSearchExports,
-  type HostCallbacks,
-  instantiate,
-  moduleFor,
-  webAssembly,
-} from './module.ts'
+import { type ExternalSearchExports, type HostCallbacks, instantiate, moduleFor, webAssembly } from './module.ts'
 import { tuning } from './tuning.ts'
 
 export interface ExternalSetOptions {
@@ -52,15 +45,19 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
   /** The first ID that is not in the log yet. */
   #firstRecent = 0
 
-  private constructor(layout: StateLayout, { memory, module }: ExternalInstance, keys: KeyBackend, options: ExternalSetOptions) {
-    super(layout, memory, module)
+  private constructor(
+    layout: StateLayout,
+    { memory, module }: ExternalInstance,
+    keys: KeyBackend,
+    orbits: CompiledOrbits | null,
+    options: ExternalSetOptions,
+  ) {
+    super(layout, memory, module, orbits)
     this.#options = options
     this.#keys = keys
     module.scratch.value = memory.places.round
     module.keys.value = memory.places.keys
     module.size.value = options.store.size
-    module.beyond.value = options.orbits?.check ? memory.places.beyond : 0
-    module.beyondEnd.value = memory.places.images
     this.#resetBuffers()
     keys.begin(this)
   }
@@ -76,22 +73,18 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
     // Spare bits cost nothing in a fingerprint index, but they enlarge the permutation tables.
     const layout = usesFingerprints && orbits === null ? template.wider() : tight
     const code = moduleFor(layout.words, 'kept')
-    const tables = orbits === null ? undefined : ImageTables.of(orbits.images, layout)
-    if (webAssembly === undefined || code === null || tables === null || !(usesFingerprints || CompactHashSet.supports(layout))) return null
+    const compiled = orbits === null ? undefined : CompiledOrbits.of(orbits, layout)
+    if (webAssembly === undefined || code === null || compiled === null) return null
+    if (!usesFingerprints && !CompactHashSet.supports(layout)) return null
     try {
-      const memory = createExternalMemory(webAssembly, layout.words, tables?.bytes ?? 0)
+      const memory = createExternalMemory(webAssembly, layout.words, compiled?.tableBytes ?? 0)
       const keys = new (usesFingerprints ? FingerprintKeyBackend : CompactKeyBackend)(
         { layout, store, isBySymmetry: orbits !== null, reserve },
         recycled,
       )
-      const questions: ExternalSearchCallbacks = {
-        ...options.questions,
-        ...keys.questions,
-        askImages: (piece, value, row) => tables?.fill(piece, value, memory.words, row),
-      }
+      const questions = { ...options.questions, ...keys.questions, ...(compiled?.callbacksFor(memory) ?? withoutSymmetry) }
       const module = instantiate(code, memory.memory, questions, keys.table) as ExternalSearchExports
-      tables?.install(module, memory.words, memory.places.images)
-      return new WasmExternalSet(layout, { memory, module }, keys, options)
+      return new WasmExternalSet(layout, { memory, module }, keys, compiled ?? null, options)
     } catch (error) {
       if (error instanceof RangeError) return null
       throw error
@@ -104,14 +97,6 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
 
   get anyState(): number {
     return this.memory.places.states
-  }
-
-  get represented(): number {
-    return this.#options.orbits === null ? this.size : this.module.represented.value
-  }
-
-  hasRoom(): boolean {
-    return this.#options.orbits === null || this.layout.fits()
   }
 
   override put(words: Int32Array): number {
@@ -171,22 +156,6 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
       this.module.states.value = this.#baseOf(this.#window)
     }
     return Math.min(to, this.#window.to)
-  }
-
-  override checkSymmetry(from: number, count: number): void {
-    const check = this.#options.orbits?.check
-    if (!check) return
-    const { layout, memory, module } = this
-    const values = new Int32Array(layout.wordOf.length)
-    for (let id = from; id < from + count; id++) {
-      layout.unpack(memory.words, values, this.#windowOffset(id))
-      check.check(values)
-    }
-    for (let at = memory.places.beyond; at < module.beyond.value; at += 4 * layout.words) {
-      layout.unpack(memory.words, values, at >>> 2)
-      check.checkPruned(values)
-    }
-    module.beyond.value = memory.places.beyond
   }
 
   #recentOffset(id: number): number {

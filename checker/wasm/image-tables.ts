@@ -1,11 +1,11 @@
 import type { PermutationImages } from '../reduction/symmetry/images.ts'
 import type { StateLayout } from '../store/layout.ts'
-import type { ExternalSearchExports } from './module.ts'
+import type { SearchExports } from './module.ts'
 
 /** Small adjacent slots share a piece of up to this many bits, which keeps its table in the CPU cache. */
 const pieceBits = 9
 /** Words per piece descriptor; see `PIECE` in `assembly/canonical-form.ts`. */
-const pieceWords = 5
+const pieceWords = 4
 /** Limit on the tables' address space. Untouched rows use no physical memory. */
 const bytesMax = 2 ** 29
 
@@ -40,7 +40,7 @@ export class ImageTables {
   }
 
   /** Lays out the tables in zeroed memory at `address`, and points the module at them. */
-  install(module: ExternalSearchExports, words: Int32Array, address: number): void {
+  install(module: SearchExports, words: Int32Array, address: number): void {
     const pieces = this.#pieces.reduce((end, piece) => end + this.#tableBytes(piece), address)
     let rows = address
     for (const [pieceIndex, piece] of this.#pieces.entries()) {
@@ -59,11 +59,13 @@ export class ImageTables {
     for (const slot of slots) {
       const slotValue = (value >>> ((shiftOf[slot] as number) - shift)) & (maskOf[slot] as number)
       for (const [image, [targetSlot, targetValue]] of this.#images.of(slot, slotValue).entries()) {
+        // The position of the identity holds the flag, which workers must not see until the row is complete.
+        if (image === 0) continue
         const at = (row >>> 2) + image * this.#imageWords + (wordOf[targetSlot] as number)
         words[at] = (words[at] as number) | (targetValue << (shiftOf[targetSlot] as number))
       }
     }
-    words[row >>> 2] = 1
+    Atomics.store(words, row >>> 2, 1)
   }
 
   #tableBytes({ bits }: Piece): number {

@@ -10,6 +10,8 @@ const maxMemoryBytes = 2 ** 32 - page
 export interface MemoryLayout {
   /** The workspace for sequential rounds; see `assembly/layout.ts`. */
   readonly round: number
+  /** For symmetry reduction, the tables of `image-tables.ts`. */
+  readonly images: number
   /** Start of the transition cache, which ends at `knownEnd`. */
   readonly known: number
   readonly knownEnd: number
@@ -34,9 +36,6 @@ export interface ExternalMemoryLayout extends MemoryLayout {
   /** The buffer of new states not yet written out. `foundMax` is its capacity in states. */
   readonly found: number
   readonly foundMax: number
-  /** For symmetry reduction: a round's successors pruned by the boundary. `images` holds the tables of `image-tables.ts`. */
-  readonly beyond: number
-  readonly images: number
   /** The keys of a round's successors (`assembly/keys.ts`). `read` buffers stored states that are being added to the visited set. */
   readonly keys: number
   readonly read: number
@@ -150,17 +149,19 @@ export function createIndexedMemory(
   wordsPerState: number,
   states: number,
   workspaces: number,
+  imageBytes: number = 0,
 ): CompiledMemory<IndexedMemoryLayout> {
-  const workspacesSize = workspaces * workspaceBytes
-  const sizes = tuning.memory.map((size) => Math.min(size + workspacesSize, maxMemoryBytes))
+  const fixedBytes = workspaces * workspaceBytes + page * Math.ceil(imageBytes / page)
+  const sizes = tuning.memory.map((size) => Math.min(size + fixedBytes, maxMemoryBytes))
   const rounds = round + roundBytes
-  const index = rounds + workspacesSize
+  const images = rounds + workspaces * workspaceBytes
+  const index = rounds + fixedBytes
   // The transition cache and the sleep sets each get an eighth.
   const layoutFor = (bytes: number): IndexedMemoryLayout => {
-    const sleep = bytes - (bytes - workspacesSize) / 8
-    const known = sleep - (bytes - workspacesSize) / 8
+    const sleep = bytes - (bytes - fixedBytes) / 8
+    const known = sleep - (bytes - fixedBytes) / 8
     const indexMax = 16 * Math.floor((known - index) / (4 + loadMax * 4 * wordsPerState) / 16)
-    return { round, rounds, index, indexMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
+    return { round, rounds, images, index, indexMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   const step = sizes.findIndex((size) => capacity(layoutFor(size)) >= states)
   const plan = { sizes, layoutFor, isShared: workspaces > 0 }
@@ -177,13 +178,12 @@ export function createExternalMemory(api: WebAssemblyApi, wordsPerState: number,
     const states = round + roundBytes
     const found = states + tuning.windowStates * bytesPerState
     const foundMax = tuning.windowStates + slackStates
-    const beyond = found + foundMax * bytesPerState
-    const images = beyond + roundBytes
+    const images = found + foundMax * bytesPerState
     const keys = images + imageBytes
     const read = keys + roundBytes
     const known = read + roundBytes
     const sleep = known + Math.floor((bytes - known) / 16) * 8
-    return { round, states, found, foundMax, beyond, images, keys, read, known, knownEnd: sleep, sleep, sleepEnd: bytes }
+    return { round, states, found, foundMax, images, keys, read, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], layoutFor: layoutFor, isShared: false })
 }

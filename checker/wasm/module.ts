@@ -41,9 +41,10 @@ export interface VisitedSetCallbacks {
   askKnown(key: Address, isKept: number): boolean
 }
 
-/** The imports of the external-storage module. */
-export interface ExternalSearchCallbacks extends HostCallbacks, VisitedSetCallbacks {
-  askImages(piece: number, value: number, row: Address): void
+/** Callbacks for symmetry reduction, which the parallel and the external-storage modules import. */
+export interface SymmetryCallbacks {
+  askImages(piece: number, value: number, row: Address): number
+  askPruned(parent: number, states: Address, count: number): void
 }
 
 /** The bulk operations needed to grow the index. A module runs them on one thread, and a worker pool in parallel. */
@@ -99,6 +100,11 @@ export interface SearchExports extends IndexOperations {
   readonly terminal: WasmGlobal
   readonly cut: WasmGlobal
   readonly edge: WasmGlobal
+  readonly pieces: WasmGlobal
+  readonly piecesEnd: WasmGlobal
+  readonly imageCount: WasmGlobal
+  readonly represented: WasmGlobal
+  readonly recordsPruned: WasmGlobal
 }
 
 /** The exports of the external-storage module. */
@@ -110,12 +116,6 @@ export interface ExternalSearchExports extends SearchExports {
   readonly partCount: WasmGlobal
   readonly keys: WasmGlobal
   readonly isIndexed: WasmGlobal
-  readonly pieces: WasmGlobal
-  readonly piecesEnd: WasmGlobal
-  readonly imageCount: WasmGlobal
-  readonly represented: WasmGlobal
-  readonly beyond: WasmGlobal
-  readonly beyondEnd: WasmGlobal
 }
 
 /** The exports of one shard of the compact visited set; see `assembly/visited.ts`. */
@@ -192,7 +192,12 @@ export function functionTable(): FunctionTable {
  * Instantiates a search module.
  * @param table the functions of the visited-set shards, for the external-storage module
  */
-export function instantiate(module: object, memory: Memory, questions: HostCallbacks, table?: FunctionTable): SearchExports {
+export function instantiate(
+  module: object,
+  memory: Memory,
+  questions: HostCallbacks & SymmetryCallbacks,
+  table?: FunctionTable,
+): SearchExports {
   const { Instance } = webAssembly as WebAssemblyApi
   return new Instance(module, { env: { memory, table }, questions }).exports as SearchExports
 }

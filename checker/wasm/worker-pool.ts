@@ -7,7 +7,14 @@ import { invariant } from '../../core/invariant.ts'
 import type { PhaseStatistics } from './backoff.ts'
 import type { WasmMemorySet } from './compiled-states.ts'
 import { candidatesMax, workspaceBytes } from './memory.ts'
-import { type HostCallbacks, type IndexOperations, instantiate, moduleFor, type ParallelSearchExports } from './module.ts'
+import {
+  type HostCallbacks,
+  type IndexOperations,
+  instantiate,
+  moduleFor,
+  type ParallelSearchExports,
+  type SymmetryCallbacks,
+} from './module.ts'
 import { tuning } from './tuning.ts'
 
 const workersMax = 64
@@ -36,7 +43,7 @@ export function placesEach(workers: number): number {
 }
 
 const returnMiss = (): number => 0
-const questions: HostCallbacks = {
+const questions: HostCallbacks & SymmetryCallbacks = {
   askSuccessors: returnMiss,
   askArguments: returnMiss,
   askOperation: returnMiss,
@@ -44,6 +51,8 @@ const questions: HostCallbacks = {
   askMayEnd: returnMiss,
   askCommute: returnMiss,
   askVerdict: returnMiss,
+  askImages: returnMiss,
+  askPruned: returnMiss,
 }
 
 /** The workers' main loop. It is a string so that it survives bundling. */

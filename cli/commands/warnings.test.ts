@@ -84,7 +84,7 @@ describe('options without effect', () => {
     ['VIEW n', '--strategy random --walks 3', [/^VIEW n has no effect/]],
     ['VIEW n', '--workers 2', [/^--workers has no effect: a search with VIEW n/]],
     ['VIEW n', '', []],
-    ['SYMMETRY Perms', '--workers 2', [/^--workers has no effect: a search with symmetry/]],
+    ['SYMMETRY Perms', '--workers 2', []],
     ['SYMMETRY Perms', '--strategy dfs', [/^SYMMETRY has no effect: .*needs the strategy bfs/]],
     ['SYMMETRY Perms', '--no-symmetry --workers 2', []],
     ['SYMMETRY Perms', '', []],

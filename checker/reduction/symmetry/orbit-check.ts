@@ -72,6 +72,10 @@ export class OrbitCheck implements SymmetryVerifier {
     return this.#predicates.length === 0 && this.#actions.length === 0 && this.#view === null
   }
 
+  get isIdle(): boolean {
+    return this.#restored === 0 && !this.hasSuspectPredicate && !this.hasSuspectAction && !this.#view?.isSuspect()
+  }
+
   get hasSuspectAction(): boolean {
     return this.#actions.some(isSuspectNow)
   }

@@ -184,7 +184,7 @@ function canonicalizeByValues({ machine, boundary }: Space, symmetry: ValueSymme
   return new ViewCanonicalizer(machine, view && boundary, { name, parts: symmetry.components }, group)
 }
 
-/** The parts of a symmetry reduction that an external WebAssembly set needs. */
+/** The parts of a symmetry reduction that a WebAssembly set needs. */
 export interface CompiledSymmetry {
   readonly images: PermutationImages
   /** `null` if the model is symmetric by construction, or is trusted to be. */

@@ -13,6 +13,8 @@ import { type Transposition, type Transpositions, tuning } from './transposition
 /** Verifies a symmetry during the search. Both methods throw a `SymmetryError` that names the asymmetric property or action. */
 export interface SymmetryVerifier {
   readonly bytes: number
+  /** Whether the states that have been expanded so far need no verification. */
+  readonly isIdle: boolean
   /** Verifies the symmetry on the orbit of a state that has been expanded. */
   check(state: Int32Array): void
   /** Verifies that the whole orbit of a pruned state is outside the boundary. */
@@ -30,6 +32,7 @@ export interface SymmetryVerifier {
  * lookups. If a merged check fails, the parts are checked one by one again, to name the asymmetric one.
  */
 export class SymmetryCheck implements SymmetryVerifier {
+  readonly isIdle = false
   readonly #machine: Machine
   readonly #transpositions: Transpositions
   readonly #comparison: ImageComparison

@@ -4,47 +4,80 @@
  * A packed state is split into short bit fields called pieces. For each value of a piece, a table row holds the bits that the piece
  * contributes to every image (see `image-tables.ts`). An image is the bitwise OR of one row per piece.
  */
+import { CANDIDATE, Expansion } from './expansion'
+import { CANDIDATES, scratch } from './layout'
+import { loadPublished } from './maps'
 import { fourthWord, STATE, thirdWord, writeState } from './packed'
-import { askImages } from './questions'
+import { askImages, askPruned } from './questions'
 
-/**
- * Address of the piece descriptors, or 0 without symmetry reduction. Each has a word offset, shift, mask, table address and current row.
- */
+/** Address of the piece descriptors, or 0 without symmetry reduction. Each has a word offset, shift, mask and table address. */
 export let pieces: usize = 0
-const PIECE: usize = 20
+const PIECE: usize = 16
+/** Offset in a workspace's scratch area of the current row of each piece. A state has at most 7 pieces per word. */
+const ROWS: usize = 64
 export let piecesEnd: usize = 0
 export let imageCount: u32 = 0
 /** Bytes per image in a row. Image 0 is the identity, so its position holds a flag instead: nonzero once the row is filled. */
 const IMAGE: usize = WORDS > 2 ? 16 : 8
 
-/** Write cursor of the buffer of successors pruned by the boundary, or 0 if the host does not need them. The buffer ends at `beyondEnd`. */
-export let beyond: usize = 0
-export let beyondEnd: usize = 0
+/** Whether the host verifies the successors that the boundary prunes. They are then recorded after their parent's successor lists. */
+export let recordsPruned = false
 
-export function hasRoomForPruned(states: u32): bool {
-  return !KEPT || beyond === 0 || beyond + <usize>states * STATE <= beyondEnd
-}
+/**
+ * In a parallel search, a candidate holds a canonical form, and the address this many bytes above it holds the successor itself and the
+ * size of its orbit. Candidates therefore fill only half of their buffer.
+ */
+export const MIRROR: usize = <usize>(CANDIDATES / 2) * CANDIDATE
 
-export function recordPruned(a: u32, b: u32, c: u32, d: u32): void {
-  if (!KEPT || beyond === 0) return
-  writeState(beyond, a, b, c, d)
-  beyond += STATE
+export function setImages(first: usize, end: usize, count: u32, pruned: bool): void {
+  pieces = first
+  piecesEnd = end
+  imageCount = count
+  recordsPruned = pruned
 }
 
 export function isBySymmetry(): bool {
-  return KEPT ? pieces !== 0 : false
+  return KEPT || SHARED ? pieces !== 0 : false
 }
 
-/** Writes the canonical form of the state at `state` to `to`, and returns the size of its orbit. */
+/** Returns whether the hash index is over canonical forms, each of which is stored before the representative of its orbit. */
+export function storesForms(): bool {
+  return SHARED ? pieces !== 0 : false
+}
+
+/** Returns the bytes per state in the array of visited states. */
+export function strideOfStates(): usize {
+  return storesForms() ? 2 * STATE : STATE
+}
+
+/** Returns the address of the successor that a candidate stands for. */
+export function successorOf(candidate: usize): usize {
+  return storesForms() ? candidate + MIRROR : candidate
+}
+
+/** Returns the bytes that are recorded for each pruned successor. */
+export function bytesPerPruned(): usize {
+  return (KEPT || SHARED) && recordsPruned ? STATE : 0
+}
+
+/** Passes the pruned successors of an expanded state to the host, if it verifies them. */
+export function reportPruned(head: Expansion, id: u32): void {
+  if (KEPT || SHARED) if (recordsPruned && head.outside > 0) askPruned(id, head.listsEnd, head.outside)
+}
+
+/**
+ * Writes the canonical form of the state at `state` to `to`, and returns the size of its orbit. Returns 0 in a worker if a row is not
+ * filled yet.
+ */
 export function writeCanonicalForm(state: usize, to: usize): u32 {
-  const first = pieces
-  const last = piecesEnd
   const rowBytes = <usize>imageCount * IMAGE
-  for (let piece = first; piece < last; piece += PIECE) {
+  const first = scratch + ROWS
+  let last = first
+  for (let piece = pieces, end = piecesEnd; piece < end; piece += PIECE, last += 4) {
     const value = (load<u32>(state + load<usize>(piece)) >>> load<u32>(piece, 4)) & load<u32>(piece, 8)
     const row = load<usize>(piece, 12) + <usize>value * rowBytes
-    if (KEPT && load<u32>(row) === 0) askImages(<u32>((piece - first) / PIECE), value, row)
-    store<usize>(piece, row, 16)
+    if (KEPT || SHARED) if (loadPublished(row) === 0 && askImages(<u32>((piece - pieces) / PIECE), value, row) === 0) return 0
+    store<usize>(last, row)
   }
   const stateLow = load<u64>(state)
   const stateHigh = <u64>thirdWord(state) | ((<u64>fourthWord(state)) << 32)
@@ -54,8 +87,8 @@ export function writeCanonicalForm(state: usize, to: usize): u32 {
   for (let image = IMAGE; image < rowBytes; image += IMAGE) {
     let low: u64 = 0
     let high: u64 = 0
-    for (let piece = first; piece < last; piece += PIECE) {
-      const at = load<usize>(piece, 16) + image
+    for (let row = first; row < last; row += 4) {
+      const at = load<usize>(row) + image
       low |= load<u64>(at)
       if (WORDS > 2) high |= load<u64>(at, 8)
     }

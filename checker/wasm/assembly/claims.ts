@@ -17,8 +17,8 @@ import { ENTRY, HASH, HELD, PARENT } from './expansion'
 import { after } from './hashes'
 import { indexState } from './indexing'
 import { candidateOf } from './layout'
-import { equalsState, fourthWord, STATE, thirdWord } from './packed'
-import { claimCount, entryCount, idAt, index, states, tagOf } from './states'
+import { equalsState, fourthWord, thirdWord } from './packed'
+import { claimCount, entryCount, idAt, index, stateAt, tagOf } from './states'
 
 /** Result of `claim`: the candidate equals a visited state or an earlier candidate. */
 export const DUPLICATE: usize = 0
@@ -42,7 +42,7 @@ export function claim(candidate: usize, claimValue: u32, shift: u32): usize {
     if (atomic.cmpxchg<u32>(address, 0, tag | claimValue) === 0) return EMPTY
   } else if (
     id < entryCount &&
-    equalsState(states + <usize>id * STATE, load<u32>(candidate), load<u32>(candidate, 4), thirdWord(candidate), fourthWord(candidate))
+    equalsState(stateAt(id), load<u32>(candidate), load<u32>(candidate, 4), thirdWord(candidate), fourthWord(candidate))
   ) {
     store<usize>(candidate, 0, HELD)
     return DUPLICATE
@@ -65,7 +65,7 @@ function claimSlow(candidate: usize, claimValue: u32, tag: u32, first: u32): usi
     const id = (entry ^ tag) - 1
     let rival = EMPTY
     if (entry !== 0) {
-      let isSame = id < entries && equalsState(states + <usize>id * STATE, w0, w1, w2, w3)
+      let isSame = id < entries && equalsState(stateAt(id), w0, w1, w2, w3)
       let isLater = true
       if (id - entries < claimCount) {
         rival = candidateOf(id - entries)

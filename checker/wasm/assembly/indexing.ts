@@ -3,11 +3,11 @@
  * and then each range is filled by a single thread. States are hashed once, except on overflow, and no two cores write the same entry.
  */
 
+import { strideOfStates } from './canonical-form'
 import { after, hashAt, homeOf } from './hashes'
 import { scratch } from './layout'
-import { STATE } from './packed'
 import { prefetchForRead } from './prefetch'
-import { entryCount, idAt, index, keepLoads, size, states, tagOf } from './states'
+import { entryCount, idAt, index, keepLoads, size, stateAt, states, tagOf } from './states'
 
 /** Number of entries prefetched together, so that their cache misses overlap. */
 const PREFETCHED: u32 = 64
@@ -29,13 +29,14 @@ export const OVERFLOW: usize = 4 + 4 * OVERFLOW_MAX
 /** Clears the index and reinserts all states on one thread. */
 export function indexStates(): void {
   const all = states
+  const stride = strideOfStates()
   const entries = entryCount
   const shift = ctz(tagOf(1, entries))
   memory.fill(index, 0, 4 * <usize>entries)
   for (let id: u32 = 0; id < size; ) {
     let end = scratch
     for (const last = min(size, id + PREFETCHED); id < last; id++, end += PAIR)
-      writePair(end, hashAt(all + <usize>id * STATE), id, entries, shift)
+      writePair(end, hashAt(all + <usize>id * stride), id, entries, shift)
     insertPairs(scratch, end, entries, 0)
   }
 }
@@ -67,11 +68,12 @@ function insertPairs(from: usize, to: usize, end: u32, overflow: usize): void {
 /** Hashes the states with IDs in [from, to) and groups them by range in `partition`. */
 export function partitionStates(from: u32, to: u32, partition: usize, overflow: usize): void {
   const all = states
+  const stride = strideOfStates()
   const entries = entryCount
   const shift = ctz(tagOf(1, entries))
   for (let range: u32 = 0; range < RANGES; range++) store<usize>(partition + 4 * range, pairsOf(partition, range))
   for (let id = from; id < to; id++) {
-    const hash = hashAt(all + <usize>id * STATE)
+    const hash = hashAt(all + <usize>id * stride)
     const range = hash >>> (32 - RANGE_BITS)
     const pair = load<usize>(partition + 4 * range)
     if (pair === pairsOf(partition, range + 1)) {
@@ -120,7 +122,7 @@ export function indexOverflow(overflow: usize): void {
 
 /** Inserts a state that is not yet in the index. All other threads must be idle. */
 export function indexState(id: u32): void {
-  const hash = hashAt(states + <usize>id * STATE)
+  const hash = hashAt(stateAt(id))
   let at = homeOf(hash, entryCount)
   while (load<u32>(index + 4 * at) !== 0) at = after(at, entryCount)
   store<u32>(index + 4 * at, tagOf(hash, entryCount) | (id + 1))

@@ -25,7 +25,9 @@
  * it calls `close`. Phases of other kinds use the same work counter to rebuild the index and to move memory.
  */
 
+import { recordsPruned, reportPruned } from './canonical-form'
 import { addCounts, generated } from './counts'
+import { headAt } from './expansion'
 import {
   clearRange,
   indexOverflow,
@@ -56,7 +58,7 @@ import {
 } from './rounds'
 import { loadGlobals, tell } from './shared-globals'
 import { appendSleep, asleep, resolveIndependence, seekSleepSet, skipSleepSets } from './sleep'
-import { move, resize, size } from './states'
+import { addRepresented, move, resize, size } from './states'
 
 export { PARTITION_STATES } from './indexing'
 export * from './search'
@@ -255,6 +257,9 @@ export function acceptNext(unreported: u32): bool {
   memory.copy(newParents + 4 * <usize>(round.first - unreported), workspace + (parents - scratch), 4 * <usize>round.found)
   resize(round.first + round.found)
   addCounts(round.generated, round.terminal, round.cut, round.edge)
+  addRepresented(round.represented)
+  if (recordsPruned && round.cut > 0)
+    for (let i: u32 = 0; i < round.count; i++) reportPruned(headAt(workspace + (heads - scratch), i), round.from + i)
   isDue = !round.isFullyCached || size - unreported >= REPORT_STATES || generated >= REPORT_SUCCESSORS
   appendSleep(workspace + SLEEP, round.asleepEnd)
   for (let pair = workspace + QUERIES; pair < round.wantedEnd; pair += 8) resolveIndependence(load<u32>(pair), load<u32>(pair, 4))

@@ -11,8 +11,10 @@ export declare function askMayEnd(state: usize): u32
 export declare function askCommute(a: u32, b: u32): u32
 /** Checks the properties in a state, and returns nonzero on a violation or witness. `group` is the first verdict map that missed. */
 export declare function askVerdict(state: usize, id: u32, group: u32): u32
-/** Fills a row of the image tables (see `canonical-form.ts`). Cannot fail. */
-export declare function askImages(piece: u32, value: u32, row: usize): void
+/** Fills a row of the image tables (see `canonical-form.ts`). Fails only in a worker. */
+export declare function askImages(piece: u32, value: u32, row: usize): u32
+/** Queues `count` pruned successors of a state for the verification of the symmetry. */
+export declare function askPruned(parent: u32, states: usize, count: u32): void
 /** Prefetches a batch of keys in the host's fingerprint index (see `keys.ts`). */
 export declare function askFetch(keys: usize, count: u32, stride: usize): void
 /** Returns whether a key was already in the host's fingerprint index, and inserts it if `insert` is set. */

@@ -11,6 +11,7 @@
  * - Once all earlier rounds are numbered, `won - lost` is the number of new states among the round's candidates.
  * - A state is written before its ID appears in the index.
  */
+import { bytesPerPruned, storesForms, successorOf } from './canonical-form'
 import { claim, confirm, DUPLICATE, EMPTY, withdraw } from './claims'
 import { count, cut, edge, generated, resetCounts, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './expansion'
@@ -30,7 +31,7 @@ import {
   steps,
   switchWorkspace,
 } from './layout'
-import { fourthWord, STATE, thirdWord, writeState } from './packed'
+import { fourthWord, thirdWord, writeState } from './packed'
 import { prefetchForWrite } from './prefetch'
 import { expandInto, firstVerdictMiss, hasFinding } from './search'
 import {
@@ -46,7 +47,7 @@ import {
   sleepFrom,
   wanted,
 } from './sleep'
-import { entryCount, fetch, keepLoads, states, tagOf } from './states'
+import { entryCount, fetch, keepLoads, stateAt, storeRepresentative, tagOf } from './states'
 
 /** The header of a round, stored in the middle of its workspace. */
 export class SharedRound {
@@ -85,6 +86,8 @@ export class SharedRound {
   terminal: u32 = 0
   cut: u32 = 0
   edge: i32 = 0
+  /** Under symmetry reduction, the total size of the new states' orbits. */
+  represented: u32 = 0
   /** End of the new states' sleep sets, or 0 if they did not fit. */
   asleepEnd: usize = 0
   wantedEnd: usize = 0
@@ -200,7 +203,7 @@ function expandAndClaim(round: SharedRound, from: u32, to: u32): i32 {
   round.reserved += candidateCount
   round.candidatesEnd = last.candidatesEnd
   round.stepsEnd = last.stepsEnd
-  round.listsEnd = last.listsEnd
+  round.listsEnd = last.listsEnd + bytesPerPruned() * last.outside
   seekSleepSet(last.sleepEnd)
   fetch(first.candidates, last.candidatesEnd)
   claimAll(round, first.candidates, last.candidatesEnd)
@@ -225,7 +228,7 @@ function claimAll(round: SharedRound, from: usize, to: usize): void {
   }
   // A separate loop, because the CPU does not load ahead across an atomic claim.
   for (let at = firstWinner; at < winner; at += 4) {
-    if (firstVerdictMiss(load<usize>(at)) < 0) continue
+    if (firstVerdictMiss(successorOf(load<usize>(at))) < 0) continue
     parentOf(load<usize>(at), round).needsVerdict = true
     round.isFullyCached = false
   }
@@ -266,7 +269,7 @@ function resolveMisses(round: SharedRound, sizeMax: u32): void {
     }
     for (let candidate = head.candidates; candidate < head.candidatesEnd; candidate += CANDIDATE) {
       if (load<usize>(candidate, HELD) === 0) continue
-      if (head.needsVerdict && hasFinding(candidate, id)) round.isFinal = true
+      if (head.needsVerdict && hasFinding(successorOf(candidate), id)) round.isFinal = true
       store<usize>(parents + 4 * <usize>(id++ - round.first), candidate)
     }
     if (id >= sizeMax) round.isFinal = true
@@ -297,6 +300,7 @@ export function storeRound(round: SharedRound): void {
   const workspace = workspaceOf(round)
   switchWorkspace(workspace)
   resetCounts()
+  round.represented = 0
   setSleepOutput(workspace + SLEEP, workspace + PLACE, workspace + QUERIES, workspace + MARKS, round.commuting, round.outcomes)
   // The coordinator last read these cache lines. A bitset sleep set takes 8 bytes.
   prefetchForWrite(workspace + SLEEP, workspace + SLEEP + 8 * <usize>round.found)
@@ -304,7 +308,8 @@ export function storeRound(round: SharedRound): void {
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
     const at = load<usize>(winner)
     if (load<usize>(at, HELD) === 0) continue
-    writeState(states + <usize>id * STATE, load<u32>(at), load<u32>(at, 4), thirdWord(at), fourthWord(at))
+    writeState(stateAt(id), load<u32>(at), load<u32>(at, 4), thirdWord(at), fourthWord(at))
+    if (storesForms()) round.represented += storeRepresentative(at, id)
     store<usize>(parents + 4 * <usize>(id - round.first), at)
     if (id++ >= sleepFrom) pushSleepSet(at, parentOf(at, round))
   }

@@ -6,10 +6,10 @@
  * set in BFS order.
  */
 
-import { hasRoomForPruned, recordPruned } from './canonical-form'
+import { bytesPerPruned, MIRROR, reportPruned, storesForms, strideOfStates, successorOf, writeCanonicalForm } from './canonical-form'
 import { count } from './counts'
 import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './expansion'
-import { hashWords } from './hashes'
+import { hashAt, hashWords } from './hashes'
 import { KEY, keys, writeKeys } from './keys'
 import {
   actionWords,
@@ -36,9 +36,9 @@ import { find, findOperationResult, findParts, hasBlank, loadPublished } from '.
 import { fourthWord, STATE, thirdWord, writeState } from './packed'
 import { askArguments, askInside, askMayEnd, askOperation, askSuccessors, askVerdict } from './questions'
 import { ASLEEP, asleep, commutingSets, pushSleepSet, seekSleepSet, sleepFrom, stamps } from './sleep'
-import { entryCount, fetch, index, keepLoads, put, putExternal, size, states } from './states'
+import { addRepresented, entryCount, fetch, index, keepLoads, put, putExternal, size, states, storeRepresentative } from './states'
 
-export { beyond, beyondEnd, imageCount, pieces, piecesEnd } from './canonical-form'
+export { imageCount, pieces, piecesEnd, recordsPruned } from './canonical-form'
 export * from './counts'
 export { CANDIDATE, HEAD } from './expansion'
 export { indexStates } from './indexing'
@@ -66,12 +66,15 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
   let sleep = asleep
   isCrowded = false
   // Copy exported globals to locals, since they would otherwise be reloaded on every use.
-  const stateBase = states
+  const hasForms = storesForms()
+  const stride = strideOfStates()
+  const prunedBytes = bytesPerPruned()
+  const stateBase = states + stride - STATE
   const firstPart = parts
   const lastPart = partsEnd
   const boundary = bounded
   const scratchState = scratch
-  const candidatesMax = steps
+  const candidatesMax = hasForms ? candidates + MIRROR : steps
   const stepsMax = lists
   const listsMax = parents
   const effectsAt = LIST + 4 * actionWords
@@ -83,7 +86,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     head.candidates = candidate
     head.steps = step
     head.lists = listCursor
-    const state = stateBase + <usize>id * STATE
+    const state = stateBase + <usize>id * stride
     const s0 = load<u32>(state)
     const s1 = load<u32>(state, 4)
     const s2 = thirdWord(state)
@@ -148,8 +151,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       count += load<u32>(list, 4)
       effectCount += load<u32>(list, 8)
     }
-    if (candidate + <usize>effectCount * CANDIDATE > candidatesMax || step + 4 * effectCount >= stepsMax || !hasRoomForPruned(effectCount))
-      return stopForSpace(id - from)
+    if (candidate + <usize>effectCount * CANDIDATE > candidatesMax || step + 4 * effectCount >= stepsMax) return stopForSpace(id - from)
+    if ((KEPT || SHARED) && boundary !== 0 && listCursor + prunedBytes * effectCount > listsMax) return stopForSpace(id - from)
     if (hasSets && boundary === 0) {
       // Keep only the lists with an awake outcome. They fit in the step buffer, which bitset sleep sets do not use, as each has at least
       // one effect.
@@ -217,8 +220,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
             if (answer === 0) return 0
           }
           if (answer === 1) {
+            if (prunedBytes !== 0) writeState(listCursor + prunedBytes * outside, n0, n1, n2, n3)
             outside++
-            recordPruned(n0, n1, n2, n3)
             if (isAsleep) idle |= (<u64>1) << outcome
             continue
           }
@@ -228,8 +231,16 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
             continue
           }
         }
-        writeState(candidate, n0, n1, n2, n3)
-        if (!KEPT) store<u32>(candidate, hashWords(n0, n1, n2, n3), HASH)
+        if (SHARED && hasForms) {
+          writeState(candidate + MIRROR, n0, n1, n2, n3)
+          const orbitSize = writeCanonicalForm(candidate + MIRROR, candidate)
+          if (orbitSize === 0) return id - from
+          store<u32>(candidate + MIRROR, orbitSize, STATE)
+          store<u32>(candidate, hashAt(candidate), HASH)
+        } else {
+          writeState(candidate, n0, n1, n2, n3)
+          if (!KEPT) store<u32>(candidate, hashWords(n0, n1, n2, n3), HASH)
+        }
         if (SHARED) store<u32>(candidate, id, PARENT)
         if (hasSets) {
           store<u32>(candidate, outcome, TAKEN)
@@ -249,6 +260,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     head.candidatesEnd = candidate
     head.stepsEnd = step
     head.listsEnd = listCursor
+    listCursor += prunedBytes * outside
     head.sleepEnd = sleep
     head.successors = count
     head.outside = outside
@@ -288,10 +300,12 @@ export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
       key += KEY
       if (storedId < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
-      if (hasFinding(candidate, id)) isFound = true
+      if (storesForms()) addRepresented(storeRepresentative(candidate, id))
+      if (hasFinding(successorOf(candidate), id)) isFound = true
       if (id >= sleepFrom) pushSleepSet(candidate, head)
     }
     count(head, from + i)
+    reportPruned(head, from + i)
     seekSleepSet(head.sleepEnd)
     if (isFound || size >= sizeMax) return i + 1
   }

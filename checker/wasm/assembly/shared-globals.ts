@@ -1,4 +1,5 @@
 /** Copies the coordinator's globals to the workers through shared memory, since WebAssembly globals are private to an instance. */
+import { imageCount, pieces, piecesEnd, recordsPruned, setImages } from './canonical-form'
 import { countersApart, enabled, enabledApart, selectCounters } from './counts'
 import {
   actionWords,
@@ -38,6 +39,10 @@ class SharedGlobals {
   countersApart: usize = 0
   commutingSets: usize = 0
   sleepFrom: u32 = 0
+  pieces: usize = 0
+  piecesEnd: usize = 0
+  imageCount: u32 = 0
+  recordsPruned: bool = false
   // The layout of a workspace.
   scratch: usize = 0
   heads: usize = 0
@@ -65,6 +70,10 @@ export function tell(address: usize): void {
   globals.countersApart = countersApart
   globals.commutingSets = commutingSets
   globals.sleepFrom = sleepFrom
+  globals.pieces = pieces
+  globals.piecesEnd = piecesEnd
+  globals.imageCount = imageCount
+  globals.recordsPruned = recordsPruned
   globals.scratch = scratch
   globals.heads = heads
   globals.candidates = candidates
@@ -79,6 +88,7 @@ export function loadGlobals(address: usize, thread: u32): void {
   setParts(globals.parts, globals.partsEnd, globals.actionWords)
   setCaches(globals.operations, globals.judged, globals.bounded, globals.hasEnds)
   setWorkspace(globals.scratch, globals.heads, globals.candidates, globals.steps, globals.lists, globals.parents)
+  setImages(globals.pieces, globals.piecesEnd, globals.imageCount, globals.recordsPruned)
   setSleep(globals.sleepFrom, globals.commutingSets)
   selectCounters(globals.enabled + <usize>thread * globals.enabledApart, <usize>thread * globals.countersApart)
 }

@@ -2,15 +2,17 @@
  * The visited set: an array of packed states by ID, and a hash index with linear probing. The upper bits of a hash select the home entry.
  * An entry holds the ID plus 1 in its low bits and a tag, the low bits of the hash, above them; 0 is empty.
  *
+ * In a parallel search with symmetry reduction, the array holds pairs of a canonical form, which is indexed, and its representative.
+ *
  * With external storage (`KEPT`), memory holds only a window of the frontier and the most recently found states, and membership is tested
  * by key (`keys.ts`).
  */
 
-import { isBySymmetry } from './canonical-form'
+import { isBySymmetry, MIRROR, storesForms, strideOfStates, writeCanonicalForm } from './canonical-form'
 import { CANDIDATE, ENTRY, HASH } from './expansion'
 import { after, hashAt, homeOf } from './hashes'
 import { KEY, keys, orbitSizeOf, probeKey, writeKeys } from './keys'
-import { candidateOf } from './layout'
+import { candidateOf, scratch } from './layout'
 import { equalsState, fourthWord, STATE, thirdWord, writeState } from './packed'
 
 export { formAll, isIndexed, keys } from './keys'
@@ -32,6 +34,28 @@ export let fetched: u32 = 0
 
 export function keepLoads(touched: u32): void {
   fetched = touched
+}
+
+/** Offset in the scratch area of the canonical form of a state that the host adds or looks up. */
+const FORM: usize = 32
+
+/** Returns the address of the words by which a state is indexed. */
+export function stateAt(id: u32): usize {
+  return states + <usize>id * strideOfStates()
+}
+
+/** Stores the successor that a new state's candidate stands for, and returns the size of its orbit. Requires `storesForms`. */
+export function storeRepresentative(candidate: usize, id: u32): u32 {
+  copyRepresentative(candidate + MIRROR, id)
+  return load<u32>(candidate + MIRROR, STATE)
+}
+
+function copyRepresentative(state: usize, id: u32): void {
+  writeState(stateAt(id) + STATE, load<u32>(state), load<u32>(state, 4), thirdWord(state), fourthWord(state))
+}
+
+export function addRepresented(count: u32): void {
+  represented += count
 }
 
 /** Returns the tag bits of an entry. XORing an entry with a different tag gives a value too large to be an ID or a claim. */
@@ -68,7 +92,7 @@ export function fetch(from: usize, to: usize): void {
       if (entry === 0) break
       const id = (entry ^ (hash << shift)) - 1
       if (id < valueLimit) {
-        touched ^= load<u32>(SHARED && id >= entries ? candidateOf(id - entries) : stateBase + <usize>id * STATE)
+        touched ^= load<u32>(SHARED && id >= entries ? candidateOf(id - entries) : stateBase + <usize>id * strideOfStates())
         break
       }
       at = after(at, entries)
@@ -91,7 +115,7 @@ function findState(state: usize, hash: u32): i32 {
     const entry = load<u32>(index + 4 * at)
     if (entry === 0) return -1
     const id = (entry ^ tag) - 1
-    if (id < entries && equalsState(states + <usize>id * STATE, w0, w1, w2, w3)) return id
+    if (id < entries && equalsState(stateAt(id), w0, w1, w2, w3)) return id
     at = after(at, entries)
   }
 }
@@ -113,12 +137,12 @@ export function put(state: usize, hash: u32, first: u32, stateBase: usize, table
     const entry = load<u32>(table + 4 * at)
     if (entry === 0) break
     const id = (entry ^ tag) - 1
-    if (id < entries && equalsState(stateBase + <usize>id * STATE, w0, w1, w2, w3)) return id
+    if (id < entries && equalsState(stateBase + <usize>id * strideOfStates(), w0, w1, w2, w3)) return id
     at = after(at, entries)
   }
   store<u32>(table + 4 * at, tag | (size + 1))
   const id = size++
-  writeState(stateBase + <usize>id * STATE, w0, w1, w2, w3)
+  writeState(stateBase + <usize>id * strideOfStates(), w0, w1, w2, w3)
   return id
 }
 
@@ -135,8 +159,16 @@ export function add(state: usize): u32 {
     writeKeys(state, 1, STATE)
     return putExternal(state, keys)
   }
-  const hash = hashAt(state)
-  return put(state, hash, homeOf(hash, entryCount), states, index, entryCount)
+  const key = storesForms() ? scratch + FORM : state
+  const orbitSize = storesForms() ? writeCanonicalForm(state, key) : 0
+  const hash = hashAt(key)
+  const firstNew = size
+  const id = put(key, hash, homeOf(hash, entryCount), states, index, entryCount)
+  if (storesForms() && id === firstNew) {
+    copyRepresentative(state, id)
+    represented += orbitSize
+  }
+  return id
 }
 
 /** Returns the ID of the state at `state`, or -1. With external storage, returns 0 for every visited state. */
@@ -145,7 +177,9 @@ export function numberOf(state: usize): i32 {
     writeKeys(state, 1, STATE)
     return probeKey(keys, false) ? 0 : -1
   }
-  return findState(state, hashAt(state))
+  if (!storesForms()) return findState(state, hashAt(state))
+  writeCanonicalForm(state, scratch + FORM)
+  return findState(scratch + FORM, hashAt(scratch + FORM))
 }
 
 /** Copies bytes, which may overlap. On shared memory this is faster than copying in JavaScript. */
