@@ -1,4 +1,5 @@
 /** Applies the `SearchHooks` of a model to the result of its search. */
+import { recoverLimit } from '../core/halt.ts'
 import { invariant } from '../core/invariant.ts'
 import { initialStateOf, simulation } from './interpreter/simulation.ts'
 import type { Program } from './language/program.ts'
@@ -36,12 +37,16 @@ export function* concludeSearch(
       first === undefined ? null : { trace: first.trace, states: () => replayTrace(search.space.machine.program, first.trace) },
   })
   const timer = new ProgressTimer()
-  let step = run.next()
-  for (; !step.done; step = run.next()) {
-    if (!timer.due()) continue
-    yield progressOf(search, { generated, frontier: 0, depth })
-    const limit = search.limits.exceeded()
-    if (limit !== null) return undecided(limit)
+  let step: ReturnType<typeof run.next>
+  try {
+    for (step = run.next(); !step.done; step = run.next()) {
+      if (!timer.due()) continue
+      yield progressOf(search, { generated, frontier: 0, depth })
+      const limit = search.limits.exceeded()
+      if (limit !== null) return undecided(limit)
+    }
+  } catch (error) {
+    return undecided(recoverLimit(error))
   }
   const { verdicts, stopped } = step.value
   if (stopped === null) return { ...result, properties: withVerdicts(result, (name) => verdicts.get(name)) }

@@ -1,27 +1,43 @@
 /** Graceful Ctrl-C handling for long-running work. */
+import { duplicateSignalMs } from './interrupt-thread.ts'
 import { clock, exitStatus, type Io } from './io.ts'
 import type { ProgressLine } from './output/progress.ts'
-
-// npx forwards a signal that the terminal has already sent to the whole process group. Signals within this interval count as one key press.
-const duplicateSignalMs = 300
 
 /**
  * Installs a Ctrl-C handler. The first Ctrl-C aborts the returned signal; the second exits the process. `end` removes the handler.
  * @param activity completes the notice "interrupted; stopping ..."
+ * @param mayBlock whether the work may keep the event loop from running. Handling that costs a thread.
  */
-export function handleInterrupts(io: Io, progress: ProgressLine, activity = 'the search'): { readonly signal: AbortSignal; end(): void } {
+export function handleInterrupts(
+  io: Io,
+  progress: ProgressLine,
+  activity = 'the search',
+  mayBlock = false,
+): { readonly signal: AbortSignal; end(): void } {
   const controller = new AbortController()
   const now = clock(io)
-  let first = Number.POSITIVE_INFINITY
-  const end = io.onInterrupt(() => {
+  let first: number | null = null
+  const interrupt = (): void => {
     progress.clear()
-    if (now() - first > duplicateSignalMs) return io.exitNow(exitStatus.interrupted)
-    if (controller.signal.aborted) return
+    if (first !== null && now() - first > duplicateSignalMs) return io.exitNow(exitStatus.interrupted)
+    if (first !== null) return
     first = now()
     controller.abort()
     io.stderr.write(`interrupted; stopping ${activity} (press Ctrl-C again to quit immediately)\n`)
-  })
-  return { signal: controller.signal, end }
+  }
+  const removeListener = io.onInterrupt(interrupt)
+  const watch = mayBlock ? io.watchInterrupts?.(interrupt) : undefined
+  if (watch === undefined) return { signal: controller.signal, end: removeListener }
+  // Blocking work reads `aborted` periodically, which is its only chance to receive the key press.
+  const isAborted = (): boolean => {
+    watch.deliver()
+    return first !== null
+  }
+  const end = (): void => {
+    watch.end()
+    removeListener()
+  }
+  return { signal: Object.defineProperty(controller.signal, 'aborted', { get: isAborted }), end }
 }
 
 /**

@@ -1,4 +1,7 @@
 /** The CLI's access to streams, signals and the environment. Tests substitute it to run commands in-process. */
+import { isMainThread } from 'node:worker_threads'
+import { type InterruptWatch, watchInterrupts } from './interrupt-thread.ts'
+import { addressSpaceLimit } from './jobs/address-space.ts'
 
 export interface Output {
   write(text: string): void
@@ -17,6 +20,8 @@ export interface Io {
   readonly cwd: string
   /** Calls `listener` on each SIGINT, SIGTERM or SIGHUP. Returns a function that removes it. */
   onInterrupt(listener: () => void): () => void
+  /** Reports SIGINT even while the thread is busy. Call it after `onInterrupt`. */
+  readonly watchInterrupts?: (listener: () => void) => InterruptWatch
   /** A monotonic clock in milliseconds. Defaults to `performance.now`. */
   readonly now?: () => number
   /** Exits the process immediately. */
@@ -44,6 +49,8 @@ export function processIo(): Io {
         for (const signal of terminationSignals) process.off(signal, listener)
       }
     },
+    // V8 aborts the process if it cannot reserve address space for a thread.
+    ...(isMainThread && addressSpaceLimit() === Number.POSITIVE_INFINITY && { watchInterrupts }),
     exitNow: (status) => process.exit(status),
   }
 }

@@ -24,7 +24,7 @@ interface Polling {
   check: HaltCheck | null
   /** The wall time of the last check, in milliseconds. */
   checkedAt: number
-  /** The minimum time between checks, in milliseconds. Tests set it to 0. */
+  /** Milliseconds between checks. It exceeds a search's time slice, so a search with cheap steps stops between two of them. Tests lower it. */
   intervalMs: number
   pending: HaltReason | null
 }
@@ -32,7 +32,7 @@ interface Polling {
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.polling') as never
 const shared = globalThis as { [key]?: Polling }
-shared[key] ??= { credit: 0, check: null, checkedAt: 0, intervalMs: 50, pending: null }
+shared[key] ??= { credit: 0, check: null, checkedAt: 0, intervalMs: 200, pending: null }
 export const polling: Polling = shared[key]
 
 const creditPerClockRead = 1024
@@ -95,6 +95,17 @@ export function runHaltable<T>(check: HaltCheck, compute: () => T): T {
     const value = compute()
     throwIfHalted()
     return value
+  } finally {
+    polling.check = outer
+  }
+}
+
+/** Runs `compute` with `poll` disabled, because unwinding it would leave shared data inconsistent. */
+export function runUnhaltable<T>(compute: () => T): T {
+  const outer = polling.check
+  polling.check = null
+  try {
+    return compute()
   } finally {
     polling.check = outer
   }

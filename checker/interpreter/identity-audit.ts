@@ -12,6 +12,7 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { throwIfHalted } from '../../core/halt.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import type { ProgramAction } from '../language/actions.ts'
 import { errorWithCallers } from '../language/call.ts'
@@ -220,6 +221,7 @@ function attempt<T>(run: () => T): T | undefined {
   try {
     return run()
   } catch {
+    throwIfHalted()
     return undefined
   }
 }

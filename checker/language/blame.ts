@@ -1,5 +1,6 @@
 /** Adds the name and source location of the responsible model function to errors. */
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { throwIfHalted } from '../../core/halt.ts'
 import { modelLocation } from './source-location.ts'
 
 /** The TLA+ terms for the functions of a model. */
@@ -39,6 +40,7 @@ export function blameModel(error: unknown, where: string, missing: () => string 
 
 /** Converts an error into a `UserError` that names the function `where`. Only the first line of the model's own exception is kept. */
 export function blame(error: unknown, where: string): Error {
+  throwIfHalted()
   if (isUserError(error)) {
     const hasContext =
       error.code === 'model-threw' ||

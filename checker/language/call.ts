@@ -7,6 +7,7 @@
  * - If an argument stands for several equal objects, the call is repeated with each of them, and the results must agree (`pickAmongEqual`).
  */
 import { type ErrorCode, UserError } from '../../core/errors.ts'
+import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 
 export interface ModelCall {
   /** Whether sets are native `Set` objects, which cost a read of the whole slot, instead of lazy proxies. */
@@ -86,6 +87,7 @@ export function callModel<T>(host: CallHost<T>): T {
 
 function attempt<T>(call: ModelCall, host: CallHost<T>): T {
   for (;;) {
+    poll(modelCallCost)
     calls.version++
     call.isAborted = false
     call.nextPick = 0
@@ -99,6 +101,7 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
       call.needsNative ||= !call.isNative && error instanceof TypeError && error.message.includes('incompatible receiver')
       if (!call.needsNative) call.failure ??= { error }
     }
+    throwIfHalted()
     if (call.failure !== null) throw call.failure.error
     if (!call.needsNative) return result as T
     call.needsNative = false

@@ -18,7 +18,7 @@
  * unanswered request or the last goal state may lie outside. Fairness makes no difference, because every prefix has a fair continuation
  * (machine closure; Lamport, section 8.9.2). The outside is therefore modelled as one extra state that may stutter and satisfies nothing.
  */
-import { isOutOfMemory } from '../../core/budget.ts'
+import { recoverLimit } from '../../core/halt.ts'
 import type { Machine } from '../engine/machine.ts'
 import {
   isLiveness,
@@ -122,8 +122,7 @@ export function* decideLiveness(
       }
     }
   } catch (error) {
-    if (!isOutOfMemory(error)) throw error
-    return result('memory')
+    return result(recoverLimit(error))
   }
   return result(null)
 }

@@ -15,6 +15,7 @@
  * Sources: Tarjan, Depth-first search and linear graph algorithms, SIAM J. Comput. 1(2), 1972; Emerson & Lei, Modalities for model
  * checking, Science of Computer Programming 8(3), 1987.
  */
+import { poll } from '../../core/halt.ts'
 import type { StateGraph } from './graph.ts'
 
 export interface FairComponentOptions {
@@ -163,6 +164,7 @@ class ComponentClassifier {
         this.#enabledSomewhere[word] = (this.#enabledSomewhere[word] as number) | set
       }
       if (to - from === 1) return
+      poll()
       const end = starts[state + 1] as number
       for (let edge = starts[state] as number; edge < end; edge++) {
         if (this.#componentIds[targets[edge] as number] !== componentId) continue

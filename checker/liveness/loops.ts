@@ -1,3 +1,4 @@
+import { poll } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import { type StateGraph, unitsOf } from './graph.ts'
 
@@ -72,6 +73,7 @@ export class LoopBuilder {
 
   #openObligations(entry: number, walk: Walk): Obligations | null {
     const { graph, wanted } = this.#search
+    poll(walk.length)
     const states = new Set([entry, ...walk.map((edge) => graph.targets[edge] as number)])
     const taken = new Set(walk.flatMap((edge) => unitsOf(graph, edge)))
     const [take, disable] = [new Set<number>(), new Set<number>()]
@@ -100,6 +102,7 @@ export class LoopBuilder {
     const queue = [start]
     let path: number[] | null = null
     for (let head = 0; head < queue.length && path === null; head++) {
+      poll()
       const state = queue[head] as number
       const end = starts[state + 1] as number
       for (let edge = starts[state] as number; edge < end && path === null; edge++) {

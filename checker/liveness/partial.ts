@@ -1,5 +1,5 @@
 /** Searches for lassos in the part of the state graph that an exhaustive search has explored so far. See `sampled.ts` for why they are real. */
-import { isOutOfMemory } from '../../core/budget.ts'
+import { iterateHaltable, recoverLimit } from '../../core/halt.ts'
 import { isLiveness } from '../language/properties.ts'
 import type { Strategy, Trace } from '../language/trace.ts'
 import type { Progress } from '../search/result.ts'
@@ -25,21 +25,21 @@ export function* findLassosInPart(
 ): Generator<Progress, readonly Trace[], void> {
   const initial = new Set<number>()
   for (let state = 0; state < size && parents.get(state) === -1; state++) initial.add(state)
-  const run = findSampledLassos(search, { initial, depth, how: { strategy, seed: null } }, size)
+  const run = iterateHaltable(search.limits.exceeded, findSampledLassos(search, { initial, depth, how: { strategy, seed: null } }, size))
   try {
     for (let next = run.next(); ; next = run.next()) {
       if (next.done) return next.value.lassos
       yield progressOf(search, { generated, frontier: 0, depth })
     }
   } catch (error) {
-    if (!isOutOfMemory(error)) throw error
+    recoverLimit(error)
     return []
   }
 }
 
 /**
  * Searches for lassos after a limit has stopped a search. If time or memory ran out, it examines growing parts of the graph for a tenth of
- * the time that the search took.
+ * the time that the search took, up to `overtimeSecondsMax`.
  */
 export function* findLassosAtLimit(
   search: Search,
@@ -53,7 +53,7 @@ export function* findLassosAtLimit(
   const size = space.table.size - (levels.at(-1) ?? 0)
   const part = { strategy, parents, size, generated, depth }
   if (limit !== 'time' && limit !== 'memory') return yield* findLassosInPart(search, part)
-  const deadline = 1.1 * limits.seconds()
+  const deadline = limits.seconds() + Math.min(0.1 * limits.seconds(), overtimeSecondsMax)
   const exceeded = (): 'interrupted' | 'time' | null =>
     limits.exceeded() === 'interrupted' ? 'interrupted' : limits.seconds() > deadline ? 'time' : null
   const sizeMax = limit === 'memory' ? Math.min(size, 16 * firstPartSize) : size
@@ -64,3 +64,4 @@ export function* findLassosAtLimit(
 }
 
 const firstPartSize = 256
+const overtimeSecondsMax = 0.4

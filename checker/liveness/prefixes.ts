@@ -1,3 +1,4 @@
+import { poll } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { StateGraph } from './graph.ts'
 
@@ -33,6 +34,7 @@ export class PrefixSearch {
     const { starts, targets } = graph
     for (const state of graph.initial) this.#visit(state, monitor(initialPhase, state), root)
     for (let head = 0; head < this.#queueLength; head++) {
+      poll()
       const node = this.#queue[head] as number
       const end = starts[(node >> 1) + 1] as number
       for (let edge = starts[node >> 1] as number; edge < end; edge++) {

@@ -12,6 +12,7 @@
  */
 import { memoize } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { poll } from '../../core/halt.ts'
 import { isEventuality, type NormalFormula, oversizedFormulaError } from './normal-form.ts'
 
 /** The truth values of the predicates on one step, by index. */
@@ -57,6 +58,7 @@ export class Tableau {
    * @throws UserError `bad-model` if the tableau becomes too large
    */
   successors(node: number, { state, step }: StepValuation): number[] {
+    poll(64)
     const expandAll = (parts: readonly NormalFormula[]): readonly FormulaSet[] => {
       const choices = parts.map((part) => expand(part)).sort((a, b) => a.length - b.length)
       return choices.reduce<readonly FormulaSet[]>(

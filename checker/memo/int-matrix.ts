@@ -21,6 +21,11 @@ export class IntMatrix {
     return this.#cells.byteLength
   }
 
+  /** Frees all rows. The columns remain. */
+  clear(): void {
+    this.#cells = this.#cells.slice(0, 0)
+  }
+
   addColumn(): number {
     return this.#columns++
   }

@@ -53,7 +53,7 @@ export class Lookup {
   readonly #slotPolicy: MemoPolicy = new MemoPolicy(true, missRateMax, partLookupTuning.missesPerReview)
   readonly #partPolicy: MemoPolicy = new MemoPolicy(true, missRateMax)
   /** The entries of level 3: pairs of a leaf and the ID of the list of slots that it depends on. */
-  readonly #partEntries: GrowingArray = new GrowingArray(Int32Array, 0)
+  #partEntries: GrowingArray = new GrowingArray(Int32Array, 0)
   readonly #slotLists: Interner<readonly number[]> = new Interner((slots) => slots.join())
 
   /** @param sizeOf returns the number of distinct values that a slot has had so far */
@@ -102,6 +102,12 @@ export class Lookup {
     if (this.goesByParts) this.#recordParts(reads, state, leaf, slots)
     // Level 3 starts with the next leaf, because this one may be valid only for whole slots.
     if (++this.#leaves === partLookupTuning.leaves) this.#partsRoot = this.#trie.root()
+  }
+
+  /** Forgets every leaf. The caller must also clear the trie. */
+  clear(): void {
+    this.#table?.fill(0)
+    this.#partEntries = new GrowingArray(Int32Array, 0)
   }
 
   /** Resizes the table. Call it after new values are interned and before a state with one of them is looked up. */

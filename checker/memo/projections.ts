@@ -99,6 +99,12 @@ export class Probes {
     return this.#context.termOf(slot, id)
   }
 
+  /** Frees the cached values of probes. They are recomputed to the same numbers, so other caches remain valid. */
+  clear(): void {
+    for (const matrix of this.#matrices) matrix.clear()
+    this.#readSets.clear()
+  }
+
   slotOf(probe: number): number {
     return this.#packed.array[3 * probe] as number
   }

@@ -70,6 +70,12 @@ export class Representatives {
     return like
   }
 
+  /** Frees the representatives until the next review. */
+  clear(): void {
+    this.#slots = []
+    this.#trie.clear()
+  }
+
   /** Records the read set of a new verdict. A new probe may distinguish any values, so it discards the representatives. */
   add(reads: readonly number[]): void {
     const known = this.#read.size

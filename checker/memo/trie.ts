@@ -3,12 +3,10 @@
  * its value.
  *
  * Invariant: a deterministic function that has read the same values so far reads the same probe next, or stops. One probe per node
- * therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and nodes are never freed.
+ * therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and are freed together.
  */
 import { UserError } from '../../core/errors.ts'
 import { extended } from '../../core/growing-array.ts'
-
-const unexplored = -1
 
 /** Evaluates probes in a state. */
 export interface ProbeValues {
@@ -23,27 +21,41 @@ export class Trie {
   // - negative: a single inline child. `start` is the child, and `room` is ~value.
   // - even: `room` entries of the pool from `start`, indexed by value.
   // - odd: a hash table of (value, child) pairs in `room - 1` entries of the pool from `start`.
-  // A child is a node (positive), ~leaf (negative), or 0 for none. A root without a probe holds `unexplored`, or -2 - leaf.
+  // A child is a node (positive), ~leaf (negative), or 0 for none.
   #nodes: Int32Array = new Int32Array(4 * 64)
   #size = 1
   #pool: Int32Array = new Int32Array(256)
   #poolEnd = 0
+  /** The top of each tree, encoded like a child. */
+  #roots: Int32Array = new Int32Array(16)
+  #rootCount = 0
+  /** The number of leaves recorded since the last `clear`. */
+  leaves = 0
 
   get bytes(): number {
-    return this.#nodes.byteLength + this.#pool.byteLength
+    return this.#nodes.byteLength + this.#pool.byteLength + this.#roots.byteLength
+  }
+
+  /** Empties every tree, and frees its nodes. The roots remain valid. */
+  clear(): void {
+    this.#nodes = new Int32Array(4 * 64)
+    this.#size = 1
+    this.#pool = new Int32Array(256)
+    this.#poolEnd = 0
+    this.#roots.fill(0)
+    this.leaves = 0
   }
 
   /** Creates an empty tree and returns its root. */
   root(): number {
-    return this.#createNode(unexplored)
+    if (this.#rootCount === this.#roots.length) this.#roots = extended(this.#roots, 2 * this.#rootCount)
+    return this.#rootCount++
   }
 
   /** Returns the leaf for a state, or -1. `values` is indexed by probe. */
   find(root: number, values: Int32Array): number {
     const nodes = this.#nodes
-    const first = nodes[4 * root] as number
-    if (first < 0) return -2 - first
-    let node = root
+    let node = this.#roots[root] as number
     while (node > 0) node = this.#child(node, values[nodes[4 * node] as number] as number)
     return ~node
   }
@@ -51,9 +63,7 @@ export class Trie {
   /** Like `find`, but evaluates each probe on demand. */
   findBy(root: number, probes: ProbeValues, state: Int32Array): number {
     const nodes = this.#nodes
-    const first = nodes[4 * root] as number
-    if (first < 0) return -2 - first
-    let node = root
+    let node = this.#roots[root] as number
     while (node > 0) {
       const value = probes.value(nodes[4 * node] as number, state)
       node = nodes[4 * node + 2] === ~value ? (nodes[4 * node + 1] as number) : this.#child(node, value)
@@ -66,9 +76,12 @@ export class Trie {
    * @throws UserError `impure` if the path contradicts an earlier one
    */
   record(root: number, path: readonly number[], probes: ProbeValues, state: Int32Array, leaf: number): void {
-    const first = this.#nodes[4 * root] as number
-    if (first === unexplored || (first < 0 && path.length === 0)) this.#nodes[4 * root] = path[0] ?? -2 - leaf
-    let node = (this.#nodes[4 * root] as number) < 0 ? ~leaf : root
+    let node = this.#roots[root] as number
+    if (node === 0 || (node < 0 && path.length === 0)) {
+      node = path.length === 0 ? ~leaf : this.#createNode(path[0] as number)
+      this.#roots[root] = node
+    }
+    this.leaves++
     for (let i = 0; i < path.length; i++) {
       const probe = path[i] as number
       if (node < 0 || this.#nodes[4 * node] !== probe)

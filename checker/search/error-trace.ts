@@ -4,8 +4,8 @@
  * A search records nothing for this purpose, and the error may have interrupted it while it was adding states. This module therefore only
  * reads the visited set, and computes successors without the boundary, the properties or a reduction, any of which could throw again.
  */
-import { isOutOfMemory } from '../../core/budget.ts'
 import { isUserError, type UserError } from '../../core/errors.ts'
+import { isHalting, recoverLimit } from '../../core/halt.ts'
 import type { Machine } from '../engine/machine.ts'
 import type { Trace } from '../language/trace.ts'
 import { traceHeaderOf } from '../language/trace-model.ts'
@@ -46,7 +46,7 @@ export function* attachErrorTrace(
   provenance: SearchProvenance,
   level?: UnfinishedLevel,
 ): Generator<Progress, void, void> {
-  if (!isUserError(error)) return
+  if (isHalting() || !isUserError(error)) return
   const call = takeFailedCall(error)
   // A driver that has failed must not be called again.
   if (call === undefined || error.code === 'bad-driver') return
@@ -67,7 +67,7 @@ export function* attachErrorTrace(
     })
   } catch (second) {
     // The first error is the one to report.
-    if (!isUserError(second) && !isOutOfMemory(second)) throw second
+    if (isHalting() || !isUserError(second)) recoverLimit(second)
   }
 }
 

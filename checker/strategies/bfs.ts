@@ -5,6 +5,7 @@
  * tracks levels, limits, progress and checkpoints, and leaves the states themselves to an `Expander`.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
+import { isHalting, recoverLimit, throwIfHalted } from '../../core/halt.ts'
 import type { Expander } from '../engine/expander.ts'
 import type { Trace } from '../language/trace.ts'
 import { attachErrorTrace } from '../search/error-trace.ts'
@@ -80,16 +81,18 @@ export function* bfs(search: Search): SearchRun {
       }
       if (limit !== null) break
       batchSize = expander.expand(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1))
+      // WebAssembly completes its round and returns, although a halt has left states unchecked.
+      throwIfHalted()
     }
     if (findings.enough) search.reduction?.checkUnexpanded(head, levelEnd)
     if (limit === null && !findings.enough && lassos.length === 0) saveCheckpoint()
   } catch (error) {
-    if (!isOutOfMemory(error)) {
+    if (!isHalting() && !isOutOfMemory(error)) {
       storage.stopCompiled()
       yield* attachErrorTrace(error, search, { strategy: 'bfs', seed: null }, { parents, from: head, to: levelEnd })
       throw error
     }
-    limit = 'memory'
+    limit = recoverLimit(error)
   } finally {
     storage.stopCompiled()
   }

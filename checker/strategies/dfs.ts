@@ -2,7 +2,7 @@
  * Depth-first search. It finds deep violations early, but its counterexamples are long. With a depth limit, a state is expanded again when
  * a shorter path reaches it, so that every state within the limit is visited.
  */
-import { isOutOfMemory } from '../../core/budget.ts'
+import { recoverLimit } from '../../core/halt.ts'
 import type { Limit } from '../search/result.ts'
 import {
   checkDeadlock,
@@ -29,6 +29,9 @@ export function* dfs(search: Search): SearchRun {
   const terminal = new Set<number>()
   let deepest = 0
   let limit: Limit | null = null
+  let expanding = 0
+  /** The number of states that have a parent, and the number that `generated` includes. */
+  let [discovered, counted] = [0, 0]
 
   const push = (state: number, parent: number, depth: number): void => {
     parents.set(state, parent)
@@ -37,6 +40,7 @@ export function* dfs(search: Search): SearchRun {
   }
   const discover = (state: number, parent: number, depth: number): void => {
     push(state, parent, depth)
+    discovered = state + 1
     deepest = Math.max(deepest, depth)
     const found = judge.check(space.peek(state))
     if (found.length > 0) findings.addStateFindings(found, depth, { state })
@@ -44,10 +48,12 @@ export function* dfs(search: Search): SearchRun {
   const expand = (state: number): void => {
     const depth = depths.get(state)
     if (depth > limits.maxDepth) return
+    expanding = state
     space.load(state)
     let firstNew = table.size
     const count = space.expand()
     generated += count
+    counted = table.size
     if (count === 0) {
       terminal.add(state)
       checkDeadlock(search, space.values, depth, { state })
@@ -67,6 +73,7 @@ export function* dfs(search: Search): SearchRun {
       const firstNew = table.size
       const id = space.add(state)
       generated++
+      counted = table.size
       if (id >= firstNew) discover(id, -1, 1)
       if (!timer.due()) continue
       yield progressOf(search, { generated, frontier: table.size, depth: 1 })
@@ -83,8 +90,10 @@ export function* dfs(search: Search): SearchRun {
       expand(stack.get(--height))
     }
   } catch (error) {
-    if (!isOutOfMemory(error)) throw error
-    limit = 'memory'
+    limit = recoverLimit(error)
+    // An unfinished expansion has already added some successors.
+    for (let state = discovered; state < table.size; state++) push(state, expanding, depths.get(expanding) + 1)
+    generated += Math.max(0, table.size - counted)
   }
   // A state whose final depth exceeds the limit was never expanded.
   if (bounded && !findings.enough)

@@ -32,15 +32,23 @@ export class JavaScriptExpander implements Expander {
     const depth = this.#currentDepth()
     space.load(from)
     const firstNew = space.table.size
-    const count = space.expand()
-    reduction?.checkExpanded()
-    this.generated += count
-    if (count === 0) {
-      this.terminal++
-      checkDeadlock(search, space.values, depth, { state: from })
+    let count: number | null = null
+    try {
+      count = space.expand()
+      reduction?.checkExpanded()
+      if (count === 0) {
+        this.terminal++
+        checkDeadlock(search, space.values, depth, { state: from })
+      }
+      if (space.failed.length > 0) recordStepViolations(search, depth + 1, from)
+      for (let state = firstNew; state < space.table.size; state++) this.#discover(state, from, depth + 1)
+    } catch (error) {
+      // A limit can end an expansion after it has added successors. They are reachable, so they are kept and counted.
+      for (let state = firstNew; state < space.table.size; state++) this.#parents.set(state, from)
+      throw error
+    } finally {
+      this.generated += count ?? space.table.size - firstNew
     }
-    if (space.failed.length > 0) recordStepViolations(search, depth + 1, from)
-    for (let state = firstNew; state < space.table.size; state++) this.#discover(state, from, depth + 1)
     return 1
   }
 

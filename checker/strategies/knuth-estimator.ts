@@ -6,6 +6,7 @@
  * divided by an estimated in-degree. At the latest level, that is the branching factor divided by the level's growth. It is assumed to rise
  * linearly with depth, from 1 at the initial states.
  */
+import { throwIfHalted } from '../../core/halt.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { Space } from '../engine/space.ts'
@@ -82,6 +83,7 @@ export class KnuthEstimator {
       const each = yield* estimateDeeperStates(simulation(machine.program), starts, last / before, levels.length - 1)
       return each === null ? null : discovered + last * each
     } catch {
+      throwIfHalted()
       // The search itself reports the error if it reaches that state.
       return null
     }

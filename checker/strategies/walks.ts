@@ -3,7 +3,7 @@
  * limit. Visited states are stored, so that coverage is reported in distinct states.
  */
 
-import { isOutOfMemory } from '../../core/budget.ts'
+import { recoverLimit } from '../../core/halt.ts'
 import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { outside } from '../engine/space.ts'
@@ -185,8 +185,7 @@ export function* walk(
       if (hasLiveness && limit === null && !enough() && (isPowerOfTwo(walks) || walks === options.walks)) yield* lookForLassos()
     }
   } catch (error) {
-    if (!isOutOfMemory(error)) throw error
-    limit = 'memory'
+    limit = recoverLimit(error)
   }
   return {
     limit,

@@ -7,6 +7,7 @@
  * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). docs/internals/transition-cache.md explains why this
  * changes no result.
  */
+import { isHalting } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Expander } from '../engine/expander.ts'
 import { outside, type Space } from '../engine/space.ts'
@@ -106,7 +107,7 @@ export class WasmExpander implements Expander {
         : this.#runRound(states, next, to, most)
       if (done === null) break
       next += done
-      if (states.size >= sizeMax) break
+      if (states.size >= sizeMax || isHalting()) break
     }
     this.#sleep?.measure()
     return next - head
@@ -248,17 +249,27 @@ export class WasmExpander implements Expander {
   #hostCallbacks(): HostCallbacks {
     const cache = (): WasmTransitionCache => this.#cache as WasmTransitionCache
     return {
-      askSuccessors: (map, state) => cache().askSuccessors(map >>> 0, state >>> 0),
+      askSuccessors: (map, state) => answerUnlessHalted(0, () => cache().askSuccessors(map >>> 0, state >>> 0)),
       askArguments: (part, value) => cache().askArguments(part >>> 0, value),
       askOperation: (operation, value) => cache().askOperation(operation, value),
-      askInside: (state) => cache().askInside(state >>> 0),
-      askMayEnd: (state) => cache().askMayEnd(state >>> 0),
+      askInside: (state) => answerUnlessHalted(0, () => cache().askInside(state >>> 0)),
+      askMayEnd: (state) => answerUnlessHalted(0, () => cache().askMayEnd(state >>> 0)),
       askCommute: (a, b) => cache().askCommute(a, b),
       askVerdict: (state, id, place) => {
-        const answer = cache().askVerdict(state >>> 0, id >>> 0, place)
+        const answer = answerUnlessHalted(1, () => cache().askVerdict(state >>> 0, id >>> 0, place))
         if (answer > 0) this.#hasFound = true
         return answer
       },
     }
+  }
+}
+
+/** Unwinding a round would lose the parents of its new states. A halt therefore stays pending, and `ending` is the answer that ends the round. */
+function answerUnlessHalted(ending: number, answer: () => number): number {
+  try {
+    return answer()
+  } catch (error) {
+    if (isHalting()) return ending
+    throw error
   }
 }

@@ -1,10 +1,11 @@
 /** `counterpoint check`: checks one model, a sweep or tables, and prints the report. */
 import { type Command as Commander, Option } from 'commander'
 import { programForCheck } from '../../checker/check.ts'
-import type { Strategy } from '../../checker/index.ts'
+import type { CheckResult, Strategy } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { findWorkersConflict, walkDefaults } from '../../checker/plan.ts'
+import { prepareWithinLimits } from '../../checker/preparation.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
@@ -18,7 +19,8 @@ import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '
 import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand, shellQuote } from '../output/reproduce.ts'
-import { headerText, strategyNames } from '../output/summary.ts'
+import { headerText, strategyNames, verdictText } from '../output/summary.ts'
+import { warningsText } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
@@ -270,7 +272,10 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   ]
   const io = redirectForOutputs(baseIo, writes, json)
   const loaded = session === undefined ? await loadModel(request.model, io.cwd) : { model: session.model, file: null, parts: [] }
-  const instance = programForCheck(loaded.model, pick(request, checkOptionNames))
+  const options = pick(request, checkOptionNames)
+  const prepared = prepareWithinLimits(loaded.model, options, () => programForCheck(loaded.model, options))
+  if ('result' in prepared) return reportUnstarted(prepared.result, json, io)
+  const instance = prepared.value
   validateOutputs(writes, [['model', loaded.file]], io.cwd)
   const folder = resume ?? disk
   const checkpoints = folder === undefined ? null : await import('../checkpoint/checkpoint-dir.ts')
@@ -284,7 +289,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const saving = flags.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
-  const searchRequest = { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }
+  const searchRequest = { ...request, ...pick(prepared.options, ['timeMs']), threads, ...(checkpoint && { journal: checkpoint.journal }) }
   const searched = await search(loaded.model, searchRequest, json, io).catch(async (error: unknown) => {
     if (session === undefined) await reportErrorTrace(error, { loaded, request, json, html }, io)
     throw error
@@ -309,6 +314,13 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
   return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
+}
+
+function reportUnstarted(result: CheckResult, json: boolean, io: Io): number {
+  const printing = textOptionsFor(io)
+  if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
+  else io.stdout.write(`${warningsText(result.warnings, printing)}\n${verdictText(result, printing)}`)
+  return exitStatus.inconclusive
 }
 
 function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, isOnDisk: boolean): number {

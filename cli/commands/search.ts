@@ -9,6 +9,7 @@ import { plural } from '../../core/text/quantities.ts'
 import { minimizingResult } from '../../traces/document/minimize.ts'
 import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
+import { looksLikeFile } from '../loading/load-model.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
@@ -41,7 +42,9 @@ export async function search(
   const request = { ...userRequest, workers }
   const { strategy = 'bfs', minimize = strategy !== 'bfs' } = request
   const progress = createCommandProgress(json, io, strategy)
-  const interruption = signal === undefined ? handleInterrupts(io, progress) : { signal, end: () => {} }
+  // Every step of a bundled model is short.
+  const mayBlock = looksLikeFile(request.model)
+  const interruption = signal === undefined ? handleInterrupts(io, progress, 'the search', mayBlock) : { signal, end: () => {} }
   try {
     const options = pick(request, checkOptionNames)
     const caller = { userOptions: userRequest, hasWalkThreads: request.driver === undefined }

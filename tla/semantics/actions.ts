@@ -8,6 +8,7 @@
  * that returns.
  */
 
+import { poll } from '../../core/halt.ts'
 import { composition } from '../library/language.ts'
 import { TlaLevel } from '../resolve/levels.ts'
 import { type Expression, type NameExpression, nameExpression } from '../syntax/tree.ts'
@@ -349,6 +350,7 @@ export class ActionCompiler {
     return () => {
       if (machine.next[variable] !== undefined) return isIn(machine.nextOf(variable), run()) && then()
       for (const value of elementsOf(run())) {
+        poll()
         machine.next[variable] = { value }
         const shouldStop = this.choices.take(value, then)
         machine.next[variable] = undefined

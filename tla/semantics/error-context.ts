@@ -1,4 +1,5 @@
 /** Adds the values of variables to evaluation errors. */
+import { throwIfHalted } from '../../core/halt.ts'
 import { type Expression, sourceName } from '../syntax/tree.ts'
 import { textOf } from '../values/value.ts'
 import type { CompileContext } from './context.ts'
@@ -18,6 +19,7 @@ export function describeBindings(compiler: CompileContext, expressions: readonly
         const name = sourceName(e.name)
         if (text !== name) texts.set(name, `${name} = ${text.length > textMax ? `${text.slice(0, textMax)} …` : text}`)
       } catch {
+        throwIfHalted()
         // Omit a name that cannot be evaluated here.
       }
     } else for (const part of Object.values(node)) visit(part)

@@ -4,6 +4,7 @@
  */
 
 import { getOrMake } from '../../core/get-or-make.ts'
+import { throwIfHalted } from '../../core/halt.ts'
 import { isBuiltinValue } from '../library/modules.ts'
 import { temporalInfixOperators } from '../syntax/lexicon.ts'
 import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
@@ -61,6 +62,7 @@ export function findOrderDependence(
       const { level, from, run } = compiler.code(e, scope, 'now')
       return level === 0 && from === noLocals && isFixed(run())
     } catch {
+      throwIfHalted()
       // The definition is temporal or fails to evaluate, so its body is checked instead.
       return false
     }

@@ -3,6 +3,7 @@
  *
  * An operation on small operands returns an interned value. If an operand is large or infinite, the result is lazy too.
  */
+import { poll } from '../../core/halt.ts'
 import {
   compare,
   FunctionValue,
@@ -184,6 +185,7 @@ function valueAt(f: Operand, argument: TlaValue): Operand {
 }
 
 export function isIn(value: Operand, set: Operand): boolean {
+  poll()
   if (set instanceof LazySet) return isLazy(value) ? hasLazyElement(set, value) : set.has(value)
   if (!(set instanceof ListedSet)) throw new TlaEvaluationError(`expected a set after \\in, found ${textOf(set)}`)
   if (!isSmall(value)) return set.elements.some((element) => equal(value, element))
@@ -311,10 +313,15 @@ export function interval(from: number, to: number): Operand {
 const intervalsMax = 10_000
 
 export function combinations(lists: readonly (readonly TlaValue[])[]): TlaValue[][] {
-  return lists.reduce<TlaValue[][]>((all, list) => all.flatMap((one) => list.map((value) => [...one, value])), [[]])
+  const extend = (one: readonly TlaValue[], value: TlaValue): TlaValue[] => {
+    poll()
+    return [...one, value]
+  }
+  return lists.reduce<TlaValue[][]>((all, list) => all.flatMap((one) => list.map((value) => extend(one, value))), [[]])
 }
 
 export function permutations(elements: readonly TlaValue[]): TlaValue[][] {
+  poll()
   if (elements.length === 0) return [[]]
   return elements.flatMap((first, i) => permutations(elements.toSpliced(i, 1)).map((rest) => [first, ...rest]))
 }

@@ -1,4 +1,5 @@
 /** TLA+ values. They are interned (hash-consed), so equality is `===` regardless of size. */
+import { poll, throwIfHalted } from '../../core/halt.ts'
 import { ValueHashIndex } from './hash-index.ts'
 
 /** An evaluation error without a source location. The compiled expression that catches it adds one. */
@@ -138,6 +139,7 @@ export function sizeOf(set: Operand): number {
   try {
     return set.listed.elements.length
   } catch {
+    throwIfHalted()
     // The error is reported if the specification needs the elements.
     return Number.POSITIVE_INFINITY
   }
@@ -205,9 +207,14 @@ export function modelValue(name: string): ModelValue {
 
 export function setOf(elements: readonly TlaValue[]): ListedSet {
   // The input is often sorted already.
-  if (elements.every((element, i) => i === 0 || compare(elements[i - 1] as TlaValue, element) < 0)) return setInOrder(elements)
-  const sorted = [...elements].sort(compare)
+  if (elements.every((element, i) => i === 0 || compareAndPoll(elements[i - 1] as TlaValue, element) < 0)) return setInOrder(elements)
+  const sorted = [...elements].sort(compareAndPoll)
   return setInOrder(sorted.filter((element, i) => i === 0 || element !== sorted[i - 1]))
+}
+
+function compareAndPoll(a: TlaValue, b: TlaValue): number {
+  poll()
+  return compare(a, b)
 }
 
 /** Interns a set whose elements are already sorted and distinct. */
@@ -249,6 +256,7 @@ function areSame(a: readonly TlaValue[], b: readonly TlaValue[]): boolean {
 }
 
 function hashOf(values: readonly TlaValue[], start: number): number {
+  poll(1 + (values.length >> 3))
   let hash = start
   for (const value of values) {
     hash = Math.imul(hash ^ numberOf(value), 0x9e3779b1)
