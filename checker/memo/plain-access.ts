@@ -63,10 +63,9 @@ class PlainAccess implements DirectAccess {
   #state: Int32Array = new Int32Array(0)
   #writing = false
 
-  /** Counts runs. A slot has been read if its entry in `#readIn` is the current count. */
+  /** Counts runs. A cell has been read if its entry in `#readIn` is the current count. */
   #run = 0
   readonly #readIn: number[] = []
-  readonly #reads: ReusedList<number> = new ReusedList()
   /** Counts attempts, of which a run has several if it is rolled back. An entry of `#cells` is valid if `#cellIn` has the current count. */
   #attempt = 0
   readonly #cellIn: number[] = []
@@ -123,7 +122,6 @@ class PlainAccess implements DirectAccess {
     }
     this.#state = state
     this.#run++
-    this.#reads.length = 0
     this.rollBack()
   }
 
@@ -142,10 +140,6 @@ class PlainAccess implements DirectAccess {
 
   write(): void {
     this.#writing = true
-  }
-
-  get reads(): readonly number[] {
-    return this.#reads.toArray()
   }
 
   stateOf(shape: StateShape): StateObject {
@@ -209,7 +203,6 @@ class PlainAccess implements DirectAccess {
       this.#argumentIds.set(term, id)
     }
     if (query === 'where') for (const name in argument as object) this.#tracker.patterns.set(name, slot)
-    this.#read(slot)
     let value = this.#state[slot] as number
     for (let i = 0; i < this.#operations.length; i++) {
       const operation = this.#operations.items[i] as readonly [number, number]
@@ -267,21 +260,10 @@ class PlainAccess implements DirectAccess {
     this.#isVerified = true
   }
 
-  readonly #isUnchanged = (slot: number): boolean => {
-    const twin = slot + (this.#afterOffset as number)
-    this.#read(slot)
-    this.#read(twin)
-    return this.#state[slot] === this.#state[twin]
-  }
-
-  #read(slot: number): void {
-    if (this.#readIn[slot] === this.#run) return
-    this.#readIn[slot] = this.#run
-    this.#reads.push(slot)
-  }
+  readonly #isUnchanged = (slot: number): boolean => this.#state[slot] === this.#state[slot + (this.#afterOffset as number)]
 
   #readTerm(slot: number): number {
-    this.#read(slot)
+    this.#readIn[slot] = this.#run
     return this.#tracker.termOf(slot, this.#state[slot] as number)
   }
 

@@ -23,8 +23,6 @@ export interface StateAccess extends SlotAccess {
  * that result or error. An implementation may therefore give up on a case by throwing.
  */
 export interface DirectAccess extends StateAccess {
-  /** The slots that the run has read. Valid until the next run. */
-  readonly reads: readonly number[]
   /** Starts a run. */
   begin(state: Int32Array): void
   /** Returns the state object for one call. */
