@@ -84,6 +84,8 @@ class PlainAccess implements DirectAccess {
   readonly #operationIds: Map<string, PairMap> = new Map()
   /** Maps the term of a query's argument to its argument ID. */
   readonly #argumentIds: Map<number, number> = new Map()
+  /** By question, a map from slot and value ID to the term of a primitive answer. A monitor's question may run a whole consistency check. */
+  readonly #answers: Map<string, PairMap> = new Map()
 
   /** By slot, the read-only copies for `#sharedState`. One is valid if `#sharedIn` has the current `#generation`. */
   readonly #shared: (ReadOnlyCopy | null)[] = []
@@ -208,7 +210,14 @@ class PlainAccess implements DirectAccess {
       const operation = this.#operations.items[i] as readonly [number, number]
       if (operation[0] === slot) value = this.#values.apply(slot, operation[1], value)
     }
-    return this.#values.answer(slot, query, id, value)
+    if (argument !== null || query === 'size') return this.#values.answer(slot, query, id, value)
+    const answers = getOrMake(this.#answers, query, createPairMap)
+    const known = answers.get(slot, value)
+    if (known !== PairMap.absent) return this.#terms.primitives[~known] as Json
+    const answer = this.#values.answer(slot, query, id, value)
+    const answerTerm = typeof answer === 'object' ? noTerm : this.#terms.ofSimilar(answer, noTerm)
+    if (answerTerm !== noTerm) answers.set(slot, value, answerTerm)
+    return answer
   }
 
   finish(): RecordedEffect {

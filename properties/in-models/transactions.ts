@@ -80,6 +80,16 @@ export function transactions(level: IsolationLevel = 'serializable'): Transactio
     const entry: EndedTransaction = { process: tracksSessions ? process : null, status, steps, began, ended: tracksTime ? value.time : 0 }
     return { ...value, running: withoutProcess(value.running, process), ended: sortCanonically([...value.ended, entry], tracksSessions) }
   }
+  /** The keys of recent values that satisfy the level. Many values differ only in what running transactions have read. */
+  let isolated = new Set<string>()
+  const checkCached = (value: TransactionsValue): Answer => {
+    const key = verdictKeyOf(value)
+    if (isolated.has(key)) return true
+    const answer = checkIsolation(value, level, tracksTime)
+    if (isolated.size === cachedVerdictsMax) isolated = new Set()
+    if (answer === true) isolated.add(key)
+    return answer
+  }
   return {
     name: `${level} transactions`,
     initial: { running: [], ended: [], time: 0 },
@@ -96,10 +106,18 @@ export function transactions(level: IsolationLevel = 'serializable'): Transactio
       info: (value, process) => endSession(end(value, process, 'unknown'), process, tracksSessions),
     },
     questions: {
-      isolated: (value) => checkIsolation(value, level, tracksTime),
+      isolated: checkCached,
       isQuiet: ({ running }) => running.length === 0,
     },
   }
+}
+
+const cachedVerdictsMax = 2 ** 14
+
+/** Omits the reads of running transactions, which are not checked, and the running transactions that have written nothing. */
+function verdictKeyOf({ running, ended }: TransactionsValue): string {
+  const writers = running.map(({ process, steps, began }) => ({ process, began, steps: steps.filter(([f]) => f === 'w') }))
+  return JSON.stringify([ended, writers.filter(({ steps }) => steps.length > 0)])
 }
 
 function runningOf({ running }: TransactionsValue, process: Process): RunningTransaction {
