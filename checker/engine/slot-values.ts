@@ -18,11 +18,10 @@ interface InternedOperation extends EngineOperation {
   readonly apply: (value: number, where: string) => number
 }
 
-type FamilyInterner = CollectionInterner | PlainInterner | TermInterner
+type FamilyInterner = CollectionInterner | TermInterner
 
 function createInterner(kind: AccumulatorKind | null, terms: TermTable, elements: PlainInterner): FamilyInterner {
-  if (kind === null) return new TermInterner(terms)
-  return isCollection(kind) ? new CollectionInterner(elements) : new PlainInterner()
+  return kind !== null && isCollection(kind) ? new CollectionInterner(elements) : new TermInterner(terms)
 }
 
 /**
@@ -203,7 +202,11 @@ export class SlotValues implements TrackedValues {
     }
     const operation = this.#kinds[this.familyOf[slot] as number]?.operations[name]
     invariant(operation !== undefined, `a handle must use only the operations of its kind, not ${name}`)
-    return (value, where) => this.#internerOf(slot).idOf(operation(this.valueOf(slot, value), given), where)
+    const interner = this.#internerOf(slot)
+    return (value, where) => {
+      const result = operation(interner.value(value), given)
+      return interner instanceof TermInterner ? interner.idOfDerived(result, value, where) : interner.idOf(result, where)
+    }
   }
 
   #applyUncached(slot: number, operation: number, value: number): number {

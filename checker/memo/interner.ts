@@ -2,20 +2,29 @@
 import { Interner } from '../../core/interner.ts'
 import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../core/json.ts'
 import type { TermPatch } from './patches.ts'
-import type { TermTable } from './terms.ts'
+import { noTerm, type TermTable } from './terms.ts'
 
-/** Interns arguments, elements and the values of monitors. Retains the objects, because model functions receive them directly. */
+/** Interns arguments and elements. Retains the objects, because model functions receive them directly. */
 export class PlainInterner extends Interner<Json> {
+  /** The IDs of the retained objects. A collection is interned after each operation, and most of its elements are these. */
+  readonly #idsOfObjects: Map<unknown, number> = new Map()
+
   constructor() {
     super((value) => canonicalKey(value))
   }
 
   /** @throws UserError `not-plain-data`, naming `path` and the offending member */
   idOf(value: unknown, path: string = 'value', reveal?: Reveal): number {
+    const retained = typeof value === 'object' ? this.#idsOfObjects.get(value) : undefined
+    if (retained !== undefined) return retained
     const data = revealed(value, path, reveal)
     const key = canonicalKey(data, path)
     // Most values are already interned, and freezing is slower than a lookup.
-    return this.idForKey(key) ?? this.add(key, frozen(data, key))
+    const known = this.idForKey(key)
+    if (known !== undefined) return known
+    const id = this.add(key, frozen(data, key))
+    if (typeof data === 'object') this.#idsOfObjects.set(data, id)
+    return id
   }
 }
 
@@ -50,7 +59,7 @@ export class CollectionInterner {
   }
 }
 
-/** Interns the values of cells as terms, so that parts of them can be read and patched without building objects. */
+/** Interns the values of cells and monitors as terms, so that parts of them can be read and patched without building objects. */
 export class TermInterner {
   readonly #terms: TermTable
   readonly #ids: Interner<number> = new Interner((term) => term)
@@ -66,6 +75,12 @@ export class TermInterner {
   /** @throws UserError `not-plain-data`, naming `path` and the offending member */
   idOf(value: unknown, path?: string, reveal?: Reveal): number {
     return this.#ids.id(this.#terms.of(value, path, reveal))
+  }
+
+  /** Like `idOf`, but faster for a value that was derived from the one with the ID `origin`. */
+  idOfDerived(value: unknown, origin: number, path: string): number {
+    const term = this.#terms.ofSimilar(value, this.termOf(origin))
+    return term === noTerm ? this.idOf(value, path) : this.#ids.id(term)
   }
 
   idOfTerm(term: number): number {

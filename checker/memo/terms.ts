@@ -67,13 +67,16 @@ export class TermTable {
   /**
    * Returns the term of a value that may have parts in common with the term `similar`. Parts that are equal and in the same place are only
    * compared, not hashed. Freezes nothing, and returns `noTerm` unless the value is plain data.
-   * @throws RangeError if the value is circular
    */
   ofSimilar(value: unknown, similar: number): number {
     // A getter or a proxy in the value may intern another value meanwhile.
     const { length } = this.#stack
     try {
       return this.#encodeSimilar(value, similar)
+    } catch (error) {
+      // The value may be circular.
+      if (error instanceof RangeError) return noTerm
+      throw error
     } finally {
       this.#stack.length = length
     }
