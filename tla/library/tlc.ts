@@ -4,7 +4,7 @@ import { orderDependent } from '../semantics/order-dependent.ts'
 import { type Callable, plain } from '../semantics/scope.ts'
 import { asSequence, elementsOf, infiniteSet, isTrue, materialize, mergeFunctions, permutations } from '../values/operators.ts'
 import type { ValueOrder } from '../values/order.ts'
-import { functionOf, functionOn, type ListedSet, modelValue, type Operand, setOf, TlaAssertError, textOf } from '../values/value.ts'
+import { functionOn, type ListedSet, modelValue, type Operand, setOf, TlaAssertError, textOf } from '../values/value.ts'
 import { asymmetric, type BuiltinModule, constant, createStubs, defineModule } from './module.ts'
 import { asString, fingerprintOf, sortSequence } from './operands.ts'
 import { randomElement } from './randomization.ts'
@@ -12,7 +12,7 @@ import { randomElement } from './randomization.ts'
 export const tlc: BuiltinModule = defineModule({
   overridesFile: true,
   operators: {
-    ':>': (a: Operand, b: Operand) => functionOf([[materialize(a), materialize(b)]]),
+    ':>': (a: Operand, b: Operand) => functionOn(setOf([materialize(a)]), [materialize(b)]),
     '@@': mergeFunctions,
     Assert: (test: Operand, message: Operand) => {
       if (isTrue(test)) return true

@@ -14,7 +14,7 @@ import { TlaLevel } from '../resolve/levels.ts'
 import { type Expression, type NameExpression, nameExpression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, materialize } from '../values/operators.ts'
 import { type TlaValue, textOf } from '../values/value.ts'
-import { bind, conditionOf } from './binders.ts'
+import { bind, collector, conditionOf } from './binders.ts'
 import { bindArguments } from './calls.ts'
 import { type Continuation, failure, UnassignedReadError, withLocation } from './code.ts'
 import type { Compiler } from './expressions.ts'
@@ -24,7 +24,7 @@ import { applyFunction, type TlaMachine, unchangedMarker } from './machine.ts'
 import { compilePatch } from './patches.ts'
 import { isUnrolling, unrollCall } from './recursion.ts'
 import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
-import { aliasedVariable, canUnfoldCall, primedVariable } from './variables.ts'
+import { aliasedVariable, canUnfoldCall, mentionsNextState, primedVariable } from './variables.ts'
 
 /** The nondeterministic choices on the current branch of the search. They distinguish the successors of one action. */
 export class Choices {
@@ -40,6 +40,14 @@ export class Choices {
   }
 }
 
+type Locals = Readonly<TlaMachine['locals']>
+
+/** Consecutive UNCHANGED variables, which are distinct, and the search that follows them. */
+interface UnchangedRun {
+  readonly variables: readonly number[]
+  readonly rest: Continuation
+}
+
 export class ActionCompiler {
   readonly #compiler: Compiler
   readonly #machine: TlaMachine
@@ -50,6 +58,7 @@ export class ActionCompiler {
   #uncountedAssignments = 0
   /** The function definitions whose bodies are being compiled as actions. */
   readonly #applying: Set<Binding> = new Set()
+  readonly #unchangedRuns: WeakMap<Continuation, UnchangedRun> = new WeakMap()
 
   constructor(compiler: Compiler) {
     this.#compiler = compiler
@@ -79,7 +88,10 @@ export class ActionCompiler {
       case 'or': {
         this.choices.count++
         const branches = e.parts.map((part) => this.search(part, scope, mode, then))
-        return () => branches.some((way) => way())
+        return () => {
+          for (let i = 0; i < branches.length; i++) if ((branches[i] as Continuation)()) return true
+          return false
+        }
       }
       case 'exists': {
         const binder = bind(compiler, e.bounds, scope, mode, e.body)
@@ -94,9 +106,9 @@ export class ActionCompiler {
       case 'forall':
         return this.#forall(e, scope, mode, then)
       case 'if': {
-        const test = compiler.test(e.test, scope, mode)
+        const { run: test } = compiler.test(e.test, scope, mode)
         const [yes, no] = [this.search(e.then, scope, mode, then), this.search(e.else, scope, mode, then)]
-        return () => (test.run() ? yes() : no())
+        return () => (test() ? yes() : no())
       }
       case 'case': {
         const arms = e.arms.map(([test, value]) => ({ test: compiler.test(test, scope, mode), go: this.search(value, scope, mode, then) }))
@@ -143,26 +155,28 @@ export class ActionCompiler {
     const { locals } = this.#machine
     const [{ count }, assigned, uncounted] = [this.choices, this.#assignments, this.#uncountedAssignments]
     const binder = bind(this.#compiler, e.bounds, scope, mode, conditionOf(e))
-    /** A snapshot of the locals for each element, and the index of the next element. */
-    let [elements, next]: [readonly (readonly unknown[])[], number] = [[], 0]
+    const [first, afterNames] = [binder.slot, this.#machine.slots]
+    const install = (values: Locals): void => {
+      for (let i = 0; i < values.length; i++) locals[first + i] = values[i]
+    }
+    /** The values of the bound names for each element, and the index of the next element. */
+    let [elements, next]: [readonly Locals[], number] = [[], 0]
     const onward = (): boolean => {
-      const savedLocals = [...locals]
+      // The next element runs the body again, which overwrites the locals that this one needs when the search backtracks.
+      const saved = locals.slice(first, afterBody)
       const element = elements[next++]
-      if (element !== undefined) locals.splice(0, element.length, ...(element as typeof locals))
+      if (element !== undefined) install(element)
       const shouldStop = element === undefined ? then() : one()
       next--
-      locals.splice(0, savedLocals.length, ...savedLocals)
+      install(saved)
       return shouldStop
     }
     const one = this.search(e.body, binder.scope, mode, onward)
+    const afterBody: number = this.#machine.slots
+    const listElements = collector(binder, () => locals.slice(first, afterNames))
     const search = withLocation(e.place, () => {
       const outer = [elements, next] as const
-      const found: (readonly unknown[])[] = []
-      binder.loop(() => {
-        found.push([...locals])
-        return false
-      })()
-      ;[elements, next] = [found, 0]
+      ;[elements, next] = [listElements(), 0]
       const shouldStop = onward()
       ;[elements, next] = outer
       return shouldStop
@@ -174,7 +188,7 @@ export class ActionCompiler {
 
   /** Returns true if `e` has no primes. It is then evaluated as a boolean, without branching. */
   #isPredicate(e: Expression, scope: Scope, mode: Mode): boolean {
-    return mode === 'now' && this.#compiler.code(e, scope, mode).level < 2
+    return mode === 'now' && !mentionsNextState(e, scope) && this.#compiler.code(e, scope, mode).level < 2
   }
 
   #test(e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
@@ -329,10 +343,14 @@ export class ActionCompiler {
     }
   }
 
+  /** Compiles `UNCHANGED x`. If `then` starts with further such conjuncts, one closure assigns all of their variables. */
   #assignUnchanged(variable: number, then: Continuation): Continuation {
     const machine = this.#machine
     this.#assignments++
-    return () => {
+    const following = this.#unchangedRuns.get(then)
+    const { variables: others, rest } = following?.variables.includes(variable) === false ? following : { variables: [], rest: then }
+    const variables = [variable, ...others]
+    const assignFirst = (): boolean => {
       if (machine.next[variable] !== undefined)
         return (machine.next[variable] === unchangedMarker || equal(machine.nextOf(variable), machine.now(variable))) && then()
       machine.next[variable] = unchangedMarker
@@ -340,6 +358,16 @@ export class ActionCompiler {
       machine.next[variable] = undefined
       return shouldStop
     }
+    const assignAll = (): boolean => {
+      const { next } = machine
+      for (let i = 0; i < variables.length; i++) if (next[variables[i] as number] !== undefined) return assignFirst()
+      for (let i = 0; i < variables.length; i++) next[variables[i] as number] = unchangedMarker
+      const shouldStop = rest()
+      for (let i = 0; i < variables.length; i++) next[variables[i] as number] = undefined
+      return shouldStop
+    }
+    this.#unchangedRuns.set(assignAll, { variables, rest })
+    return assignAll
   }
 
   #choose(variable: number, set: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {

@@ -8,6 +8,7 @@ import { failure, noLocals, tryEvaluate } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
 import type { Binding, Code, Formula, Scope } from './scope.ts'
+import { mentionsNextState } from './variables.ts'
 
 /** One disjunct of the next-state action, before it is compiled. */
 export interface Alternative extends Formula {
@@ -46,7 +47,8 @@ export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Fo
     alternativesOf(compiler, { body, scope: at, fresh: [...fresh, ...more] }, { ...path, ...further })
   if (e.kind === 'or') return e.parts.flatMap((part) => go(part))
   const isMovable = e.kind === 'and' && !compiler.machine.hasSideEffects
-  const at = isMovable ? e.parts.findIndex((part) => part.kind === 'exists' && compiler.code(part, scope, 'now').level === 2) : -1
+  const isAction = (part: Expression): boolean => mentionsNextState(part, scope) || compiler.code(part, scope, 'now').level === 2
+  const at = isMovable ? e.parts.findIndex((part) => part.kind === 'exists' && isAction(part)) : -1
   const quantified = e.kind === 'and' ? e.parts[at] : e
   if (quantified?.kind === 'exists') {
     // Move the sibling conjuncts inside the quantifier: P /\ \E x : Q becomes \E x : P /\ Q. Identifiers are unique, so none is captured.

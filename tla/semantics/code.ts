@@ -3,7 +3,7 @@ import { isUserError, UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
 import { type Operand, TlaAssertError, TlaEvaluationError, UnassignedVariableError } from '../values/value.ts'
-import type { Code } from './scope.ts'
+import type { Code, Evaluator } from './scope.ts'
 
 /** The rest of a backtracking search. Returns true to stop the search. */
 export type Continuation = () => boolean
@@ -26,12 +26,22 @@ export function combineDependencies(codes: readonly Code[]): Pick<Code, 'level' 
   return { level, from }
 }
 
-export function once(run: () => Operand): () => Operand {
+/** Marks a function that adds a source location to all of its errors, so that `Compiler.test` need not wrap it. */
+export function markAsTest(run: () => boolean): Evaluator {
+  return Object.assign(run, { isTest: true as const })
+}
+
+/** Marks `wrapper`, which returns the result of `run` and throws no errors of its own, as a test if `run` is one. */
+export function inheritTestMark(run: Evaluator, wrapper: () => Operand): Evaluator {
+  return run.isTest ? markAsTest(wrapper as () => boolean) : wrapper
+}
+
+export function once(run: Evaluator): Evaluator {
   let cached: Operand | undefined
-  return () => {
+  return inheritTestMark(run, () => {
     cached ??= run()
     return cached
-  }
+  })
 }
 
 /** Caches the value of state-level code until the state changes. Code that reads locals, or has another level, is returned as it is. */
@@ -39,14 +49,15 @@ export function oncePerState(machine: { readonly stateEpoch: number }, code: Cod
   if (code.level !== 1 || code.from < noLocals) return code
   let stateEpoch = -1
   let cached: Operand
+  const compute = code.run
   const run = (): Operand => {
     if (stateEpoch !== machine.stateEpoch) {
-      cached = code.run()
+      cached = compute()
       stateEpoch = machine.stateEpoch
     }
     return cached
   }
-  return { ...code, run }
+  return { run: inheritTestMark(compute, run), level: 1, from: noLocals }
 }
 
 export function failure(place: SourcePlace | undefined, message: string): UserError {

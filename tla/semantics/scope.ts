@@ -13,9 +13,18 @@ export const noInstances: Instances = []
 /** A cache key for the context in which a definition is compiled. See `Compiler.variantOf`. */
 export type CodeVariant = symbol
 
+/** Evaluates an expression. The optional properties let callers skip work, and a wrapper does not inherit them. */
+export interface Evaluator {
+  (): Operand
+  /** The local slot that holds the result whenever it is not `undefined`. */
+  readonly slot?: number
+  /** Present if the result is always a boolean and every error has a source location. */
+  readonly isTest?: true
+}
+
 /** A compiled expression. */
 export interface Code {
-  readonly run: () => Operand
+  readonly run: Evaluator
   /** 0 for a constant, 1 if it reads the current state, 2 if it reads the next state. */
   readonly level: 0 | 1 | 2
   /** The lowest local slot that it reads, or infinity if it reads none. */

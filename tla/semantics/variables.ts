@@ -1,5 +1,5 @@
 /** Recognizes expressions that denote a variable, through any definitions, LETs, arguments and substitutions. */
-import type { Expression } from '../syntax/tree.ts'
+import { type Expression, isBare } from '../syntax/tree.ts'
 import { bindDefinitions } from './environment.ts'
 import type { Compiler } from './expressions.ts'
 import { bindExpression, type Scope } from './scope.ts'
@@ -32,4 +32,34 @@ function findVariable(compiler: Compiler, e: Expression, scope: Scope, needsPrim
   if (!canUnfoldCall(compiler, e.args)) return null
   const inner = binding.scope.with(binding.parameters.map(({ name }, i) => [name, bindExpression(e.args[i] as Expression, scope)]))
   return findVariable(compiler, binding.body, inner, needsPrime)
+}
+
+/**
+ * Returns true if `e` evidently has action level, which is much cheaper to establish than compiling it. A result of false proves nothing.
+ * Parameters and bound names are absent from the scopes, and so are not mistaken for variables.
+ */
+export function mentionsNextState(e: Expression, scope: Scope): boolean {
+  const isVariable = (part: Expression): boolean => isBare(part) && scope.get(part.name)?.kind === 'variable'
+  switch (e.kind) {
+    case 'prime':
+      return isVariable(e.body)
+    case 'unchanged':
+      return e.body.kind === 'tuple' ? e.body.elements.some(isVariable) : isVariable(e.body)
+    case 'and':
+    case 'or':
+      return e.parts.some((part) => mentionsNextState(part, scope))
+    case 'if':
+      return mentionsNextState(e.then, scope) || mentionsNextState(e.else, scope)
+    case 'exists':
+    case 'let':
+      return mentionsNextState(e.body, scope)
+    case 'name': {
+      if (e.path.length > 0) return false
+      if (e.name === '=') return mentionsNextState(e.args[0] as Expression, scope)
+      const binding = scope.get(e.name)
+      return binding?.kind === 'operator' && !binding.isRecursive && mentionsNextState(binding.body, binding.scope)
+    }
+    default:
+      return false
+  }
 }

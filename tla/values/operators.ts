@@ -4,9 +4,10 @@
  * An operation on small operands returns an interned value. If an operand is large or infinite, the result is lazy too.
  */
 import { poll } from '../../core/halt.ts'
+import { memoizePairs } from './caches.ts'
 import {
-  compare,
   FunctionValue,
+  findInsertionIndex,
   functionOf,
   functionOn,
   indexInDomain,
@@ -18,6 +19,8 @@ import {
   materialize,
   maxSizeOf,
   type Operand,
+  oneTo,
+  replaceValue,
   type SetStructure,
   sequence,
   setInOrder,
@@ -104,7 +107,7 @@ export function subSequence(s: Operand, first: number, last: number): TlaValue {
 
 /** `a \o b` for sequences or strings. */
 export function concatSequences(a: Operand, b: Operand): TlaValue {
-  return typeof a === 'string' && typeof b === 'string' ? a + b : sequence([...asSequence(a), ...asSequence(b)])
+  return typeof a === 'string' && typeof b === 'string' ? a + b : sequence(asSequence(a).concat(asSequence(b)))
 }
 
 export function domainOf(f: Operand): Operand {
@@ -117,16 +120,21 @@ export function applyLazily(f: LazyFunction, argument: TlaValue): Operand {
   throw new TlaEvaluationError(`${textOf(f)} is applied to ${textOf(argument)}, which is outside its domain`)
 }
 
+export function areInterned(values: readonly Operand[]): values is readonly TlaValue[] {
+  for (let i = 0; i < values.length; i++) if (isLazy(values[i] as Operand)) return false
+  return true
+}
+
 /** Builds a record, tuple or function from values in domain order, without enumerating large ones. */
 export function functionOfOperands(domain: ListedSet, values: readonly Operand[]): Operand {
-  if (!values.some(isLazy)) return functionOn(domain, values as readonly TlaValue[])
+  if (areInterned(values)) return functionOn(domain, values)
   if (values.every(isSmall)) return functionOn(domain, values.map(materialize))
   return new LazyFunction(domain, (argument) => values[indexInDomain(domain, argument)] as Operand)
 }
 
 /** Builds a set without enumerating large elements. */
 export function setOfOperands(members: readonly Operand[]): Operand {
-  if (!members.some(isLazy)) return setOf(members as readonly TlaValue[])
+  if (areInterned(members)) return setOf(members)
   if (members.every(isSmall)) return setOf(members.map(materialize))
   return new LazySet(
     () => `{${members.map(textOf).join(', ')}}`,
@@ -144,17 +152,26 @@ function kindOf(value: Operand): string {
 
 /** Throws unless the values are of the same kind or one is a model value. It does not look at their components. */
 export function requireComparable(a: Operand, b: Operand): void {
+  if (areInternedAndComparable(a, b)) return
   const left = kindOf(a)
   const right = kindOf(b)
-  if (left !== right && left !== 'model value' && right !== 'model value')
-    throw new TlaEvaluationError(`${textOf(a)} (${left}) cannot be compared with ${textOf(b)} (${right})`)
+  if (left !== right) throw new TlaEvaluationError(`${textOf(a)} (${left}) cannot be compared with ${textOf(b)} (${right})`)
+}
+
+/** Returns true if `===` decides equality: either value is a model value, or both are interned and of the same kind. */
+function areInternedAndComparable(a: Operand, b: Operand): boolean {
+  if (typeof a === 'string') return typeof b === 'string' || b instanceof ModelValue
+  if (typeof a === 'number') return typeof b === 'number' || b instanceof ModelValue
+  if (typeof a === 'boolean') return typeof b === 'boolean' || b instanceof ModelValue
+  if (a instanceof ModelValue || b instanceof ModelValue) return true
+  return a instanceof FunctionValue ? b instanceof FunctionValue : a instanceof ListedSet && b instanceof ListedSet
 }
 
 export function equal(a: Operand, b: Operand): boolean {
   if (a === b) return true
-  if ((typeof a !== 'object' && typeof a === typeof b) || a instanceof ModelValue || b instanceof ModelValue) return false
+  if (areInternedAndComparable(a, b)) return false
   requireComparable(a, b)
-  return (isLazy(a) || isLazy(b)) && equalLazily(a, b)
+  return equalLazily(a, b)
 }
 
 export function notEqual(a: Operand, b: Operand): boolean {
@@ -186,14 +203,19 @@ function valueAt(f: Operand, argument: TlaValue): Operand {
 
 export function isIn(value: Operand, set: Operand): boolean {
   poll()
+  if (set instanceof ListedSet) {
+    if (isLazy(value)) return isSmall(value) ? isIn(value.listed, set) : set.elements.some((element) => equal(value, element))
+    if (set.has(value)) return true
+    if (set.elements.length > 0) requireComparable(value, set.elements[0] as TlaValue)
+    return false
+  }
   if (set instanceof LazySet) return isLazy(value) ? hasLazyElement(set, value) : set.has(value)
-  if (!(set instanceof ListedSet)) throw new TlaEvaluationError(`expected a set after \\in, found ${textOf(set)}`)
-  if (!isSmall(value)) return set.elements.some((element) => equal(value, element))
-  const element = materialize(value)
-  if (set.has(element)) return true
-  const [first] = set.elements
-  if (first !== undefined) requireComparable(element, first)
-  return false
+  throw new TlaEvaluationError(`expected a set after \\in, found ${textOf(set)}`)
+}
+
+function areAllIn(values: readonly Operand[], set: Operand): boolean {
+  for (let i = 0; i < values.length; i++) if (!isIn(values[i] as Operand, set)) return false
+  return true
 }
 
 export function isNotIn(value: Operand, set: Operand): boolean {
@@ -232,8 +254,11 @@ function isOneToN(set: Operand): boolean {
 }
 
 export function isSubset(a: Operand, b: Operand): boolean {
-  return (a instanceof LazySet ? decideSubset(a, b) : null) ?? membersOf(a).every((element) => isIn(element, b))
+  if (a instanceof ListedSet && b instanceof ListedSet) return isListedSubset(a, b)
+  return (a instanceof LazySet ? decideSubset(a, b) : null) ?? areAllIn(membersOf(a), b)
 }
+
+const isListedSubset = memoizePairs((a: ListedSet, b: ListedSet): boolean => areAllIn(a.elements, b))
 
 /** Decides `a \subseteq b` from the structure of the sets. Returns null if that takes enumerating `a`. */
 function decideSubset(a: LazySet, b: Operand): boolean | null {
@@ -291,14 +316,17 @@ export const integerSet: LazySet = integersFrom('Int', Number.NEGATIVE_INFINITY)
 export const stringSet: LazySet = infiniteSet('STRING', (value) => typeof value === 'string', { kind: 'strings' })
 
 /** Caches of frequently built sets, so that each is enumerated only once. */
-const intervals = new Map<string, Operand>()
+const intervals = new Map<number | string, Operand>()
 const subsetsOf = new WeakMap<object, LazySet>()
 const functionsBetween = new WeakMap<object, WeakMap<object, LazySet>>()
 
 export function interval(from: number, to: number): Operand {
-  const key = `${from}..${to}`
-  const cached = intervals.get(key)
-  if (cached !== undefined) return cached
+  if (from === 1 && to <= listedIntervalMax) return oneTo(Math.max(0, to))
+  const key = Math.abs(from) < 2 ** 14 && Math.abs(to) < 2 ** 14 ? from * 2 ** 15 + to : `${from}..${to}`
+  return intervals.get(key) ?? createInterval(from, to, key)
+}
+
+function createInterval(from: number, to: number, key: number | string): Operand {
   const has = (value: TlaValue): boolean => {
     if (typeof value === 'number') return value >= from && value <= to
     requireComparable(value, from)
@@ -306,18 +334,28 @@ export function interval(from: number, to: number): Operand {
   }
   const size = Math.max(0, to - from + 1)
   const list = (): TlaValue[] => Array.from({ length: size }, (_, i) => from + i)
-  const made = size <= 64 ? setInOrder(list()) : new LazySet(key, has, list, () => size, { kind: 'integers', from, to })
+  const made =
+    size <= listedIntervalMax ? setInOrder(list()) : new LazySet(`${from}..${to}`, has, list, () => size, { kind: 'integers', from, to })
   if (intervals.size < intervalsMax) intervals.set(key, made)
   return made
 }
 const intervalsMax = 10_000
+const listedIntervalMax = 64
 
 export function combinations(lists: readonly (readonly TlaValue[])[]): TlaValue[][] {
-  const extend = (one: readonly TlaValue[], value: TlaValue): TlaValue[] => {
+  const all: TlaValue[][] = []
+  const current: TlaValue[] = []
+  const extend = (at: number): void => {
     poll()
-    return [...one, value]
+    if (at === lists.length) all.push(current.slice())
+    else
+      for (const value of lists[at] as readonly TlaValue[]) {
+        current[at] = value
+        extend(at + 1)
+      }
   }
-  return lists.reduce<TlaValue[][]>((all, list) => all.flatMap((one) => list.map((value) => extend(one, value))), [[]])
+  extend(0)
+  return all
 }
 
 export function permutations(elements: readonly TlaValue[]): TlaValue[][] {
@@ -345,7 +383,7 @@ export function subsets(set: Operand): LazySet {
   if (cached !== undefined) return cached
   const made = new LazySet(
     () => `SUBSET ${textOf(set)}`,
-    (value) => value instanceof ListedSet && value.elements.every((element) => isIn(element, set)),
+    (value) => value instanceof ListedSet && areAllIn(value.elements, set),
     isInfinite(set) ? null : () => Array.from(generateSubsets(elementsOf(set)), setInOrder),
     (sizeOf) => 2 ** sizeOf(set),
     { kind: 'subsets', base: set },
@@ -376,7 +414,7 @@ export function functionsFrom(from: Operand, to: Operand): LazySet {
   const domain = (): ListedSet => materialize(from) as ListedSet
   const all = (): TlaValue[] => combinations(domain().elements.map(() => elementsOf(to))).map((values) => functionOn(domain(), values))
   const has = (value: TlaValue): boolean =>
-    value instanceof FunctionValue && equal(value.domain, from) && value.values.every((one) => isIn(one, to))
+    value instanceof FunctionValue && equal(value.domain, from) && areAllIn(value.values, to)
   const made = new LazySet(
     () => `[${textOf(from)} -> ${textOf(to)}]`,
     has,
@@ -406,7 +444,7 @@ export function recordsOf(fields: readonly (readonly [string, Operand])[]): Lazy
 }
 
 export function productOf(factors: readonly Operand[]): LazySet {
-  return functionsInto(() => factors.map(textOf).join(' \\X '), setInOrder(factors.map((_, i) => i + 1)), factors)
+  return functionsInto(() => factors.map(textOf).join(' \\X '), oneTo(factors.length), factors)
 }
 
 /** Returns the set of functions that map each element of `domain` into the set with the same index. */
@@ -423,8 +461,7 @@ function functionsInto(about: () => string, domain: ListedSet, sets: readonly Op
 }
 
 export function sequencesOver(set: Operand): LazySet {
-  const has = (value: TlaValue): boolean =>
-    value instanceof FunctionValue && value.isSequence && value.values.every((one) => isIn(one, set))
+  const has = (value: TlaValue): boolean => value instanceof FunctionValue && value.isSequence && areAllIn(value.values, set)
   const isEmpty = set instanceof ListedSet && set.elements.length === 0
   return new LazySet(
     () => `Seq(${textOf(set)})`,
@@ -460,7 +497,8 @@ export function unionOfMembers(sets: Operand): Operand {
 export function unionOf(sets: readonly Operand[]): Operand {
   const distinct = [...new Set(sets)]
   if (!distinct.every(isSmall)) return lazyUnion(distinct)
-  const elements = distinct.flatMap(elementsOf)
+  const elements: TlaValue[] = []
+  for (const set of distinct) for (const element of elementsOf(set)) elements.push(element)
   try {
     return setOf(elements)
   } catch (error) {
@@ -482,23 +520,26 @@ function lazyUnion(sets: readonly Operand[]): LazySet {
   )
 }
 
-/** Returns the union of two enumerated sets. A single new element is inserted by binary search. */
-function mergeSets(large: ListedSet, small: ListedSet): ListedSet {
-  const more = small.elements.filter((element) => !large.has(element))
-  if (more.length === 0) return large
-  const [only] = more
-  if (more.length > 1 || only === undefined) return setOf([...large.elements, ...more])
+/** Returns the union of two enumerated sets. New elements are placed by binary search, since comparing composite values is slow. */
+const mergeSets = memoizePairs((large: ListedSet, small: ListedSet): ListedSet => {
   const { elements } = large
-  let [from, to] = [0, elements.length]
-  while (from < to) {
-    const middle = (from + to) >> 1
-    if (compare(elements[middle] as TlaValue, only) < 0) from = middle + 1
-    else to = middle
+  const merged: TlaValue[] = []
+  let copied = 0
+  for (const element of small.elements) {
+    if (large.has(element)) continue
+    for (const at = findInsertionIndex(elements, element, copied); copied < at; copied++) merged.push(elements[copied] as TlaValue)
+    merged.push(element)
   }
-  return setInOrder(elements.toSpliced(from, 0, only))
-}
+  if (merged.length === 0) return large
+  for (; copied < elements.length; copied++) merged.push(elements[copied] as TlaValue)
+  return setInOrder(merged)
+})
+
+const intersectListed = memoizePairs((a: ListedSet, b: ListedSet): ListedSet => setInOrder(a.elements.filter((one) => isIn(one, b))))
+const subtractListed = memoizePairs((a: ListedSet, b: ListedSet): ListedSet => setInOrder(a.elements.filter((one) => !isIn(one, b))))
 
 export function setIntersection(a: Operand, b: Operand): Operand {
+  if (a instanceof ListedSet && b instanceof ListedSet) return intersectListed(a, b)
   const [some, all] = isSmall(a) || (!isSmall(b) && maxSizeOf(a) <= maxSizeOf(b)) ? [a, b] : [b, a]
   const list = (): TlaValue[] => elementsOf(some).filter((element) => isIn(element, all))
   if (isSmall(some)) return setInOrder(list())
@@ -512,6 +553,7 @@ export function setIntersection(a: Operand, b: Operand): Operand {
 }
 
 export function setDifference(a: Operand, b: Operand): Operand {
+  if (a instanceof ListedSet && b instanceof ListedSet) return subtractListed(a, b)
   const list = (): TlaValue[] => elementsOf(a).filter((element) => !isIn(element, b))
   if (isSmall(a)) return setInOrder(list())
   return new LazySet(
@@ -556,11 +598,21 @@ export function drawElement(set: Operand, below: (limit: number) => number): Tla
 
 /** `f @@ g`: the union of two functions, in which `f` takes precedence. */
 export function mergeFunctions(a: Operand, b: Operand): TlaValue {
-  const [f, g] = [asFunction(a), asFunction(b)]
-  const entries = (h: FunctionValue): (readonly [TlaValue, TlaValue])[] =>
-    h.domain.elements.map((argument, i) => [argument, h.values[i] as TlaValue])
-  return functionOf([...entries(f), ...entries(g).filter(([argument]) => f.indexOf(argument) < 0)])
+  return mergeListedFunctions(asFunction(a), asFunction(b))
 }
+
+const mergeListedFunctions = memoizePairs((f: FunctionValue, g: FunctionValue): FunctionValue => {
+  const domain = setUnion(f.domain, g.domain) as ListedSet
+  if (domain === f.domain) return f
+  const values: TlaValue[] = []
+  let [inF, inG] = [0, 0]
+  for (const argument of domain.elements) {
+    const isInF = f.domain.elements[inF] === argument
+    values.push((isInF ? f.values[inF++] : g.values[inG]) as TlaValue)
+    if (g.domain.elements[inG] === argument) inG++
+  }
+  return functionOn(domain, values)
+})
 
 /**
  * `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged.
@@ -574,22 +626,23 @@ export function applyExcept(
   onMissing?: (argument: TlaValue, domain: Operand) => void,
   from = 0,
 ): Operand {
-  const argument = path[from]
-  if (argument === undefined) return change(f)
+  if (from >= path.length) return change(f)
+  const argument = path[from] as TlaValue
   if (f instanceof LazyFunction) {
-    if (isIn(argument, f.domain)) {
-      const value = applyExcept(f.at(argument), path, change, onMissing, from + 1)
-      return new LazyFunction(f.domain, (other) => (other === argument ? value : f.at(other)))
-    }
+    if (isIn(argument, f.domain)) return overrideLazily(f, argument, applyExcept(f.at(argument), path, change, onMissing, from + 1))
   } else {
     const listed = asFunction(f)
     const index = listed.indexOf(argument)
     if (index >= 0) {
       const value = applyExcept(listed.values[index] as TlaValue, path, change, onMissing, from + 1)
-      if (!isLazy(value)) return functionOn(listed.domain, listed.values.with(index, value))
+      if (!isLazy(value)) return replaceValue(listed, index, value)
       return functionOfOperands(listed.domain, (listed.values as readonly Operand[]).with(index, value))
     }
   }
   onMissing?.(argument, domainOf(f))
   return f
+}
+
+function overrideLazily(f: LazyFunction, argument: TlaValue, value: Operand): LazyFunction {
+  return new LazyFunction(f.domain, (other) => (other === argument ? value : f.at(other)))
 }

@@ -34,7 +34,7 @@ export class ValueOrder {
   }
 
   elementsOf(set: Operand): readonly TlaValue[] {
-    return this.sort(elementsOf(set))
+    return set instanceof ListedSet ? this.#sortElements(set) : this.sort(elementsOf(set))
   }
 
   /** Like `elementsOf`, but generates the elements of a large `SUBSET S` one at a time, since CHOOSE often needs only the first few. */

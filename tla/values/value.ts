@@ -1,4 +1,5 @@
 /** TLA+ values. They are interned (hash-consed), so equality is `===` regardless of size. */
+import { getOrMake } from '../../core/get-or-make.ts'
 import { poll, throwIfHalted } from '../../core/halt.ts'
 import { ValueHashIndex } from './hash-index.ts'
 
@@ -26,17 +27,31 @@ export class ListedSet {
   text: string | null = null
   /** True once `storedText` has registered this value. */
   isStored = false
-  #members: ReadonlySet<TlaValue> | null = null
+  /** The index of each element, or the number of scans so far. Sets are never freed, so only those in heavy use get a map. */
+  #indexes: ReadonlyMap<TlaValue, number> | number = 0
   constructor(elements: readonly TlaValue[], id: number) {
     this.elements = elements
     this.id = id
   }
   has(value: TlaValue): boolean {
-    if (this.elements.length < 9) return this.elements.includes(value)
-    this.#members ??= new Set(this.elements)
-    return this.#members.has(value)
+    return this.indexOf(value) >= 0
+  }
+  /** Returns the index of an element, or -1. */
+  indexOf(value: TlaValue): number {
+    const { elements } = this
+    if (elements.length <= scannedSizeMax) return elements.indexOf(value)
+    if (typeof this.#indexes === 'number') {
+      if (this.#indexes++ < scansMax) return elements.indexOf(value)
+      this.#indexes = new Map(elements.map((element, i) => [element, i]))
+    }
+    return this.#indexes.get(value) ?? -1
   }
 }
+
+/** Scanning a set of up to this size is about as fast as a hash lookup. */
+const scannedSizeMax = 24
+/** Building the map of a set costs about as much as this many scans. */
+const scansMax = 200
 
 /** A function. Sequences and tuples have the domain 1..n, and records have a domain of strings. */
 export class FunctionValue {
@@ -57,7 +72,7 @@ export class FunctionValue {
   /** Returns the index of an argument in the domain, or -1. */
   indexOf(argument: TlaValue): number {
     if (this.isSequence) return typeof argument === 'number' && argument >= 1 && argument <= this.values.length ? argument - 1 : -1
-    return indexInDomain(this.domain, argument)
+    return this.domain.indexOf(argument)
   }
 }
 
@@ -78,7 +93,6 @@ export type SetStructure =
 
 /** A set such as `SUBSET S` or `Nat` that tests membership by rule and is enumerated only on demand. */
 export class LazySet {
-  readonly has: (value: TlaValue) => boolean
   /** Enumerates the elements. Null if the set is treated as infinite. */
   readonly list: (() => readonly TlaValue[]) | null
   /**
@@ -88,19 +102,35 @@ export class LazySet {
   readonly count: (sizeOf: (part: Operand) => number) => number
   readonly structure: SetStructure
   readonly #about: string | (() => string)
+  readonly #test: (value: TlaValue) => boolean
+  #tests = 0
+  /** A direct-mapped cache of the ids of composite elements. A type invariant tests mostly the same components in every state. */
+  #accepted: Int32Array | null = null
   #listed: ListedSet | null = null
   constructor(
     about: string | (() => string),
-    has: LazySet['has'],
+    has: (value: TlaValue) => boolean,
     list: LazySet['list'],
     count: LazySet['count'],
     structure: SetStructure = { kind: 'opaque' },
   ) {
     this.#about = about
-    this.has = has
+    this.#test = has
     this.list = list
     this.count = count
     this.structure = structure
+  }
+  has(value: TlaValue): boolean {
+    if (typeof value !== 'object') return this.#test(value)
+    if (this.#accepted === null) {
+      if (++this.#tests < uncachedTestsMax) return this.#test(value)
+      this.#accepted = new Int32Array(acceptedCacheSize).fill(-1)
+    }
+    const at = value.id & (acceptedCacheSize - 1)
+    if (this.#accepted[at] === value.id) return true
+    if (!this.#test(value)) return false
+    this.#accepted[at] = value.id
+    return true
   }
   /** The set in TLA+ syntax, for messages. */
   get about(): string {
@@ -119,11 +149,16 @@ export class LazySet {
     return this.#listed !== null
   }
   get isCountExact(): boolean {
-    return !['union', 'intersection', 'difference', 'filter', 'members'].includes(this.structure.kind)
+    return !inexactKinds.has(this.structure.kind)
   }
 }
 
 const listedMax = 10_000_000
+const inexactKinds: ReadonlySet<SetStructure['kind']> = new Set(['union', 'intersection', 'difference', 'filter', 'members'])
+/** Most lazy sets are temporary, so a set gets a cache only after this many membership tests. */
+const uncachedTestsMax = 256
+/** A power of two. */
+const acceptedCacheSize = 2048
 
 /** Returns an upper bound on the size of a set without enumerating it. The result may be infinite. */
 export function maxSizeOf(set: Operand): number {
@@ -190,7 +225,6 @@ const composites = new ValueHashIndex<Composite>()
 const domains: ListedSet[] = []
 const modelValues = new Map<string, ModelValue>()
 let nextId = 0
-const domainIndexes = new WeakMap<ListedSet, ReadonlyMap<TlaValue, number>>()
 
 /** Lets the garbage collector free the sets and functions that nothing references. The others keep their identity. */
 export function weakenValues(): void {
@@ -207,9 +241,33 @@ export function modelValue(name: string): ModelValue {
 
 export function setOf(elements: readonly TlaValue[]): ListedSet {
   // The input is often sorted already.
-  if (elements.every((element, i) => i === 0 || compareAndPoll(elements[i - 1] as TlaValue, element) < 0)) return setInOrder(elements)
-  const sorted = [...elements].sort(compareAndPoll)
-  return setInOrder(sorted.filter((element, i) => i === 0 || element !== sorted[i - 1]))
+  let count = 1
+  while (count < elements.length && compareAndPoll(elements[count - 1] as TlaValue, elements[count] as TlaValue) < 0) count++
+  if (count >= elements.length) return setInOrder(elements)
+  if (elements.length > insertionSortMax) return setInOrder([...new Set(elements)].sort(compareAndPoll))
+  const sorted = elements.slice(0, count)
+  for (; count < elements.length; count++) {
+    const element = elements[count] as TlaValue
+    if (sorted.includes(element)) continue
+    const at = findInsertionIndex(sorted, element, 0)
+    for (let i = sorted.length; i > at; i--) sorted[i] = sorted[i - 1] as TlaValue
+    sorted[at] = element
+  }
+  return setInOrder(sorted)
+}
+
+/** Up to this length, insertion is faster than `Array.prototype.sort`. */
+const insertionSortMax = 32
+
+/** Returns the index of the first element at or after `from` that is not less than `value`. */
+export function findInsertionIndex(sorted: readonly TlaValue[], value: TlaValue, from: number): number {
+  let low = from
+  for (let high = sorted.length; low < high; ) {
+    const middle = (low + high) >> 1
+    if (compare(sorted[middle] as TlaValue, value) < 0) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 function compareAndPoll(a: TlaValue, b: TlaValue): number {
@@ -236,6 +294,14 @@ export function functionOn(domain: ListedSet, values: readonly TlaValue[]): Func
   return functionWith(domain, values, elements.length === 0 || (elements[0] === 1 && domain === oneTo(elements.length)))
 }
 
+/** Returns `f` with another value at an index of its domain. */
+export function replaceValue(f: FunctionValue, index: number, value: TlaValue): FunctionValue {
+  if (f.values[index] === value) return f
+  const values = f.values.slice()
+  values[index] = value
+  return functionWith(f.domain, values, f.isSequence)
+}
+
 function functionWith(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean): FunctionValue {
   const hash = hashOf(values, domain.id + 2)
   for (let existing = composites.first(hash); existing !== null; existing = composites.next(hash))
@@ -244,22 +310,22 @@ function functionWith(domain: ListedSet, values: readonly TlaValue[], isSequence
 }
 
 /** Returns the set 1..count. */
-function oneTo(count: number): ListedSet {
+export function oneTo(count: number): ListedSet {
   domains[count] ??= setInOrder(Array.from({ length: count }, (_, i) => i + 1))
   return domains[count]
 }
 
-function areSame(a: readonly TlaValue[], b: readonly TlaValue[]): boolean {
+export function areSame(a: readonly Operand[], b: readonly Operand[]): boolean {
   if (a.length !== b.length) return false
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
   return true
 }
 
-function hashOf(values: readonly TlaValue[], start: number): number {
+export function hashOf(values: readonly TlaValue[], start: number): number {
   poll(1 + (values.length >> 3))
   let hash = start
-  for (const value of values) {
-    hash = Math.imul(hash ^ numberOf(value), 0x9e3779b1)
+  for (let i = 0; i < values.length; i++) {
+    hash = Math.imul(hash ^ numberOf(values[i] as TlaValue), 0x9e3779b1)
     hash ^= hash >>> 15
   }
   return hash
@@ -281,29 +347,14 @@ export function functionOf(entries: readonly (readonly [argument: TlaValue, valu
 }
 
 export function indexInDomain(domain: ListedSet, argument: TlaValue): number {
-  const { elements } = domain
-  if (elements.length < 9) {
-    // For short arrays, a loop is faster than calling `indexOf`.
-    for (let at = 0; at < elements.length; at++) if (elements[at] === argument) return at
-    return -1
-  }
-  let existing = domainIndexes.get(domain)
-  if (existing === undefined) {
-    existing = new Map(elements.map((element, i) => [element, i]))
-    domainIndexes.set(domain, existing)
-  }
-  return existing.get(argument) ?? -1
+  return domain.indexOf(argument)
 }
 
-/** Returns a string that uniquely identifies a list of values. */
-export function keyOf(values: readonly TlaValue[]): string {
-  let key = ''
-  for (const value of values) {
-    if (typeof value === 'number') key += `${value},`
-    else if (typeof value === 'string') key += `s${idOfString(value)},`
-    else key += typeof value === 'boolean' ? (value ? 't,' : 'f,') : `#${value.id},`
-  }
-  return key
+const literals = new Map<string, string>()
+
+/** Returns an equal string that V8 has internalized, as it does for property names, so that `===` compares addresses and not characters. */
+export function internString(text: string): string {
+  return getOrMake(literals, text, () => Object.keys({ [text]: true })[0] as string)
 }
 
 function idOfString(text: string): number {
@@ -330,29 +381,22 @@ function rank(value: TlaValue): number {
  */
 export function compare(a: TlaValue, b: TlaValue, areParts = false): number {
   if (a === b) return 0
-  const left = rank(a)
-  const right = rank(b)
-  if (left !== right) {
-    // Only a model value may be compared with a value of another kind.
-    if (!areParts && left !== 3 && right !== 3)
-      throw new TlaEvaluationError(`${textOf(a)} and ${textOf(b)} have different types and cannot be compared`)
-    return left - right
-  }
-  if (left < 2) return Number(a) - Number(b)
-  if (left === 2) return (a as string) < (b as string) ? -1 : 1
-  if (left === 3) return (a as ModelValue).name < (b as ModelValue).name ? -1 : 1
-  if (left === 4) return compareLists((a as ListedSet).elements, (b as ListedSet).elements)
-  const f = a as FunctionValue
-  const g = b as FunctionValue
-  return f.domain === g.domain ? compareLists(f.values, g.values) : compareLists(f.domain.elements, g.domain.elements)
+  if (typeof a === 'number' && typeof b === 'number') return a - b
+  if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : 1
+  if (a instanceof FunctionValue && b instanceof FunctionValue)
+    return a.domain === b.domain ? compareLists(a.values, b.values) : compareLists(a.domain.elements, b.domain.elements)
+  if (a instanceof ModelValue && b instanceof ModelValue) return a.name < b.name ? -1 : 1
+  if (a instanceof ListedSet && b instanceof ListedSet) return compareLists(a.elements, b.elements)
+  if (typeof a === 'boolean' && typeof b === 'boolean') return a ? 1 : -1
+  // Only a model value may be compared with a value of another kind.
+  if (!areParts && !(a instanceof ModelValue || b instanceof ModelValue))
+    throw new TlaEvaluationError(`${textOf(a)} and ${textOf(b)} have different types and cannot be compared`)
+  return rank(a) - rank(b)
 }
 
 function compareLists(a: readonly TlaValue[], b: readonly TlaValue[]): number {
   if (a.length !== b.length) return a.length - b.length
-  for (let i = 0; i < a.length; i++) {
-    const order = compare(a[i] as TlaValue, b[i] as TlaValue, true)
-    if (order !== 0) return order
-  }
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return compare(a[i] as TlaValue, b[i] as TlaValue, true)
   return 0
 }
 
