@@ -10,6 +10,7 @@ import type { TraceStep } from '../checker/language/trace.ts'
 import { memoize } from '../core/collections.ts'
 import { UserError } from '../core/errors.ts'
 import { sameJson } from '../core/json.ts'
+import { createDirectEvaluator } from './direct.ts'
 import { compileFairSteps, fairnessOf, noFairness } from './fairness.ts'
 import type { SpecificationSource } from './resolve/program.ts'
 import { positionsOf } from './runtime/postconditions.ts'
@@ -20,7 +21,7 @@ import { Specification, type TlaSettings } from './specification.ts'
 import type { Subaction } from './subactions.ts'
 import { type ConfiguredValue, parseConstant, type TlcConfiguration } from './syntax/configuration.ts'
 import { itfOf } from './values/itf.ts'
-import { parseValueText } from './values/stored.ts'
+import { parseValueText, releaseStoredValues } from './values/stored.ts'
 import { tlcOf } from './values/tlc.ts'
 import { textOf } from './values/value.ts'
 
@@ -64,7 +65,19 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
         args: (before, { action, args }) => argumentsInItf(at(c).actions.get(action) as readonly Subaction[], before as Cells, args),
       },
     }),
-    initially: (s, c) => at(c).storage.initialStatesAreProduct || at(c).storage.isInitial(s as Cells),
+    initially: (s, c) => at(c).storage.initialStatesAreProduct || at(c).isInitial(s as Cells),
+    direct: (c) => {
+      const specification = at(c)
+      // The functions of a sequential specification replay a recorded graph.
+      if (specification.runtime.mode === 'sequential') return null
+      const findersByName = new Map([...specification.actions].map(([name, subactions]) => [name, subactionFinder(subactions)]))
+      return (values) =>
+        createDirectEvaluator(values, {
+          specification,
+          findSubaction: (name, each) => findersByName.get(name)?.(each) ?? null,
+          boundary: configuration.constraints.length > 0 ? boundaryAt(specification) : null,
+        })
+    },
     actions: (on, c) => {
       const specification = at(c)
       const { unitOf } = fairnessAt(specification)
@@ -77,7 +90,7 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
       )
     },
     warnings: (c) => [...(settings.listFileWarnings?.() ?? []), ...at(c).diagnostics.warnings],
-    releaseValues: (c) => at(c).storage.releaseValues(),
+    releaseValues: releaseStoredValues,
     roles: (c) => processesAt(at(c)).roles,
     fair: (c) => fairnessAt(at(c)).steps,
     premises: (c) => Object.fromEntries(at(c).premises.map((claim, i) => [`premise ${i + 1}`, at(c).temporalFormula(claim)])),
@@ -222,12 +235,19 @@ class Processes {
   }
 }
 
+/** Returns a function from an element of the action's `each` to its subaction. */
+function subactionFinder(subactions: readonly Subaction[]): (each: unknown) => Subaction {
+  if (subactions.length === 1) return () => subactions[0] as Subaction
+  const keyOf = (each: unknown): string => (typeof each === 'string' ? each : (each as readonly string[]).join('\n'))
+  const byKey = new Map(subactions.map((subaction) => [keyOf(subactionKey(subaction)), subaction]))
+  return (each) => byKey.get(keyOf(each)) as Subaction
+}
+
 function actionOf(on: { action(spec: object): Action }, subactions: readonly Subaction[], processes: Processes): Action {
   const texts = subactions.map(subactionKey)
-  const byText = new Map(texts.map((text, i) => [JSON.stringify(text), subactions[i] as Subaction]))
   const [only] = subactions
   const isPlain = subactions.length === 1 && only?.args.length === 0
-  const subactionFor = (each: unknown): Subaction => (isPlain ? only : byText.get(JSON.stringify(each))) as Subaction
+  const subactionFor = subactionFinder(subactions)
   const each = isPlain ? {} : { each: texts }
   const process = (one: unknown): number | null => (isPlain ? null : processes.numberOf(Array.isArray(one) ? one[0] : one))
   const made = subactions.some(({ isChoice }) => isChoice)

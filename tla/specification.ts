@@ -18,7 +18,7 @@ import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
 import { splitInvariant } from './semantics/invariants.ts'
 import { storeFromValues, TlaMachine } from './semantics/machine.ts'
 import type { Formula, Scope } from './semantics/scope.ts'
-import { type Cells, Storage } from './semantics/store.ts'
+import { type Cells, Storage, type StoredState } from './semantics/store.ts'
 import { TemporalTranslator } from './semantics/temporal.ts'
 import { ValueRules } from './semantics/value-rules.ts'
 import { compileSubactions, type Subaction } from './subactions.ts'
@@ -50,6 +50,10 @@ export class Specification {
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
   /** Describes the SYMMETRY, given the process number of each model value. `null` if the configuration has none. */
   readonly describeSymmetry: ((numberOf: (value: ModelValue) => number) => Symmetry) | null
+  /** Maps each function of a state object that this class returns to the same function of a store. */
+  readonly stateFunctions: WeakMap<object, (state: StoredState) => unknown> = new WeakMap()
+  /** Like `stateFunctions`, for the functions of a step. */
+  readonly stepFunctions: WeakMap<object, (before: StoredState, after: StoredState) => unknown> = new WeakMap()
   readonly #machine: TlaMachine
   readonly #compiler: Compiler
   readonly #initial: readonly (readonly TlaValue[])[]
@@ -110,7 +114,7 @@ export class Specification {
       compiler: this.#compiler,
       search: this.#search,
       storage: this.storage,
-      shouldExplore: () => !this.#isConstrained || this.#shouldExploreStep(),
+      shouldExplore: () => !this.#isConstrained || !this.hasActionConstraints || this.#shouldExploreStep(),
     })
     this.describeSymmetry =
       symmetry?.describe.bind(symmetry, {
@@ -129,7 +133,7 @@ export class Specification {
     return this.#initial.map((values) => {
       const cells: Cells = {}
       this.storage.write(
-        cells,
+        this.storage.slotsOf(cells),
         values.map((value) => ({ value })),
       )
       return cells
@@ -316,12 +320,21 @@ export class Specification {
   }
 
   #inState<T>(evaluate: () => T): (s: Cells) => T {
-    return (s) => {
-      this.#machine.store = this.storage.of(s)
-      this.#machine.after = null
-      this.#machine.next = []
-      return evaluate()
-    }
+    return this.#ofState((state) => this.#evaluateIn(state, evaluate))
+  }
+
+  #evaluateIn<T>(state: StoredState, evaluate: () => T): T {
+    const machine = this.#machine
+    machine.store = state
+    machine.after = null
+    if (machine.next.length > 0) machine.next = []
+    return evaluate()
+  }
+
+  #ofState<T>(ofStore: (state: StoredState) => T): (s: Cells) => T {
+    const ofCells = (s: Cells): T => ofStore(this.storage.of(s))
+    this.stateFunctions.set(ofCells, ofStore)
+    return ofCells
   }
 
   /** Compiles a VIEW to its tuple components, so that each has a small read set. */
@@ -384,7 +397,7 @@ export class Specification {
   get asserts(): Readonly<Record<string, (s: Cells) => true | string>> | null {
     if (!this.#program.uses('Assert')) return null
     const subactions = [...this.actions].flatMap(([name, all]) =>
-      all.map((subaction) => [[name, ...subaction.args].join(' '), subaction.checkAsserts] as const),
+      all.map((subaction) => [[name, ...subaction.args].join(' '), this.#ofState(subaction.checkAsserts)] as const),
     )
     return subactions.length === 0 ? null : Object.fromEntries(subactions)
   }
@@ -444,13 +457,13 @@ export class Specification {
   }
 
   isInitial(s: Cells): boolean {
-    return this.storage.isInitial(s)
+    return this.storage.isInitial(this.storage.slotsOf(s))
   }
 
   /** Compiles a predicate that is checked in initial states and true in all others. */
   holdsAtFirst(formula: Formula): (s: Cells) => boolean {
-    const holds = this.#predicate(formula)
-    return (s) => !this.storage.isInitial(s) || holds(s)
+    const holds = this.#compiler.formula(formula)
+    return this.#ofState((state) => !this.storage.isInitial(state.slots) || this.#evaluateIn(state, holds))
   }
 
   holdsOfSteps(formula: Formula): (before: Cells, after: Cells) => boolean {
@@ -463,11 +476,14 @@ export class Specification {
   }
 
   #inStep<T>(evaluate: () => T): (before: Cells, after: Cells) => T {
-    return (before, after) => {
-      this.#machine.store = this.storage.of(before)
-      this.#machine.after = this.storage.of(after)
+    const ofStores = (before: StoredState, after: StoredState): T => {
+      this.#machine.store = before
+      this.#machine.after = after
       return evaluate()
     }
+    const ofCells = (before: Cells, after: Cells): T => ofStores(this.storage.of(before), this.storage.of(after))
+    this.stepFunctions.set(ofCells, ofStores)
+    return ofCells
   }
 
   /** Returns the variables that can change while a subscript such as `vars` stays unchanged. */

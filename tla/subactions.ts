@@ -7,7 +7,8 @@ import type { Compiler } from './semantics/expressions.ts'
 import { withClearedSlots } from './semantics/locals.ts'
 import type { TlaMachine } from './semantics/machine.ts'
 import type { Formula } from './semantics/scope.ts'
-import { type Cells, matchesReads, type Storage, type StoreReads } from './semantics/store.ts'
+import { RecordingReader, type SlotReader } from './semantics/slot-access.ts'
+import { type Cells, type Storage, StoredState } from './semantics/store.ts'
 import type { SourcePlace } from './syntax/tree.ts'
 import { textOf } from './values/value.ts'
 
@@ -26,15 +27,17 @@ export interface Subaction {
   takeAny(s: Cells): void
   /** Evaluates the subaction exactly once, and returns its successors. `s` must be a plain object. */
   successors(s: Cells): { readonly outcome: string[]; readonly cells: Cells }[]
+  /** Calls `visit` with the assignments of each successor, in the order of `outcomes`. They are valid only during the call. */
+  forEachSuccessor(state: StoredState, visit: (next: TlaMachine['next']) => void): void
   /** Returns the `inputs` of the alternative that produces an outcome, followed by the values that it chose, in TLA+ syntax. */
   inputsOf(s: Cells, outcome: readonly string[]): readonly string[]
   /** Returns the message of a failing `Assert`, or true if none fails. */
-  checkAsserts(s: Cells): true | string
+  checkAsserts(state: StoredState): true | string
 }
 
 /** The successors of a subaction, valid for every state that matches `reads`. */
 interface CachedSuccessors {
-  readonly reads: StoreReads
+  readonly reads: RecordingReader
   readonly outcomes: string[][]
   /** For each alternative, the number of outcomes that it and the earlier ones produced. */
   readonly ends: readonly number[]
@@ -67,14 +70,16 @@ function compileSubaction(
 ): Subaction {
   const { names } = machine
   const { choices } = search
-  let found: () => boolean = () => false
+  let found: (next: TlaMachine['next']) => void = ignore
   const end =
     (place: SourcePlace): Continuation =>
     () => {
-      for (const [variable, name] of names.entries())
-        if (machine.next[variable] === undefined)
-          throw failure(place, `this action does not assign a value to ${name}'; add UNCHANGED ${name}`)
-      return isKept() && found()
+      const { next } = machine
+      for (let variable = 0; variable < names.length; variable++)
+        if (next[variable] === undefined)
+          throw failure(place, `this action does not assign a value to ${names[variable]}'; add UNCHANGED ${names[variable]}`)
+      if (isKept()) found(next)
+      return false
     }
   const before = choices.count
   const searches = alternatives.map(({ body, scope, fresh, guards }) => {
@@ -85,40 +90,52 @@ function compileSubaction(
     return withClearedSlots(machine, fresh, go)
   })
   const isChoice = alternatives.length > 1 || choices.count > before
-  let last: CachedSuccessors | null = null
-  const computeSuccessors = (s: Cells): CachedSuccessors => {
-    const outcomes: string[][] = []
-    const changes = new Map<string, TlaMachine['next']>()
-    const state = storage.of(s)
+  // A search undoes its assignments unless it throws, so the array can be reused.
+  let unassigned: TlaMachine['next'] = []
+  let isClean = false
+  /** @param endAlternative called after the successors of each alternative */
+  const forEachSuccessor = (state: StoredState, visit: typeof found, endAlternative?: () => void): void => {
+    if (!isClean) unassigned = names.map(() => undefined)
+    isClean = false
     machine.store = state
     machine.after = null
-    machine.next = names.map(() => undefined)
-    choices.made.length = 0
-    found = () => {
+    machine.next = unassigned
+    if (choices.made.length > 0) choices.made.length = 0
+    found = visit
+    for (let i = 0; i < searches.length; i++) {
+      ;(searches[i] as Continuation)()
+      endAlternative?.()
+    }
+    isClean = true
+  }
+  let last: CachedSuccessors | null = null
+  const computeSuccessors = (s: Cells, slots: SlotReader = storage.slotsOf(s)): CachedSuccessors => {
+    const outcomes: string[][] = []
+    const changes = new Map<string, TlaMachine['next']>()
+    const ends: number[] = []
+    const reads = new RecordingReader(slots)
+    const record = (next: TlaMachine['next']): void => {
       // Successors with identical choices get a numeric suffix.
       const made = choices.made.map(textOf)
       let outcome = made
       for (let time = 2; changes.has(keyOf(outcome)); time++) outcome = [...made, `#${time}`]
       outcomes.push(outcome)
-      changes.set(keyOf(outcome), [...machine.next])
-      return false
+      changes.set(keyOf(outcome), [...next])
     }
-    const ends = searches.map((go) => {
-      go()
-      return outcomes.length
-    })
+    forEachSuccessor(new StoredState(storage, reads, s), record, () => ends.push(outcomes.length))
     const [only] = outcomes
     if (!isChoice && outcomes.length === 1 && only !== undefined && only.length > 0) {
       changes.set(keyOf([]), changes.get(keyOf(only)) as TlaMachine['next'])
       outcomes[0] = []
     }
-    last = { reads: state.reads, outcomes, ends, changes }
+    last = { reads, outcomes, ends, changes }
     return last
   }
   /** Performs the same reads in the same order on a cache hit and on a miss. */
   const apply = (s: Cells, select: (outcomes: string[][]) => readonly string[]): void => {
-    const { outcomes, changes } = last !== null && matchesReads(s, last.reads) ? last : computeSuccessors(s)
-    storage.write(s, changes.get(keyOf(select(outcomes))) as TlaMachine['next'])
+    const slots = storage.slotsOf(s)
+    const { outcomes, changes } = last?.reads.matches(slots) ? last : computeSuccessors(s, slots)
+    storage.write(slots, changes.get(keyOf(select(outcomes))) as TlaMachine['next'])
   }
   return {
     args: alternatives[0]?.args ?? [],
@@ -136,7 +153,7 @@ function compileSubaction(
       const { outcomes, changes } = computeSuccessors(s)
       return outcomes.map((outcome) => {
         const cells = { ...s }
-        storage.write(cells, changes.get(keyOf(outcome)) as TlaMachine['next'])
+        storage.write(storage.slotsOf(cells), changes.get(keyOf(outcome)) as TlaMachine['next'])
         return { outcome, cells }
       })
     },
@@ -146,9 +163,10 @@ function compileSubaction(
       const { inputs } = alternatives[ends.findIndex((count) => index < count)] as Alternative
       return [...inputs, ...outcome.filter((choice) => !choice.startsWith('#'))]
     },
-    checkAsserts: (s) => {
+    forEachSuccessor,
+    checkAsserts: (state) => {
       try {
-        computeSuccessors(s)
+        forEachSuccessor(state, ignore)
       } catch (error) {
         // Other errors are reported when the action itself runs.
         if (error instanceof FailedAssert) return error.message
@@ -159,6 +177,8 @@ function compileSubaction(
     takeAny: (s) => apply(s, (outcomes) => (outcomes.length === 1 ? [] : choose(outcomes))),
   }
 }
+
+function ignore(): void {}
 
 const beyondAssert = 'the search cannot continue past it, so check without --property and --max-violations to get the trace'
 

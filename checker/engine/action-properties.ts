@@ -41,6 +41,8 @@ export class ActionPropertyChecker {
       nameOf: (slot) => `${values.nameOf(slot % count)} ${slot < count ? 'before' : 'after'} the step`,
       valueOf: (slot, id) => values.valueOf(slot % count, id),
       intern: impossible,
+      decoded: (slot, id) => values.decoded(slot % count, id),
+      internDecoded: impossible,
       operation: impossible,
       apply: impossible,
       changed: impossible,
@@ -117,7 +119,9 @@ export class ActionPropertyChecker {
 
 /** Returns a view of `access` with all slot indexes shifted by `offset`, to address the state after the step. */
 function shiftAccess(access: SlotAccess, offset: number): SlotAccess {
+  const { decoded } = access
   return {
+    decoded: decoded && { get: (slot) => decoded.get(slot + offset), set: (slot, value) => decoded.set(slot + offset, value) },
     get: (slot) => access.get(slot + offset),
     set: (slot, value) => access.set(slot + offset, value),
     operate: (slot, operation, argument) => access.operate(slot + offset, operation, argument),

@@ -4,6 +4,7 @@
  */
 import { badModel } from '../../core/errors.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
+import { primitiveCodec } from '../language/codecs.ts'
 import { setKind, sorted } from '../language/collections.ts'
 import { type AccumulatorSlot, cell, type SlotAccess } from '../language/slots.ts'
 import type { FlatSlot, StateShape } from '../language/state.ts'
@@ -53,14 +54,17 @@ export function expandSets(shape: StateShape): ExpandedShape {
     const initial = slot.initial() as readonly Json[]
     const initialKeys = new Set(initial.map((element) => canonicalKey(element)))
     const bits = new ElementSlots()
+    const firstElementSlot = slots.length
     for (const element of slot.among) {
       if (bits.of(element) !== undefined) continue
       const key = canonicalKey(element)
       const title = `${key} in ${name}`
-      bits.add({ element, slot: slots.push({ name: title, family: title, index: null, slot: cell(initialKeys.has(key)) }) - 1 })
+      const bit = { ...cell(initialKeys.has(key)), ...(slot.codec && { codec: primitiveCodec }) }
+      bits.add({ element, slot: slots.push({ name: title, family: title, index: null, slot: bit }) - 1 })
     }
     const rest = initial.filter((element) => bits.of(element) === undefined)
-    slots[at] = { ...(shape.slots[at] as FlatSlot), slot: { ...(slot as AccumulatorSlot<unknown, unknown>), initial: () => rest } }
+    const others = { ...(slot as AccumulatorSlot<unknown, unknown>), initial: () => rest }
+    slots[at] = { ...(shape.slots[at] as FlatSlot), slot: others, firstElementSlot }
     sets.set(at, bits)
   }
   const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ElementAccess(access, sets))
@@ -131,6 +135,14 @@ class ElementAccess implements SlotAccess {
   constructor(access: SlotAccess, sets: ReadonlyMap<number, ElementSlots>) {
     this.#access = access
     this.#sets = sets
+  }
+
+  get decoded(): SlotAccess['decoded'] {
+    return this.#access.decoded
+  }
+
+  firstElementSlot(slot: number): number {
+    return this.#sets.get(slot)?.all[0]?.slot ?? -1
   }
 
   get(slot: number): unknown {

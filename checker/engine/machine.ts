@@ -87,9 +87,11 @@ export class Machine {
     const values = shape.slots.map((slot, at) => initialValues(this.program, slot).map((value) => this.values.intern(at, value)))
     this.#auditInitial()
     const test = initially && this.predicate('initially', () => initially(this.view) === true)
+    const direct = initially && this.program.direct?.(this.values)
     const vector = new Int32Array(this.slots)
     const accepts = (state: readonly number[], read: number[]): boolean => {
       vector.set(state)
+      if (direct) return direct.initially(vector, read)
       const reads: number[] = []
       const isAccepted = test === null || test.call(vector, reads)
       read.push(...this.memo.probes.slotsOf(reads))

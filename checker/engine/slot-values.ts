@@ -2,10 +2,12 @@ import { invariant } from '../../core/invariant.ts'
 import type { Json, Reveal } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import { blame } from '../language/blame.ts'
+import type { SetCodec } from '../language/codecs.ts'
 import { type AccumulatorKind, isCollection } from '../language/collections.ts'
-import type { StateShape } from '../language/state.ts'
+import type { ValueIds } from '../language/direct-evaluator.ts'
+import type { FlatSlot, StateShape } from '../language/state.ts'
 import type { DraftChange } from '../memo/drafts.ts'
-import { CollectionInterner, PlainInterner, TermInterner } from '../memo/interner.ts'
+import { CollectionInterner, DecodedInterner, PlainInterner, TermInterner } from '../memo/interner.ts'
 import { TermPatch } from '../memo/patches.ts'
 import type { Query } from '../memo/projections.ts'
 import { TermTable } from '../memo/terms.ts'
@@ -18,21 +20,24 @@ interface InternedOperation extends EngineOperation {
   readonly apply: (value: number, where: string) => number
 }
 
-type FamilyInterner = CollectionInterner | TermInterner
+type FamilyInterner = CollectionInterner | DecodedInterner | TermInterner
 
-function createInterner(kind: AccumulatorKind | null, terms: TermTable, elements: PlainInterner): FamilyInterner {
-  return kind !== null && isCollection(kind) ? new CollectionInterner(elements) : new TermInterner(terms)
+function createInterner(slot: FlatSlot['slot'], terms: TermTable, elements: PlainInterner): FamilyInterner {
+  if (slot.codec !== undefined) return new DecodedInterner(slot.codec, terms)
+  return slot.kind === 'accumulator' && isCollection(slot.type) ? new CollectionInterner(elements) : new TermInterner(terms)
 }
 
 /**
  * Interns slot values, arguments and operations as small integer IDs, and caches the result of applying each operation to each value. The
  * slots of one family share a space of value IDs.
  */
-export class SlotValues implements TrackedValues {
+export class SlotValues implements TrackedValues, ValueIds {
   readonly terms: TermTable = new TermTable()
   readonly families: readonly string[]
   /** The index in `families` of each slot's family. */
   readonly familyOf: readonly number[]
+  /** By slot and value ID. Empty for a slot without a codec. */
+  readonly decodedValues: readonly (readonly unknown[])[]
   /** Set when new values may have been interned, so that the state layout may need more bits. */
   fresh = true
   readonly #slots: StateShape['slots']
@@ -55,11 +60,13 @@ export class SlotValues implements TrackedValues {
     this.families = [...new Set(slots.map(({ family }) => family))]
     this.familyOf = slots.map(({ family }) => this.families.indexOf(family))
     this.#origins = this.families.map(() => [])
-    this.#kinds = this.families.map((family) => {
-      const slot = slots.find((candidate) => candidate.family === family)?.slot
-      return slot?.kind === 'accumulator' ? slot.type : null
+    const firstMembers = this.families.map((_, family) => (slots[this.familyOf.indexOf(family)] as FlatSlot).slot)
+    this.#kinds = firstMembers.map((slot) => (slot.kind === 'accumulator' ? slot.type : null))
+    this.#values = firstMembers.map((slot) => createInterner(slot, this.terms, this.#arguments))
+    this.decodedValues = slots.map((_, slot) => {
+      const interner = this.#internerOf(slot)
+      return interner instanceof DecodedInterner ? interner.values : []
     })
-    this.#values = this.#kinds.map((kind) => createInterner(kind, this.terms, this.#arguments))
   }
 
   get bytes(): number {
@@ -121,6 +128,24 @@ export class SlotValues implements TrackedValues {
     return this.#internerOf(slot).idOf(value, this.nameOf(slot), reveal)
   }
 
+  /** Returns a value of a slot that has a codec, without converting it to plain data. */
+  decoded(slot: number, id: number): unknown {
+    return (this.decodedValues[slot] as readonly unknown[])[id]
+  }
+
+  /** The inverse of `decoded`. */
+  internDecoded(slot: number, value: unknown): number {
+    const interner = this.#internerOf(slot) as DecodedInterner
+    const { size } = interner
+    const id = interner.idOfDecoded(value)
+    if (id === size) this.fresh = true
+    return id
+  }
+
+  firstElementSlot(slot: number): number {
+    return this.#slots[slot]?.firstElementSlot ?? -1
+  }
+
   argument(value: unknown, path?: string, reveal?: Reveal): number {
     return this.#arguments.idOf(value, path, reveal)
   }
@@ -157,6 +182,8 @@ export class SlotValues implements TrackedValues {
   }
 
   answer(slot: number, query: string, argument: number, value: number): Json {
+    const codec = query === 'has' ? this.#setCodecOf(slot) : undefined
+    if (codec !== undefined) return codec.has(this.decoded(slot, value), this.argumentValue(argument))
     const answer = this.#kinds[this.familyOf[slot] as number]?.queries[query]
     invariant(answer !== undefined, `a handle must use only the queries of its kind, not ${query}`)
     return answer(this.valueOf(slot, value), this.argumentValue(argument))
@@ -191,6 +218,11 @@ export class SlotValues implements TrackedValues {
     return this.#values[this.familyOf[slot] as number] as FamilyInterner
   }
 
+  #setCodecOf(at: number): SetCodec | undefined {
+    const { slot } = this.#slots[at] as FlatSlot
+    return slot.kind === 'accumulator' ? slot.codec : undefined
+  }
+
   #cellInternerOf(slot: number): TermInterner {
     return this.#internerOf(slot) as TermInterner
   }
@@ -200,6 +232,8 @@ export class SlotValues implements TrackedValues {
       const patch = new TermPatch(this.terms, changesOf(given))
       return (value) => this.#cellInternerOf(slot).patched(value, patch)
     }
+    const codec = this.#setCodecOf(slot)
+    if (codec !== undefined) return (value) => this.internDecoded(slot, codec.apply(this.decoded(slot, value), name, given))
     const operation = this.#kinds[this.familyOf[slot] as number]?.operations[name]
     invariant(operation !== undefined, `a handle must use only the operations of its kind, not ${name}`)
     const interner = this.#internerOf(slot)

@@ -128,6 +128,8 @@ function createStepCheck(
     terms: slotValues.terms,
     valueOf: (_, id) => slotValues.valueOf(member, id),
     intern: impossible,
+    decoded: impossible,
+    internDecoded: impossible,
     operation: impossible,
     apply: impossible,
     changed: impossible,

@@ -6,10 +6,13 @@
 import type { Json } from '../../core/json.ts'
 import type { Judgement } from './properties.ts'
 
-/** Translates between the values of slots and their IDs. */
+/** Translates between the decoded values of slots (see `SlotCodec`) and their IDs. */
 export interface ValueIds {
-  valueOf(slot: number, id: number): Json
-  intern(slot: number, value: unknown): number
+  /** By slot and value ID. The inner arrays grow as values are interned. */
+  readonly decodedValues: readonly (readonly unknown[])[]
+  internDecoded(slot: number, value: unknown): number
+  /** See `SlotAccess.firstElementSlot`. */
+  firstElementSlot(slot: number): number
 }
 
 export interface SuccessorSink {
@@ -36,4 +39,6 @@ export interface DirectEvaluator {
   stepPredicate(check: object): DirectStepPredicate | null
   /** Stands for `boundary` of the model. */
   readonly boundary: DirectPredicate | null
+  /** Stands for `initially` of the model, on a combination of initial values. Appends the slots that it reads to `read`. */
+  initially(state: Int32Array, read: number[]): boolean
 }

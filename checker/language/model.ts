@@ -201,7 +201,7 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   /** Set by TLA+ specifications, for traces in TLC's format. */
   readonly tlc?: (c: Constants<C>) => TlcFormat
   /** For front ends: evaluates the model's functions on value IDs. */
-  readonly direct?: (c: Constants<C>) => (values: ValueIds) => DirectEvaluator
+  readonly direct?: (c: Constants<C>) => ((values: ValueIds) => DirectEvaluator) | null
   /** Set by TLA+ specifications, for properties that are decided after the search. */
   readonly searchHooks?: (c: Constants<C>) => SearchHooks
   /** Returns warnings about the model itself, as complete sentences. Called after a search, and added to its result. */
@@ -256,6 +256,7 @@ export interface ErasedSpec {
   readonly internal?: InternalState
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
   readonly tlc?: (c: object) => TlcFormat
+  readonly direct?: (c: object) => ((values: ValueIds) => DirectEvaluator) | null
   readonly alphabetical?: () => Model
   readonly searchHooks?: (c: object) => SearchHooks
   readonly warnings?: (c: object) => readonly string[]

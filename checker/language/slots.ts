@@ -5,6 +5,7 @@
  */
 import type { Json } from '../../core/json.ts'
 import { fail } from './call.ts'
+import type { SetCodec, SlotCodec } from './codecs.ts'
 import { bagHandle, fifoHandle, setHandle } from './collection-views.ts'
 import {
   type AccumulatorKind,
@@ -33,6 +34,7 @@ export interface CellSlot<T> extends Slot<T, T> {
   readonly kind: 'cell'
   /** The possible initial values. */
   readonly alternatives: readonly T[]
+  readonly codec?: SlotCodec
 }
 
 export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
@@ -43,6 +45,7 @@ export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
   readonly handle: (access: SlotAccess, slot: number) => object
   /** For a set, the expected elements. The engine stores each in a separate slot. */
   readonly among?: readonly Json[]
+  readonly codec?: SetCodec
 }
 
 export interface FamilySlot<View, Draft> extends Slot<View, Draft> {

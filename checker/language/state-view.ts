@@ -4,6 +4,7 @@
  */
 import { suggest } from '../../core/names.ts'
 import { calls, fail, rethrow } from './call.ts'
+import { slotAccessKey } from './codecs.ts'
 import { wrapNativeFunctions } from './native-functions.ts'
 import type { AccumulatorSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
 import { readUnknown } from './strict-members.ts'
@@ -39,6 +40,10 @@ export class StateObjects implements SlotAccess {
   /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
   record(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
     return new StateHandle(this, nodes, isOptional).proxy as Record<string, unknown>
+  }
+
+  get access(): SlotAccess {
+    return this.#access
   }
 
   read(node: SlotNode): unknown {
@@ -122,6 +127,10 @@ class StateHandle extends View {
     if (node !== undefined) return this.#objects.read(node)
     if (key in Object.prototype) return Reflect.get(Object.prototype, key, this.proxy)
     return this.#isOptional(key) ? undefined : readUnknown(key, this.get, () => this.#unknownText(key))
+  }
+
+  protected override readSymbol(key: symbol): unknown {
+    return key === slotAccessKey ? this.#objects.access : super.readSymbol(key)
   }
 
   protected owns(key: string): boolean {

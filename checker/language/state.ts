@@ -25,6 +25,8 @@ export interface FlatSlot {
   readonly family: string
   readonly index: number | null
   readonly slot: CellSlot<unknown> | AccumulatorSlot<unknown, unknown>
+  /** See `SlotAccess.firstElementSlot`. */
+  readonly firstElementSlot?: number
 }
 
 /** A layout flattened into numbered slots, with factories for the state objects that model functions receive. */

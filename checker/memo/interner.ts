@@ -1,6 +1,7 @@
 /** Interners that map plain data to dense integer IDs. They accept the proxies that model functions return. */
 import { Interner } from '../../core/interner.ts'
 import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../core/json.ts'
+import type { SlotCodec } from '../language/codecs.ts'
 import type { TermPatch } from './patches.ts'
 import { noTerm, type TermTable } from './terms.ts'
 
@@ -56,6 +57,44 @@ export class CollectionInterner {
 
   value(id: number): Json {
     return this.#values[id] as Json
+  }
+}
+
+/** Interns the decoded values of slots that have a codec. */
+export class DecodedInterner {
+  /** By ID. */
+  readonly values: unknown[] = []
+  readonly #ids: Map<unknown, number> = new Map()
+  readonly #codec: SlotCodec
+  readonly #terms: TermTable
+
+  constructor(codec: SlotCodec, terms: TermTable) {
+    this.#codec = codec
+    this.#terms = terms
+  }
+
+  get size(): number {
+    return this.values.length
+  }
+
+  idOfDecoded(value: unknown): number {
+    const known = this.#ids.get(value)
+    if (known !== undefined) return known
+    this.#ids.set(value, this.values.length)
+    // Normalizes -0 to 0.
+    return this.values.push(value === 0 ? 0 : value) - 1
+  }
+
+  idOf(value: unknown, path: string = 'value', reveal?: Reveal): number {
+    return this.idOfDecoded(this.#codec.decode(revealed(value, path, reveal) as Json))
+  }
+
+  termOf(id: number): number {
+    return this.#terms.of(this.value(id))
+  }
+
+  value(id: number): Json {
+    return this.#codec.encode(this.values[id])
   }
 }
 

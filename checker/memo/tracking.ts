@@ -15,6 +15,7 @@ import { nearest, suggest } from '../../core/names.ts'
 import { Occurrences } from '../../core/occurrences.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { fail } from '../language/call.ts'
+import type { DecodedAccess } from '../language/codecs.ts'
 import type { SlotAccess } from '../language/slots.ts'
 import { probedByTools } from '../language/strict-members.ts'
 import { View } from '../language/view.ts'
@@ -50,6 +51,8 @@ export interface TrackedValues {
   intern(slot: number, value: unknown, reveal: Reveal): number
   /** Returns the value ID of a cell's term. Absent if the functions only read. */
   idOfTerm?(slot: number, term: number): number
+  decoded(slot: number, id: number): unknown
+  internDecoded(slot: number, value: unknown): number
   /** Returns the ID of an operation with its argument. */
   operation(slot: number, name: string, argument: Json): number
   /** Returns the value ID after an operation. */
@@ -102,6 +105,7 @@ export class Tracker implements SlotAccess {
   /** Patch operation IDs, keyed by slot and by the key of their changes. */
   readonly #patches: Map<string, number> = new Map()
   #operations: (readonly [number, number])[] = []
+  #decodedWrites: (readonly [slot: number, value: number])[] = []
   readonly #readerCallbacks: { run: number } & Omit<ReaderReads, 'run'>
   /** The readers of the current run, by slot. */
   #readers: Map<number, Reader> = new Map()
@@ -175,6 +179,7 @@ export class Tracker implements SlotAccess {
     this.#writing = false
     this.#stepIdentity = null
     this.#operations = []
+    if (this.#decodedWrites.length > 0) this.#decodedWrites = []
     // Allocates new tables instead of calling `clear`, after which V8 links the old table to the new one and retains the entries of all
     // runs. Most functions only read, so this is rare.
     if (this.#assigned.size > 0) this.#assigned = new Set()
@@ -206,7 +211,7 @@ export class Tracker implements SlotAccess {
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
   finish(): RecordedEffect {
-    const writes: (readonly [number, number])[] = []
+    const writes = this.#decodedWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.#seen.has(slot))
     const operations = [...this.#operations]
     const altered: number[] = []
     for (const [slot, draft] of this.#drafts) {
@@ -229,7 +234,7 @@ export class Tracker implements SlotAccess {
 
   /** Whether the effect made any assignment or operation, even one that leaves the state unchanged. */
   get isTouched(): boolean {
-    return this.#assigned.size > 0 || this.#operations.length > 0 || this.#parts.isTouched
+    return this.#assigned.size + this.#operations.length + this.#decodedWrites.length > 0 || this.#parts.isTouched
   }
 
   /** The objects that the effect has assigned to cells or to parts of them. Valid until the next run. */
@@ -284,6 +289,17 @@ export class Tracker implements SlotAccess {
     return this.#watching
       ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument')))
       : args
+  }
+
+  readonly decoded: DecodedAccess = {
+    get: (slot) => {
+      this.#readWhole(slot)
+      return this.#values.decoded(slot, this.#state[slot] as number)
+    },
+    set: (slot, value) => {
+      this.#requireWritable(slot, 'assigns')
+      this.#decodedWrites.push([slot, this.#values.internDecoded(slot, value)])
+    },
   }
 
   get(slot: number): unknown {

@@ -123,7 +123,7 @@ export class TlcRuntime {
     const machine = this.#machine
     const { store, next, after } = machine
     const locals = [...machine.locals]
-    const context = store instanceof StoredState ? this.recall(store.cells) : null
+    const context = store instanceof StoredState && store.cells !== null ? this.recall(store.cells) : null
     // `recall` may advance the search, which uses the same machine.
     Object.assign(machine, { store, next, after })
     Object.assign(machine.locals, locals)

@@ -100,9 +100,10 @@ export class TlaMachine {
     return this.#store
   }
 
+  /** Setting the current store again preserves the per-state caches. */
   set store(store: VariableStore | null) {
+    if (store !== this.#store || store === null) this.stateEpoch++
     this.#store = store
-    this.stateEpoch++
   }
 
   newSlot(): number {
@@ -214,7 +215,8 @@ export class TlaMachine {
     const next = this.changeOf(variable)
     if (next === unchangedMarker) return this.nowAt(variable, path)
     if (next === undefined || !('changes' in next)) return path.reduce(applyFunction, this.nextOf(variable))
-    for (const [{ path: changed }, value] of next.changes) {
+    for (const { part, value } of next.changes) {
+      const changed = part.path
       if (!changed.every((argument, i) => i >= path.length || argument === path[i])) continue
       return changed.length > path.length
         ? path.reduce(applyFunction, this.nextOf(variable))

@@ -3,16 +3,35 @@ import { applyExcept, materialize } from '../values/operators.ts'
 import { FunctionValue, indexInDomain, type ListedSet, type TlaValue, textOf } from '../values/value.ts'
 
 /** A node in a variable's slot layout: the variable itself or a nested element. */
-export interface VariablePart {
+interface PartShape {
   readonly name: string
   /** The function arguments that lead from the variable to this part. */
   readonly path: readonly TlaValue[]
   /** The domain if this part is split further, or null for a leaf. */
   readonly domain: ListedSet | null
   /** The children, in domain order. */
-  readonly parts: readonly VariablePart[]
+  readonly parts: readonly PartShape[]
   /** The slot names of all leaves below this part. */
   readonly slots: readonly string[]
+}
+
+export interface VariablePart extends PartShape {
+  readonly parts: readonly VariablePart[]
+  /** Unique among the parts of all variables. */
+  readonly id: number
+  /** The index of its first slot. The others follow it. */
+  readonly slot: number
+}
+
+/** The next unused slot index and part ID. */
+export interface PartNumbers {
+  slot: number
+  id: number
+}
+
+export function numberParts({ name, path, domain, parts, slots }: PartShape, next: PartNumbers): VariablePart {
+  const slot = domain === null ? next.slot++ : next.slot
+  return { name, path, domain, slots, slot, id: next.id++, parts: parts.map((part) => numberParts(part, next)) }
 }
 
 /** The maximum number of slots per variable. */
@@ -23,8 +42,8 @@ const slotsMax = 64
  *
  * @param values the part's values in the initial states
  */
-export function buildLayout(name: string, values: readonly TlaValue[], path: readonly TlaValue[] = []): VariablePart {
-  const whole: VariablePart = { name, path, domain: null, parts: [], slots: [name] }
+export function buildLayout(name: string, values: readonly TlaValue[], path: readonly TlaValue[] = []): PartShape {
+  const whole: PartShape = { name, path, domain: null, parts: [], slots: [name] }
   const [first] = values
   if (!(first instanceof FunctionValue)) return whole
   const { domain } = first
@@ -40,7 +59,7 @@ export function buildLayout(name: string, values: readonly TlaValue[], path: rea
   )
   const slots = parts.flatMap((part) => part.slots)
   if (slots.length <= slotsMax) return { name, path, domain, parts, slots }
-  const wholes = parts.map((part): VariablePart => ({ ...part, domain: null, parts: [], slots: [part.name] }))
+  const wholes = parts.map((part): PartShape => ({ ...part, domain: null, parts: [], slots: [part.name] }))
   return { name, path, domain, parts: wholes, slots: parts.map((part) => part.name) }
 }
 
@@ -59,9 +78,14 @@ export function partAt(root: VariablePart, path: readonly TlaValue[]): VariableP
   return part
 }
 
+export interface PartChange {
+  readonly part: VariablePart
+  value: TlaValue
+}
+
 /** New values for some parts of a variable. No part contains another. */
-export type Changes = ReadonlyMap<VariablePart, TlaValue>
+export type Changes = readonly PartChange[]
 
 export function withChanges(value: TlaValue, changes: Changes): TlaValue {
-  return [...changes].reduce((old, [{ path }, part]) => materialize(applyExcept(old, path, () => part)), value)
+  return changes.reduce((old, change) => materialize(applyExcept(old, change.part.path, () => change.value)), value)
 }

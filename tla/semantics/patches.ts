@@ -7,7 +7,7 @@ import type { Compiler } from './expressions.ts'
 import { compileUpdate } from './functions.ts'
 import { newLocals, withClearedSlots } from './locals.ts'
 import type { Patch, SetPatch } from './machine.ts'
-import { partAt, type VariablePart } from './parts.ts'
+import { type PartChange, partAt, type VariablePart } from './parts.ts'
 import type { Binding, Scope } from './scope.ts'
 import { aliasedVariable } from './variables.ts'
 
@@ -19,6 +19,8 @@ export function compilePatch(compiler: Compiler, variable: number, e: Expression
   return exceptPatch(compiler, variable, e, scope) ?? setPatch(compiler, variable, e, scope) ?? elementPatch(compiler, variable, e, scope)
 }
 
+const noPath: readonly TlaValue[] = []
+
 /** Compiles `[x EXCEPT ![i] = ...]` to a patch. */
 function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
   if (e.kind !== 'except' || aliasedVariable(compiler, e.function, scope) !== variable) return null
@@ -28,16 +30,19 @@ function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope:
     const { store } = machine
     const root = store?.partsOf(variable) ?? null
     if (store === null || root === null || root.domain === null) return null
-    const changes = new Map<VariablePart, TlaValue>()
+    const changes: PartChange[] = []
     for (const { path, change } of updates) {
       const to = path()
       const part = partAt(root, to)
       // Parts at different depths may overlap, so fall back to computing the whole function.
-      if (part === null || [...changes.keys()].some((other) => other.path.length !== part.path.length)) return null
+      if (part === null || (changes.length > 0 && changes[0]?.part.path.length !== part.path.length)) return null
+      const earlier = changes.length === 0 ? undefined : changes.find((other) => other.part === part)
       // The function may have a different domain in this state.
-      const old = changes.get(part) ?? store.part(part)
+      const old = earlier?.value ?? store.part(part)
       if (old === null) return null
-      changes.set(part, materialize(change(old, to.slice(part.path.length))))
+      const value = materialize(change(old, to.length === part.path.length ? noPath : to.slice(part.path.length)))
+      if (earlier === undefined) changes.push({ part, value })
+      else earlier.value = value
     }
     return { changes }
   }
@@ -82,13 +87,13 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
     const { store } = machine
     const root = store?.partsOf(variable) ?? null
     if (store === null || root === null || root.domain === null || materialize(domain()) !== root.domain) return null
-    const changes = new Map<VariablePart, TlaValue>()
+    const changes: PartChange[] = []
     for (const part of root.parts) {
       assign(part.path.at(-1) as TlaValue)
       const value = element()
-      if (value !== null) changes.set(part, value)
+      if (value !== null) changes.push({ part, value })
     }
-    const [firstPart = root.parts[0] as VariablePart] = changes.keys()
+    const firstPart = changes[0]?.part ?? (root.parts[0] as VariablePart)
     // The function may have a different domain in this state.
     return store.part(firstPart) === null ? null : { changes }
   }

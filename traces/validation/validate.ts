@@ -109,7 +109,7 @@ export function* validating(
   const constraints = constraintsOf(instance, events, where)
   const hidden = hiddenActions(instance, options.hidden ?? [], where)
   const machine = new Machine(
-    { ...instance, shape: withWholeSets(instance.shape), boundary: null, properties: new Map() },
+    { ...instance, shape: withWholeSets(instance.shape), direct: null, boundary: null, properties: new Map() },
     { checkPurity: true, memoize: true },
   )
   const initial = machine.initialStates(bounds.reserve)
