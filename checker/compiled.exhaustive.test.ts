@@ -119,7 +119,7 @@ describe('the WebAssembly search', () => {
 })
 
 function withoutCosts(result: CheckResult): object {
-  return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns', 'workers')
+  return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'memoryBytes', 'modelRuns', 'workers')
 }
 
 type Setting = Partial<typeof tuning> & { readonly workers?: number; readonly isLeft?: boolean }

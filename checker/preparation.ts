@@ -1,4 +1,5 @@
 /** Applies the limits of a check to the work before its search: compiling the model and evaluating its constants. */
+import { memoryUsage } from 'node:process'
 import { clock } from '../core/clock.ts'
 import { type HaltReason, recoverLimit, runHaltable } from '../core/halt.ts'
 import { resolveConstants } from './language/constants.ts'
@@ -7,8 +8,8 @@ import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 import { limits } from './strategies/limits.ts'
 
-/** Only an interruption stops a preparation this short, and it is not deducted from the time limit. Tests lower this. */
-export const preparationTuning: { graceMs: number } = { graceMs: 400 }
+/** Only an interruption stops a preparation this short, and it is not deducted from the time limit. */
+const graceMs = 400
 
 /**
  * Runs `prepare` within the limits of a check.
@@ -21,7 +22,7 @@ export function prepareWithinLimits<T>(
 ): { readonly value: T; readonly options: CheckOptions } | { readonly result: CheckResult } {
   const { exceeded } = limits(options)
   const started = clock.now()
-  const overdueMs = (): number => clock.now() - started - preparationTuning.graceMs
+  const overdueMs = (): number => clock.now() - started - graceMs
   const check = (): HaltReason | null => (overdueMs() >= 0 || options.signal?.aborted ? exceeded() : null)
   try {
     const value = runHaltable(check, prepare)
@@ -62,6 +63,7 @@ function createUnstartedResult(model: Model, options: CheckOptions, limit: HaltR
     statesPerSecond: 0,
     bytesPerState: 0,
     stateBytes: 0,
+    memoryBytes: memoryUsage.rss(),
     memoBytes: 0,
     graphBytes: 0,
     modelRuns: 0,

@@ -232,6 +232,39 @@ export default defineModel({
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'inconclusive', limit: 'interrupted' })
   })
 
+  it('prints a result on Ctrl-C inside an endless expansion', async () => {
+    const next = "Next == x' = 1 /\\ \\A a, b, c, d \\in 1..1000 : a + b + c + d + x > 0"
+    writeFileSync(join(folder, 'Busy.tla'), `---- MODULE Busy ----\nEXTENDS Naturals, TLC\nVARIABLE x\nInit == x = 0\n${next}\n====\n`)
+    writeFileSync(join(folder, 'Busy.cfg'), 'INIT Init NEXT Next')
+    // A signal that arrives before the watching thread has started waits for the event loop, so the key is pressed until it is noticed.
+    let presses: NodeJS.Timeout | undefined
+    const { status, stdout } = await start(['check', 'Busy.tla'], folder, (text, kill) => {
+      if (text.includes('strategy')) presses = setInterval(() => kill('SIGINT'), 1500)
+      if (text.includes('interrupted')) clearInterval(presses)
+    })
+    expect(status).toBe(130)
+    expect(stdout).toContain('? inconclusive: interrupted;')
+  })
+
+  it('quits on a second Ctrl-C if a model function never returns', async () => {
+    const text = `import { cell, defineModel } from 'counterpoint'
+export default defineModel({
+  name: 'stuck',
+  about: 'An effect that never returns',
+  state: () => ({ count: cell(0) }),
+  actions: (on) => ({ spin: on.action({ then: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0) }) }),
+  properties: (on) => ({ any: on.always('any state will do', () => true) }),
+})
+`
+    writeFileSync(join(folder, 'stuck.mjs'), text)
+    let presses: NodeJS.Timeout | undefined
+    const { signal } = await start(['check', './stuck.mjs'], folder, (output, kill) => {
+      if (output.includes('strategy')) presses = setInterval(() => kill('SIGINT'), 400)
+    })
+    clearInterval(presses)
+    expect(signal).toBe('SIGINT')
+  })
+
   it('exits with 70 on an internal error', () => {
     const defect = "setImmediate(() => { throw new Error('a defect') })"
     writeFileSync(join(folder, 'fails.mjs'), `process.on('newListener', (name) => { if (name === 'uncaughtException') ${defect} })`)

@@ -80,7 +80,7 @@ describe('counterpoint check', () => {
   it('reports the verdicts, the coverage and the reproduce command', async () => {
     const { status, stdout, stderr } = await runCli(['check', ...small])
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-    const stable = stdout.replace(/^\d.*states\/s.*\n.*calls$/m, '<cost>')
+    const stable = stdout.replace(/^\d.*states\/s.*\n.*calls\ntotal memory: [\d.]+ [MG]B$/m, '<cost>')
     expect(stable).toMatchInlineSnapshot(`
       "two-phase-commit: A transaction manager and resource managers agree to commit or
         to abort a transaction
@@ -134,6 +134,7 @@ describe('counterpoint check', () => {
       seconds: expect.any(Number),
       statesPerSecond: expect.any(Number),
       bytesPerState: expect.any(Number),
+      memoryBytes: expect.any(Number),
       modelRuns: expect.any(Number),
       actions: { commit: { taken: 1, enabled: 1 } },
       properties: { allAbort: { kind: 'sometimes', verdict: 'holds', depth: 4, message: expect.any(String), trace: { schema: 1 } } },

@@ -111,7 +111,7 @@ describe('the manual', () => {
     const lines: string[] = []
     if (before !== undefined) await run(words(before), io(folder, []))
     await run(words(command), io(folder, lines))
-    // Timings vary between runs, so keep the documented ones.
+    // Timings and total memory vary between runs, so keep the documented ones.
     const times = output.match(time) ?? []
     const printed = lines.join('').replaceAll(time, (now) => times.shift() ?? now)
     if (isWriting) {
@@ -140,7 +140,7 @@ describe('the manual', () => {
   })
 })
 
-const time = /\d+\.\d+ m?s\b|[\d,]+ states\/s/g
+const time = /\d+\.\d+ m?s\b|[\d,]+ states\/s|total memory: .*/g
 
 function words(command: string): string[] {
   return command.match(/'[^']*'|\S+/g)?.map((word) => word.replaceAll("'", '')) ?? []

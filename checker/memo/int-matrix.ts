@@ -1,4 +1,5 @@
 /** A row-major matrix of integers with a fixed width. Rows are allocated on demand, and unset entries are 0. */
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { extended } from '../../core/growing-array.ts'
 
 export class IntMatrix {
@@ -39,7 +40,11 @@ export class IntMatrix {
   set(row: number, column: number, value: number): void {
     if (value > this.#largest) return
     const at = this.#width * row + column
-    if (at >= this.#cells.length) this.#cells = extended(this.#cells, 2 * this.#width * (row + 1))
+    if (at >= this.#cells.length) {
+      const before = this.bytes
+      this.#cells = extended(this.#cells, 2 * this.#width * (row + 1))
+      cacheUsage.bytes += this.bytes - before
+    }
     this.#cells[at] = value
   }
 }

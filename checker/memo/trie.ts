@@ -5,8 +5,12 @@
  * Invariant: a deterministic function that has read the same values so far reads the same probe next, or stops. One probe per node
  * therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and are freed together.
  */
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { UserError } from '../../core/errors.ts'
 import { extended } from '../../core/growing-array.ts'
+
+/** Estimates, with spare capacity. A leaf includes the result object that it usually stands for. */
+const [nodeBytes, leafBytes] = [32, 160]
 
 /** Evaluates probes in a state. */
 export interface ProbeValues {
@@ -28,9 +32,7 @@ export class Trie {
   #poolEnd = 0
   /** The top of each tree, encoded like a child. */
   #roots: Int32Array = new Int32Array(16)
-  #rootCount = 0
-  /** The number of leaves recorded since the last `clear`. */
-  leaves = 0
+  #rootCount = 1
 
   get bytes(): number {
     return this.#nodes.byteLength + this.#pool.byteLength + this.#roots.byteLength
@@ -43,10 +45,9 @@ export class Trie {
     this.#pool = new Int32Array(256)
     this.#poolEnd = 0
     this.#roots.fill(0)
-    this.leaves = 0
   }
 
-  /** Creates an empty tree and returns its root. */
+  /** Creates an empty tree and returns its root, which is positive. */
   root(): number {
     if (this.#rootCount === this.#roots.length) this.#roots = extended(this.#roots, 2 * this.#rootCount)
     return this.#rootCount++
@@ -81,7 +82,7 @@ export class Trie {
       node = path.length === 0 ? ~leaf : this.#createNode(path[0] as number)
       this.#roots[root] = node
     }
-    this.leaves++
+    cacheUsage.bytes += leafBytes
     for (let i = 0; i < path.length; i++) {
       const probe = path[i] as number
       if (node < 0 || this.#nodes[4 * node] !== probe)
@@ -99,6 +100,7 @@ export class Trie {
   }
 
   #createNode(probe: number): number {
+    cacheUsage.bytes += nodeBytes
     const node = this.#size++
     if (4 * node === this.#nodes.length) this.#nodes = extended(this.#nodes, 8 * node)
     this.#nodes[4 * node] = probe

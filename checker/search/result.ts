@@ -97,6 +97,8 @@ export interface CheckResult {
   /** Tables, indexes and parent pointers, as allocated. */
   readonly bytesPerState: number
   readonly stateBytes: number
+  /** The peak resident memory of the process during the check, sampled several times a second. It includes Node and the model. */
+  readonly memoryBytes: number
   /** Memo tables, as allocated. */
   readonly memoBytes: number
   /** The graph on which liveness properties were decided, as allocated. */

@@ -90,7 +90,7 @@ it('abandons paths whose values grow exponentially', () => {
 })
 
 it('does not change the result of the check', () => {
-  const result = () => ({ ...check(counters(5, 6), { maxStates: 5000 }), seconds: 0, statesPerSecond: 0 })
+  const result = () => ({ ...check(counters(5, 6), { maxStates: 5000 }), seconds: 0, statesPerSecond: 0, memoryBytes: 0 })
   setForTest(sampling, { after: Number.POSITIVE_INFINITY })
   const without = result()
   Object.assign(sampling, always)

@@ -3,13 +3,13 @@
  */
 
 import { totalmem } from 'node:os'
-import { constrainedMemory, memoryUsage } from 'node:process'
-import { getHeapStatistics } from 'node:v8'
-import { Budget } from '../../core/budget.ts'
+import { constrainedMemory } from 'node:process'
+import { Budget, LimitReached } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { UserError } from '../../core/errors.ts'
 import type { SearchLimits } from '../search/search.ts'
 import type { CheckOptions } from './check-options.ts'
+import { MemoryGauge } from './memory-gauge.ts'
 
 /**
  * Creates the limits and starts their clock.
@@ -22,26 +22,25 @@ export function limits(options: CheckOptions): SearchLimits {
   const maxViolations = wholeLimit('maxViolations', options.maxViolations ?? 1, 1)
   const timeMs = positiveLimit('timeMs', options.timeMs)
   const memoryMax = memoryLimit(options)
-  const budget = new Budget({ seconds: (started + timeMs - clock.now()) / 1000, megabytes: memoryMax / 2 ** 20 })
+  const budget = new Budget({ seconds: (started + timeMs - clock.now()) / 1000 })
+  const gauge = new MemoryGauge(memoryMax)
   return {
     maxStates,
     maxDepth,
     maxViolations,
     seconds: () => (clock.now() - started) / 1000,
     memoryMax,
-    memoryBytes: () => memoryUsage.rss(),
+    memoryBytes: () => gauge.residentBytes(),
+    peakBytes: () => Math.max(gauge.residentBytes(), gauge.peakBytes),
+    freeBytes: () => gauge.freeBytes(),
     exceeded: () => {
       if (options.signal?.aborted) return 'interrupted'
       if (budget.exhausted() !== null) return 'time'
-      const heap = getHeapStatistics()
-      // Leave a fixed minimum, because a small heap can fill up between two checks.
-      const spare = Math.max(0.1 * heap.heap_size_limit, 128 * 2 ** 20)
-      if (memoryUsage.rss() > budget.bytes || heap.used_heap_size > heap.heap_size_limit - spare) return 'memory'
-      return null
+      return gauge.freeBytes() < 0 ? 'memory' : null
     },
     reserve: (bytes) => {
       // Small allocations are not worth a system call.
-      if (bytes > 1 << 22) budget.requireBytes(memoryUsage.rss() + bytes)
+      if (bytes > 1 << 22 && gauge.freeBytes(bytes) < 0) throw new LimitReached('memory')
     },
   }
 }

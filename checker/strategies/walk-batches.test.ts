@@ -21,7 +21,7 @@ afterEach(() => {
 function outcomeOf(model: Model, options: CheckOptions): unknown {
   try {
     const result = check(model, options)
-    return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns', 'workers')
+    return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'memoryBytes', 'modelRuns', 'workers')
   } catch (error) {
     if (isUserError(error)) return error.message
     throw error

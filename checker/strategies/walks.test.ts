@@ -43,7 +43,7 @@ const wandering: Model = defineModel({
   }),
 })
 
-const timeless = ({ seconds: _seconds, statesPerSecond: _rate, ...result }: CheckResult): unknown => result
+const timeless = ({ seconds: _seconds, statesPerSecond: _rate, memoryBytes: _bytes, ...result }: CheckResult): unknown => result
 
 describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
   const run = (options: CheckOptions = {}): CheckResult =>

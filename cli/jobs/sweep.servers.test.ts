@@ -20,7 +20,7 @@ function modelFile(name: string, first = '', inAction = '', model = tableModel):
 /** Runs a check, and returns its JSON result without the fields that depend on timing or thread count. */
 async function runCheck(...argv: string[]) {
   const { status, stdout, stderr } = await start(['check', ...argv, '--json'], folder)
-  const varying = ['workers', 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns']
+  const varying = ['workers', 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'memoryBytes', 'modelRuns']
   const document = JSON.parse(stdout, (key, value) => (varying.includes(key) ? undefined : value))
   return { result: { status, document }, workers: (JSON.parse(stdout) as CheckResult).workers, stderr }
 }

@@ -123,6 +123,8 @@ function statistics(result: CheckResult): Fact[] {
     ['limit reached', limit],
     ['time', seconds < 0.1 ? 'under 0.1 s' : `${seconds.toFixed(1)} s`],
     ['states per second', Math.round(statesPerSecond)],
+    ['bytes per stored state', result.bytesPerState > 0 ? Math.round(result.bytesPerState) : null],
+    ['total memory', result.memoryBytes > 0 ? `${Math.round(result.memoryBytes / 1e6).toLocaleString('en')} MB` : null],
   ]
   return facts.flatMap(([name, value]) =>
     value === null ? [] : [{ name, value: typeof value === 'number' ? value.toLocaleString('en') : value }],

@@ -1,4 +1,5 @@
 /** Bounded caches for pure functions of interned values. Keys are compared in full, so a collision only evicts an entry. */
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { areSame, hashOf, type Operand, type TlaValue } from './value.ts'
 
 const pairCacheBits = 13
@@ -19,10 +20,13 @@ export function memoizePairs<T extends { readonly id: number }, R>(compute: (a: 
   }
 }
 
-/** The results of one operator, by its arguments. The cache is emptied when it is full. */
+const entryBytes = 120
+
+/** The results of one operator, by its arguments. The cache is emptied when it is full, or when the search evicts its caches. */
 export class ResultCache {
   readonly #entries = new Map<number, { readonly args: readonly TlaValue[]; readonly result: Operand }>()
   readonly #capacity: number
+  #generation: number = cacheUsage.generation
 
   constructor(capacity = 30_000) {
     this.#capacity = capacity
@@ -35,7 +39,9 @@ export class ResultCache {
 
   /** Keeps `args`, which must not change afterwards. */
   set(args: readonly TlaValue[], result: Operand): void {
-    if (this.#entries.size >= this.#capacity) this.#entries.clear()
+    if (this.#entries.size >= this.#capacity || this.#generation !== cacheUsage.generation) this.#entries.clear()
+    this.#generation = cacheUsage.generation
+    cacheUsage.bytes += entryBytes
     this.#entries.set(keyOf(args), { args, result })
   }
 }

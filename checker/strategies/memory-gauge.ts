@@ -1,0 +1,68 @@
+/** Measures the memory of the process against a limit. V8 does not know the limit, so garbage is collected before it can count against it. */
+import { memoryUsage } from 'node:process'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { cacheUsage } from '../../core/cache-usage.ts'
+
+export class MemoryGauge {
+  /** The largest resident size measured so far, in bytes. */
+  peakBytes = 0
+  readonly #limitBytes: number
+  /** The size of the heap and its buffers after the last collection, and the generation of the caches then. */
+  #liveBytes = 0
+  #generation: number = cacheUsage.generation
+
+  constructor(limitBytes: number) {
+    this.#limitBytes = limitBytes
+  }
+
+  residentBytes(): number {
+    const bytes = memoryUsage.rss()
+    this.peakBytes = Math.max(this.peakBytes, bytes)
+    return bytes
+  }
+
+  /**
+   * Returns the bytes that remain under both the limit and that of the JavaScript heap; negative if either is exceeded.
+   * @param pendingBytes an allocation outside the heap to count as made
+   */
+  freeBytes(pendingBytes = 0): number {
+    const free = this.#measure(pendingBytes)
+    if (free > Math.min(collectBelow * this.#limitBytes, collectBelowBytesMax)) return free
+    // Each collection takes time in proportion to the live heap, so it must have a chance of freeing a share of that.
+    const mayHelp = allocatedBytes() > 1.1 * this.#liveBytes + garbageBytesMin || this.#generation !== cacheUsage.generation
+    if (!mayHelp) return free
+    collectGarbage()
+    this.#liveBytes = allocatedBytes()
+    this.#generation = cacheUsage.generation
+    return this.#measure(pendingBytes)
+  }
+
+  #measure(pendingBytes: number): number {
+    const heap = getHeapStatistics()
+    // Leave a fixed minimum, because a small heap can fill up between two checks.
+    const spare = Math.max(0.1 * heap.heap_size_limit, 128 * 2 ** 20)
+    return Math.min(this.#limitBytes - this.residentBytes() - pendingBytes, heap.heap_size_limit - spare - heap.used_heap_size)
+  }
+}
+
+/** The share of the limit that must remain free to avoid a collection. */
+const collectBelow = 0.1
+const collectBelowBytesMax = 64 * 2 ** 20
+const garbageBytesMin = 16 * 2 ** 20
+
+function allocatedBytes(): number {
+  const heap = getHeapStatistics()
+  return heap.used_heap_size + heap.external_memory
+}
+
+let collect: (() => void) | undefined
+
+function collectGarbage(): void {
+  if (collect === undefined) {
+    // The flag affects only contexts that are created later, so the user's global object is unchanged.
+    setFlagsFromString('--expose-gc')
+    collect = runInNewContext('gc') as () => void
+  }
+  collect()
+}
