@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
-import { walkerLifetime } from '../checker/strategies/simulate.ts'
+import { scratchLifetime } from '../checker/strategies/scratch.ts'
 import { setForTest } from '../checker/testing/settings.ts'
 import { specification } from './testing/specification.ts'
 import { releaseStoredValues, storedText, storedValue } from './values/stored.ts'
@@ -28,7 +28,7 @@ it('frees unreferenced values, and keeps the identity of the others', async () =
   }
 })
 
-it('takes the same walks if values are released after each', () => {
+it.each(['random', 'simulate'] as const)('%s takes the same walks if values are released after each', (strategy) => {
   const journal = String.raw`VARIABLES log, seen
 Entries == [key : 1..3, value : {"a", "b"}]
 Init == log = <<>> /\ seen = {}
@@ -38,11 +38,11 @@ Next == Write \/ Drop
 Partial == seen # Entries`
   const run = (): unknown => {
     const model = specification(journal, 'INIT Init NEXT Next INVARIANT Partial')
-    const { generated, actions, violations } = check(model, { strategy: 'simulate', walks: 12, maxDepth: 30, maxViolations: 100 })
+    const { generated, actions, violations } = check(model, { strategy, walks: 12, maxDepth: 30, maxViolations: 100 })
     expect(violations.length).toBeGreaterThan(0)
     return { generated, actions, violations }
   }
   const usual = run()
-  setForTest(walkerLifetime, { heapGrowth: 0, stepsPerMeasurement: 0 })
+  setForTest(scratchLifetime, { heapGrowth: 0, statesPerMeasurement: 0, valuesPerState: 0 })
   expect(run()).toEqual(usual)
 })

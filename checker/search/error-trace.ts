@@ -10,6 +10,7 @@ import type { Machine } from '../engine/machine.ts'
 import type { Trace } from '../language/trace.ts'
 import { traceHeaderOf } from '../language/trace-model.ts'
 import { type FailedCall, takeFailedCall } from '../memo/failed-call.ts'
+import type { RecordedWalk } from './findings.ts'
 import type { Progress } from './result.ts'
 import { ProgressTimer, progressOf, type Search, type StateIntArray } from './search.ts'
 import { type SearchProvenance, stateRecord, stepOf } from './traces.ts'
@@ -71,8 +72,14 @@ export function* attachErrorTrace(
   }
 }
 
-/** Gives an error the property `trace`, made from the path that led to it. */
-export function setErrorTrace(error: UserError, { initial, steps, ...header }: Omit<Trace, 'property' | 'kind' | 'message'>): void {
+/** Gives an error the property `trace` if a model function threw it at the end of a walk. `attachErrorTrace` then ignores the error. */
+export function attachWalkTrace(error: unknown, search: Search, provenance: SearchProvenance, { initial, steps }: RecordedWalk): void {
+  if (isHalting() || !isUserError(error) || takeFailedCall(error) === undefined || error.code === 'bad-driver') return
+  const header = traceHeaderOf(search.space.machine.program)
+  setErrorTrace(error, { ...header, ...provenance, initial: stateRecord(search, search.initial.at(initial)), steps })
+}
+
+function setErrorTrace(error: UserError, { initial, steps, ...header }: Omit<Trace, 'property' | 'kind' | 'message'>): void {
   const message = `led to an error: ${error.message}`
   const trace: Trace = { ...header, property: '', kind: 'path', message, endsInError: true, initial, steps }
   // Not enumerable, so that test runners and `console.log` print the error without every step.

@@ -3,7 +3,13 @@
 import type { Space } from '../engine/space.ts'
 import type { StateFinding } from '../engine/state-properties.ts'
 import { deadlockProperty } from '../language/program.ts'
-import type { PropertyKind, Trace } from '../language/trace.ts'
+import type { PropertyKind, Trace, TraceStep } from '../language/trace.ts'
+
+/** The path of a random walk. `initial` is an index into the initial states of the search. */
+export interface RecordedWalk {
+  readonly initial: number
+  readonly steps: readonly TraceStep[]
+}
 
 /** Locates a finding. Exhaustive searches record only the last state, and follow parent pointers from there. */
 export interface PathEnd {
@@ -11,7 +17,7 @@ export interface PathEnd {
   /** The violating step from `state`, for a step property. */
   readonly instance?: number
   /** The whole path, if a random walk found it. */
-  readonly walk?: { readonly initial: number; readonly instances: readonly number[] }
+  readonly walk?: RecordedWalk
   /** The finished trace, if a walk on another thread found it. */
   readonly trace?: Trace
 }

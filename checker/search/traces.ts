@@ -6,7 +6,7 @@ import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
 import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
 import { traceHeaderOf } from '../language/trace-model.ts'
-import type { PathEnd, SearchFinding } from './findings.ts'
+import type { PathEnd, RecordedWalk, SearchFinding } from './findings.ts'
 import type { Search, StateIntArray } from './search.ts'
 
 /** The strategy and seed that produced a trace. */
@@ -15,17 +15,29 @@ export interface SearchProvenance {
   readonly seed: number | null
 }
 
+/** A walk in progress. Its action instances belong to the machine that takes the steps. */
+export interface WalkPath {
+  readonly initial: number
+  readonly instances: number[]
+}
+
+/** Copies a path into a form that stays valid when its machine is discarded. */
+export function recordWalk(walking: Pick<Search, 'space'>, { initial, instances }: WalkPath): RecordedWalk {
+  return { initial, steps: instances.map((instance) => stepOf(walking, instance)) }
+}
+
 export function traceOf(found: SearchFinding, search: Search, parents: StateIntArray | null, provenance: SearchProvenance): Trace {
   if (found.place.trace !== undefined) return found.place.trace
-  const { initial, instances } = pathTo(found.place, search, parents)
+  const { walk } = found.place
+  const { initial, instances } = walk ? { initial: search.initial.at(walk.initial), instances: [] } : pathTo(found.place, search, parents)
   return {
     ...traceHeaderOf(search.space.machine.program),
     ...provenance,
     property: found.property,
     kind: found.kind,
     message: found.part === null ? found.message : `${found.part}: ${found.message}`,
-    initial,
-    steps: instances.map((instance) => stepOf(search, instance)),
+    initial: stateRecord(search, initial),
+    steps: walk?.steps ?? instances.map((instance) => stepOf(search, instance)),
   }
 }
 
@@ -38,9 +50,8 @@ export function firstBoundaryExit(search: Search, parents: StateIntArray | null)
   return pathTo({ state: space.firstPrunedParent, instance: space.instances[at] as number }, search, parents).instances
 }
 
-function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): { initial: Record<string, Json>; instances: number[] } {
+function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): { initial: ArrayLike<number>; instances: number[] } {
   const { space } = search
-  if (place.walk) return { initial: stateRecord(search, search.initial.at(place.walk.initial)), instances: [...place.walk.instances] }
   invariant(parents !== null, 'a search must record either walks or parents')
   const instances = place.instance === undefined ? [] : [place.instance]
   let state = place.state
@@ -48,14 +59,14 @@ function pathTo(place: PathEnd, search: Search, parents: StateIntArray | null): 
     instances.push(space.instanceBetween(parent, state))
     state = parent
   }
-  return { initial: stateRecord(search, space.peek(state)), instances: instances.reverse() }
+  return { initial: space.peek(state).slice(), instances: instances.reverse() }
 }
 
 export function stateRecord({ space: { machine } }: Search, state: ArrayLike<number>): Record<string, Json> {
   return machine.record(state)
 }
 
-export function stepOf({ space: { machine } }: Search, instance: number): TraceStep {
+export function stepOf({ space: { machine } }: Pick<Search, 'space'>, instance: number): TraceStep {
   const { action, args, process } = machine.actions.instances[instance] as { action: number; args: readonly Json[]; process: number | null }
   return { action: machine.program.actions[action]?.name as string, args, process }
 }

@@ -1,7 +1,7 @@
-/** Tests what sets `simulate` apart from the other walks. walks.test.ts and walk-batches.test.ts test what they share. */
+/** Tests `simulate` and scratch machines. walks.test.ts and walk-batches.test.ts test what all walks share. */
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
-import { afterEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
@@ -14,13 +14,11 @@ import { traceOfError } from '../search/error-trace.ts'
 import type { CheckResult } from '../search/result.ts'
 import { randomModel } from '../testing/random-model.ts'
 import { replay } from '../testing/replay.ts'
+import { setForTest } from '../testing/settings.ts'
 import type { CheckOptions } from './check-options.ts'
-import { walkerLifetime } from './simulate.ts'
+import { scratchLifetime } from './scratch.ts'
 
-const usual = { ...walkerLifetime }
-afterEach(() => {
-  Object.assign(walkerLifetime, usual)
-})
+const everyWalk = { heapGrowth: 0, statesPerMeasurement: 0, valuesPerState: 0 }
 
 const simulate = (model: Model, options: CheckOptions = {}): CheckResult => check(model, { strategy: 'simulate', walks: 20, ...options })
 
@@ -43,25 +41,27 @@ function counter(next: (n: number) => number, spec: object = {}): Model {
   })
 }
 
-describe('simulate', () => {
+describe.each(['random', 'pct', 'simulate'] as const)('%s on scratch machines', (strategy) => {
   it('finds only violations that replay, never reports holds, and takes the same walks with a new machine for each', () => {
+    const usual = { ...scratchLifetime }
+    setForTest(scratchLifetime, {})
     let violations = 0
     fc.assert(
       fc.property(randomModel, fc.nat(), ({ model }, seed) => {
         const run = (): CheckResult | string => {
           try {
-            return simulate(model, { seed, walks: 6, maxDepth: 10, maxViolations: 5 })
+            return simulate(model, { strategy, seed, walks: 6, maxDepth: 10, maxViolations: 5 })
           } catch (error) {
             if (isUserError(error)) return error.message
             throw error
           }
         }
-        Object.assign(walkerLifetime, usual)
+        Object.assign(scratchLifetime, usual)
         const result = run()
-        Object.assign(walkerLifetime, { heapGrowth: 0, stepsPerMeasurement: 0 })
+        Object.assign(scratchLifetime, everyWalk)
         const renewed = run()
         if (typeof result === 'string') return void expect(renewed).toBe(result)
-        const measured = ['seconds', 'statesPerSecond', 'modelRuns', 'memoBytes', 'memoryBytes']
+        const measured = ['seconds', 'statesPerSecond', 'modelRuns', 'memoBytes', 'memoryBytes', 'stateBytes', 'bytesPerState', 'slots']
         expect(omit(renewed as CheckResult, measured)).toEqual(omit(result, measured))
         expect(result.verdict).not.toBe('holds')
         for (const { trace, message } of result.violations.filter(({ trace }) => trace.loop === undefined)) {
@@ -69,11 +69,28 @@ describe('simulate', () => {
           violations++
         }
       }),
-      { numRuns: effort(60) },
+      { numRuns: effort(30) },
     )
-    expect(violations).toBeGreaterThan(10)
+    expect(violations).toBeGreaterThan(5)
   })
 
+  it('gives an error in the model the trace of the walk', () => {
+    setForTest(scratchLifetime, everyWalk)
+    const failing = counter((n) => {
+      if (n === 4) throw new Error('overflow')
+      return n + 1
+    })
+    let thrown: unknown
+    try {
+      simulate(failing, { strategy })
+    } catch (error) {
+      thrown = error
+    }
+    expect(traceOfError(thrown)).toMatchObject({ strategy, kind: 'path', endsInError: true, steps: { length: 4 } })
+  })
+})
+
+describe('simulate', () => {
   it('runs one effect per step, however many actions are enabled', () => {
     const ran = new Set<number>()
     const wide = defineModel({
@@ -118,22 +135,8 @@ describe('simulate', () => {
     expect(simulate(bounded)).toMatchObject({ verdict: 'inconclusive', distinct: 60, outside: 20, terminal: 0, depth: 3 })
   })
 
-  it('gives an error in the model the trace of the walk', () => {
-    const failing = counter((n) => {
-      if (n === 4) throw new Error('overflow')
-      return n + 1
-    })
-    let thrown: unknown
-    try {
-      simulate(failing)
-    } catch (error) {
-      thrown = error
-    }
-    expect(traceOfError(thrown)).toMatchObject({ strategy: 'simulate', kind: 'path', endsInError: true, steps: { length: 4 } })
-  })
-
   it('finds a lasso when each walk is a separate sample', () => {
-    walkerLifetime.sampleStates = 1
+    setForTest(scratchLifetime, { sampleStates: 1 })
     const cycling = defineModel({
       name: 'cycling',
       about: '',
@@ -145,7 +148,7 @@ describe('simulate', () => {
   })
 
   it('asks the model to release its values each time it replaces the machine', () => {
-    Object.assign(walkerLifetime, { heapGrowth: 0, stepsPerMeasurement: 0 })
+    setForTest(scratchLifetime, everyWalk)
     let releases = 0
     simulate(
       counter((n) => n + 1, { releaseValues: () => releases++ }),

@@ -1,11 +1,9 @@
 /**
- * The strategy `simulate`: random walks that evaluate only the chosen step and store no visited states. When the heap has grown, the walker
- * is replaced between two walks, so memory does not grow with the number of walks. The replacement changes no walk.
+ * The strategy `simulate`: random walks that evaluate only the chosen step and store no visited states. They run on scratch machines, so
+ * memory does not grow with the number of walks.
  *
  * The machine of the original search takes no steps. It holds only the initial states, the states of findings, and the totals.
  */
-import { getHeapStatistics } from 'node:v8'
-import { isUserError } from '../../core/errors.ts'
 import { recoverLimit } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { StepFailure } from '../engine/step-checks.ts'
@@ -13,33 +11,17 @@ import { deadlockProperty, deadlockText } from '../language/program.ts'
 import { isLiveness } from '../language/properties.ts'
 import type { Trace } from '../language/trace.ts'
 import { findSampledLassos } from '../liveness/sampled.ts'
-import { takeFailedCall } from '../memo/failed-call.ts'
-import { setErrorTrace } from '../search/error-trace.ts'
+import { attachWalkTrace } from '../search/error-trace.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
-import { type SearchProvenance, traceOf } from '../search/traces.ts'
+import { recordWalk, type SearchProvenance, type WalkPath } from '../search/traces.ts'
+import { HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
 import { type SimulatedStep, Walker } from './walker.ts'
 import { batchSize, isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
-/** When a walker is replaced. Tests lower these. */
-export const walkerLifetime: {
-  /** The growth of the heap, in bytes, if no liveness property is checked. */
-  heapGrowth: number
-  /** The number of walks and steps between two measurements of the heap. */
-  stepsPerMeasurement: number
-  /** The number of states among which lassos are sought. The heap is not used here, because the sample must be the same in every run. */
-  sampleStates: number
-} = { heapGrowth: 64 * 2 ** 20, stepsPerMeasurement: 500, sampleStates: 10_000 }
-
 export function simulate(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
   return new Simulator(search, options).run()
-}
-
-/** The current walk, in the IDs of its walker. */
-interface SimulatedPath {
-  readonly initial: number
-  readonly instances: number[]
 }
 
 class Simulator {
@@ -53,10 +35,7 @@ class Simulator {
   #walker: Walker | null = null
   /** The IDs of the initial states in the walker's sample. */
   #sampledInitial: Set<number> = new Set()
-  /** The smallest heap size that was measured during this walker's life, in bytes. */
-  #heapLow: number = Number.POSITIVE_INFINITY
-  /** The value of `#generated` at the last measurement of the heap. */
-  #measuredAt = 0
+  #heap: HeapWatch
   #walks: number
   #generated = 0
   #deepest = 0
@@ -68,6 +47,7 @@ class Simulator {
     this.#options = options
     this.#provenance = { strategy: options.strategy, seed: options.seed }
     this.#hasLiveness = [...search.space.machine.program.properties.values()].some(isLiveness)
+    this.#heap = new HeapWatch(search)
     this.#walks = options.first ?? 0
   }
 
@@ -129,31 +109,28 @@ class Simulator {
     if (this.#walks % batchSize.walks === 0) this.#random = seedBatch(this.#options.seed, this.#walks / batchSize.walks)
     this.#walker ??= new Walker(this.#search)
     const walker = this.#walker
-    const path: SimulatedPath = { initial: this.#random(this.#search.initial.length), instances: [] }
+    const path: WalkPath = { initial: this.#random(this.#search.initial.length), instances: [] }
     try {
       yield* this.#walk(walker, path)
     } catch (error) {
-      if (isUserError(error) && takeFailedCall(error) !== undefined && error.code !== 'bad-driver') {
-        const end = { property: '', kind: 'always', part: null, message: '' } as const
-        setErrorTrace(error, this.#traceOf(walker, path, end))
-      }
+      attachWalkTrace(error, this.#search, this.#provenance, recordWalk(walker.search, path))
       throw error
     }
     if (this.#limit !== null) return
     this.#walks++
-    const isFull = this.#hasLiveness ? walker.search.space.table.size >= walkerLifetime.sampleStates : this.#hasHeapGrown()
+    const sampled = walker.search.space.table.size
+    const isFull = this.#hasLiveness ? sampled >= scratchLifetime.sampleStates : this.#heap.hasGrown(this.#generated)
     if (this.#hasLiveness && !this.#hasEnough) {
       // The early searches find a common violation before the first sample is full.
-      const isEarly = isPowerOfTwo(this.#walks) && this.#generated < walkerLifetime.sampleStates
+      const isEarly = isPowerOfTwo(this.#walks) && this.#generated < scratchLifetime.sampleStates
       if (isFull || isEarly || this.#walks === this.#options.walks) yield* this.#findLassos(walker)
     }
     if (!isFull) return
     this.#discardWalker()
-    const { model, constants } = this.#search.space.machine.program
-    model.spec.releaseValues?.(constants)
+    releaseModelValues(this.#search)
   }
 
-  *#walk(walker: Walker, path: SimulatedPath): Generator<Progress, void, void> {
+  *#walk(walker: Walker, path: WalkPath): Generator<Progress, void, void> {
     const totals = this.#search.space
     const { space, done } = walker.search
     let state: Int32Array = Int32Array.from(this.#search.initial.at(path.initial))
@@ -190,7 +167,7 @@ class Simulator {
    * Appends a step to the path, and returns the step properties that it violates. Returns `null` and leaves the path unchanged if the step
    * leaves the boundary, unless it violates a property that also applies to such steps.
    */
-  #tryStep(walker: Walker, path: SimulatedPath, before: Int32Array, step: SimulatedStep): readonly StepFailure[] | null {
+  #tryStep(walker: Walker, path: WalkPath, before: Int32Array, step: SimulatedStep): readonly StepFailure[] | null {
     const totals = this.#search.space
     const { instance, action, after } = step
     // Append first, so that the trace of an error in the boundary or in a step property includes the step.
@@ -213,7 +190,7 @@ class Simulator {
   }
 
   /** Counts and checks the last state of the path, and returns whether the walk ends there. */
-  #arrive(walker: Walker, path: SimulatedPath, state: Int32Array, failures: readonly StepFailure[]): boolean {
+  #arrive(walker: Walker, path: WalkPath, state: Int32Array, failures: readonly StepFailure[]): boolean {
     const { space, judge, findings } = walker.search
     this.#generated++
     this.#deepest = Math.max(this.#deepest, path.instances.length + 1)
@@ -231,15 +208,11 @@ class Simulator {
     return failures.length > 0 || findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
 
-  /** Records a finding with its finished trace, since the IDs of the path lose their meaning when the walker is discarded. */
-  #report(walker: Walker, path: SimulatedPath, state: Int32Array, found: Omit<SearchFinding, 'depth' | 'place'>): void {
+  /** Records a finding. Its state is copied to the search, where equal states have equal IDs whichever walker found them. */
+  #report(walker: Walker, path: WalkPath, state: Int32Array, found: Omit<SearchFinding, 'depth' | 'place'>): void {
     const { space, findings } = this.#search
     const id = space.addUnchecked(space.machine.encode(walker.machine.record(state)))
-    findings.add({ ...found, depth: path.instances.length + 1, place: { state: id, trace: this.#traceOf(walker, path, found) } })
-  }
-
-  #traceOf(walker: Walker, path: SimulatedPath, found: Omit<SearchFinding, 'depth' | 'place'>): Trace {
-    return traceOf({ ...found, depth: path.instances.length + 1, place: { state: 0, walk: path } }, walker.search, null, this.#provenance)
+    findings.add({ ...found, depth: path.instances.length + 1, place: { state: id, walk: recordWalk(walker.search, path) } })
   }
 
   *#findLassos(walker: Walker): Generator<Progress, void, void> {
@@ -249,19 +222,10 @@ class Simulator {
     this.#limit ??= limit
   }
 
-  /** Growth is measured from the lowest size, because the heap still holds the previous walker until the next garbage collection. */
-  #hasHeapGrown(): boolean {
-    if (this.#generated - this.#measuredAt < walkerLifetime.stepsPerMeasurement) return false
-    this.#measuredAt = this.#generated
-    const { used_heap_size: objects, external_memory: buffers } = getHeapStatistics()
-    this.#heapLow = Math.min(this.#heapLow, objects + buffers)
-    return objects + buffers - this.#heapLow >= Math.min(walkerLifetime.heapGrowth, this.#search.limits.memoryMax / 12)
-  }
-
   #discardWalker(): void {
     this.#search.space.machine.memo.runs += this.#walker?.machine.memo.runs ?? 0
     this.#walker = null
     this.#sampledInitial = new Set()
-    this.#heapLow = Number.POSITIVE_INFINITY
+    this.#heap = new HeapWatch(this.#search)
   }
 }

@@ -5,15 +5,14 @@
  * A walker owns a machine, and with it all interned values, action instances and caches, so discarding the walker frees them. Its choices
  * depend only on the state and the random numbers, never on IDs or on what is cached.
  */
-import { invariant } from '../../core/invariant.ts'
-import { sameJson } from '../../core/json.ts'
 import type { Random } from '../../core/random.ts'
-import { Machine } from '../engine/machine.ts'
+import type { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { StatePropertyChecker } from '../engine/state-properties.ts'
 import type { StepFailure } from '../engine/step-checks.ts'
 import type { RecordedEffect } from '../memo/tracking.ts'
 import type { Search } from '../search/search.ts'
+import { createScratchMachine } from './scratch.ts'
 
 /** A transition that the walker has found to be enabled. */
 export interface SimulatedStep {
@@ -29,15 +28,10 @@ export class Walker {
   readonly #members: readonly number[]
 
   constructor(original: Search) {
-    const { given, memoizes, memo } = original.space.machine
-    const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize: memoizes })
-    const judge = new StatePropertyChecker(machine, memoizes)
+    const machine = createScratchMachine(original)
+    const judge = new StatePropertyChecker(machine, machine.memoizes)
     for (const { property, kind } of original.findings.first.values()) if (kind === 'sometimes') judge.retire(property)
-    // This interns the initial values under the same IDs as in the original machine, so the initial states need no second enumeration.
-    machine.initialStates()
-    const last = original.initial.at(original.initial.length - 1)
-    invariant(sameJson(machine.record(last), original.space.machine.record(last)), 'initial values must have the same IDs in every machine')
-    const { done } = given
+    const { done } = machine.program
     this.machine = machine
     this.search = {
       ...original,
@@ -46,7 +40,6 @@ export class Walker {
       done: done && machine.predicate('done', () => done(machine.view) === true),
     }
     this.#members = machine.actions.groups.flat()
-    machine.adapt()
   }
 
   /**

@@ -6,14 +6,17 @@
 import { recoverLimit } from '../../core/halt.ts'
 import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
-import { outside } from '../engine/space.ts'
+import { outside, type Space } from '../engine/space.ts'
 import { isLiveness } from '../language/properties.ts'
 import type { Strategy, Trace } from '../language/trace.ts'
 import { findSampledLassos } from '../liveness/sampled.ts'
 import type { MissingMember } from '../memo/tracking.ts'
+import { attachWalkTrace } from '../search/error-trace.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Guarantee, Limit, Progress } from '../search/result.ts'
 import { checkDeadlock, type Exploration, ProgressTimer, progressOf, type Search } from '../search/search.ts'
+import { recordWalk, type WalkPath } from '../search/traces.ts'
+import { WalkCursor } from './walk-cursor.ts'
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
@@ -26,6 +29,8 @@ export interface WalkChoice {
 }
 
 export interface Scheduler {
+  /** Whether it reads `takes` and `sends`. Otherwise they are empty, which saves evaluating each effect again. */
+  readonly followsMessages: boolean
   /** Called at the start of each walk. */
   start(): void
   /** Returns the index of the candidate to take. There is at least one. */
@@ -79,7 +84,9 @@ export function* walk(
   const reached: WalkMaxima = { chains: 1, steps: 1, passesMessages: false, hasFallen: false }
   let random = seeded(0)
   let scheduler = schedulerOf(random, reached)
-  const candidatesOf = candidateReader(search)
+  const cursor = new WalkCursor(search)
+  let candidatesOf = candidateReader(cursor.space, scheduler)
+  const how = { strategy: options.strategy, seed: options.seed }
   const terminal = new Set<number>()
   const timer = new ProgressTimer()
   let generated = 0
@@ -91,13 +98,12 @@ export function* walk(
   let lassos: readonly Trace[] = []
   const enough = (): boolean => findings.isWitnessed || findings.violations.length + lassos.length >= limits.maxViolations
 
-  const arrive = (state: number, known: number, depth: number, path: { initial: number; instances: number[] }): boolean => {
+  const arrive = (state: number, known: number, depth: number, path: WalkPath): boolean => {
     generated++
     deepest = Math.max(deepest, depth)
     if (state < known) return false
     const found = judge.check(space.peek(state))
-    if (found.length > 0)
-      findings.addStateFindings(found, depth, { state, walk: { initial: path.initial, instances: [...path.instances] } })
+    if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: recordWalk(cursor, path) })
     return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
   const pause = function* (): Generator<Progress, void, void> {
@@ -111,33 +117,44 @@ export function* walk(
       random = seedBatch(options.seed, walks / batchSize.walks)
       scheduler = schedulerOf(random, reached)
     }
-    const initial = random(search.initial.length)
+    const path: WalkPath = { initial: random(search.initial.length), instances: [] }
+    try {
+      yield* followScheduler(path)
+    } catch (error) {
+      // The search cannot find the way to a state of a scratch machine.
+      if (cursor.isScratch) attachWalkTrace(error, search, how, recordWalk(cursor, path))
+      throw error
+    }
+  }
+  const followScheduler = function* (path: WalkPath): Generator<Progress, void, void> {
     const known = table.size
-    let state = space.add(search.initial.at(initial))
-    if (state === outside) return
+    // `current` is an ID in the cursor's space, and `state` is the ID of the same state in the search.
+    let current = cursor.space.add(search.initial.at(path.initial))
+    if (current === outside) return
+    let state = cursor.store(current)
     initialStates.add(state)
-    const path = { initial, instances: [] as number[] }
     if (arrive(state, known, 1, path)) return
     scheduler.start()
     const seenInWalk = new Set([state])
     while (path.instances.length < options.maxDepth) {
       yield* pause()
       if (limit !== null) return
-      space.load(state)
+      cursor.space.load(current)
       const candidates = candidatesOf()
       const depth = path.instances.length + 1
       if (candidates.length === 0) {
         terminal.add(state)
-        checkDeadlock(search, space.values, depth, { state, walk: { initial, instances: [...path.instances] } })
+        checkDeadlock(search, space.peek(state), depth, { state, walk: recordWalk(cursor, path) })
         return
       }
       const before = table.size
-      const step = takeStep(search, scheduler, candidates)
+      const step = takeStep(cursor.space, scheduler, candidates)
       if (step === null) return
-      scheduler.taken(step.candidate, step.state === state ? 'nowhere' : seenInWalk.has(step.state) ? 'back' : 'on')
-      seenInWalk.add(step.state)
+      const next = cursor.store(step.state)
+      scheduler.taken(step.candidate, next === state ? 'nowhere' : seenInWalk.has(next) ? 'back' : 'on')
+      seenInWalk.add(next)
       path.instances.push(step.candidate.instance)
-      const failed = failuresAt(search, step.candidate.position)
+      const failed = failuresAt(cursor.space, step.candidate.position)
       for (const { property, message } of failed) {
         findings.add({
           property,
@@ -145,16 +162,16 @@ export function* walk(
           part: null,
           message,
           depth: depth + 1,
-          place: { state: step.state, walk: { initial, instances: [...path.instances] } },
+          place: { state: next, walk: recordWalk(cursor, path) },
         })
       }
-      state = step.state
+      current = step.state
+      state = next
       if (arrive(state, before, depth + 1, path) || failed.length > 0) return
     }
   }
 
   const lookForLassos = function* (): Generator<Progress, void, void> {
-    const how = { strategy: options.strategy, seed: options.seed }
     const sampled = yield* findSampledLassos(search, { initial: initialStates, depth: deepest, how })
     lassos = sampled.lassos
     limit ??= sampled.limit
@@ -178,6 +195,7 @@ export function* walk(
       if (walks >= options.walks) limit = 'walks'
       yield* pause()
       if (limit !== null) break
+      if (cursor.moveIfFull(generated)) candidatesOf = candidateReader(cursor.space, scheduler)
       yield* runWalk()
       if (limit === null) walks++
       // Search for lassos after 1, 2, 4, ... walks and after the last, so that the total cost stays proportional to that of the last
@@ -187,6 +205,7 @@ export function* walk(
   } catch (error) {
     limit = recoverLimit(error)
   }
+  cursor.close()
   return {
     limit,
     generated,
@@ -206,7 +225,7 @@ export function* walk(
 
 /** Creates a scheduler that chooses uniformly among the enabled transitions. */
 export function uniformScheduler(random: Random): Scheduler {
-  return { start: () => {}, choose: (candidates) => random(candidates.length), taken: () => {}, guarantee: () => null }
+  return { followsMessages: false, start: () => {}, choose: ({ length }) => random(length), taken: () => {}, guarantee: () => null }
 }
 
 export function isPowerOfTwo(count: number): boolean {
@@ -224,7 +243,7 @@ function foldSeed(seed: number): number {
 }
 
 /** Takes the transition that the scheduler chooses, and asks again if it leaves the boundary. Returns `null` if all do. */
-function takeStep({ space }: Search, scheduler: Scheduler, all: readonly WalkChoice[]): { candidate: WalkChoice; state: number } | null {
+function takeStep(space: Space, scheduler: Scheduler, all: readonly WalkChoice[]): { candidate: WalkChoice; state: number } | null {
   const candidates = [...all]
   while (candidates.length > 0) {
     const index = scheduler.choose(candidates)
@@ -241,18 +260,20 @@ function takeStep({ space }: Search, scheduler: Scheduler, all: readonly WalkCho
   return null
 }
 
-function failuresAt({ space }: Search, position: number): readonly { property: string; message: string }[] {
+function failuresAt(space: Space, position: number): readonly { property: string; message: string }[] {
   const { entries, lists } = space.machine.successors
   return entries.steps.failures[lists.failureAt(position)] ?? []
 }
 
 /** Returns a function that lists the candidates of the current state. It caches them per transition list. */
-function candidateReader({ space }: Search): () => readonly WalkChoice[] {
+function candidateReader(space: Space, { followsMessages }: Scheduler): () => readonly WalkChoice[] {
   const { machine } = space
   const cache = new Map<number, readonly WalkChoice[]>()
+  const needsMessages = followsMessages && machine.program.shape.slots.some(({ slot }) => slot.kind === 'accumulator')
   const describe = (list: number): readonly WalkChoice[] =>
     machine.successors.lists.positions(list).map((position) => {
       const instance = machine.successors.lists.instanceAt(position)
+      if (!needsMessages) return { position, instance, takes: noMessages, sends: noMessages }
       const { operations } = machine.actions.outcome(instance, space.values)
       const [takes, sends]: [string[], string[]] = [[], []]
       for (const [slot, id] of operations) {
@@ -276,6 +297,8 @@ function candidateReader({ space }: Search): () => readonly WalkChoice[] {
     return candidates
   }
 }
+
+const noMessages: readonly string[] = []
 
 function messageKey(slot: number, argument: unknown): string {
   return argument === null ? `${slot}` : `${slot} ${JSON.stringify(argument)}`

@@ -1,0 +1,75 @@
+import { Space } from '../engine/space.ts'
+import type { Search } from '../search/search.ts'
+import { createScratchMachine, HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
+
+/**
+ * The space in which `random` and `pct` compute successors. At first it is that of the search. Listing the successors of a state interns
+ * the values of all of them, although a walk visits only one. If those values fill the heap, the cursor moves to scratch machines, and
+ * copies only the visited states to the search.
+ */
+export class WalkCursor {
+  space: Space
+  readonly #search: Search
+  #heap: HeapWatch
+  /** By family and value ID in the scratch machine, the ID in the machine of the search. */
+  #copies: Map<number, number>[] = []
+
+  constructor(search: Search) {
+    this.#search = search
+    this.space = search.space
+    // The first move waits longer, because the values of unvisited successors are missing from `slots` after it.
+    this.#heap = new HeapWatch(search, 4)
+  }
+
+  get isScratch(): boolean {
+    return this.space !== this.#search.space
+  }
+
+  /** Adds a state of `space` to the visited set of the search, and returns its ID there. */
+  store(state: number): number {
+    if (!this.isScratch) return state
+    const from = this.space.machine.values
+    const { space } = this.#search
+    const copy = (id: number, slot: number): number => {
+      const copies = this.#copies[from.familyOf[slot] as number] as Map<number, number>
+      const copied = copies.get(id) ?? space.machine.values.intern(slot, from.valueOf(slot, id))
+      copies.set(id, copied)
+      return copied
+    }
+    return space.addUnchecked(this.space.peek(state).map(copy))
+  }
+
+  /**
+   * Moves to a new scratch machine if the heap has grown, and returns whether it did. Call it only between walks.
+   * @param generated the number of states visited so far
+   */
+  moveIfFull(generated: number): boolean {
+    if (!this.#heap.hasGrown(generated) || !(this.isScratch || this.#isWasteful())) return false
+    this.close()
+    releaseModelValues(this.#search)
+    this.space = new Space(createScratchMachine(this.#search), this.#search.limits.reserve)
+    this.#copies = this.space.machine.values.families.map(() => new Map())
+    this.#heap = new HeapWatch(this.#search)
+    return true
+  }
+
+  /** Adds the statistics of the scratch machine to those of the search, and discards it. */
+  close(): void {
+    if (!this.isScratch) return
+    const { enabled, taken, prunedCount, machine } = this.space
+    const { space } = this.#search
+    this.space = space
+    space.prunedCount += prunedCount
+    for (const [action, count] of enabled.entries()) space.enabled[action] = (space.enabled[action] as number) + count
+    for (const [action, count] of taken.entries()) space.taken[action] = (space.taken[action] as number) + count
+    for (const action of machine.successors.entries.effectiveActions) space.machine.successors.entries.effectiveActions.add(action)
+    const { missing } = space.machine.memo.tracker
+    for (const [name, member] of machine.memo.tracker.missing) if (!missing.has(name)) missing.set(name, member)
+    space.machine.memo.runs += machine.memo.runs
+  }
+
+  #isWasteful(): boolean {
+    const values = this.space.machine.values.sizes().reduce((sum, size) => sum + size, 0)
+    return values > scratchLifetime.valuesPerState * this.space.table.size
+  }
+}
