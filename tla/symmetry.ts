@@ -8,10 +8,12 @@ import { expandDefinition } from './semantics/calls.ts'
 import { tryEvaluate } from './semantics/code.ts'
 import type { Compiler } from './semantics/expressions.ts'
 import type { Formula } from './semantics/scope.ts'
+import type { SlotContent } from './semantics/slot-codecs.ts'
 import { findOrderDependence, splitNextByAction } from './semantics/static-symmetry.ts'
 import type { Cells, Storage, Stored } from './semantics/store.ts'
 import { type ModelValuePermutation, PermutationGroup } from './semantics/symmetry.ts'
 import { TieDetector } from './semantics/ties.ts'
+import { createTermEncoder } from './semantics/value-terms.ts'
 import type { Subaction } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import { materialize } from './values/operators.ts'
@@ -61,12 +63,24 @@ export class DeclaredSymmetry {
     const members = new Map([...numbers].map(([member, number]) => [number, member]))
     const memberAt = (number: number): ModelValue => members.get(number) as ModelValue
     const permute = (to: Renaming) => group.permutation((member) => memberAt(to(numbers.get(member) as number))).apply
+    const toRenaming =
+      ({ apply }: ModelValuePermutation): Renaming =>
+      (number) =>
+        numbers.get(apply(memberAt(number)) as ModelValue) as number
     const rename = (_: number, held: Json, to: Renaming): Json => storage.permute(held as Stored, permute(to))
     return {
       ids: group.factors?.map((factor) => factor.map(numberOf)) ?? [],
       nameOf: (number) => memberAt(number).name,
       remedy,
-      ofValues: this.#describeOnValues(specification, group),
+      ofValues: {
+        ...this.#describeOnValues(specification, group),
+        listGroup: (max) => group.list(max)?.map(toRenaming) ?? null,
+        permuteDecoded: (to) => {
+          const after = permute(to)
+          return (content) => storage.permuteDecoded(content as SlotContent, after)
+        },
+        createEncoder: (terms) => createTermEncoder(terms, numbers) as (value: unknown) => number,
+      },
       slot: (slot, to) => storage.permutedSlot(slot, permute(to), remedy),
       value: rename,
       element: rename,
@@ -80,7 +94,10 @@ export class DeclaredSymmetry {
     return level === 0 ? PermutationGroup.generatedBy(materialize(run()), this.#ties.isMovable) : null
   }
 
-  #describeOnValues(specification: SymmetricSpecification, group: PermutationGroup): ValueSymmetry {
+  #describeOnValues(
+    specification: SymmetricSpecification,
+    group: PermutationGroup,
+  ): Omit<ValueSymmetry, 'listGroup' | 'permuteDecoded' | 'createEncoder'> {
     const { configuration, storage, isTrusted, inState } = specification
     const compiler = this.#compiler
     const onStates = ({ description, apply }: ModelValuePermutation): ValuePermutation => ({
@@ -103,7 +120,6 @@ export class DeclaredSymmetry {
       isTrusted,
       isProduct: group.factors !== null,
       generators: group.generators.map(onStates),
-      listGroup: (max) => group.list(max)?.map(onStates) ?? null,
       components: components.map(inState),
       watch: (subject) => {
         const choices = findOrderDependence(compiler, formulasOf(subject), isFixed)

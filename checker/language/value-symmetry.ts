@@ -15,6 +15,21 @@ export type SymmetrySubject =
   | { readonly kind: 'action' | 'property'; readonly name: string }
   | { readonly kind: 'done' | 'boundary' | 'view' }
 
+/** Builds terms: non-negative integers that are equal exactly if they denote the same structure. */
+export interface TermBuilder {
+  /** Returns a term that no permutation moves. Keys are compared by identity. */
+  atom(key: unknown): number
+  process(id: number): number
+  tuple(members: readonly number[]): number
+  /** The members must be distinct. */
+  set(members: readonly number[]): number
+  /** Returns whether a term contains no process. */
+  isFixed(term: number): boolean
+}
+
+/** A permutation of process IDs. */
+type ProcessMap = (id: number) => number
+
 export interface ValueSymmetry {
   /** Whether the user has asked to skip the verification. */
   readonly isTrusted: boolean
@@ -23,7 +38,11 @@ export interface ValueSymmetry {
   /** Permutations whose products form the group. */
   readonly generators: readonly ValuePermutation[]
   /** Returns the whole group, or `null` if it has more than `max` permutations. */
-  listGroup(max: number): readonly ValuePermutation[] | null
+  listGroup(max: number): readonly ProcessMap[] | null
+  /** Returns a function that applies a permutation to the decoded value of a slot. */
+  permuteDecoded(to: ProcessMap): (value: unknown) => unknown
+  /** Returns an injective function from components and the decoded values of slots to terms. It commutes with the permutations. */
+  createEncoder(terms: TermBuilder): (value: unknown) => number
   /** The values that identify a state: the components of the VIEW if there is one, and otherwise the variables. */
   readonly components: readonly ((s: StateObject) => unknown)[]
   /**

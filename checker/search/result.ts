@@ -90,7 +90,7 @@ export interface CheckResult {
   /** The number of states that the boundary pruned, duplicates included. */
   readonly outside: number
   readonly walks: number | null
-  /** The number of threads used. Only large breadth-first searches without reduction, and long runs of walks, use more than one. */
+  /** The number of threads used. Only large breadth-first searches without a VIEW, and long runs of walks, use more than one. */
   readonly workers: number
   readonly seconds: number
   readonly statesPerSecond: number

@@ -12,6 +12,7 @@ import {
   type TlaValue,
   textOf,
 } from '../values/value.ts'
+import { uncheckedSetOf } from './slot-codecs.ts'
 
 type MovableTest = (value: TlaValue) => boolean
 
@@ -38,7 +39,7 @@ export class ModelValuePermutation {
     let image = this.#cache.get(value)
     if (image !== undefined) return image
     if (value instanceof ModelValue || !this.#isMovable(value)) return value
-    image = value instanceof ListedSet ? setOf(value.elements.map(this.apply)) : this.#applyToFunction(value)
+    image = value instanceof ListedSet ? uncheckedSetOf(value.elements.map(this.apply)) : this.#applyToFunction(value)
     this.#cache.set(value, image)
     return image
   }

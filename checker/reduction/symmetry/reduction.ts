@@ -4,21 +4,22 @@ import { badModel, badOption, isUserError } from '../../../core/errors.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { Space } from '../../engine/space.ts'
 import type { Symmetry } from '../../language/symmetry.ts'
-import type { ValueSymmetry } from '../../language/value-symmetry.ts'
 import type { Canonicalizer, CanonicalSet } from '../../store/canonical-set.ts'
 import { createCanonicalSet } from '../../store/disk-canonical-set.ts'
 import type { ExternalStateLog } from '../../store/disk-set.ts'
 import type { FingerprintIndex } from '../../store/fingerprint-index.ts'
 import type { StateLayout } from '../../store/layout.ts'
 import type { VisitedSet } from '../../store/visited-set.ts'
-import { ViewCanonicalizer } from '../view.ts'
+import { ImageTerms } from './image-terms.ts'
 import { PermutationImages } from './images.ts'
 import { OrbitCheck } from './orbit-check.ts'
+import { listSlotComponents, listViewComponents } from './orbit-components.ts'
 import { OrbitCanonicalizer } from './orbits.ts'
 import { permuteBySlots, permuteByValues, type StatePermutation } from './state-images.ts'
 import { SymmetryCheck, type SymmetryVerifier } from './symmetry-check.ts'
 import { blameSymmetry } from './symmetry-error.ts'
 import { Transpositions, tuning } from './transpositions.ts'
+import { ValueCanonicalizer } from './value-canonicalizer.ts'
 
 /** See `CheckResult.symmetry`. */
 interface OrbitCounts {
@@ -34,6 +35,7 @@ export class SymmetryReduction {
   readonly #symmetry: Symmetry
   readonly #generators: readonly StatePermutation[]
   readonly #createCanonicalizer: (layout: StateLayout) => Canonicalizer
+  readonly #byValues: ValueCanonicalizer | null
   /** `null` if the model is symmetric by construction, or is trusted to be. */
   readonly #check: SymmetryVerifier | null
   /** Present for every symmetry of values, even if it is not used for verification. */
@@ -60,11 +62,9 @@ export class SymmetryReduction {
     const generators = transpositions ? permuteBySlots(transpositions) : permuteByValues(machine, ofValues?.generators ?? [])
     this.#generators = generators
     const bySlots = machine.program.alikeBy === null ? transpositions : null
-    if (bySlots !== null) this.#createCanonicalizer = (layout) => new OrbitCanonicalizer(bySlots, machine.values, layout.wider())
-    else {
-      const byValues = canonicalizeByValues(space, ofValues)
-      this.#createCanonicalizer = () => byValues
-    }
+    const byValues = canonicalizeByValues(space, symmetry, bySlots !== null)
+    this.#byValues = byValues
+    this.#createCanonicalizer = (layout) => byValues ?? new OrbitCanonicalizer(bySlots as Transpositions, machine.values, layout.wider())
 
     if (ofValues === undefined) {
       this.#orbitCheck = null
@@ -79,9 +79,9 @@ export class SymmetryReduction {
     this.orbits = images && { images, check: this.#check, createVisitedSet: (...args) => this.createVisitedSet(...args) }
   }
 
-  /** Memory used by the run-time symmetry check. */
+  /** Memory used by the run-time symmetry check and for the images of values. */
   get bytes(): number {
-    return this.#check?.bytes ?? 0
+    return (this.#check?.bytes ?? 0) + (this.#byValues?.bytes ?? 0)
   }
 
   get isTrusted(): boolean {
@@ -172,16 +172,26 @@ function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositi
   }
 }
 
-function canonicalizeByValues({ machine, boundary }: Space, symmetry: ValueSymmetry | undefined): Canonicalizer {
-  const view = machine.program.alikeBy
-  const name = view?.name ?? 'the state'
-  if (symmetry === undefined) throw badOption(`symmetry cannot be combined with ${name}; check without symmetry`)
-  const group = symmetry.listGroup(tuning.othersMax)
+/**
+ * Returns `null` if sorting the processes is the better method, or the only one.
+ * @param isBySlots whether the slots identify a state, and every permutation maps slots to slots
+ */
+function canonicalizeByValues({ machine, boundary }: Space, symmetry: Symmetry, isBySlots: boolean): ValueCanonicalizer | null {
+  const { ofValues } = symmetry
+  const name = machine.program.alikeBy?.name ?? 'the state'
+  const group = ofValues?.listGroup(isBySlots ? tuning.hashedMax : tuning.othersMax) ?? null
+  if (group === null && isBySlots) return null
+  if (ofValues === undefined) throw badOption(`symmetry cannot be combined with ${name}; check without symmetry`)
   if (group === null)
     throw badOption(
       `symmetry: there are more than ${tuning.othersMax.toLocaleString('en')} permutations, too many to apply to ${name}; check fewer processes, or check without symmetry`,
     )
-  return new ViewCanonicalizer(machine, view && boundary, { name, parts: symmetry.components }, group)
+  const terms = new ImageTerms(group)
+  const encode = ofValues.createEncoder(terms)
+  const components = isBySlots
+    ? listSlotComponents(machine, symmetry, group, encode)
+    : listViewComponents(machine, boundary, ofValues, group.length, terms, encode)
+  return new ValueCanonicalizer(terms, components)
 }
 
 /** The parts of a symmetry reduction that a WebAssembly set needs. */

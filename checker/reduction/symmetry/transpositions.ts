@@ -15,6 +15,8 @@ export interface Transposition {
   /** For each slot, the images of its value IDs. `elements` does the same for the argument IDs of collection elements. */
   readonly values: readonly ValueIdMap[]
   readonly elements: readonly ValueIdMap[]
+  /** For a symmetry of values, the effect on decoded values, which need no conversion to plain data. */
+  readonly onDecoded: ((value: unknown) => unknown) | null
 }
 
 /** A growable map from small non-negative integers to non-negative integers. */
@@ -58,8 +60,15 @@ export class Transpositions {
     const key = `${one} ${other}`
     const cached = this.#cache.get(key)
     if (cached !== undefined) return cached
-    const slots = Int32Array.from(this.#values.familyOf, (_, slot) => this.symmetry.slot(slot, (id) => transpose({ one, other }, id)))
-    const created = { one, other, slots, values: ValueIdMap.bySlot(this.#values), elements: ValueIdMap.bySlot(this.#values) }
+    const to = (id: number): number => transpose({ one, other }, id)
+    const created = {
+      one,
+      other,
+      slots: Int32Array.from(this.#values.familyOf, (_, slot) => this.symmetry.slot(slot, to)),
+      values: ValueIdMap.bySlot(this.#values),
+      elements: ValueIdMap.bySlot(this.#values),
+      onDecoded: this.symmetry.ofValues?.permuteDecoded(to) ?? null,
+    }
     this.#cache.set(key, created)
     return created
   }
@@ -109,7 +118,7 @@ export class Transpositions {
   #findValue(transposition: Transposition, slot: number, value: number): number {
     const targetSlot = transposition.slots[slot] as number
     const after = this.#rename(transposition, slot, value)
-    if (this.#rename(transposition, targetSlot, after) !== value) {
+    if (transposition.onDecoded === null && this.#rename(transposition, targetSlot, after) !== value) {
       const [before, name] = [JSON.stringify(this.#values.valueOf(slot, value)), this.#values.nameOf(slot)]
       throw badModel(
         `symmetry: ${name} can be ${before}, which is not restored by swapping ${this.namesOf(transposition)} twice; use 'ids' for lists in ascending order and 'id' for all others`,
@@ -121,11 +130,13 @@ export class Transpositions {
   }
 
   #rename(transposition: Transposition, slot: number, value: number): number {
+    const targetSlot = transposition.slots[slot] as number
+    if (transposition.onDecoded !== null)
+      return this.#values.internDecoded(targetSlot, transposition.onDecoded(this.#values.decoded(slot, value)))
     // The image may be a new value, for which the state layout needs room.
     this.#values.fresh = true
     const before = this.#values.valueOf(slot, value)
     const order = this.symmetry.collection(slot)
-    const targetSlot = transposition.slots[slot] as number
     if (order === null)
       return this.#values.intern(
         targetSlot,
@@ -139,13 +150,15 @@ export class Transpositions {
 }
 
 /** Limits of symmetry reduction. Tests lower them. */
-export const tuning: { othersMax: number; statesAlone: number; imagesMax: number } = {
+export const tuning: { othersMax: number; statesAlone: number; imagesMax: number; hashedMax: number } = {
   /** The maximum number of images examined for one state. This many take seconds, during which the search cannot be interrupted. */
   othersMax: 100_000,
   /** The number of states after which read sets are considered stable, and parts with equal ones are merged. */
   statesAlone: 200,
   /** The maximum number of permutations for the WebAssembly search, which tries each one on every state. */
   imagesMax: 144,
+  /** The maximum number of permutations that are all tried on a state of values. From six processes on, sorting them is faster. */
+  hashedMax: 719,
 }
 
 /** @throws SymmetryError if `imageCount` exceeds `tuning.othersMax` */
