@@ -30,9 +30,14 @@ export class WalkCursor {
     if (!this.isScratch) return state
     const from = this.space.machine.values
     const { space } = this.#search
+    const { values: to, program } = space.machine
+    const intern = (id: number, slot: number): number =>
+      program.shape.slots[slot]?.slot.codec === undefined
+        ? to.intern(slot, from.valueOf(slot, id))
+        : to.internDecoded(slot, from.decoded(slot, id))
     const copy = (id: number, slot: number): number => {
       const copies = this.#copies[from.familyOf[slot] as number] as Map<number, number>
-      const copied = copies.get(id) ?? space.machine.values.intern(slot, from.valueOf(slot, id))
+      const copied = copies.get(id) ?? intern(id, slot)
       copies.set(id, copied)
       return copied
     }
