@@ -8,9 +8,10 @@ import { expandDefinition } from './semantics/calls.ts'
 import { tryEvaluate } from './semantics/code.ts'
 import type { Compiler } from './semantics/expressions.ts'
 import type { Formula } from './semantics/scope.ts'
+import { VectorSlots } from './semantics/slot-access.ts'
 import type { SlotContent } from './semantics/slot-codecs.ts'
 import { findOrderDependence, splitNextByAction } from './semantics/static-symmetry.ts'
-import type { Cells, Storage, Stored } from './semantics/store.ts'
+import { type Cells, type Storage, type Stored, StoredState } from './semantics/store.ts'
 import { type ModelValuePermutation, PermutationGroup } from './semantics/symmetry.ts'
 import { TieDetector } from './semantics/ties.ts'
 import { createTermEncoder } from './semantics/value-terms.ts'
@@ -103,7 +104,18 @@ export class DeclaredSymmetry {
     const onStates = ({ description, apply }: ModelValuePermutation): ValuePermutation => ({
       description,
       apply,
-      applyToState: (state) => storage.permuteState(state, apply),
+      onVectors: (values) => {
+        const slots = new VectorSlots(values)
+        return (state, sink) => {
+          slots.load(state)
+          slots.discardWrites()
+          const variables = new StoredState(storage, slots, null)
+          const image = compiler.machine.names.map((_, variable) => ({ value: apply(variables.whole(variable)) }))
+          storage.write(slots, image)
+          slots.endSuccessor()
+          slots.flush(sink)
+        }
+      },
     })
     const componentsOf = (formula: Formula): (() => TlaValue)[] => {
       const { body, ...inside } = expandDefinition(compiler, formula)

@@ -1,13 +1,13 @@
 /** Symmetries that are defined on values instead of slots, as TLC's SYMMETRY is. Values are interned, so equal ones are identical. */
-import type { Json } from '../../core/json.ts'
+import type { DirectMember, ValueIds } from './direct-evaluator.ts'
 import type { StateObject } from './state.ts'
 
 export interface ValuePermutation {
   /** Completes "when ..." in a message, as in "a and b are swapped". */
   readonly description: string
   apply(value: unknown): unknown
-  /** Permutes a whole state, given and returned as the values of its slots by name. */
-  applyToState(state: Readonly<Record<string, Json>>): Record<string, Json>
+  /** Returns a function that emits the image of a state as its only successor. The permutation need not map slots to slots. */
+  onVectors(values: ValueIds): DirectMember
 }
 
 /** A function of a model whose symmetry can be verified separately. */

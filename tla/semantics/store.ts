@@ -137,19 +137,6 @@ export class Storage {
     return content instanceof UnsplitValue ? UnsplitValue.of(after(content.value), content.depth) : after(content)
   }
 
-  /** Applies a permutation of model values to a state in which sets are arrays. The layout need not be symmetric. */
-  permuteState(state: Cells, after: (value: TlaValue) => TlaValue): Record<string, Json> {
-    const variables = this.of(state)
-    const image: Record<string, Json> = Object.create(null) as Record<string, Json>
-    const slots = this.slotsOf(image)
-    for (const [variable, { name, part, isSet }] of this.layouts.entries()) {
-      const value = after(variables.whole(variable))
-      if (isSet) image[name] = requireSet(value).elements.map(encodeContent)
-      else putPart(slots, part, value)
-    }
-    return image
-  }
-
   /** Returns the outermost split functions that are stored whole in any of `states`, with their value in each state. */
   joined(states: readonly Cells[]): readonly JoinedSlots[] {
     const within = (part: VariablePart): readonly JoinedSlots[] => {

@@ -1,4 +1,5 @@
 import type { Machine } from '../../engine/machine.ts'
+import type { DirectMember } from '../../language/direct-evaluator.ts'
 import type { ValuePermutation } from '../../language/value-symmetry.ts'
 import { requireSmallOrbit, type Transpositions } from './transpositions.ts'
 
@@ -31,10 +32,27 @@ export function permuteBySlots(transpositions: Transpositions): StatePermutation
 
 /** Permutes states by decoding them. This is slower, but does not need the permutations to map slots to slots. */
 export function permuteByValues(machine: Machine, generators: readonly ValuePermutation[]): StatePermutation[] {
-  return generators.map((generator) => ({
-    description: generator.description,
-    apply: (state) => machine.encode(generator.applyToState(machine.record(state))),
-  }))
+  return generators.map(({ description, onVectors }) => {
+    const permute = onVectors(machine.values)
+    return { description, apply: (state) => collectSuccessors(permute, state)[0] as Int32Array }
+  })
+}
+
+/** Returns the states that a function of a front end emits, each in a new array. */
+export function collectSuccessors(member: DirectMember, state: Int32Array): Int32Array[] {
+  const successors: Int32Array[] = []
+  let next: Int32Array | null = null
+  member(state, {
+    write: (slot, id) => {
+      next ??= state.slice()
+      next[slot] = id
+    },
+    emit: () => {
+      successors.push(next ?? state.slice())
+      next = null
+    },
+  })
+  return successors
 }
 
 /** Returns a spanning tree of the orbit of a state, in breadth-first order: one edge for each other state of the orbit. */
