@@ -5,7 +5,7 @@
  * it names. If it later changes its domain, each of its slots holds the whole function as an `UnsplitValue`. A set variable with a known
  * range becomes a set slot.
  */
-import type { Json, Slot } from '../../checker/index.ts'
+import type { Slot } from '../../checker/index.ts'
 import { slotAccessKey } from '../../checker/language/codecs.ts'
 import type { JoinedSlots } from '../../checker/language/model.ts'
 import { anyOf, cell, type SlotAccess, set, setAmong } from '../../checker/language/slots.ts'
