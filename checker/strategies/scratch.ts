@@ -3,6 +3,7 @@
  * evaluate the model on a second machine, and replace it between two walks when the heap has grown. The replacement changes no walk.
  */
 import { getHeapStatistics } from 'node:v8'
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { Machine } from '../engine/machine.ts'
@@ -35,6 +36,7 @@ export function createScratchMachine({ space, initial }: Search): Machine {
 /** Frees what the model's front end has kept for discarded machines. */
 export function releaseModelValues({ space }: Search): void {
   const { model, constants } = space.machine.program
+  cacheUsage.generation++
   model.spec.releaseValues?.(constants)
 }
 

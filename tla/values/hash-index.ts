@@ -37,8 +37,16 @@ export class ValueHashIndex<T> {
    */
   weaken(): void {
     const weak = new ValueHashIndex<WeakRef<T & object>>()
-    if (this.#weak !== null) this.#weak.#forEach((hash, reference) => reference.deref() !== undefined && weak.add(hash, reference))
-    this.#forEach((hash, value) => weak.add(hash, new WeakRef(value as T & object)))
+    const hashes: number[] = []
+    const keep = (hash: number, reference: WeakRef<T & object>): void => {
+      hashes.push(hash)
+      weak.#values.push(reference)
+    }
+    if (this.#weak !== null) this.#weak.#forEach((hash, reference) => reference.deref() !== undefined && keep(hash, reference))
+    this.#forEach((hash, value) => keep(hash, new WeakRef(value as T & object)))
+    // The hashes are in table order, and would form long clusters in a table that was still growing.
+    weak.#index = new Int32Array(2 ** Math.ceil(Math.log2(4 * hashes.length + 4)))
+    for (const [i, hash] of hashes.entries()) weak.#insert(hash, i + 1)
     this.#weak = weak
     this.#values = []
     this.#index = new Int32Array(2 ** 10)
