@@ -422,7 +422,7 @@ function exploreWith(model: Model, set: Setting, maxStates: number): ExploredSta
   const instance = program(model)
   const machine = new Machine(instance, { checkPurity: true, memoize: true })
   const space = new Space(machine, () => {})
-  const judge = new StatePropertyChecker(machine, true)
+  const judge = new StatePropertyChecker(machine)
   const initial = machine.initialStates()
   for (const _ of initial.search());
   const findings = new Findings(1, (property) => judge.retire(property), { space })

@@ -1,13 +1,14 @@
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
+import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
 import type { SlotAccess } from '../language/slots.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
-import { Trie } from '../memo/trie.ts'
 import type { SlotValues } from './slot-values.ts'
 import type { StepFailure } from './step-checks.ts'
 
@@ -28,9 +29,9 @@ export class ActionPropertyChecker {
   readonly #pair: Int32Array
   /** Caches, per probe, whether it compares the same path of the same slot before and after the step. */
   readonly #comparesSamePath: boolean[] = []
-  readonly #memoize: (label: string, check: StepProperty['check']) => MemoizedFunction<Judgement>
+  readonly #memoize: (label: string, check: StepProperty['check'], kind: 'step' | 'eventually') => MemoizedFunction<Judgement>
 
-  constructor(program: Program, memo: MemoContext, values: SlotValues) {
+  constructor(program: Program, memo: MemoContext, values: SlotValues, evaluator: DirectEvaluator | null) {
     const { slots } = program.shape
     const count = slots.length
     this.#slots = count
@@ -58,24 +59,32 @@ export class ActionPropertyChecker {
       ...pairValues,
     })
     const tracker = new Tracker(pairValues, this.#probes, memo.tracker.missing, count)
-    const pairContext: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, runs: 0 }
+    const direct = memo.direct && createDirectAccess(pairValues, tracker, count)
+    const pairContext: MemoContext = { ...memo, probes: this.#probes, tracker, direct, runs: 0 }
     const afterAccess = shiftAccess(tracker, count)
-    this.#memoize = (label, check) => {
+    const [before, after] = [this.#pair.subarray(0, count), this.#pair.subarray(count)]
+    this.#memoize = (label, check, kind) => {
       const run = (): Judgement => {
         memo.runs++
-        return requireJudgement(check(...program.shape.buildStep(tracker, afterAccess, tracker.isUnchanged)), 'step')
+        const states =
+          direct !== null && pairContext.isDirect
+            ? direct.statesOfStep(program.shape)
+            : program.shape.buildStep(tracker, afterAccess, tracker.isUnchanged)
+        return requireJudgement(check(states[0], states[1]), kind)
       }
-      return new MemoizedFunction(pairContext, new MemoPolicy(true), nameModelFunction(label, program), run, Object.is)
+      const predicate = evaluator?.stepPredicate(check)
+      const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate: predicate ? () => predicate(before, after) : null }
+      return new MemoizedFunction(pairContext, new MemoPolicy(true), nameModelFunction(label, program), run, Object.is, route)
     }
     this.#checks = [...program.properties].flatMap(([property, definition]) => {
       if (definition.kind !== 'step' || definition.slot !== null) return []
-      return [{ property, sentence: definition.sentence, judgement: this.#memoize(`property ${property}`, definition.check) }]
+      return [{ property, sentence: definition.sentence, judgement: this.#memoize(`property ${property}`, definition.check, 'step') }]
     })
   }
 
   /** Returns a memoized version of a two-state predicate. `label` names it in error messages. */
   memoizePredicate(label: string, check: StepProperty['check']): (before: Int32Array, after: Int32Array) => boolean {
-    const judgement = this.#memoize(label, (before, after) => requireJudgement(check(before, after), 'eventually'))
+    const judgement = this.#memoize(label, check, 'eventually')
     return (before, after) => {
       this.#pair.set(before)
       this.#pair.set(after, this.#slots)
@@ -90,17 +99,19 @@ export class ActionPropertyChecker {
   /**
    * Returns the action properties that a step violates.
    * @param changes the new value of each slot that the step changes
-   * @param reads receives the slots that the result depends on
+   * @param reads receives the slots that the result depends on, unless it is `null`
    */
-  check(before: Int32Array, changes: readonly (readonly [slot: number, value: number])[], reads: number[]): StepFailure[] {
+  check(before: Int32Array, changes: readonly (readonly [slot: number, value: number])[], reads: number[] | null): StepFailure[] {
     this.#pair.set(before)
     this.#pair.set(before, this.#slots)
     for (const [slot, value] of changes) this.#pair[this.#slots + slot] = value
     const probesRead: number[] = []
-    const failed = this.#checks.flatMap(({ property, sentence, judgement }) => {
-      const result = judgement.call(this.#pair, probesRead)
-      return result === true ? [] : [{ property, message: violationMessage(result, sentence) }]
-    })
+    const failed: StepFailure[] = []
+    for (const { property, sentence, judgement } of this.#checks) {
+      const result = judgement.call(this.#pair, reads && probesRead)
+      if (result !== true) failed.push({ property, message: violationMessage(result, sentence) })
+    }
+    if (reads === null) return failed
     for (const slot of this.#probes.slotsOf(probesRead.filter((probe) => !this.#isAlwaysEqual(probe)))) reads.push(slot % this.#slots)
     return failed
   }

@@ -21,9 +21,10 @@ export class Boundary {
     // Callers disable the boundary by setting `program.boundary` to null, which leaves `keeps` set, so check both.
     if (boundary === null || keeps === null) return null
     const { inside, unless } = keeps
+    const evaluate = machine.evaluator?.boundary ?? null
     return new Boundary(
-      machine.predicate('boundary', () => inside(machine.view)),
-      unless.size === 0 ? null : new StatePropertyChecker(machine, machine.memoizes, unless),
+      machine.predicate('boundary', () => inside(machine.view), evaluate && ((state) => evaluate(state) === true)),
+      unless.size === 0 ? null : new StatePropertyChecker(machine, unless),
     )
   }
 
@@ -45,7 +46,7 @@ export class Boundary {
     if (this.#inside.call(state, reads)) return true
     if (this.#outsideChecker === null) return false
     const verdict = this.#outsideChecker.verdict(state)
-    reads.push(...verdict.reads)
+    reads.push(...(verdict.reads ?? state.keys()))
     return verdict.findings.length > 0
   }
 }

@@ -43,6 +43,7 @@ export class EntryBuilder {
   readonly actionProperties: ActionPropertyChecker
   /** The actions that have, or may have, changed a state. Writes to unread slots count, since they are not compared with the old value. */
   readonly effectiveActions: Set<number> = new Set()
+  readonly hasStepProperties: boolean
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   /** Caches of the probes that test whether a slot changes, by slot and value and by slot and operation. */
@@ -54,7 +55,8 @@ export class EntryBuilder {
     this.#actions = actions
     const { program, memo, values } = runtime
     this.steps = new StepPropertyChecker(program, memo, values)
-    this.actionProperties = new ActionPropertyChecker(program, memo, values)
+    this.actionProperties = new ActionPropertyChecker(program, memo, values, runtime.evaluator)
+    this.hasStepProperties = [...program.properties.values()].some(({ kind }) => kind === 'step')
   }
 
   /**

@@ -21,7 +21,7 @@ export interface SuccessorEntry {
 /**
  * Stores successor lists in one flat array. A list or entry is identified by its offset in `data`.
  *
- *     list:  end offset, hit count, read set ID, bitset of enabled actions, entries
+ *     list:  end offset, hit count, read set ID or -1 if the list is temporary, bitset of enabled actions, entries
  *     entry: instance, outcome, failure index or -1,
  *            write count, (slot, value ID)...,
  *            operation count, (slot, operation ID)...
@@ -48,15 +48,24 @@ export class SuccessorLists {
    * Starts a list that depends on `slots`, and returns its offset. Unless `cache` is set, the list is temporary and valid for one state.
    */
   begin(cache: boolean, slots: readonly number[]): number {
-    this.#ensureCapacity(this.header)
-    const list = this.#end
-    this.#end += this.header
-    this.data.fill(0, list, this.#end)
-    this.data[list] = this.#end
+    const list = this.beginTemporary()
     if (cache) {
+      this.#temporary.pop()
       this.data[list + 2] = this.#slotSets.id(slots)
       this.count++
-    } else this.#temporary.push(list)
+    }
+    return list
+  }
+
+  beginTemporary(): number {
+    this.#ensureCapacity(this.header)
+    const { data } = this
+    const list = this.#end
+    this.#end += this.header
+    for (let at = list + 1; at < this.#end; at++) data[at] = 0
+    data[list] = this.#end
+    data[list + 2] = -1
+    this.#temporary.push(list)
     return list
   }
 
@@ -68,13 +77,7 @@ export class SuccessorLists {
     data[end++] = instance
     data[end++] = outcome
     data[end++] = failed
-    for (const part of [writes, operations]) {
-      data[end++] = part.length
-      for (const [slot, id] of part) {
-        data[end++] = slot
-        data[end++] = id
-      }
-    }
+    end = writePairs(data, writePairs(data, end, writes), operations)
     const word = list + 3 + (action >> 5)
     data[word] = (data[word] as number) | (1 << (action & 31))
     data[list] = end
@@ -86,15 +89,18 @@ export class SuccessorLists {
   }
 
   isCached(list: number): boolean {
-    return this.#temporary.length === 0 || !this.#temporary.includes(list)
+    return this.data[list + 2] !== -1
   }
 
   /** Frees the temporary lists at the end of the array. */
   discard(): void {
-    for (let list = this.#temporary.at(-1); list !== undefined && this.data[list] === this.#end; list = this.#temporary.at(-1)) {
-      this.#end = list
-      this.#temporary.pop()
-    }
+    const temporary = this.#temporary
+    while (temporary.length > 0 && this.data[temporary[temporary.length - 1] as number] === this.#end) this.discardLast()
+  }
+
+  /** Frees the most recently started list, which must be temporary. */
+  discardLast(): void {
+    this.#end = this.#temporary.pop() as number
   }
 
   /** Yields the offset of every list, in creation order. */
@@ -149,4 +155,16 @@ export class SuccessorLists {
     if (this.#end + needed <= this.data.length) return
     this.data = extended(this.data, 2 * (this.data.length + needed))
   }
+}
+
+/** Writes the number of pairs and then the pairs, and returns the offset after them. */
+function writePairs(data: Int32Array, from: number, pairs: Pairs): number {
+  let at = from
+  data[at++] = pairs.length
+  for (let i = 0; i < pairs.length; i++) {
+    const pair = pairs[i] as Pairs[number]
+    data[at++] = pair[0]
+    data[at++] = pair[1]
+  }
+  return at
 }

@@ -8,13 +8,17 @@ import { IdentityAudit } from '../interpreter/identity-audit.ts'
 import type { ProgramAction } from '../language/actions.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import { Combinations } from '../language/combinations.ts'
+import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { initialValues, type Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
+import type { DirectAccess } from '../memo/state-access.ts'
+import { Tiers } from '../memo/tiers.ts'
 import { Tracker } from '../memo/tracking.ts'
-import { Trie } from '../memo/trie.ts'
+import type { Trie } from '../memo/trie.ts'
 import { ActionTable } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
@@ -33,9 +37,10 @@ export class Machine {
   readonly slots: number
   readonly values: SlotValues
   readonly memo: MemoContext
+  readonly evaluator: DirectEvaluator | null
   readonly actions: ActionTable
   readonly successors: Successors
-  /** Whether the results of actions are cached. */
+  /** Whether results may be cached. */
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: ExpandedShape
@@ -53,7 +58,6 @@ export class Machine {
       symmetry: symmetry && (() => this.#shape.withElements(inferNetworkSymmetry(given, symmetry()))),
     }
     this.program = program
-    this.memoizes = memoize
     this.slots = program.shape.slots.length
     this.values = new SlotValues(program.shape)
     const probes = new Probes({
@@ -65,19 +69,25 @@ export class Machine {
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
     const tracker = new Tracker(this.values, probes)
-    this.memo = { trie: new Trie(), front: new Trie(), probes, tracker, checkPurity, hasCatch: hasCatch(given), runs: 0 }
+    const catches = hasCatch(given)
+    const tiers = new Tiers(memoize, () => this.memo)
+    const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
+    this.memo = { tiers, probes, tracker, direct, isDirect: false, checkPurity, hasCatch: catches, runs: 0 }
+    this.memoizes = tiers.memoizes
+    this.evaluator = given.direct?.(this.values) ?? null
     tracker.sharing.record(given.shape.slots.map(({ slot }) => (slot.kind === 'cell' ? slot.alternatives : null)))
     this.actions = new ActionTable(this, memoize)
-    this.successors = new Successors(this, this.actions, memoize, (trie) => this.lookup(trie))
+    this.successors = new Successors(this, this.actions, (trie) => this.lookup(trie))
   }
 
   /** A new state object for one call of a model function. */
   get view(): StateObject {
-    return this.program.shape.build(this.memo.tracker)
+    const { isDirect, direct, tracker } = this.memo
+    return isDirect ? (direct as DirectAccess).stateOf(this.program.shape) : this.program.shape.build(tracker)
   }
 
   get memoBytes(): number {
-    const tables = [this.values, this.actions, this.successors, this.memo.trie, this.memo.front, this.memo.probes, ...this.#lookups]
+    const tables = [this.values, this.actions, this.successors, this.memo.tiers, this.memo.probes, ...this.#lookups]
     return tables.reduce((sum, table) => sum + table.bytes, 0)
   }
 
@@ -147,13 +157,20 @@ export class Machine {
     )
   }
 
-  /** Wraps a function of the state in a cache. `run` must read the state through `view`; `name` appears in errors. */
-  predicate<T>(name: string, run: () => T): MemoizedFunction<T> {
+  /**
+   * Wraps a function of the state in a cache.
+   * @param name appears in errors
+   * @param run must read the state through `view`
+   * @param evaluate replaces `run` if the result is not cached
+   */
+  predicate<T>(name: string, run: () => T, evaluate: ((state: Int32Array) => T) | null = null): MemoizedFunction<T> {
+    const { memo } = this
     const counted = (): T => {
-      this.memo.runs++
+      memo.runs++
       return run()
     }
-    return new MemoizedFunction(this.memo, new MemoPolicy(true), nameModelFunction(name, this.program), counted, Object.is)
+    const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate }
+    return new MemoizedFunction(memo, new MemoPolicy(true), nameModelFunction(name, this.program), counted, Object.is, route)
   }
 
   /** Creates a lookup table, which `adapt` resizes and `memoBytes` counts. */

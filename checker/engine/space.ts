@@ -10,6 +10,7 @@ import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { Boundary } from './boundary.ts'
+import { noList } from './direct-successors.ts'
 import { entryHead } from './lists.ts'
 import type { Machine } from './machine.ts'
 import type { TransitionGroup } from './successors.ts'
@@ -137,8 +138,9 @@ export class Space {
   /**
    * Generates all successors of the current state, adds them to the visited set, and returns their number.
    * @param count whether to update the per-action statistics
+   * @param needsInstances if false, `instances` is valid only for the steps in `failed`
    */
-  expand(count = true): number {
+  expand(count = true, needsInstances = true): number {
     const { machine, values } = this
     machine.successors.expansions++
     if (this.failed.length > 0) this.failed.length = 0
@@ -152,6 +154,11 @@ export class Space {
     idle.selectState(values)
     for (let number = idle.nextCandidate(0); number < parts.length; number = idle.nextCandidate(number + 1)) {
       const part = parts[number] as TransitionGroup
+      if (part.source === null && part.tier.isDirect) {
+        const list = successors.listDirectly(part, values, needsInstances)
+        if (list !== noList) found = this.#consumeList(list, found, count)
+        continue
+      }
       if (part.source === null) {
         const list = successors.listOfGroup(part, values)
         const slot = lists.isEmpty(list) ? lists.onlySlotOf(list) : -1
@@ -209,6 +216,7 @@ export class Space {
     const { instances } = this.machine.actions
     const taken = this.taken.slice()
     for (const list of lists.all()) {
+      if (!lists.isCached(list)) continue
       const uses = lists.hitCount(list)
       for (const at of lists.positions(list)) {
         const action = instances[lists.instanceAt(at)]?.action as number
@@ -318,8 +326,9 @@ export class Space {
     const { data } = lists
     data[list + 1] = (data[list + 1] as number) + 1
     if (!lists.isCached(list)) {
-      for (const at of lists.positions(list)) {
-        const action = instances[lists.instanceAt(at)]?.action as number
+      for (let at = list + lists.header; at < (data[list] as number); at = lists.entryEnd(at)) {
+        const instance = lists.instanceAt(at)
+        const action = instance < 0 ? ~instance : (instances[instance]?.action as number)
         this.taken[action] = (this.taken[action] as number) + 1
       }
     }

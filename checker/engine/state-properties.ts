@@ -1,9 +1,12 @@
+import { sameJson } from '../../core/json.ts'
+import { nameModelFunction } from '../language/blame.ts'
 import type { Program } from '../language/program.ts'
 import { isLiveness, requireJudgement, violationMessage } from '../language/properties.ts'
 import type { Lookup } from '../memo/lookup.ts'
-import { type MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import type { MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createSplitPolicy, groupByReads } from '../memo/read-groups.ts'
 import { Representatives } from '../memo/representatives.ts'
+import { cacheMismatchError, groupProfile, Tier } from '../memo/tiers.ts'
 import { Trie } from '../memo/trie.ts'
 import type { Machine } from './machine.ts'
 
@@ -29,31 +32,21 @@ const noFindings: readonly StateFinding[] = []
 /** The findings in a state, and the probes that they depend on. */
 export interface StateVerdict {
   readonly findings: readonly StateFinding[]
-  readonly reads: readonly number[]
+  /** `null` if the properties were evaluated directly. */
+  readonly reads: readonly number[] | null
 }
 
-/** Properties that share one cache entry per read set. `useful` decides whether to cache them, and `together` when to split the group. */
+const cleanVerdict: StateVerdict = { findings: noFindings, reads: null }
+
+/** Properties that share one cache entry per read set. `tier` decides whether to cache them, and `together` when to split the group. */
 export interface PropertyGroup {
   readonly parts: readonly PropertyPart[]
   readonly cache: Lookup
-  readonly useful: MemoPolicy
+  readonly tier: Tier
   together: MemoPolicy
   readonly verdicts: StateVerdict[]
-}
-
-/** Encodes a cache value: twice the verdict's index, plus 1 if it has findings. Most hits then do not need to load the verdict. */
-function leafOf(index: number, { findings }: StateVerdict): number {
-  return 2 * index + Math.sign(findings.length)
-}
-
-/** Decodes the index into `PropertyGroup.verdicts` from a cache value that `leafOf` encoded. */
-function verdictIndexOf(leaf: number): number {
-  return leaf >> 1
-}
-
-/** Returns whether the verdict that a cache value refers to has no findings. */
-function isClean(leaf: number): boolean {
-  return (leaf & 1) === 0
+  /** The number of states that had been checked when the group was created. */
+  readonly createdAt: number
 }
 
 /**
@@ -61,24 +54,27 @@ function isClean(leaf: number): boolean {
  * single cache. A group that misses too often is split into groups that read fewer slots.
  */
 export class StatePropertyChecker {
+  /** The number of evaluations so far that had findings. */
+  statesWithFindings = 0
   readonly #trie: Trie = new Trie()
   readonly #machine: Machine
-  readonly #memoize: boolean
+  /** The number of states checked, including those that an external cache served. */
+  #states = 0
   readonly #representatives: Representatives
   #parts: readonly PropertyPart[]
   /** A partition of `#parts`. */
   #groups: readonly PropertyGroup[]
 
-  constructor(machine: Machine, memoize: boolean, properties: Program['properties'] = machine.program.properties) {
+  constructor(machine: Machine, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
-    this.#memoize = memoize
     this.#representatives = new Representatives(machine.memo.probes, machine.slots, () => this.#groups.map(({ cache: known }) => known))
     this.#parts = [...properties].flatMap(([property, definition]) => {
       if (definition.kind === 'step' || isLiveness(definition)) return []
       const { kind, sentence, parts } = definition
       return Object.entries(parts).map(([part, check]) => {
         const where = `property ${property}${part && `.${part}`}`
-        const judgement = machine.predicate(where, () => requireJudgement(check(machine.view), kind))
+        const evaluate = machine.evaluator?.predicate(check)
+        const judgement = machine.predicate(where, () => requireJudgement(check(machine.view), kind), evaluate)
         return { property, kind, part: part || null, sentence, judgement }
       })
     })
@@ -91,7 +87,7 @@ export class StatePropertyChecker {
 
   /** Counts lookups that an external cache served, so that the miss rate here is not overestimated. */
   countMemoized(states: number): void {
-    for (const { useful } of this.#groups) useful.lookups += states
+    this.#states += states
   }
 
   /** The current partition of the properties. The array is replaced whenever a group is split or a property is retired. */
@@ -100,31 +96,25 @@ export class StatePropertyChecker {
   }
 
   check(state: Int32Array): readonly StateFinding[] {
-    return this.#findings(this.#groups, 0, this.#representatives.of(state), state)
+    if (this.#machine.memo.tiers.isBypassed) return this.#evaluate(this.#parts, state, null)
+    this.#states++
+    return this.#findings(this.#groups, 0, state)
   }
 
   /** Evaluates a state in which the groups before `groupIndex` have no findings. The returned `reads` cover only that one group. */
   verdictFrom(groupIndex: number, state: Int32Array): StateVerdict {
-    const representative = this.#representatives.of(state)
     const groups = this.#groups
-    const group = groups[groupIndex] as PropertyGroup
-    const { findings, reads } = this.#verdictOf(group, this.#find(group, representative), state)
-    return { findings: this.#findings(groups, findings.length > 0 ? groupIndex : groupIndex + 1, representative, state), reads }
+    const { findings, reads } = this.#verdictOf(groups[groupIndex] as PropertyGroup, this.#keyOf(groups, state), state)
+    return { findings: findings.length > 0 ? this.#report(state) : this.#findings(groups, groupIndex + 1, state), reads }
   }
 
   verdict(state: Int32Array): StateVerdict {
-    const representative = this.#representatives.of(state)
     const groups = this.#groups
-    const evaluateGroup = (group: PropertyGroup): StateVerdict => this.#verdictOf(group, this.#find(group, representative), state)
-    if (groups.length === 1) return evaluateGroup(groups[0] as PropertyGroup)
-    const reads: number[] = []
-    let isFound = false
-    for (const group of groups) {
-      const verdict = evaluateGroup(group)
-      for (const probe of verdict.reads) reads.push(probe)
-      isFound ||= verdict.findings.length > 0
-    }
-    return { findings: isFound ? this.#evaluate(this.#parts, state).findings : noFindings, reads }
+    const key = this.#keyOf(groups, state)
+    const verdicts = groups.map((group) => this.#verdictOf(group, key, state))
+    const findings = verdicts.some((verdict) => verdict.findings.length > 0) ? this.#report(state) : noFindings
+    if (verdicts.some(({ reads }) => reads === null)) return { findings, reads: null }
+    return { findings, reads: verdicts.length === 1 ? (verdicts[0] as StateVerdict).reads : verdicts.flatMap(({ reads }) => reads ?? []) }
   }
 
   /** Stops evaluating a property, for example once it has a witness. */
@@ -140,38 +130,71 @@ export class StatePropertyChecker {
 
   #createGroup(parts: readonly PropertyPart[]): PropertyGroup {
     const known = this.#machine.lookup(this.#trie)
-    return { parts, cache: known, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), verdicts: [] }
+    const tier = new Tier(this.#machine.memo.tiers, groupProfile, () => this.#states)
+    return { parts, cache: known, tier, together: createSplitPolicy(), verdicts: [], createdAt: this.#states }
   }
 
-  /** Returns the findings of the groups from index `from` on. Cache lookups use the state's `representative`. */
-  #findings(groups: readonly PropertyGroup[], from: number, representative: Int32Array, state: Int32Array): readonly StateFinding[] {
+  /** Returns the state under which verdicts are cached: its representative, unless no group uses its cache. */
+  #keyOf(groups: readonly PropertyGroup[], state: Int32Array): Int32Array {
+    for (const { tier } of groups) if (!tier.isDirect) return this.#representatives.of(state)
+    return state
+  }
+
+  /** Returns the findings of a state in which the groups before index `from` have none. */
+  #findings(groups: readonly PropertyGroup[], from: number, state: Int32Array): readonly StateFinding[] {
+    if (from === groups.length) return noFindings
+    const key = this.#keyOf(groups, state)
     for (let groupIndex = from; groupIndex < groups.length; groupIndex++) {
-      const group = groups[groupIndex] as PropertyGroup
-      const leaf = this.#find(group, representative)
-      if (leaf >= 0 && isClean(leaf)) continue
-      const { findings } = this.#verdictOf(group, leaf, state)
-      // Reevaluate all properties, to report the findings in declaration order.
-      if (findings.length > 0) return groups.length === 1 ? findings : this.#evaluate(this.#parts, state).findings
+      const { findings } = this.#verdictOf(groups[groupIndex] as PropertyGroup, key, state)
+      if (findings.length > 0) return this.#report(state)
     }
     return noFindings
   }
 
-  /** Returns the cached leaf for a state, or -1 on a miss. */
-  #find({ cache: known, useful }: PropertyGroup, state: Int32Array): number {
-    useful.lookups++
-    return useful.on ? known.find(state) : -1
+  /** Reevaluates all properties, to report the findings in declaration order. */
+  #report(state: Int32Array): readonly StateFinding[] {
+    this.statesWithFindings++
+    return this.#evaluate(this.#parts, state, null)
   }
 
-  #verdictOf(group: PropertyGroup, leaf: number, state: Int32Array): StateVerdict {
-    const { parts, cache: known, useful, verdicts } = group
-    if (leaf >= 0) return verdicts[verdictIndexOf(leaf)] as StateVerdict
-    if (!useful.on) return this.#evaluate(parts, state)
-    useful.miss(useful.lookups)
-    group.together.miss(useful.lookups)
-    const verdict = this.#evaluate(parts, state)
-    this.#representatives.add(verdict.reads)
-    known.record(verdict.reads, this.#representatives.of(state), leafOf(verdicts.push(verdict) - 1, verdict))
+  #verdictOf(group: PropertyGroup, key: Int32Array, state: Int32Array): StateVerdict {
+    const { parts, tier } = group
+    if (!tier.isDirect) return tier.isSampleDue() ? this.#sample(group, key, state) : this.#lookUp(group, key, state)
+    tier.countDirect()
+    const findings = this.#evaluate(parts, state, null)
+    return findings.length === 0 ? cleanVerdict : { findings, reads: null }
+  }
+
+  #lookUp(group: PropertyGroup, key: Int32Array, state: Int32Array): StateVerdict {
+    const { parts, cache: known, tier, verdicts } = group
+    const leaf = known.find(key)
+    if (leaf >= 0) return verdicts[leaf] as StateVerdict
+    const start = performance.now()
+    group.together.miss(this.#states - group.createdAt)
+    const { probes } = this.#machine.memo
+    const all: number[] = []
+    const findings = this.#evaluate(parts, state, all)
+    const reads = probes.internReadSet(probes.distinct(all))
+    const verdict = { findings, reads }
+    this.#representatives.add(reads)
+    known.record(reads, this.#representatives.of(state), verdicts.push(verdict) - 1)
+    tier.recordMiss(start)
     if (!group.together.on) this.#split(group)
+    return verdict
+  }
+
+  #sample(group: PropertyGroup, key: Int32Array, state: Int32Array): StateVerdict {
+    const verdict = group.tier.sample(
+      () => this.#lookUp(group, key, state),
+      () => this.#evaluate(group.parts, state, null),
+      ({ findings }, direct) => {
+        const isIn = (all: readonly StateFinding[], one: StateFinding): boolean => all.some((other) => sameJson({ ...one }, { ...other }))
+        const differing = findings.find((one) => !isIn(direct, one)) ?? direct.find((one) => !isIn(findings, one))
+        if (differing !== undefined) throw cacheMismatchError(nameModelFunction(`property ${differing.property}`, this.#machine.program))
+      },
+    )
+    // A single property over the whole state may be causing the misses.
+    if (group.tier.isDirect) this.#split(group)
     return verdict
   }
 
@@ -183,15 +206,13 @@ export class StatePropertyChecker {
     this.#groups = this.#groups.flatMap((existing) => (existing === group ? groups.map((parts) => this.#createGroup(parts)) : [existing]))
   }
 
-  #evaluate(parts: readonly PropertyPart[], state: Int32Array): StateVerdict {
-    const reads: number[] = []
-    const findings: StateFinding[] = []
+  #evaluate(parts: readonly PropertyPart[], state: Int32Array, reads: number[] | null): readonly StateFinding[] {
+    let findings = noFindings
     for (const { property, kind, part, sentence, judgement } of parts) {
       const result = judgement.call(state, reads)
       if (kind === 'sometimes' ? result !== true : result === true) continue
-      findings.push({ property, kind, part, message: kind === 'sometimes' ? sentence : violationMessage(result, sentence) })
+      findings = [...findings, { property, kind, part, message: kind === 'sometimes' ? sentence : violationMessage(result, sentence) }]
     }
-    const { probes } = this.#machine.memo
-    return { findings: findings.length === 0 ? noFindings : findings, reads: probes.internReadSet(probes.distinct(reads)) }
+    return findings
   }
 }

@@ -2,10 +2,10 @@ import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
-import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { accessOf, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
-import { Trie } from '../memo/trie.ts'
 import type { SlotValues } from './slot-values.ts'
 
 /** A violated step property. */
@@ -59,17 +59,18 @@ export class StepPropertyChecker {
    * Checks a step, and returns the index of its violations in `failures`, or -1 if there are none.
    * @param changes the new value of each slot that the step changes
    * @param others violations already found for this step
-   * @param reads receives the probes that the result depends on
+   * @param reads receives the probes that the result depends on, unless it is `null`
    */
   check(
     changes: readonly (readonly [slot: number, value: number])[],
     state: Int32Array,
     others: readonly StepFailure[],
-    reads: number[],
+    reads: number[] | null,
   ): number {
     if (this.#checks.length + others.length === 0) return -1
     const failed = [...others]
-    for (const [slot, value] of changes) {
+    // The order of `changes` depends on how the effect was evaluated.
+    for (const [slot, value] of this.#checks.length === 0 ? [] : changes.toSorted(([one], [other]) => one - other)) {
       this.#pair[before] = state[slot] as number
       this.#pair[after] = value
       const { name, family: written } = this.#program.shape.slots[slot] as { name: string; family: string }
@@ -77,11 +78,11 @@ export class StepPropertyChecker {
         const { property, family, sentence } = check
         if (family !== written) continue
         const probesRead: number[] = []
-        const result = check.judgement.call(this.#pair, probesRead)
+        const result = check.judgement.call(this.#pair, reads && probesRead)
         // Translate each read, even of the new value, to a read of the old state: the parts that the step does not write come from there.
         for (const probe of probesRead) {
           const read = this.#toStateProbe(slot, probe, check)
-          if (read !== null) reads.push(read)
+          if (read !== null) reads?.push(read)
         }
         if (result !== true) failed.push({ property, message: `${name}: ${violationMessage(result, sentence)}` })
       }
@@ -145,10 +146,12 @@ function createStepCheck(
     ...values,
   })
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
-  const pairContext: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes, tracker, runs: 0 }
+  const direct = memo.direct && createDirectAccess(values, tracker, after)
+  const pairContext: MemoContext = { ...memo, probes, tracker, direct, runs: 0 }
   const run = (): Judgement => {
     memo.runs++
-    return requireJudgement(property.check(tracker.get(before), tracker.get(after)), 'step')
+    const access = accessOf(pairContext)
+    return requireJudgement(property.check(access.get(before), access.get(after)), 'step')
   }
   const judgement = new MemoizedFunction(
     pairContext,
@@ -156,6 +159,7 @@ function createStepCheck(
     `property ${name} of model ${program.model.name}`,
     run,
     Object.is,
+    { tier: memo.tiers.forFunction(), agree: Object.is },
   )
   return { property: name, family: property.slot, sentence: property.sentence, judgement, probes, stateProbes: new PairMap() }
 }

@@ -5,15 +5,18 @@
  * functions run instead of being declared.
  */
 
+import { nameModelFunction } from '../language/blame.ts'
 import type { Lookup } from '../memo/lookup.ts'
-import { MemoPolicy } from '../memo/memo.ts'
+import type { MemoPolicy } from '../memo/memo.ts'
 import { createSplitPolicy, groupByEqualReads, groupByReads } from '../memo/read-groups.ts'
+import { cacheMismatchError, groupProfile, Tier } from '../memo/tiers.ts'
 import { Trie, wholeSlots } from '../memo/trie.ts'
-import type { ActionTable, Runtime, Source } from './action-table.ts'
+import type { ActionInstance, ActionTable, Runtime, Source } from './action-table.ts'
+import { DirectSuccessors, noList } from './direct-successors.ts'
 import { DisabledGroups } from './disabled-groups.ts'
 import { type EnabledOutcome, EntryBuilder } from './entries.ts'
 import { Independence } from './independence.ts'
-import { SuccessorLists } from './lists.ts'
+import { entryHead, SuccessorLists } from './lists.ts'
 
 /**
  * Consecutive members (actions with their static argument) that share a cache entry.
@@ -24,7 +27,7 @@ import { SuccessorLists } from './lists.ts'
  */
 export interface TransitionGroup {
   readonly members: readonly number[]
-  readonly useful: MemoPolicy
+  readonly tier: Tier
   /** Tracks the miss rate at which the group is split. */
   together: MemoPolicy
   readonly cache: Lookup
@@ -40,6 +43,16 @@ interface ListOptions {
   readonly goesByParts?: boolean
 }
 
+/** A successor, decoded from a list. */
+interface DecodedStep {
+  readonly action: number
+  readonly failure: number
+  readonly target: Int32Array
+}
+
+/** How often an action that has changed nothing so far is run with the tracker, which decides whether it may change a state. */
+const idleRunsMax = 1024
+
 /** Computes and caches the successor lists of each transition group. */
 export class Successors {
   readonly lists: SuccessorLists
@@ -51,21 +64,24 @@ export class Successors {
   disabled: DisabledGroups = new DisabledGroups(0)
   readonly #runtime: Runtime
   readonly #actions: ActionTable
-  readonly #memoize: boolean
+  readonly #direct: DirectSuccessors
+  /** By action; see `idleRunsMax`. */
+  readonly #idleRuns: Int32Array
   readonly #lookup: (trie: Trie) => Lookup
   readonly #trie: Trie = new Trie()
   #groups: readonly TransitionGroup[] | null = null
   /** The trie root for each instance that takes its argument from a source. */
   readonly #roots: number[] = []
 
-  constructor(runtime: Runtime, actions: ActionTable, memoize: boolean, lookup: (trie: Trie) => Lookup) {
+  constructor(runtime: Runtime, actions: ActionTable, lookup: (trie: Trie) => Lookup) {
     this.#runtime = runtime
     this.#actions = actions
-    this.#memoize = memoize
     this.#lookup = lookup
     const { program, memo, values } = runtime
     this.entries = new EntryBuilder(runtime, actions)
     this.lists = new SuccessorLists(program.actions.length)
+    this.#direct = new DirectSuccessors(runtime, actions, this.entries, this.lists)
+    this.#idleRuns = new Int32Array(program.actions.length)
     this.independence = new Independence(memo.probes, values, (instance) => actions.elementOf(instance))
   }
 
@@ -81,6 +97,11 @@ export class Successors {
     return (this.#groups ?? []).reduce((sum, { cache: known }) => sum + known.foundByParts, this.lists.count)
   }
 
+  /** Whether the successors of some group are currently not cached. */
+  get hasDirectGroup(): boolean {
+    return this.#groups?.some(({ tier }) => tier.isDirect) ?? false
+  }
+
   /** Returns the transition groups in the model's order. The grouping does not depend on `state`, so any state will do. */
   groups(state: Int32Array): readonly TransitionGroup[] {
     return this.#groups ?? this.#setGroups(this.#actions.groups.flatMap((members) => this.#initialGroups(members, state)))
@@ -88,22 +109,26 @@ export class Successors {
 
   /** Returns the offset in `lists` of the successors of a group without a source. */
   listOfGroup(group: TransitionGroup, state: Int32Array): number {
-    const { members, useful, cache: known } = group
-    const keep = useful.on
-    if (keep) {
-      const list = known.find(state)
-      if (list >= 0) return list
-      useful.miss(this.expansions)
-      group.together.miss(this.expansions)
-      if (!group.together.on || !useful.on) this.#split(group)
-    }
+    const list = group.tier.isDirect ? this.listDirectly(group, state, true) : this.#listThroughCache(group, state)
+    return list === noList ? this.lists.beginTemporary() : list
+  }
+
+  /**
+   * Like `listOfGroup`, for a group whose tier is direct. Returns `noList` instead of an empty list.
+   * @param needsInstances see `DirectSuccessors.listOfMembers`
+   */
+  listDirectly({ members, tier }: TransitionGroup, state: Int32Array, needsInstances: boolean): number {
+    tier.countDirect()
+    const list = this.#direct.listOfMembers(members, state, this.checksTemporaryLists, needsInstances)
+    if (!this.#discardIfIdle()) return list
     const reads: number[] = []
-    const list = this.#buildList(this.#actions.instancesOf(members, state, reads), reads, state, {
-      keep,
-      goesByParts: keep && known.goesByParts,
-    })
-    if (keep) known.record(reads, state, list)
-    return list
+    return this.#buildList(this.#actions.instancesOf(members, state, reads), reads, state, { keep: false })
+  }
+
+  /** Returns the successors of a state, for comparison with those of the search. Call it while the caches are bypassed. */
+  evaluate(state: Int32Array): Int32Array[] {
+    const list = this.#direct.listOfMembers(this.#actions.groups.flat(), state, false, false)
+    return this.#takeSteps(list, state).map(({ target }) => target)
   }
 
   /** Returns the instances that take an element of the group's source collection in `state`. */
@@ -117,18 +142,14 @@ export class Successors {
   }
 
   /** Returns the offset in `lists` of the successors of one instance from `instancesTaking`. */
-  listOfInstance(instance: number, { useful, source }: TransitionGroup, state: Int32Array): number {
-    const keep = useful.on
-    if (keep) {
-      useful.lookups++
-      this.#roots[instance] ??= this.#trie.root()
-      const list = this.#trie.find(this.#roots[instance] as number, state)
-      if (list >= 0) return list
-      useful.miss(useful.lookups)
-    }
-    const list = this.#buildList([instance], [], state, { keep, source })
-    if (keep) this.#trie.record(this.#roots[instance] as number, this.lists.slotsOf(list), wholeSlots, state, list)
-    return list
+  listOfInstance(instance: number, group: TransitionGroup, state: Int32Array): number {
+    const { tier, source } = group
+    if (!tier.isDirect)
+      return tier.isSampleDue() ? this.#sampleInstance(instance, group, state) : this.#lookUpInstance(instance, group, state)
+    tier.countDirect()
+    const list = this.#direct.listOfInstance(instance, state, this.checksTemporaryLists)
+    if (this.#discardIfIdle()) return this.#buildList([instance], [], state, { keep: false, source })
+    return list === noList ? this.lists.beginTemporary() : list
   }
 
   /** Builds a temporary list for only the instances of `actions` that `wanted` accepts, and returns its offset. */
@@ -136,6 +157,95 @@ export class Successors {
     const members = [...actions].flatMap((action) => this.#actions.membersOf(action))
     const reads: number[] = []
     return this.#buildList(this.#actions.instancesOf(members, state, reads).filter(wanted), reads, state, { keep: false })
+  }
+
+  #listThroughCache(group: TransitionGroup, state: Int32Array): number {
+    return group.tier.isSampleDue() ? this.#sampleGroup(group, state) : this.#lookUpGroup(group, state)
+  }
+
+  #lookUpGroup(group: TransitionGroup, state: Int32Array): number {
+    const list = group.cache.find(state)
+    return list >= 0 ? list : this.#cacheList(group, state)
+  }
+
+  #cacheList(group: TransitionGroup, state: Int32Array): number {
+    const { members, tier, cache: known } = group
+    const start = performance.now()
+    group.together.miss(this.expansions)
+    if (!group.together.on) this.#split(group)
+    const reads: number[] = []
+    const instances = this.#actions.instancesOf(members, state, reads)
+    const list = this.#buildList(instances, reads, state, { keep: true, goesByParts: known.goesByParts })
+    known.record(reads, state, list)
+    tier.recordMiss(start)
+    return list
+  }
+
+  #lookUpInstance(instance: number, { tier, source }: TransitionGroup, state: Int32Array): number {
+    this.#roots[instance] ??= this.#trie.root()
+    const cached = this.#trie.find(this.#roots[instance] as number, state)
+    if (cached >= 0) return cached
+    const start = performance.now()
+    const list = this.#buildList([instance], [], state, { keep: true, source })
+    this.#trie.record(this.#roots[instance] as number, this.lists.slotsOf(list), wholeSlots, state, list)
+    tier.recordMiss(start)
+    return list
+  }
+
+  #sampleGroup(group: TransitionGroup, state: Int32Array): number {
+    const list = group.tier.sample(
+      () => this.#lookUpGroup(group, state),
+      () => this.#direct.listOfMembers(group.members, state, true, false),
+      (cached, direct) => this.#compareLists(cached, direct, state),
+    )
+    if (group.tier.isDirect) this.#split(group)
+    return list
+  }
+
+  #sampleInstance(instance: number, group: TransitionGroup, state: Int32Array): number {
+    return group.tier.sample(
+      () => this.#lookUpInstance(instance, group, state),
+      () => this.#direct.listOfInstance(instance, state, true),
+      (cached, direct) => this.#compareLists(cached, direct, state),
+    )
+  }
+
+  #compareLists(cached: number, direct: number, state: Int32Array): void {
+    const [found, expected] = [this.#takeSteps(cached, state), this.#takeSteps(direct, state)]
+    const differing = found.find((step, i) => !isSameStep(step, expected[i])) ?? expected[found.length]
+    if (differing === undefined) return
+    const { program } = this.#runtime
+    throw cacheMismatchError(nameModelFunction(`action ${program.actions[differing.action]?.name}`, program))
+  }
+
+  /** Decodes a list. A temporary list must be the last one, and is freed. */
+  #takeSteps(list: number, state: Int32Array): DecodedStep[] {
+    if (list === noList) return []
+    const { lists } = this
+    const { data } = lists
+    const steps = lists.positions(list).map((position) => {
+      const instance = lists.instanceAt(position)
+      const target = state.slice()
+      let at = position + entryHead
+      for (let writes = data[at++] as number; writes > 0; writes--, at += 2) target[data[at] as number] = data[at + 1] as number
+      for (let operations = data[at++] as number; operations > 0; operations--, at += 2) {
+        const slot = data[at] as number
+        target[slot] = this.#actions.apply(slot, data[at + 1] as number, target[slot] as number, instance)
+      }
+      const action = instance < 0 ? ~instance : (this.#actions.instances[instance] as ActionInstance).action
+      return { action, failure: lists.failureAt(position), target }
+    })
+    if (!lists.isCached(list)) lists.discardLast()
+    return steps
+  }
+
+  /** Frees the last direct list and returns true if it must be built again with the tracker. */
+  #discardIfIdle(): boolean {
+    const { idleAction } = this.#direct
+    if (idleAction < 0 || this.#idleRuns[idleAction] === idleRunsMax) return false
+    this.#idleRuns[idleAction] = (this.#idleRuns[idleAction] as number) + 1
+    this.lists.discardLast()
+    return true
   }
 
   /**
@@ -179,7 +289,8 @@ export class Successors {
 
   #createGroup(members: readonly number[], source: Source | null): TransitionGroup {
     const known = this.#lookup(this.#trie)
-    return { members, source, useful: new MemoPolicy(this.#memoize), together: createSplitPolicy(), cache: known, instances: [] }
+    const tier = new Tier(this.#runtime.memo.tiers, groupProfile, source === null ? () => this.expansions : undefined)
+    return { members, source, tier, together: createSplitPolicy(), cache: known, instances: [] }
   }
 
   /** Splits a group by the slots that its members read, if they differ enough. */
@@ -187,7 +298,7 @@ export class Successors {
     group.together = createSplitPolicy()
     const slotsOf = (member: number): ReadonlySet<number> => this.#actions.slotsOf(member)
     // Before caching is disabled for the whole group, split it more finely. A single guard over all servers may be causing the misses.
-    const subgroups = group.useful.on ? groupByReads(group.members, slotsOf, true) : groupByEqualReads(group.members, slotsOf)
+    const subgroups = group.tier.isDirect ? groupByEqualReads(group.members, slotsOf) : groupByReads(group.members, slotsOf, true)
     if (subgroups.length === 1) return
     this.#setGroups(
       (this.#groups ?? []).flatMap((existing) =>
@@ -201,4 +312,8 @@ export class Successors {
     this.disabled = new DisabledGroups(parts.length)
     return parts
   }
+}
+
+function isSameStep({ action, failure, target }: DecodedStep, other: DecodedStep | undefined): boolean {
+  return action === other?.action && failure === other.failure && target.every((value, slot) => value === other.target[slot])
 }

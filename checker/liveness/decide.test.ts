@@ -376,7 +376,7 @@ describe('running out of memory', () => {
     const findings = new Findings(1, () => {})
     const initial = machine.initialStates()
     finish(initial.search())
-    const search = { space, judge: new StatePropertyChecker(machine, true), findings, limits: bounds, done: null, initial }
+    const search = { space, judge: new StatePropertyChecker(machine), findings, limits: bounds, done: null, initial }
     const exploration = finish(bfs(search))
     let allocations = 0
     const reserve = (): void => {

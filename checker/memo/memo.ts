@@ -8,25 +8,29 @@
  * - When a function starts to track a slot as a whole, its read order changes, so its trie by parts is replaced.
  * - Errors are never cached.
  *
- * To detect impure functions, the first inputs and a sample of later ones are run twice. Caching is switched off if almost every input is
- * new.
+ * To detect impure functions, the first inputs and a sample of later ones are run twice. If the caller needs no read set, the function's
+ * `Tier` may choose to run it directly instead.
  */
 import { isUserError, UserError } from '../../core/errors.ts'
+import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
 import { recordFailedCall } from './failed-call.ts'
 import type { Probes } from './projections.ts'
+import type { DirectAccess, StateAccess } from './state-access.ts'
+import { cacheMismatchError, type ReleasableCache, type Tier, type Tiers } from './tiers.ts'
 import type { CoarseSlots, Tracker } from './tracking.ts'
 import { type Trie, wholeSlots } from './trie.ts'
 
 /** The tables and the tracker that a group of cached functions share. Only one of these functions can run at a time. */
 export interface MemoContext {
-  /** Results keyed by the parts of the state that were read. */
-  readonly trie: Trie
-  /** Results keyed by whole slots. It has fewer hits than `trie`, but lookups are many times faster. */
-  readonly front: Trie
+  readonly tiers: Tiers
   readonly probes: Probes
   readonly tracker: Tracker
+  /** If `null`, the tracker serves direct runs too. */
+  readonly direct: DirectAccess | null
+  /** Whether the running function must access the state through `direct` instead of `tracker`. */
+  isDirect: boolean
   readonly checkPurity: boolean
   /** Whether the model's code visibly catches errors. Every input is then checked for writes to frozen objects, not only a sample. */
   readonly hasCatch: boolean
@@ -88,8 +92,30 @@ interface MemoizedResult<T> {
   readonly reads: readonly number[]
 }
 
+/** How to run a function without its cache. */
+export interface DirectRoute<T> {
+  readonly tier: Tier
+  /** Whether two results mean the same in a state, even if one is from a tracked run and the other from a direct one. */
+  readonly agree: (one: T, other: T, state: Int32Array) => boolean
+  /** A front end's replacement for the function. */
+  readonly evaluate?: ((state: Int32Array) => T) | null
+}
+
+/** The cached results of one function. */
+interface FunctionEntries<T> {
+  readonly trie: Trie
+  /** The root of the tree by the parts of the state that were read. Its leaves index `results`. */
+  root: number
+  readonly results: MemoizedResult<T>[]
+  /** The root of the front cache, a tree by whole slots with the same leaves. It has fewer hits, but lookups are many times faster. */
+  readonly frontRoot: number
+}
+
+/** A function stays with the tracker once its direct runs have failed this often, and in more than a quarter of the cases. */
+const failedRunsMin = 8
+
 /** A model function with a cache. See the invariants above. */
-export class MemoizedFunction<T> {
+export class MemoizedFunction<T> implements ReleasableCache {
   /** The slots that cached results have depended on so far. */
   readonly slots: Set<number> = new Set()
   readonly #memo: MemoContext
@@ -97,20 +123,24 @@ export class MemoizedFunction<T> {
   readonly #where: string
   readonly #host: CallHost<T>
   readonly #same: (a: T, b: T) => boolean
-  /** The results of the trie by parts, indexed by leaf. The next field holds those of the front cache. */
-  readonly #results: MemoizedResult<T>[] = []
-  readonly #frontResults: MemoizedResult<T>[] = []
+  readonly #route: DirectRoute<T> | null
+  readonly #tier: Tier
   readonly #coarse: Set<number> = new Set()
-  #root: number
-  readonly #frontRoot: number
-  readonly #frontPolicy: MemoPolicy
+  readonly #frontPolicy: MemoPolicy = new MemoPolicy(true, frontMissRateMax)
+  #entries: FunctionEntries<T> | null = null
   #isWatched = false
+  /** The state of the current direct run. */
+  #state: Int32Array | null = null
+  #directRuns = 0
+  #failedRuns = 0
 
   /**
+   * @param useful decides whether `call` caches results
    * @param where names the function in errors
-   * @param run must read the state only through the tracker
+   * @param run must read the state only through the tracker, or through the direct access while `memo.isDirect` is set
    * @param same whether two results are identical
-   * @param isEquivalent whether two results mean the same in the current state
+   * @param route if `null`, `ask` always uses the cache
+   * @param isEquivalent whether two results of a tracked run mean the same in the current state
    */
   constructor(
     memo: MemoContext,
@@ -118,70 +148,152 @@ export class MemoizedFunction<T> {
     where: string,
     run: () => T,
     same: (a: T, b: T) => boolean,
+    route: DirectRoute<T> | null = null,
     isEquivalent: (a: T, b: T) => boolean = same,
   ) {
     this.#memo = memo
     this.#policy = useful
     this.#where = where
-    this.#host = { isNative: false, run, rollBack: () => memo.tracker.rollBack(), isSame: isEquivalent }
+    this.#host = {
+      isNative: false,
+      run,
+      rollBack: () => accessOf(memo).rollBack(),
+      isSame: (a, b) => (memo.isDirect && route !== null ? route.agree(a, b, this.#state as Int32Array) : isEquivalent(a, b)),
+    }
     this.#same = same
-    this.#root = memo.trie.root()
-    this.#frontRoot = memo.front.root()
-    this.#frontPolicy = new MemoPolicy(true, frontMissRateMax)
+    this.#route = route
+    this.#tier = route?.tier ?? memo.tiers.forFunction()
   }
 
   /** Returns the result in a state, without its read set. */
   ask(state: Int32Array): T {
-    if (!this.#policy.on) return this.call(state, [])
-    const leaf = this.#memo.trie.findBy(this.#root, this.#memo.probes, state)
-    if (leaf < 0) return this.#callByParts(state).result
-    this.#policy.lookups++
-    return (this.#results[leaf] as MemoizedResult<T>).result
+    const route = this.#route
+    if (route === null) return this.#lookUp(state)
+    if (this.#memo.tiers.isBypassed) return this.#runDirect(state, route)
+    const { tier } = route
+    if (!tier.isDirect) return tier.isSampleDue() ? this.#sample(state, route) : this.#lookUp(state)
+    tier.countDirect()
+    return this.#memo.checkPurity && tier.isCheckDue() ? this.#runBothWays(state, route) : this.#runDirect(state, route)
   }
 
-  /** Returns the result in a state, and appends its read set to `reads`. */
-  call(state: Int32Array, reads: number[]): T {
-    const { front, probes, tracker, checkPurity } = this.#memo
-    if (!this.#policy.on) {
-      const result = this.#runChecked(state, checkPurity && this.#policy.isSampled())
+  /** Returns the result in a state, and appends its read set to `reads` unless that is `null`. */
+  call(state: Int32Array, reads: number[] | null): T {
+    if (reads === null) return this.ask(state)
+    const { probes, tracker, checkPurity } = this.#memo
+    const policy = this.#policy
+    if (!policy.on) {
+      const result = this.#runChecked(state, checkPurity && policy.isSampled(), everySlot)
       reads.push(...tracker.reads)
       return result
     }
-    if (!this.#frontPolicy.on) return unwrapResult(this.#callByParts(state), reads)
-    this.#frontPolicy.lookups++
-    const leaf = front.find(this.#frontRoot, state)
-    if (leaf >= 0) {
-      // Hits in the front cache count too. Otherwise a function that rarely runs would seem to have a high miss rate.
-      this.#policy.lookups++
-      return unwrapResult(this.#frontResults[leaf] as MemoizedResult<T>, reads)
+    // Hits in the front cache count too. Otherwise a function that rarely runs would seem to have a high miss rate.
+    policy.lookups++
+    const entries = this.#entries ?? this.#createEntries()
+    const { trie, frontRoot, results } = entries
+    if (this.#frontPolicy.on) {
+      this.#frontPolicy.lookups++
+      const leaf = trie.find(frontRoot, state)
+      if (leaf >= 0) return unwrapResult(results[leaf] as MemoizedResult<T>, reads)
+      this.#frontPolicy.miss(this.#frontPolicy.lookups)
     }
-    this.#frontPolicy.miss(this.#frontPolicy.lookups)
-    const outcome = this.#callByParts(state)
-    if (this.#policy.on) {
-      front.record(this.#frontRoot, probes.slotsOf(outcome.reads), wholeSlots, state, this.#frontResults.push(outcome) - 1)
+    let leaf = trie.findBy(entries.root, probes, state)
+    if (leaf < 0) {
+      policy.miss(policy.lookups)
+      leaf = this.#addEntry(entries, state)
     }
+    const outcome = results[leaf] as MemoizedResult<T>
+    if (this.#frontPolicy.on) trie.record(frontRoot, probes.slotsOf(outcome.reads), wholeSlots, state, leaf)
     return unwrapResult(outcome, reads)
   }
 
-  #callByParts(state: Int32Array): MemoizedResult<T> {
-    const { trie, probes, tracker, checkPurity } = this.#memo
-    this.#policy.lookups++
-    const leaf = trie.findBy(this.#root, probes, state)
-    if (leaf >= 0) return this.#results[leaf] as MemoizedResult<T>
-    this.#policy.miss(this.#policy.lookups)
-    const result = this.#runChecked(state, checkPurity && this.#policy.isSampled())
-    const outcome = { result, reads: probes.internReadSet(tracker.reads) }
-    for (const slot of probes.slotsOf(outcome.reads)) this.slots.add(slot)
-    if (!this.#policy.on) return outcome
+  /** Subjects a state to the checks that `ask` applies only to a sample of its direct runs. */
+  check(state: Int32Array): void {
+    if (this.#route !== null) this.#runBothWays(state, this.#route)
+  }
+
+  release(): void {
+    this.#entries = null
+  }
+
+  #createEntries(): FunctionEntries<T> {
+    const trie = this.#tier.register(this)
+    this.#entries = { trie, root: trie.root(), results: [], frontRoot: trie.root() }
+    return this.#entries
+  }
+
+  #lookUp(state: Int32Array): T {
+    const entries = this.#entries ?? this.#createEntries()
+    let leaf = entries.trie.findBy(entries.root, this.#memo.probes, state)
+    if (leaf < 0) {
+      const start = performance.now()
+      leaf = this.#addEntry(entries, state)
+      this.#route?.tier.recordMiss(start)
+    }
+    return (entries.results[leaf] as MemoizedResult<T>).result
+  }
+
+  /** Runs the function, caches its result, and returns the new leaf. */
+  #addEntry(entries: FunctionEntries<T>, state: Int32Array): number {
+    const { probes, tracker, checkPurity } = this.#memo
+    const result = this.#runChecked(state, checkPurity && this.#policy.isSampled(), this.#coarse)
+    const reads = probes.internReadSet(tracker.reads)
+    for (const slot of probes.slotsOf(reads)) this.slots.add(slot)
+    const leaf = entries.results.push({ result, reads }) - 1
     try {
-      trie.record(this.#root, tracker.reads, probes, state, this.#results.push(outcome) - 1)
+      entries.trie.record(entries.root, tracker.reads, probes, state, leaf)
     } catch (error) {
       throw isUserError(error) ? this.#impurityError(error.message) : error
     }
-    return outcome
+    return leaf
   }
 
-  #runChecked(state: Int32Array, twice: boolean): T {
+  #sample(state: Int32Array, route: DirectRoute<T>): T {
+    return route.tier.sample(
+      () => this.#lookUp(state),
+      () => this.#runDirect(state, route),
+      (cached, direct) => {
+        if (!route.agree(cached, direct, state)) throw cacheMismatchError(this.#where)
+      },
+    )
+  }
+
+  /** Applies the purity checks of tracked runs, and compares their result with that of a direct run. */
+  #runBothWays(state: Int32Array, route: DirectRoute<T>): T {
+    // Counts the input, which `isEarly` depends on.
+    this.#policy.isSampled()
+    const result = this.#runChecked(state, true, everySlot)
+    const direct = this.#memo.tiers.bypass(() => this.#runDirect(state, route))
+    if (!route.agree(result, direct, state)) throw cacheMismatchError(this.#where)
+    return result
+  }
+
+  /** Runs the function without recording its reads. If that fails, a tracked run supplies the result or a well-explained error. */
+  #runDirect(state: Int32Array, { evaluate }: DirectRoute<T>): T {
+    const memo = this.#memo
+    if (this.#failedRuns < failedRunsMin || 4 * this.#failedRuns <= this.#directRuns) {
+      this.#directRuns++
+      try {
+        if (evaluate) {
+          poll(modelCallCost)
+          return evaluate(state)
+        }
+        if (memo.direct !== null) {
+          memo.isDirect = true
+          this.#state = state
+          memo.direct.begin(state)
+          return callModel(this.#host)
+        }
+      } catch {
+        throwIfHalted()
+        this.#failedRuns++
+      } finally {
+        memo.isDirect = false
+      }
+    }
+    return this.#runChecked(state, false, everySlot)
+  }
+
+  #runChecked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
     const { tracker } = this.#memo
     if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))) {
       this.#isWatched = true
@@ -191,15 +303,15 @@ export class MemoizedFunction<T> {
     }
     for (;;) {
       const known = this.#coarse.size
-      const result = this.#attempt(state)
+      const result = this.#attempt(state, coarse)
       if (this.#coarse.size > known) {
         // The function now tracks a slot as a whole, which changes its read order and invalidates its trie.
-        this.#root = this.#memo.trie.root()
+        if (this.#entries !== null) this.#entries.root = this.#entries.trie.root()
         continue
       }
       if (!twice) return result
       const reads = tracker.reads.join()
-      const again = this.#attemptLater(state)
+      const again = this.#attemptLater(state, coarse)
       if (!this.#same(result, again)) throw this.#impurityError('it returned two different results for the same state')
       if (tracker.reads.join() !== reads) throw this.#impurityError('it read different parts of the same state')
       return result
@@ -207,18 +319,18 @@ export class MemoizedFunction<T> {
   }
 
   /** Runs the function with `Date.now` advanced, because two runs may fall in the same millisecond. */
-  #attemptLater(state: Int32Array): T {
+  #attemptLater(state: Int32Array, coarse: CoarseSlots): T {
     const { now } = Date
     Date.now = () => now() + 1
     try {
-      return this.#attempt(state)
+      return this.#attempt(state, coarse)
     } finally {
       Date.now = now
     }
   }
 
-  #attempt(state: Int32Array): T {
-    this.#memo.tracker.begin(state, this.#policy.on ? this.#coarse : everySlot)
+  #attempt(state: Int32Array, coarse: CoarseSlots): T {
+    this.#memo.tracker.begin(state, coarse)
     try {
       return callModel(this.#host)
     } catch (error) {
@@ -253,6 +365,11 @@ export class MemoizedFunction<T> {
       `${this.#where} is impure: ${what} (does it use random numbers, the clock, or variables outside the state?)`,
     )
   }
+}
+
+/** Returns the access through which the running function must reach the state. */
+export function accessOf(memo: MemoContext): StateAccess {
+  return memo.isDirect ? (memo.direct as DirectAccess) : memo.tracker
 }
 
 function unwrapResult<T>({ result, reads }: MemoizedResult<T>, to: number[]): T {

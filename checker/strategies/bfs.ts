@@ -40,7 +40,7 @@ export function* bfs(search: Search): SearchRun {
     findings.addStateFindings(found, levels.length + 1, { state }),
   )
   const javaScript = new JavaScriptExpander(search, parents, () => levels.length)
-  const expander: Expander = new TieredExpander(search, storage, javaScript)
+  const expander: Expander = new TieredExpander(search, storage, javaScript, parents)
   const generated = (): number => (saved?.generated ?? 0) + expander.generated
   const terminal = (): number => (saved?.terminal ?? 0) + expander.terminal
 

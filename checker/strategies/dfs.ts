@@ -3,6 +3,7 @@
  * a shorter path reaches it, so that every state within the limit is visited.
  */
 import { recoverLimit } from '../../core/halt.ts'
+import { CrossCheck } from '../engine/cross-check.ts'
 import type { Limit } from '../search/result.ts'
 import {
   checkDeadlock,
@@ -22,6 +23,7 @@ export function* dfs(search: Search): SearchRun {
   const parents = new StateIntArray()
   const depths = new StateIntArray()
   const stack = new StateIntArray()
+  const crossCheck = new CrossCheck(space, judge, (state) => parents.get(state))
   const timer = new ProgressTimer()
   const bounded = Number.isFinite(limits.maxDepth)
   let height = 0
@@ -49,9 +51,10 @@ export function* dfs(search: Search): SearchRun {
     const depth = depths.get(state)
     if (depth > limits.maxDepth) return
     expanding = state
+    crossCheck.begin()
     space.load(state)
     let firstNew = table.size
-    const count = space.expand()
+    const count = space.expand(true, false)
     generated += count
     counted = table.size
     if (count === 0) {
@@ -66,6 +69,7 @@ export function* dfs(search: Search): SearchRun {
         firstNew = successor + 1
       } else if (bounded && successor >= 0 && depths.get(successor) > depth + 1) push(successor, state, depth + 1)
     }
+    crossCheck.end(state, 1)
   }
 
   try {

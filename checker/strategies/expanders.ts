@@ -1,4 +1,5 @@
 /** The JavaScript `Expander`, and the one that combines it with WebAssembly. `WasmExpander` is the WebAssembly expander, serial and parallel. */
+import { CrossCheck } from '../engine/cross-check.ts'
 import type { Expander } from '../engine/expander.ts'
 import { checkDeadlock, recordStepViolations, type Search, type StateIntArray } from '../search/search.ts'
 import type { StoragePolicy } from './storage-policy.ts'
@@ -34,7 +35,7 @@ export class JavaScriptExpander implements Expander {
     const firstNew = space.table.size
     let count: number | null = null
     try {
-      count = space.expand()
+      count = space.expand(true, false)
       reduction?.checkExpanded()
       if (count === 0) {
         this.terminal++
@@ -65,11 +66,13 @@ export class TieredExpander implements Expander {
   readonly #search: Search
   readonly #storage: StoragePolicy
   readonly #fallback: Expander
+  readonly #crossCheck: CrossCheck
 
-  constructor(search: Search, storage: StoragePolicy, fallback: Expander) {
+  constructor(search: Search, storage: StoragePolicy, fallback: Expander, parents: StateIntArray) {
     this.#search = search
     this.#storage = storage
     this.#fallback = fallback
+    this.#crossCheck = new CrossCheck(search.space, search.judge, (state) => parents.get(state))
   }
 
   get generated(): number {
@@ -81,6 +84,13 @@ export class TieredExpander implements Expander {
   }
 
   expand(from: number, levelEnd: number, sizeMax: number): number {
+    this.#crossCheck.begin()
+    const expanded = this.#expandBatch(from, levelEnd, sizeMax)
+    this.#crossCheck.end(from, expanded)
+    return expanded
+  }
+
+  #expandBatch(from: number, levelEnd: number, sizeMax: number): number {
     const { space } = this.#search
     const sizeBefore = space.table.size
     this.#storage.adapt()

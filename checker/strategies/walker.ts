@@ -29,7 +29,7 @@ export class Walker {
 
   constructor(original: Search) {
     const machine = createScratchMachine(original)
-    const judge = new StatePropertyChecker(machine, machine.memoizes)
+    const judge = new StatePropertyChecker(machine)
     for (const { property, kind } of original.findings.first.values()) if (kind === 'sometimes') judge.retire(property)
     const { done } = machine.program
     this.machine = machine

@@ -65,7 +65,7 @@ export class WasmExpander implements Expander {
     const { successors } = machine
     // The number of lists is a lower bound on the number of combinations, and is cheaper to compute.
     const isLarge = table.size >= tuning.from && table.size >= tuning.statesPerList * successors.lists.count
-    return isLarge && table.size >= tuning.statesPerList * successors.combinations
+    return isLarge && !successors.hasDirectGroup && table.size >= tuning.statesPerList * successors.combinations
   }
 
   /** Returns the options that connect a WebAssembly visited set to this expander. */

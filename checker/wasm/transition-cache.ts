@@ -52,8 +52,6 @@ const [no, yes] = [1, 2]
 export class WasmTransitionCache implements HostCallbacks {
   /** Whether an allocation has failed. */
   isFull = false
-  /** Whether the engine has stopped caching a group's successors, so that every lookup would miss. */
-  isUseless = false
   readonly #states: WasmVisitedSet
   readonly #check: StateCheck
   readonly #values: Int32Array
@@ -111,6 +109,11 @@ export class WasmTransitionCache implements HostCallbacks {
     this.#lists = new WasmListCache(machine.successors.lists, states, this.#outcomes, check.workers)
   }
 
+  /** Whether the engine evaluates a group directly, so that every lookup of its successors would miss. */
+  get isUseless(): boolean {
+    return this.#check.space.machine.successors.hasDirectGroup
+  }
+
   get hasSets(): boolean {
     return this.#outcomes.hasSets
   }
@@ -144,8 +147,6 @@ export class WasmTransitionCache implements HostCallbacks {
     const list = instance === null ? successors.listOfGroup(group, this.#values) : successors.listOfInstance(instance, group, this.#values)
     if (!successors.lists.isCached(list)) {
       successors.lists.discard()
-      // If the group has just been split, its subgroups may still be worth caching.
-      this.isUseless = successors.groups(this.#values) === this.#groups
       return 0
     }
     if (!this.#hasRoomForValues()) return 0
@@ -299,10 +300,10 @@ export class WasmTransitionCache implements HostCallbacks {
   }
 
   /** Adds the module's lookup count to the group's statistics, which the engine uses to disable caching if most lookups miss. */
-  #countLookups(part: number, { useful }: TransitionGroup): void {
+  #countLookups(part: number, { tier }: TransitionGroup): void {
     const { words } = this.#states.memory
     const count = (this.#lookupsAt >>> 2) + partWords * part
-    useful.lookups += words[count] as number
+    tier.lookups += words[count] as number
     words[count] = 0
   }
 }

@@ -56,13 +56,13 @@ export class WasmVerdictCache {
   evaluate(mapIndex: number, state: Int32Array, id: number, guardedWrite: GuardedWrite): readonly StateFinding[] {
     const judge = this.#checker
     const verdictMap = this.#maps[mapIndex] as VerdictMap
-    const missRate = verdictMap.recordMiss(id)
+    const missRate = this.#groups?.[mapIndex]?.tier.isDirect ? 0 : verdictMap.recordMiss(id)
     if (this.#groups === null ? missRate > splitMissRate && judge.groups.length > 1 : this.#groups !== judge.groups) {
       guardedWrite(() => this.#splitByGroup())
       return judge.check(state)
     }
     const { findings, reads } = this.#groups === null ? judge.verdict(state) : judge.verdictFrom(mapIndex, state)
-    if (findings.length === 0 && missRate <= maxMissRate) guardedWrite(() => verdictMap.map.set(state, reads, clean))
+    if (findings.length === 0 && reads !== null && missRate <= maxMissRate) guardedWrite(() => verdictMap.map.set(state, reads, clean))
     return findings
   }
 

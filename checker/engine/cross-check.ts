@@ -1,0 +1,84 @@
+/**
+ * Checks the outcome of expansions against direct evaluation, at intervals that are counted in states. It looks only at the
+ * visited set, so it covers every cache and the WebAssembly loop with its sleep sets.
+ */
+import { nameModelFunction } from '../language/blame.ts'
+import { cacheMismatchError } from '../memo/tiers.ts'
+import type { Space } from './space.ts'
+import type { StatePropertyChecker } from './state-properties.ts'
+
+/** The distance between sampled states is a fraction of the number expanded so far, within these bounds. Tests lower them. */
+export const crossCheckTuning: { intervalMin: number; intervalMax: number } = { intervalMin: 256, intervalMax: 2 ** 17 }
+
+export class CrossCheck {
+  readonly #space: Space
+  readonly #judge: StatePropertyChecker
+  readonly #parentOf: (state: number) => number
+  #expanded = 0
+  #due: number = crossCheckTuning.intervalMin
+  #size = 0
+  #findings = 0
+
+  constructor(space: Space, judge: StatePropertyChecker, parentOf: (state: number) => number) {
+    this.#parentOf = parentOf
+    this.#space = space
+    this.#judge = judge
+  }
+
+  /** Call before each batch of expansions. */
+  begin(): void {
+    this.#size = this.#space.table.size
+    this.#findings = this.#judge.statesWithFindings
+  }
+
+  /**
+   * Call after the `count` states from the ID `first` on have been expanded, and their new successors checked.
+   * @throws UserError `impure` if direct evaluation disagrees
+   */
+  end(first: number, count: number): void {
+    this.#expanded += count
+    if (this.#expanded < this.#due) return
+    const { intervalMin, intervalMax } = crossCheckTuning
+    this.#due = this.#expanded + Math.min(Math.max(intervalMin, this.#expanded / 8), intervalMax)
+    const { machine, table } = this.#space
+    if (!machine.memoizes) return
+    machine.memo.tiers.bypass(() => {
+      this.#requireVisited(first + count - 1)
+      if (table.size > this.#size) this.#requireJustified(table.size - 1, this.#parentOf(table.size - 1))
+    })
+  }
+
+  /** Checks that the search has lost no successor of a state. */
+  #requireVisited(id: number): void {
+    const { boundary } = this.#space
+    for (const successor of this.#successorsOf(id))
+      if (!this.#isVisited(successor) && boundary?.admits(successor) !== false) this.#reject('the successors of a state')
+  }
+
+  /** Checks that a new state is a successor of its parent, and that the search has overlooked no finding in it. */
+  #requireJustified(id: number, parent: number): void {
+    const state = this.#space.peek(id).slice()
+    const isState = (successor: Int32Array): boolean => successor.every((value, slot) => value === state[slot])
+    if (!this.#successorsOf(parent).some(isState)) this.#reject('the successors of a state')
+    if (this.#space.boundary?.admits(state) === false) this.#reject('the boundary')
+    if (this.#judge.statesWithFindings !== this.#findings) return
+    const [finding] = this.#judge.check(state)
+    if (finding !== undefined) this.#reject(`property ${finding.property}`)
+  }
+
+  #successorsOf(id: number): Int32Array[] {
+    return this.#space.machine.successors.evaluate(this.#space.peek(id).slice())
+  }
+
+  #isVisited(state: Int32Array): boolean {
+    const { table } = this.#space
+    if (!table.layout.canPack(state)) return false
+    const words = new Int32Array(table.layout.words)
+    table.layout.pack(state, words)
+    return table.find(words) !== -1
+  }
+
+  #reject(what: string): never {
+    throw cacheMismatchError(nameModelFunction(what, this.#space.machine.program))
+  }
+}

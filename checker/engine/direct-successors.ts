@@ -1,0 +1,154 @@
+/** Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state. */
+import { throwIfHalted } from '../../core/halt.ts'
+import type { DirectMember, SuccessorSink } from '../language/direct-evaluator.ts'
+import type { RecordedEffect } from '../memo/tracking.ts'
+import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
+import type { EntryBuilder } from './entries.ts'
+import type { SuccessorLists } from './lists.ts'
+import type { StepFailure } from './step-checks.ts'
+
+type SlotChanges = (readonly [slot: number, value: number])[]
+
+/** Stands for a list without entries, which is not stored. */
+export const noList = -1
+
+const noFailures: readonly StepFailure[] = []
+const noOperations: RecordedEffect['operations'] = []
+
+/** Collects the successors that a front end emits. */
+class EmittedSuccessors implements SuccessorSink {
+  successors: SlotChanges[] = []
+  #state: Int32Array = new Int32Array(0)
+  #changes: SlotChanges = []
+
+  collect(member: DirectMember, state: Int32Array): void {
+    if (this.successors.length > 0) this.successors = []
+    if (this.#changes.length > 0) this.#changes = []
+    this.#state = state
+    member(state, this)
+  }
+
+  write(slot: number, id: number): void {
+    if (this.#state[slot] !== id) this.#changes.push([slot, id])
+  }
+
+  emit(): void {
+    this.successors.push(this.#changes)
+    this.#changes = []
+  }
+}
+
+export class DirectSuccessors {
+  readonly #runtime: Runtime
+  readonly #actions: ActionTable
+  readonly #entries: EntryBuilder
+  readonly #lists: SuccessorLists
+  readonly #emitted: EmittedSuccessors = new EmittedSuccessors()
+  /** For each slot, a bound on the value IDs for which `values.fresh` has been set. */
+  readonly #knownIds: Int32Array
+  #list = noList
+  #state: Int32Array = new Int32Array(0)
+  #checksSteps = false
+  /** An action that changed nothing in the last list and has not changed any state so far, or -1. */
+  idleAction = -1
+
+  constructor(runtime: Runtime, actions: ActionTable, entries: EntryBuilder, lists: SuccessorLists) {
+    this.#runtime = runtime
+    this.#actions = actions
+    this.#entries = entries
+    this.#lists = lists
+    this.#knownIds = new Int32Array(runtime.program.shape.slots.length)
+  }
+
+  /**
+   * Returns the offset of the members' successors, or `noList`.
+   * @param needsInstances if false, an entry that violates no step property may hold the complement of its action instead of an instance
+   */
+  listOfMembers(members: readonly number[], state: Int32Array, checksSteps: boolean, needsInstances: boolean): number {
+    const actions = this.#actions
+    this.#begin(state, checksSteps)
+    for (let i = 0; i < members.length; i++) {
+      const member = members[i] as number
+      if (!needsInstances && this.#addEmitted(member)) continue
+      const ids = actions.argumentsOf(member, state, null)
+      for (let j = 0; j < ids.length; j++) this.#addInstance(actions.instanceWith(member, ids[j] as number))
+    }
+    return this.#list
+  }
+
+  /** Returns the offset of an instance's successors, or `noList`. */
+  listOfInstance(instance: number, state: Int32Array, checksSteps: boolean): number {
+    this.#begin(state, checksSteps)
+    this.#addInstance(instance)
+    return this.#list
+  }
+
+  #begin(state: Int32Array, checksSteps: boolean): void {
+    this.#list = noList
+    this.#state = state
+    this.#checksSteps = checksSteps && this.#entries.hasStepProperties
+    this.idleAction = -1
+  }
+
+  #addInstance(instance: number): void {
+    if (this.#actions.isEnabled(instance, this.#state, null)) this.#actions.eachOutcome(instance, this.#state, null, this.#addOutcome)
+  }
+
+  readonly #addOutcome = (instance: number, effect: RecordedEffect): void => {
+    const { action } = this.#actions.instances[instance] as ActionInstance
+    if (!this.#checksSteps && this.#entries.effectiveActions.has(action)) {
+      this.#add(instance, action, -1, effect.writes, effect.operations)
+      return
+    }
+    const changes = this.#actions.changesOf(instance, effect, this.#state)
+    this.#recordEffect(action, changes)
+    this.#add(instance, action, this.#checkStep(changes), changes, noOperations)
+  }
+
+  /** Adds a member's successors through the front end's evaluator. Returns false, having added none, if the model's functions must do so. */
+  #addEmitted(member: number): boolean {
+    const actions = this.#actions
+    const evaluate = actions.directMember(member)
+    if (evaluate === null) return false
+    try {
+      this.#runtime.memo.runs++
+      this.#emitted.collect(evaluate, this.#state)
+    } catch {
+      throwIfHalted()
+      return false
+    }
+    const { successors } = this.#emitted
+    if (actions.awaitsInstance(member, successors.length > 0)) return false
+    if (this.#checksSteps) for (const changes of successors) if (this.#checkStep(changes) >= 0) return false
+    const action = actions.actionOf(member)
+    for (const changes of successors) {
+      this.#recordEffect(action, changes)
+      this.#add(~action, action, -1, changes, noOperations)
+    }
+    return true
+  }
+
+  #recordEffect(action: number, changes: SlotChanges): void {
+    const { effectiveActions } = this.#entries
+    if (changes.length > 0) effectiveActions.add(action)
+    else if (!effectiveActions.has(action)) this.idleAction = action
+  }
+
+  #checkStep(changes: SlotChanges): number {
+    if (!this.#checksSteps || changes.length === 0) return -1
+    const { actionProperties, steps } = this.#entries
+    const violated = actionProperties.hasProperties ? actionProperties.check(this.#state, changes, null) : noFailures
+    return steps.check(changes, this.#state, violated, null)
+  }
+
+  #add(instance: number, action: number, failed: number, writes: RecordedEffect['writes'], operations: RecordedEffect['operations']): void {
+    for (let i = 0; i < writes.length; i++) {
+      const write = writes[i] as readonly [number, number]
+      if (write[1] < (this.#knownIds[write[0]] as number)) continue
+      this.#knownIds[write[0]] = write[1] + 1
+      this.#runtime.values.fresh = true
+    }
+    if (this.#list === noList) this.#list = this.#lists.beginTemporary()
+    this.#lists.add(this.#list, { instance, outcome: 0, action, failed, writes, operations })
+  }
+}

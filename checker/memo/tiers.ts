@@ -1,0 +1,236 @@
+/**
+ * Chooses between a cache and direct evaluation by their measured cost. Both give the same results, so the choice affects only time and
+ * memory.
+ *
+ * Every miss is timed. A sample of the lookups is also timed, evaluated directly and compared, which yields the cost of direct evaluation
+ * and checks the cache. After leaving the cache, a tier tries it again at intervals that bound the time lost in such trials.
+ */
+import { UserError } from '../../core/errors.ts'
+import { Trie } from './trie.ts'
+
+/** Tests change these values to exercise the tiers with small models. `alternate` switches at every sample and every few direct calls. */
+export const tierTuning: { force: 'cached' | 'direct' | 'alternate' | null; intervalMin: number; intervalMax: number } = {
+  force: null,
+  /** The weight of the lookups between two samples. It doubles from the first value to the second. */
+  intervalMin: 4096,
+  intervalMax: 16_384,
+}
+
+export interface TierProfile {
+  /** What a lookup adds towards the next sample. Cheap lookups weigh less, so that sampling takes a small share of their time. */
+  readonly lookupWeight: number
+  /** How many times slower than direct evaluation the cache may be, since its misses pay off later. */
+  readonly tolerance: number
+  /** The milliseconds per lookup that the cache may always take. */
+  readonly costMin: number
+}
+
+const functionProfile: TierProfile = { lookupWeight: 16, tolerance: 1.2, costMin: 0 }
+/** A group of actions or properties needs its cache to run in WebAssembly. */
+export const groupProfile: TierProfile = { lookupWeight: 1, tolerance: 2, costMin: 1e-4 }
+
+const missWeight = 1024
+const samplesPerReview = 16
+const [checkedFirst, checkIntervalMax] = [64, 8192]
+/** Above this miss rate the entries are mostly a waste of memory, so the cache gets no tolerance and its entries are freed. */
+const wastefulMissRate = 0.75
+/** The time in direct evaluation before a trial of the cache, as a multiple of the time that the last one lost. */
+const [patienceMin, patienceMax] = [8, 64]
+
+/** A cache that a tier may empty. */
+export interface ReleasableCache {
+  release(): void
+}
+
+/** What the tiers of one machine share. */
+export class Tiers {
+  /** Set while all caches are bypassed, to check their results. */
+  isBypassed = false
+  readonly memoizes: boolean
+  readonly #counter: () => { runs: number }
+  readonly #functionTiers: Tier[] = []
+
+  /** @param counter returns the count of calls of model functions, from which `bypass` omits its own */
+  constructor(memoize: boolean, counter: () => { runs: number }) {
+    this.memoizes = memoize && tierTuning.force !== 'direct'
+    this.#counter = counter
+  }
+
+  get bytes(): number {
+    return this.#functionTiers.reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
+  /** Creates the tier of one model function, which all its instances share. */
+  forFunction(): Tier {
+    const tier = new Tier(this, functionProfile)
+    this.#functionTiers.push(tier)
+    return tier
+  }
+
+  /** Frees the cached results of all functions. */
+  release(): void {
+    for (const tier of this.#functionTiers) tier.release()
+  }
+
+  bypass<T>(evaluate: () => T): T {
+    const { isBypassed } = this
+    const { runs } = this.#counter()
+    this.isBypassed = true
+    try {
+      return evaluate()
+    } finally {
+      this.isBypassed = isBypassed
+      this.#counter().runs = runs
+    }
+  }
+}
+
+export class Tier {
+  isDirect: boolean
+  /** The number of lookups that WebAssembly has served, unless the constructor's `countLookups` includes them. */
+  lookups = 0
+  readonly #tiers: Tiers
+  readonly #profile: TierProfile
+  readonly #countLookups: () => number
+  #caches: ReleasableCache[] = []
+  #trie: Trie | null = null
+  #directRuns = 0
+  #checkDue = 0
+  #interval: number = tierTuning.intervalMin
+  #untilSample: number = tierTuning.intervalMin
+  #untilTrial = Number.POSITIVE_INFINITY
+  #patience = patienceMin
+  #calls = 0
+  /** The counts at the last review, and the durations in milliseconds since then. */
+  #callsBefore = 0
+  #lookupsBefore: number
+  #missTimes: number[] = []
+  #hitTimes: number[] = []
+  #directTimes: number[] = []
+
+  /** @param countLookups returns the number of lookups so far, including those that `isSampleDue` does not see */
+  constructor(tiers: Tiers, profile: TierProfile, countLookups?: () => number) {
+    this.isDirect = !tiers.memoizes
+    this.#tiers = tiers
+    this.#profile = profile
+    this.#countLookups = countLookups ?? (() => this.lookups + this.#calls)
+    this.#lookupsBefore = this.#countLookups()
+  }
+
+  get bytes(): number {
+    return this.#trie?.bytes ?? 0
+  }
+
+  /** Counts a lookup, and returns whether the caller must make it through `sample`. */
+  isSampleDue(): boolean {
+    this.#calls++
+    this.#untilSample -= this.#profile.lookupWeight
+    return this.#untilSample <= 0
+  }
+
+  /** @param start the value of `performance.now()` when the miss was detected */
+  recordMiss(start: number): void {
+    this.#missTimes.push(performance.now() - start)
+    this.#untilSample -= missWeight
+  }
+
+  /** Counts a direct evaluation, and returns to the cache if a trial is due. */
+  countDirect(): void {
+    if (--this.#untilTrial > 0) return
+    this.isDirect = false
+    this.#startPeriod()
+  }
+
+  /** Times a lookup and the direct evaluation of the same input, passes both results to `compare`, and returns the first. */
+  sample<C, D>(lookUp: () => C, evaluate: () => D, compare: (cached: C, direct: D) => void): C {
+    const misses = this.#missTimes.length
+    const start = performance.now()
+    const cached = lookUp()
+    const end = performance.now()
+    if (this.#missTimes.length === misses) this.#hitTimes.push(end - start)
+    this.#tiers.bypass(() => {
+      const directStart = performance.now()
+      const direct = evaluate()
+      this.#directTimes.push(performance.now() - directStart)
+      compare(cached, direct)
+    })
+    this.#interval = Math.min(2 * this.#interval, tierTuning.intervalMax)
+    this.#untilSample = this.#interval
+    if (tierTuning.force === 'alternate') this.#leaveCache(3, this.#calls % 2 === 0)
+    else if (this.#directTimes.length >= samplesPerReview) this.#review()
+    return cached
+  }
+
+  /** Counts a direct run of a function, and returns whether to check it against tracked runs. Checks become rarer over time. */
+  isCheckDue(): boolean {
+    if (++this.#directRuns < this.#checkDue) return false
+    const runs = this.#directRuns
+    this.#checkDue = runs + (runs < checkedFirst ? 1 : Math.min(runs >> 3, checkIntervalMax))
+    return true
+  }
+
+  /** Returns the trie in which a cache may store entries until it is released. */
+  register(cache: ReleasableCache): Trie {
+    this.#caches.push(cache)
+    this.#trie ??= new Trie()
+    return this.#trie
+  }
+
+  release(): void {
+    for (const cache of this.#caches) cache.release()
+    this.#caches = []
+    this.#trie = null
+  }
+
+  #review(): void {
+    const calls = this.#calls - this.#callsBefore
+    const lookups = Math.max(calls, this.#countLookups() - this.#lookupsBefore)
+    const misses = this.#missTimes.length
+    const miss = typicalMean(this.#missTimes, 0)
+    const cached = (misses * miss + (calls - misses) * typicalMean(this.#hitTimes, 0)) / lookups
+    const direct = typicalMean(this.#directTimes, miss / outlierFactor)
+    const isWasteful = misses > wastefulMissRate * lookups
+    const { tolerance, costMin } = this.#profile
+    this.#startPeriod()
+    if (tierTuning.force === 'cached' || cached <= Math.max(costMin, (isWasteful ? 0.5 : tolerance) * direct)) {
+      this.#patience = patienceMin
+      return
+    }
+    this.#leaveCache(this.#patience * lookups * Math.max(1, cached / direct - 1), isWasteful)
+    this.#patience = Math.min(2 * this.#patience, patienceMax)
+  }
+
+  #leaveCache(untilTrial: number, shouldRelease: boolean): void {
+    this.isDirect = true
+    this.#untilTrial = untilTrial
+    if (shouldRelease) this.release()
+  }
+
+  #startPeriod(): void {
+    this.#callsBefore = this.#calls
+    this.#lookupsBefore = this.#countLookups()
+    this.#missTimes = []
+    this.#hitTimes = []
+    this.#directTimes = []
+  }
+}
+
+const outlierFactor = 8
+
+/**
+ * Returns the mean of durations, or 0 if there are none. Garbage collection and other processes inflate a few of them, so each is capped at
+ * a multiple of the median, or of `medianMin` if that is larger.
+ */
+function typicalMean(times: readonly number[], medianMin: number): number {
+  if (times.length === 0) return 0
+  const cap = outlierFactor * Math.max(medianMin, Float64Array.from(times).sort()[times.length >> 1] as number)
+  return times.reduce((sum, time) => sum + Math.min(time, cap), 0) / times.length
+}
+
+/** @param what names the results that differ */
+export function cacheMismatchError(what: string): UserError {
+  return new UserError(
+    'impure',
+    `${what}: two evaluations of the same state disagree, so the search cannot be trusted; make the model's functions depend only on the state and their arguments, or, if they do, report this as a bug in Counterpoint`,
+  )
+}
