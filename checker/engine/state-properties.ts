@@ -160,8 +160,9 @@ export class StatePropertyChecker {
   #verdictOf(group: PropertyGroup, key: Int32Array, state: Int32Array): StateVerdict {
     const { parts, tier } = group
     if (!tier.isDirect) return tier.isSampleDue() ? this.#sample(group, key, state) : this.#lookUp(group, key, state)
-    tier.countDirect()
+    const start = tier.beginDirect()
     const findings = this.#evaluate(parts, state, null)
+    tier.endDirect(start)
     return findings.length === 0 ? cleanVerdict : { findings, reads: null }
   }
 

@@ -118,8 +118,9 @@ export class Successors {
    * @param needsInstances see `DirectSuccessors.listOfMembers`
    */
   listDirectly({ members, tier }: TransitionGroup, state: Int32Array, needsInstances: boolean): number {
-    tier.countDirect()
+    const start = tier.beginDirect()
     const list = this.#direct.listOfMembers(members, state, this.checksTemporaryLists, needsInstances)
+    tier.endDirect(start)
     if (!this.#discardIfIdle()) return list
     const reads: number[] = []
     return this.#buildList(this.#actions.instancesOf(members, state, reads), reads, state, { keep: false })
@@ -146,8 +147,9 @@ export class Successors {
     const { tier, source } = group
     if (!tier.isDirect)
       return tier.isSampleDue() ? this.#sampleInstance(instance, group, state) : this.#lookUpInstance(instance, group, state)
-    tier.countDirect()
+    const start = tier.beginDirect()
     const list = this.#direct.listOfInstance(instance, state, this.checksTemporaryLists)
+    tier.endDirect(start)
     if (this.#discardIfIdle()) return this.#buildList([instance], [], state, { keep: false, source })
     return list === noList ? this.lists.beginTemporary() : list
   }

@@ -7,6 +7,8 @@ import { program } from '../language/program.ts'
 import { anyOf, bag, bags, cell, cells, fifo, fifos, ids, set } from '../language/slots.ts'
 import type { CheckResult } from '../search/result.ts'
 import { referenceExplore } from '../testing/reference.ts'
+import { setForTest } from '../testing/settings.ts'
+import { tierTuning } from './tiers.ts'
 
 type Counts = Pick<CheckResult, 'distinct' | 'generated' | 'depth' | 'levels' | 'terminal' | 'outside' | 'actions'>
 const counts = ({ distinct, generated, depth, levels, terminal, outside, actions }: Counts): Counts => ({
@@ -395,6 +397,7 @@ describe('the transition cache', () => {
       }),
       properties: (on) => ({ p: on.always((s) => s.n[0] < 5) }),
     })
+    setForTest(tierTuning, { force: 'cached' })
     const result = check(model, { checkPurity: false })
     expect(result.distinct).toBe(5 ** 6)
     // 5 guards and 4 effects for each of 6 processes, and 5 property checks.
@@ -425,6 +428,7 @@ describe('the transition cache', () => {
       }),
       properties: (on) => ({ p: on.always((s) => s.clock[0] <= 5) }),
     })
+    setForTest(tierTuning, { force: 'cached' })
     const result = check(model, { checkPurity: false })
     expect(result.distinct).toBe(6 * 2 ** 12)
     // `overflow` once per mask; 2 guards and 1 effect per bit; 6 guards and 5 effects of `tick`; 6 property checks.

@@ -172,8 +172,11 @@ export class MemoizedFunction<T> implements ReleasableCache {
     if (this.#memo.tiers.isBypassed) return this.#runDirect(state, route)
     const { tier } = route
     if (!tier.isDirect) return tier.isSampleDue() ? this.#sample(state, route) : this.#lookUp(state)
-    tier.countDirect()
-    return this.#memo.checkPurity && tier.isCheckDue() ? this.#runBothWays(state, route) : this.#runDirect(state, route)
+    if (this.#memo.checkPurity && tier.isCheckDue()) return this.#runBothWays(state, route)
+    const start = tier.beginDirect()
+    const result = this.#runDirect(state, route)
+    tier.endDirect(start)
+    return result
   }
 
   /** Returns the result in a state, and appends its read set to `reads` unless that is `null`. */

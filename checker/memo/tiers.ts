@@ -2,8 +2,9 @@
  * Chooses between a cache and direct evaluation by their measured cost. Both give the same results, so the choice affects only time and
  * memory.
  *
- * Every miss is timed. A sample of the lookups is also timed, evaluated directly and compared, which yields the cost of direct evaluation
- * and checks the cache. After leaving the cache, a tier tries it again at intervals that bound the time lost in such trials.
+ * Every miss is timed. A sample of the lookups is also timed, evaluated directly and compared, which checks the cache and estimates the cost
+ * of direct evaluation. After leaving the cache, a tier times a sample of its direct evaluations and returns if they are slower. It also
+ * tries the cache again at intervals that bound the time lost in such trials.
  */
 import { UserError } from '../../core/errors.ts'
 import { Trie } from './trie.ts'
@@ -25,17 +26,22 @@ export interface TierProfile {
   readonly costMin: number
 }
 
-const functionProfile: TierProfile = { lookupWeight: 16, tolerance: 1.2, costMin: 0 }
+const functionProfile: TierProfile = { lookupWeight: 16, tolerance: 1, costMin: 0 }
 /** A group of actions or properties needs its cache to run in WebAssembly. */
-export const groupProfile: TierProfile = { lookupWeight: 1, tolerance: 2, costMin: 1e-4 }
+export const groupProfile: TierProfile = { lookupWeight: 1, tolerance: 1.25, costMin: 1e-4 }
 
 const missWeight = 1024
 const samplesPerReview = 16
+const outlierFactor = 16
+/** An isolated direct evaluation runs unoptimized code on cold data, and takes about this many times as long as one in a series. */
+const coldFactor = 5
+/** The distance between timed direct evaluations. It is prime, so that it does not keep selecting the same instance. */
+const timingInterval = 29
 const [checkedFirst, checkIntervalMax] = [64, 8192]
-/** Above this miss rate the entries are mostly a waste of memory, so the cache gets no tolerance and its entries are freed. */
+/** Above this miss rate the entries are mostly a waste of memory, so misses count double and the entries are freed. */
 const wastefulMissRate = 0.75
 /** The time in direct evaluation before a trial of the cache, as a multiple of the time that the last one lost. */
-const [patienceMin, patienceMax] = [8, 64]
+const [patienceMin, patienceMax] = [16, 64]
 
 /** A cache that a tier may empty. */
 export interface ReleasableCache {
@@ -101,6 +107,10 @@ export class Tier {
   #untilTrial = Number.POSITIVE_INFINITY
   #patience = patienceMin
   #calls = 0
+  #untilTiming = timingInterval
+  /** The milliseconds per lookup at the last review, and per evaluation in the last direct period (0 if there was none). */
+  #cachedCost = Number.POSITIVE_INFINITY
+  #directCost = 0
   /** The counts at the last review, and the durations in milliseconds since then. */
   #callsBefore = 0
   #lookupsBefore: number
@@ -134,8 +144,14 @@ export class Tier {
     this.#untilSample -= missWeight
   }
 
-  /** Counts a direct evaluation, and returns to the cache if a trial is due. */
-  countDirect(): void {
+  /** Starts a direct evaluation, and returns the value to pass to `endDirect`. */
+  beginDirect(): number {
+    return --this.#untilTiming > 0 ? -1 : performance.now()
+  }
+
+  /** Returns to the cache if it was faster, or if a trial is due. */
+  endDirect(start: number): void {
+    if (start >= 0) this.#recordDirect(performance.now() - start)
     if (--this.#untilTrial > 0) return
     this.isDirect = false
     this.#startPeriod()
@@ -182,17 +198,28 @@ export class Tier {
     this.#trie = null
   }
 
+  #recordDirect(time: number): void {
+    this.#untilTiming = timingInterval
+    if (this.#directTimes.push(time) < 2 * samplesPerReview) return
+    this.#directCost = typicalMean(this.#directTimes)
+    this.#directTimes = []
+    if (this.#directCost > this.#cachedCost) this.#untilTrial = 0
+  }
+
   #review(): void {
     const calls = this.#calls - this.#callsBefore
     const lookups = Math.max(calls, this.#countLookups() - this.#lookupsBefore)
     const misses = this.#missTimes.length
-    const miss = typicalMean(this.#missTimes, 0)
-    const cached = (misses * miss + (calls - misses) * typicalMean(this.#hitTimes, 0)) / lookups
-    const direct = typicalMean(this.#directTimes, miss / outlierFactor)
+    const cached = (misses * typicalMean(this.#missTimes) + (calls - misses) * typicalMean(this.#hitTimes)) / lookups
+    const estimate = typicalMean(this.#directTimes) / coldFactor
+    // A measurement loses weight with age, because the code may have been optimized since.
+    if (this.#directCost > estimate) this.#directCost = Math.max(estimate, 0.9 * this.#directCost)
+    const direct = this.#directCost || estimate
     const isWasteful = misses > wastefulMissRate * lookups
     const { tolerance, costMin } = this.#profile
+    this.#cachedCost = isWasteful ? 2 * cached : cached / tolerance
     this.#startPeriod()
-    if (tierTuning.force === 'cached' || cached <= Math.max(costMin, (isWasteful ? 0.5 : tolerance) * direct)) {
+    if (tierTuning.force === 'cached' || cached <= costMin || this.#cachedCost <= direct) {
       this.#patience = patienceMin
       return
     }
@@ -203,6 +230,7 @@ export class Tier {
   #leaveCache(untilTrial: number, shouldRelease: boolean): void {
     this.isDirect = true
     this.#untilTrial = untilTrial
+    this.#directTimes = []
     if (shouldRelease) this.release()
   }
 
@@ -215,15 +243,13 @@ export class Tier {
   }
 }
 
-const outlierFactor = 8
-
 /**
  * Returns the mean of durations, or 0 if there are none. Garbage collection and other processes inflate a few of them, so each is capped at
- * a multiple of the median, or of `medianMin` if that is larger.
+ * a multiple of the upper quartile.
  */
-function typicalMean(times: readonly number[], medianMin: number): number {
+function typicalMean(times: readonly number[]): number {
   if (times.length === 0) return 0
-  const cap = outlierFactor * Math.max(medianMin, Float64Array.from(times).sort()[times.length >> 1] as number)
+  const cap = outlierFactor * (Float64Array.from(times).sort()[(3 * times.length) >> 2] as number)
   return times.reduce((sum, time) => sum + Math.min(time, cap), 0) / times.length
 }
 
