@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { Machine } from '../engine/machine.ts'
@@ -49,6 +49,12 @@ describe('grouping by read set', () => {
       properties: () => ({}),
     })
     const machine = new Machine(program(model), { checkPurity: false, memoize: true })
+    // Measures costs in calls of model functions instead of time.
+    const { now } = performance
+    performance.now = () => machine.memo.runs
+    onTestFinished(() => {
+      performance.now = now
+    })
     const space = new Space(machine, () => {})
     space.add(ids(machine.slots).map((slot) => machine.values.intern(slot, 0)))
     for (let state = 0; state < space.table.size; state++) {
@@ -56,7 +62,9 @@ describe('grouping by read set', () => {
       space.expand()
     }
     expect(space.table.size).toBe(9 ** 4)
-    expect(machine.successors.groups(space.values).map(({ useful }) => useful.on)).toEqual(ids(4).flatMap(() => [false, true]))
+    const groups = machine.successors.groups(space.values)
+    expect(groups.map(({ members }) => members.length)).toEqual(ids(8).map(() => 1))
+    expect(groups.filter((_, i) => i % 2 === 1).map(({ tier }) => tier.isDirect)).toEqual(ids(4).map(() => false))
   })
 
   it('reports violations in declaration order after properties are split into groups', () => {
