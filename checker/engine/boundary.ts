@@ -32,6 +32,10 @@ export class Boundary {
     return this.#outsideChecker?.bytes ?? 0
   }
 
+  dropCaches(): void {
+    this.#outsideChecker?.dropCaches()
+  }
+
   isInside(state: Int32Array): boolean {
     return this.#inside.ask(state)
   }

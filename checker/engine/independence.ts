@@ -37,6 +37,9 @@ interface ObservedStep {
   effect: InstanceEffect | null
 }
 
+/** Limits the independence matrix, which has one byte per pair. Later outcomes all get this ID, and never sleep. */
+export const outcomesMax: number = 2 ** 11
+
 /** Assigns IDs to outcomes, and decides whether two of them commute. */
 export class Independence {
   readonly #probes: Probes
@@ -64,6 +67,7 @@ export class Independence {
     const bucket = this.#idsByHash.get(hash)
     const existing = bucket?.find((id) => isSameOutcome(this.#outcomes[id] as ObservedStep, instance, reads, done))
     if (existing !== undefined) return existing
+    if (this.size === outcomesMax) return outcomesMax
     const id = this.#outcomes.push({ instance, reads: this.#probes.internReadSet(reads), done, source, effect: null }) - 1
     this.#idsByHash.set(hash, [...(bucket ?? []), id])
     return id

@@ -1,3 +1,4 @@
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { extended } from '../../core/growing-array.ts'
 import { Interner } from '../../core/interner.ts'
 
@@ -30,7 +31,7 @@ export class SuccessorLists {
   data: Int32Array = new Int32Array(1024)
   /** Length of a list's header, which is the offset of its first entry. */
   readonly header: number
-  /** The number of cached lists. */
+  /** The number of lists that have been cached, including evicted ones. */
   count = 0
   readonly #temporary: number[] = []
   readonly #slotSets: Interner<readonly number[]> = new Interner((slots) => slots.join())
@@ -103,6 +104,13 @@ export class SuccessorLists {
     this.#end = this.#temporary.pop() as number
   }
 
+  /** Frees all lists, with their hit counts. */
+  clear(): void {
+    this.data = new Int32Array(1024)
+    this.#temporary.length = 0
+    this.#end = 0
+  }
+
   /** Yields the offset of every list, in creation order. */
   *all(): Generator<number> {
     for (let list = 0; list < this.#end; list = this.data[list] as number) yield list
@@ -153,6 +161,7 @@ export class SuccessorLists {
 
   #ensureCapacity(needed: number): void {
     if (this.#end + needed <= this.data.length) return
+    cacheUsage.bytes += this.bytes + 8 * needed
     this.data = extended(this.data, 2 * (this.data.length + needed))
   }
 }

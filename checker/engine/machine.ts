@@ -91,6 +91,14 @@ export class Machine {
     return tables.reduce((sum, table) => sum + table.bytes, 0)
   }
 
+  /** Evicts every cache that the machine owns. `Space.dropCaches` first saves the counts that the successor lists hold. */
+  dropCaches(): void {
+    this.successors.dropCaches()
+    this.values.dropCaches()
+    this.memo.tiers.release()
+    this.memo.probes.clear()
+  }
+
   /** Returns the initial states. The result is empty until its `search` has run to completion. */
   initialStates(reserve?: (bytes: number) => void): Combinations<number> {
     const { initially, shape } = this.program

@@ -1,3 +1,4 @@
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Json, Reveal } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
@@ -47,7 +48,7 @@ export class SlotValues implements TrackedValues, ValueIds {
   readonly #arguments: PlainInterner = new PlainInterner()
   readonly #operations: InternedOperation[] = []
   readonly #operationIds: Map<string, number> = new Map()
-  readonly #resultCache: PairMap = new PairMap()
+  #resultCache: PairMap = new PairMap()
   readonly #collections: PairMap = new PairMap()
   readonly #members: (readonly number[])[] = []
   /** For each accumulator value, by family and ID: the operation that first produced it, and the value that it was applied to. */
@@ -172,6 +173,10 @@ export class SlotValues implements TrackedValues, ValueIds {
     return this.#operations[operation] as EngineOperation
   }
 
+  dropCaches(): void {
+    this.#resultCache = new PairMap()
+  }
+
   apply(slot: number, operation: number, value: number): number {
     const cached = this.#resultCache.get(operation, value)
     return cached >= 0 ? cached : this.#applyUncached(slot, operation, value)
@@ -254,6 +259,7 @@ export class SlotValues implements TrackedValues, ValueIds {
       throw blame(error, name)
     }
     this.#resultCache.set(operation, value, result)
+    cacheUsage.bytes += 32
     if (kind !== null && result >= oldSize) (this.#origins[family] as [number, number][])[result] = [operation, value]
     this.fresh = true
     return result

@@ -226,6 +226,13 @@ export class Space {
     return taken
   }
 
+  /** Evicts the caches of the machine and the boundary. Call it only between expansions. */
+  dropCaches(): void {
+    this.taken.set(this.takenPerAction())
+    this.machine.dropCaches()
+    this.boundary?.dropCaches()
+  }
+
   /** Applies a list that was just looked up, and discards it unless it is cached. Returns the new number of successors. */
   #consumeList(list: number, from: number, count: boolean): number {
     const { values, successors } = this.machine

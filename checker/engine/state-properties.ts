@@ -117,6 +117,15 @@ export class StatePropertyChecker {
     return { findings, reads: verdicts.length === 1 ? (verdicts[0] as StateVerdict).reads : verdicts.flatMap(({ reads }) => reads ?? []) }
   }
 
+  dropCaches(): void {
+    this.#trie.clear()
+    this.#representatives.clear()
+    for (const { cache, verdicts } of this.#groups) {
+      cache.clear()
+      verdicts.length = 0
+    }
+  }
+
   /** Stops evaluating a property, for example once it has a witness. */
   retire(property: string): void {
     const parts = this.#parts.filter((part) => part.property !== property)

@@ -5,6 +5,7 @@
  * functions run instead of being declared.
  */
 
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import type { Lookup } from '../memo/lookup.ts'
 import type { MemoPolicy } from '../memo/memo.ts'
@@ -102,6 +103,16 @@ export class Successors {
     return this.#groups?.some(({ tier }) => tier.isDirect) ?? false
   }
 
+  /** Evicts all lists. Their offsets become invalid, and their hit counts are lost. */
+  dropCaches(): void {
+    this.#trie.clear()
+    this.lists.clear()
+    for (const { cache, instances } of this.#groups ?? []) {
+      cache.clear()
+      instances.length = 0
+    }
+  }
+
   /** Returns the transition groups in the model's order. The grouping does not depend on `state`, so any state will do. */
   groups(state: Int32Array): readonly TransitionGroup[] {
     return this.#groups ?? this.#setGroups(this.#actions.groups.flatMap((members) => this.#initialGroups(members, state)))
@@ -139,6 +150,7 @@ export class Successors {
     if (cached !== undefined) return cached
     const found = this.#actions.instancesFrom(member, source, value)
     instances[value] = found
+    cacheUsage.bytes += 8 * (8 + found.length)
     return found
   }
 

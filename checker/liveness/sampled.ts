@@ -45,6 +45,7 @@ export function* findSampledLassos(
   for (let state = 0; state < size; state++) {
     const limit = timer.due() ? limits.exceeded() : null
     if (limit !== null) return { limit, lassos: [] }
+    search.caches.trim()
     space.load(state)
     edges += space.revisit()
   }

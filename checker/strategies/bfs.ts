@@ -20,7 +20,7 @@ import { estimateStateCount } from './size-estimate.ts'
 import { StoragePolicy } from './storage-policy.ts'
 
 export function* bfs(search: Search): SearchRun {
-  const { space, findings, limits, journal } = search
+  const { space, findings, limits, caches, journal } = search
   const saved = journal?.saved?.checkpoint ?? null
   const parents = new StateIntArray()
   const recorder = journal && new Checkpointer(search, journal, parents)
@@ -39,6 +39,7 @@ export function* bfs(search: Search): SearchRun {
   const storage = new StoragePolicy(search, parents, recorder?.states ?? null, (found, state) =>
     findings.addStateFindings(found, levels.length + 1, { state }),
   )
+  caches.dropCopy = () => storage.compiled?.dropCache()
   const javaScript = new JavaScriptExpander(search, parents, () => levels.length)
   const expander: Expander = new TieredExpander(search, storage, javaScript, parents)
   const generated = (): number => (saved?.generated ?? 0) + expander.generated
@@ -53,6 +54,7 @@ export function* bfs(search: Search): SearchRun {
   try {
     for (const state of saved === null ? search.initial : []) {
       javaScript.addInitial(state)
+      caches.trim()
       if (!timer.due()) continue
       yield progressOf(search, { generated: generated(), frontier: space.table.size, depth: 1 })
       limit = limits.exceeded()
@@ -77,9 +79,11 @@ export function* bfs(search: Search): SearchRun {
         const expected = estimateStateCount({ levels, share, next: size - levelEnd, found: size, sampled: paths.total(levels) })
         const growing = growth.at(limits.seconds())
         yield { ...progressOf(search, { generated: generated(), frontier: size - head, depth }), earlier, expected, growing }
+        caches.review()
         limit = limits.exceeded() ?? limit
       }
       if (limit !== null) break
+      caches.trim()
       batchSize = expander.expand(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1))
       // WebAssembly completes its round and returns, although a halt has left states unchecked.
       throwIfHalted()

@@ -17,7 +17,7 @@ import {
 import { assertIndexed } from '../store/visited-set.ts'
 
 export function* dfs(search: Search): SearchRun {
-  const { space, judge, findings, limits } = search
+  const { space, judge, findings, limits, caches } = search
   const { table } = space
   assertIndexed(table)
   const parents = new StateIntArray()
@@ -78,6 +78,7 @@ export function* dfs(search: Search): SearchRun {
       const id = space.add(state)
       generated++
       counted = table.size
+      caches.trim()
       if (id >= firstNew) discover(id, -1, 1)
       if (!timer.due()) continue
       yield progressOf(search, { generated, frontier: table.size, depth: 1 })
@@ -88,9 +89,11 @@ export function* dfs(search: Search): SearchRun {
       if (table.size > limits.maxStates) limit = 'states'
       if (timer.due()) {
         yield progressOf(search, { generated, frontier: height, depth: deepest })
+        caches.review()
         limit = limits.exceeded() ?? limit
       }
       if (limit !== null) break
+      caches.trim()
       expand(stack.get(--height))
     }
   } catch (error) {

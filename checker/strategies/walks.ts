@@ -3,6 +3,7 @@
  * limit. Visited states are stored, so that coverage is reported in distinct states.
  */
 
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { recoverLimit } from '../../core/halt.ts'
 import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
@@ -139,6 +140,7 @@ export function* walk(
     while (path.instances.length < options.maxDepth) {
       yield* pause()
       if (limit !== null) return
+      search.caches.trim()
       cursor.space.load(current)
       const candidates = candidatesOf()
       const depth = path.instances.length + 1
@@ -283,7 +285,10 @@ function candidateReader(space: Space, { followsMessages }: Scheduler): () => re
       }
       return { position, instance, takes, sends }
     })
+  let { generation } = cacheUsage
   return () => {
+    if (generation !== cacheUsage.generation) cache.clear()
+    generation = cacheUsage.generation
     machine.successors.lists.discard()
     const enabled = new Set<number>()
     const candidates = space.lists().flatMap((list) => {

@@ -74,7 +74,7 @@ export class WasmExpander implements Expander {
     return {
       questions: this.#hostCallbacks(),
       reserve,
-      forget: () => this.#dropCache(),
+      forget: () => this.dropCache(),
       helpers: (states) => (this.#pool?.isFor(states) ? this.#pool : null),
       places: workers > 1 ? placesEach(workers) * workers : 0,
     }
@@ -183,7 +183,7 @@ export class WasmExpander implements Expander {
     if (this.#cache?.isUseless || !isCompiledSet(table)) return null
     const cache = this.#cache
     if (this.#states !== table || cache === null || cache.isFull || cache.isOutdated) {
-      this.#dropCache()
+      this.dropCache()
       if (cache?.isFull) table.grow()
       table.memory.clearCache()
       this.#states = table
@@ -208,7 +208,8 @@ export class WasmExpander implements Expander {
     return this.#pool
   }
 
-  #dropCache(): void {
+  /** Discards the WebAssembly copy of the caches. The next batch starts a new one. */
+  dropCache(): void {
     this.#cache?.addCounts()
     this.#cache = null
   }

@@ -1,8 +1,6 @@
-import type { Independence } from '../engine/independence.ts'
+import { type Independence, outcomesMax } from '../engine/independence.ts'
 import type { WasmVisitedSet } from './compiled-states.ts'
 
-/** Limits the matrix, which has one byte per pair. Later outcomes never sleep. */
-const outcomesMax = 2 ** 11
 /** Sleep sets are bitsets while all outcome numbers are below this. */
 const bitsetSize = 64
 const [no, yes] = [1, 2]
