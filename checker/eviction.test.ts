@@ -62,14 +62,14 @@ describe('evicting the caches', () => {
     const options = { ...given, maxViolations: 1000 }
     const expected = check(relay, options)
     expect(expected.violations.length).toBeGreaterThan(0)
-    setForTest(cacheTuning, { bytesMin: 0, bytesMax: 20_000, reviewEvery: 0 })
+    setForTest(cacheTuning, { bytesMax: 20_000, reviewEvery: 0 })
     const evictions = countEvictions(() => expect(comparableResult(check(relay, options))).toEqual(comparableResult(expected)))
     expect(evictions).toBeGreaterThan(3)
   })
 
   it('happens only if the caches are larger than the free memory', () => {
     setForTest(tierTuning, { force: 'cached' })
-    setForTest(cacheTuning, { bytesMin: 0, reviewEvery: 0 })
+    setForTest(cacheTuning, { bytesMin: 0, shareMin: 0, reviewEvery: 0 })
     const options = { properties: ['two'] }
     expect(countEvictions(() => check(relay, options))).toBe(0)
     const free = vi.spyOn(MemoryGauge.prototype, 'freeBytes').mockReturnValue(50_000)

@@ -8,12 +8,18 @@ import type { Space } from '../engine/space.ts'
 import type { StatePropertyChecker } from '../engine/state-properties.ts'
 
 /** Sizes in bytes. Tests lower them to force evictions. */
-export const cacheTuning: { bytesMax: number; bytesMin: number; reviewEvery: number } = {
+export const cacheTuning: { bytesMax: number; bytesMin: number; shareMin: number; reviewEvery: number } = {
   bytesMax: 512 * 2 ** 20,
-  /** Evicting less would cost much time and free little. */
+  /** Evicting less than this, or than `shareMin` of the memory limit, would cost much time and free little. */
   bytesMin: 4 * 2 ** 20,
+  shareMin: 1 / 32,
   /** The growth after which the free memory is measured again. */
   reviewEvery: 2 ** 20,
+}
+
+interface MemoryLimit {
+  readonly memoryMax: number
+  freeBytes(): number
 }
 
 export class CacheLimiter {
@@ -21,15 +27,15 @@ export class CacheLimiter {
   dropCopy: () => void = () => {}
   readonly #space: Space
   readonly #judge: StatePropertyChecker
-  readonly #freeBytes: () => number
+  readonly #limit: MemoryLimit
   /** The value of `cacheUsage.bytes` when the caches were last empty, and when they were last reviewed. */
   #emptyAt: number = cacheUsage.bytes
   #reviewedAt: number = cacheUsage.bytes
 
-  constructor(space: Space, judge: StatePropertyChecker, freeBytes: () => number) {
+  constructor(space: Space, judge: StatePropertyChecker, limit: MemoryLimit) {
     this.#space = space
     this.#judge = judge
-    this.#freeBytes = freeBytes
+    this.#limit = limit
   }
 
   /** Calls `review` if the caches have grown enough. Cheap enough to call for each state. */
@@ -44,11 +50,14 @@ export class CacheLimiter {
   review(neededBytes: number = this.#space.table.bytes): void {
     this.#reviewedAt = cacheUsage.bytes
     const bytes = cacheUsage.bytes - this.#emptyAt
-    if (bytes <= cacheTuning.bytesMin || bytes <= Math.min(cacheTuning.bytesMax, this.#freeBytes() - neededBytes)) return
+    const { bytesMax, bytesMin, shareMin } = cacheTuning
+    const isSmall = bytes <= Math.max(bytesMin, shareMin * this.#limit.memoryMax)
+    if (bytes <= bytesMax && (isSmall || bytes <= this.#limit.freeBytes() - neededBytes)) return
     this.dropCopy()
     this.#space.dropCaches()
     this.#judge.dropCaches()
     cacheUsage.generation++
+    cacheUsage.evictedBytes += bytes
     this.#emptyAt = cacheUsage.bytes
     this.#reviewedAt = cacheUsage.bytes
   }

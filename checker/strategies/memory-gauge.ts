@@ -8,9 +8,9 @@ export class MemoryGauge {
   /** The largest resident size measured so far, in bytes. */
   peakBytes = 0
   readonly #limitBytes: number
-  /** The size of the heap and its buffers after the last collection, and the generation of the caches then. */
+  /** The size of the heap and its buffers after the last collection, and the value of `cacheUsage.evictedBytes` then. */
   #liveBytes = 0
-  #generation: number = cacheUsage.generation
+  #evictedBytes: number = cacheUsage.evictedBytes
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes
@@ -30,11 +30,11 @@ export class MemoryGauge {
     const free = this.#measure(pendingBytes)
     if (free > Math.min(collectBelow * this.#limitBytes, collectBelowBytesMax)) return free
     // Each collection takes time in proportion to the live heap, so it must have a chance of freeing a share of that.
-    const mayHelp = allocatedBytes() > 1.1 * this.#liveBytes + garbageBytesMin || this.#generation !== cacheUsage.generation
-    if (!mayHelp) return free
+    const garbageMax = allocatedBytes() - this.#liveBytes + cacheUsage.evictedBytes - this.#evictedBytes
+    if (garbageMax < 0.1 * this.#liveBytes + garbageBytesMin) return free
     collectGarbage()
     this.#liveBytes = allocatedBytes()
-    this.#generation = cacheUsage.generation
+    this.#evictedBytes = cacheUsage.evictedBytes
     return this.#measure(pendingBytes)
   }
 
@@ -49,7 +49,7 @@ export class MemoryGauge {
 /** The share of the limit that must remain free to avoid a collection. */
 const collectBelow = 0.1
 const collectBelowBytesMax = 64 * 2 ** 20
-const garbageBytesMin = 16 * 2 ** 20
+const garbageBytesMin = 8 * 2 ** 20
 
 function allocatedBytes(): number {
   const heap = getHeapStatistics()
