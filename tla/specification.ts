@@ -6,7 +6,7 @@ import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { type ResolvedProgram, resolveProgram, type SpecificationSource } from './resolve/program.ts'
-import { dependsOnSearch, findEvaluationMode, findRandomStep } from './runtime/evaluation-mode.ts'
+import { dependsOnSearch, findEvaluationMode, findRandomStep, mayAssert } from './runtime/evaluation-mode.ts'
 import { TlcRuntime } from './runtime/runtime.ts'
 import { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
@@ -396,10 +396,16 @@ export class Specification {
   /** A predicate per subaction that checks its `Assert` calls, or null if there are none. */
   get asserts(): Readonly<Record<string, (s: Cells) => true | string>> | null {
     if (!this.#program.uses('Assert')) return null
-    const subactions = [...this.actions].flatMap(([name, all]) =>
-      all.map((subaction) => [[name, ...subaction.args].join(' '), this.#ofState(subaction.checkAsserts)] as const),
+    const all = [...this.actions].flatMap(([name, subactions]) => subactions.map((subaction) => ({ name, subaction })))
+    // Checking a subaction evaluates it a second time, so skip those that cannot fail.
+    const checked = all.filter(
+      ({ subaction: { alternatives } }) =>
+        this.hasActionConstraints || alternatives.some((one) => mayAssert(this.#program, [one, ...one.guards])),
     )
-    return subactions.length === 0 ? null : Object.fromEntries(subactions)
+    if (checked.length === 0) return all.length === 0 ? null : { '': this.#ofState(() => true as const) }
+    return Object.fromEntries(
+      checked.map(({ name, subaction }) => [[name, ...subaction.args].join(' '), this.#ofState(subaction.checkAsserts)]),
+    )
   }
 
   /** Returns the source text of a definition, shortened to fit a line. */

@@ -2,6 +2,7 @@
 import type { GlobalDefinition } from '../resolve/declarations.ts'
 import { TlaLevel } from '../resolve/levels.ts'
 import type { ResolvedProgram } from '../resolve/program.ts'
+import type { Binding, Formula, Scope } from '../semantics/scope.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
 import type { Expression, NameExpression } from '../syntax/tree.ts'
 import { effectOf, isRandom, type RuntimeEffect } from './operators.ts'
@@ -47,6 +48,31 @@ export function findRandomStep(program: ResolvedProgram, configuration: TlcConfi
     return !(target?.kind === 'operator' && target.parameters.length === 0 && program.levels.of(e).level === TlaLevel.constant)
   })
   return calls[0] ?? null
+}
+
+/** Returns false if evaluating the formulas cannot call `Assert`. */
+export function mayAssert(program: ResolvedProgram, formulas: readonly Formula[]): boolean {
+  const assert = program.definitions.get('Assert')
+  const seen = new Set<Binding>()
+  const reaches = (root: Expression, scope: Scope): boolean => {
+    let isFound = false
+    visitReachable(program, [root], (e, target) => {
+      if (e.kind !== 'name' || isFound) return !isFound
+      // The scope holds the arguments, LET definitions and substitutions that enclose the root.
+      const binding = target === undefined || target.kind === 'constant' || target.kind === 'variable' ? scope.get(e.name) : undefined
+      isFound = (target?.kind === 'builtin' && assert?.kind === 'builtin' && target.binding === assert.binding) || reachesFrom(binding)
+      // A reference through an instance may select any definition of it.
+      isFound ||= e.path.length > 0
+      return true
+    })
+    return isFound
+  }
+  const reachesFrom = (binding: Binding | undefined): boolean => {
+    if (binding === undefined || seen.has(binding)) return false
+    seen.add(binding)
+    return 'body' in binding ? reaches(binding.body, binding.scope) : binding.kind === 'function' || binding.kind === 'native'
+  }
+  return formulas.some(({ body, scope }) => reaches(body, scope))
 }
 
 /** The arguments of a write are not searched, since what they read only flows into a register. */
