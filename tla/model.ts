@@ -90,7 +90,10 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
       )
     },
     warnings: (c) => [...(settings.listFileWarnings?.() ?? []), ...at(c).diagnostics.warnings],
-    releaseValues: releaseStoredValues,
+    releaseValues: (c) => {
+      at(c).labels.clear()
+      releaseStoredValues()
+    },
     roles: (c) => processesAt(at(c)).roles,
     fair: (c) => fairnessAt(at(c)).steps,
     premises: (c) => Object.fromEntries(at(c).premises.map((claim, i) => [`premise ${i + 1}`, at(c).temporalFormula(claim)])),

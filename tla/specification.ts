@@ -5,6 +5,7 @@ import type { StatePredicate, StepPredicate, TemporalFormula } from '../checker/
 import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { Diagnostics } from './diagnostics.ts'
+import { OutcomeLabels } from './outcome-labels.ts'
 import { type ResolvedProgram, resolveProgram, type SpecificationSource } from './resolve/program.ts'
 import { dependsOnSearch, findEvaluationMode, findRandomStep, mayAssert } from './runtime/evaluation-mode.ts'
 import { TlcRuntime } from './runtime/runtime.ts'
@@ -47,6 +48,7 @@ export class Specification {
   /** A call of a random operator in a step, which leaves the other draws unexplored. */
   readonly randomStep: NameExpression | null
   readonly storage: Storage
+  readonly labels: OutcomeLabels = new OutcomeLabels()
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
   /** Describes the SYMMETRY, given the process number of each model value. `null` if the configuration has none. */
   readonly describeSymmetry: ((numberOf: (value: ModelValue) => number) => Symmetry) | null
@@ -114,6 +116,7 @@ export class Specification {
       compiler: this.#compiler,
       search: this.#search,
       storage: this.storage,
+      labels: this.labels,
       shouldExplore: () => !this.#isConstrained || !this.hasActionConstraints || this.#shouldExploreStep(),
     })
     this.describeSymmetry =

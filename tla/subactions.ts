@@ -1,5 +1,6 @@
 /** Compiles the disjuncts of Next into subactions, which become the actions of the model. */
 import { choose } from '../checker/language/choices.ts'
+import { emptyLabel, indexOfLabel, type OutcomeLabel, type OutcomeLabels } from './outcome-labels.ts'
 import type { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { type Continuation, FailedAssert, failure } from './semantics/code.ts'
@@ -10,7 +11,6 @@ import type { Formula } from './semantics/scope.ts'
 import { RecordingReader, type SlotReader } from './semantics/slot-access.ts'
 import { type Cells, type Storage, StoredState } from './semantics/store.ts'
 import type { SourcePlace } from './syntax/tree.ts'
-import { textOf } from './values/value.ts'
 
 /** The compiled alternatives of Next that share a name and arguments. */
 export interface Subaction {
@@ -21,12 +21,12 @@ export interface Subaction {
   /** True if its steps always have an argument for the outcome. Otherwise they have one only if there are several successors. */
   readonly isChoice: boolean
   /** Returns one label per successor, made of the choices that lead to it. `take` applies the successor with a given label. */
-  outcomes(s: Cells): string[][]
+  outcomes(s: Cells): readonly OutcomeLabel[]
   take(s: Cells, outcome: readonly string[]): void
   /** Applies the only successor, or the one that `choose` selects. */
   takeAny(s: Cells): void
   /** Evaluates the subaction exactly once, and returns its successors. `s` must be a plain object. */
-  successors(s: Cells): { readonly outcome: string[]; readonly cells: Cells }[]
+  successors(s: Cells): { readonly outcome: OutcomeLabel; readonly cells: Cells }[]
   /** Calls `visit` with the assignments of each successor, in the order of `outcomes`. They are valid only during the call. */
   forEachSuccessor(state: StoredState, visit: (next: TlaMachine['next']) => void): void
   /** Returns the `inputs` of the alternative that produces an outcome, followed by the values that it chose, in TLA+ syntax. */
@@ -38,16 +38,18 @@ export interface Subaction {
 /** The successors of a subaction, valid for every state that matches `reads`. */
 interface CachedSuccessors {
   readonly reads: RecordingReader
-  readonly outcomes: string[][]
+  readonly outcomes: readonly OutcomeLabel[]
   /** For each alternative, the number of outcomes that it and the earlier ones produced. */
   readonly ends: readonly number[]
-  readonly changes: ReadonlyMap<string, TlaMachine['next']>
+  /** The assignments of each outcome. */
+  readonly changes: readonly TlaMachine['next'][]
 }
 
 interface Context {
   readonly compiler: Compiler
   readonly search: ActionCompiler
   readonly storage: Storage
+  readonly labels: OutcomeLabels
   /** Returns true if the step just generated should be explored. */
   readonly shouldExplore: () => boolean
 }
@@ -66,7 +68,7 @@ export function compileSubactions(next: Formula, context: Context): ReadonlyMap<
 
 function compileSubaction(
   alternatives: readonly Alternative[],
-  { compiler: { machine }, search, storage, shouldExplore: isKept }: Context,
+  { compiler: { machine }, search, storage, labels, shouldExplore: isKept }: Context,
 ): Subaction {
   const { names } = machine
   const { choices } = search
@@ -110,32 +112,25 @@ function compileSubaction(
   }
   let last: CachedSuccessors | null = null
   const computeSuccessors = (s: Cells, slots: SlotReader = storage.slotsOf(s)): CachedSuccessors => {
-    const outcomes: string[][] = []
-    const changes = new Map<string, TlaMachine['next']>()
+    const outcomes: OutcomeLabel[] = []
+    const changes: TlaMachine['next'][] = []
     const ends: number[] = []
     const reads = new RecordingReader(slots)
     const record = (next: TlaMachine['next']): void => {
-      // Successors with identical choices get a numeric suffix.
-      const made = choices.made.map(textOf)
-      let outcome = made
-      for (let time = 2; changes.has(keyOf(outcome)); time++) outcome = [...made, `#${time}`]
-      outcomes.push(outcome)
-      changes.set(keyOf(outcome), [...next])
+      outcomes.push(labels.next(choices.made))
+      changes.push(next.slice())
     }
+    labels.begin()
     forEachSuccessor(new StoredState(storage, reads, s), record, () => ends.push(outcomes.length))
-    const [only] = outcomes
-    if (!isChoice && outcomes.length === 1 && only !== undefined && only.length > 0) {
-      changes.set(keyOf([]), changes.get(keyOf(only)) as TlaMachine['next'])
-      outcomes[0] = []
-    }
+    if (!isChoice && outcomes.length === 1) outcomes[0] = emptyLabel
     last = { reads, outcomes, ends, changes }
     return last
   }
   /** Performs the same reads in the same order on a cache hit and on a miss. */
-  const apply = (s: Cells, select: (outcomes: string[][]) => readonly string[]): void => {
+  const apply = (s: Cells, select: (outcomes: readonly OutcomeLabel[]) => OutcomeLabel): void => {
     const slots = storage.slotsOf(s)
     const { outcomes, changes } = last?.reads.matches(slots) ? last : computeSuccessors(s, slots)
-    storage.write(slots, changes.get(keyOf(select(outcomes))) as TlaMachine['next'])
+    storage.write(slots, changes[indexOfLabel(outcomes, select(outcomes))] as TlaMachine['next'])
   }
   return {
     args: alternatives[0]?.args ?? [],
@@ -151,15 +146,15 @@ function compileSubaction(
     },
     successors: (s) => {
       const { outcomes, changes } = computeSuccessors(s)
-      return outcomes.map((outcome) => {
+      return outcomes.map((outcome, i) => {
         const cells = { ...s }
-        storage.write(storage.slotsOf(cells), changes.get(keyOf(outcome)) as TlaMachine['next'])
+        storage.write(storage.slotsOf(cells), changes[i] as TlaMachine['next'])
         return { outcome, cells }
       })
     },
     inputsOf: (s, outcome) => {
       const { outcomes, ends } = computeSuccessors(s)
-      const index = outcomes.findIndex((other) => keyOf(other) === keyOf(outcome))
+      const index = indexOfLabel(outcomes, outcome)
       const { inputs } = alternatives[ends.findIndex((count) => index < count)] as Alternative
       return [...inputs, ...outcome.filter((choice) => !choice.startsWith('#'))]
     },
@@ -174,15 +169,10 @@ function compileSubaction(
       return true
     },
     take: (s, outcome) => apply(s, () => outcome),
-    takeAny: (s) => apply(s, (outcomes) => (outcomes.length === 1 ? [] : choose(outcomes))),
+    takeAny: (s) => apply(s, (outcomes) => (outcomes.length === 1 ? emptyLabel : choose(outcomes))),
   }
 }
 
 function ignore(): void {}
 
 const beyondAssert = 'the search cannot continue past it, so check without --property and --max-violations to get the trace'
-
-/** Joins with a newline, which the text of a value never contains. */
-function keyOf(outcome: readonly string[]): string {
-  return outcome.join('\n')
-}

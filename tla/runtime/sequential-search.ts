@@ -34,7 +34,7 @@ export interface SearchNode extends SearchPosition {
 
 export interface SearchEdge {
   readonly subaction: Subaction
-  readonly outcome: string[]
+  readonly outcome: readonly string[]
   readonly to: SearchNode
   /** The failed action properties, by name. */
   readonly failures: ReadonlyMap<string, CheckFailure> | null
