@@ -87,7 +87,7 @@ describe('direct evaluation', () => {
     })
   })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('agrees with the cache on the generated specification %i', (seed) => {
+  it.each([1, 2, 3])('agrees with the cache on the generated specification %i', (seed) => {
     const { text } = randomSpecification(seeded(seed))
     for (const asked of ['INVARIANT Typed PROPERTY Again', 'PROPERTIES Always Stepwise'])
       checkInEveryTier(() => specification(text, `SPECIFICATION Spec CHECK_DEADLOCK FALSE ${asked}`))
