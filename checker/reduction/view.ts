@@ -4,6 +4,8 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { Boundary } from '../engine/boundary.ts'
 import type { Machine } from '../engine/machine.ts'
 import type { StateEquivalence } from '../language/model.ts'
+import type { StateObject } from '../language/state.ts'
+import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Canonicalizer } from '../store/canonical-set.ts'
 import { StateLayout } from '../store/layout.ts'
 
@@ -23,7 +25,7 @@ export class ViewCanonicalizer implements Canonicalizer {
   constructor(machine: Machine, boundary: Boundary | null, { name, parts }: StateEquivalence) {
     const components = parts.map((part) => {
       if (typeof part === 'string') return slotComponent(machine, part, name)
-      const value = machine.predicate(name, () => part(machine.view))
+      const value = memoizeComponent(machine, name, part)
       return internedComponent((state) => value.ask(state))
     })
     this.#parts = boundary === null ? components : [...components, internedComponent((state) => boundaryKey(boundary, state))]
@@ -35,6 +37,11 @@ export class ViewCanonicalizer implements Canonicalizer {
     for (let at = 0; at < this.#form.length; at++) this.#form[at] = (this.#parts[at] as ViewComponent).of(state)
     return this.#form
   }
+}
+
+/** Wraps a component of a view as a function of vectors of value IDs. `name` appears in errors. */
+export function memoizeComponent(machine: Machine, name: string, component: (s: StateObject) => unknown): MemoizedFunction<unknown> {
+  return machine.predicate<unknown>(name, () => component(machine.view), machine.evaluator?.predicate(component))
 }
 
 function slotComponent({ program, values }: Machine, wanted: string, viewName: string): ViewComponent {

@@ -15,6 +15,7 @@ import type { Machine } from '../../engine/machine.ts'
 import type { ValueSymmetry } from '../../language/value-symmetry.ts'
 import type { MemoizedFunction } from '../../memo/memo.ts'
 import type { Canonicalizer } from '../../store/canonical-set.ts'
+import { memoizeComponent } from '../view.ts'
 import { ImageComparison } from './comparison.ts'
 import { type OrbitEdge, type StatePermutation, spanOrbit } from './state-images.ts'
 import { ActionSymmetry, listSteps } from './steps.ts'
@@ -62,7 +63,7 @@ export class OrbitCheck implements SymmetryVerifier {
     this.#actions = actions.flatMap(({ name }, action) => watched(action, symmetry.watch({ kind: 'action', name })))
     const isSuspect = alikeBy && symmetry.watch({ kind: 'view' })
     this.#view = isSuspect && {
-      subject: symmetry.components.map((component) => machine.predicate('the view', () => component(machine.view))),
+      subject: symmetry.components.map((component) => memoizeComponent(machine, 'the view', component)),
       isSuspect,
     }
   }

@@ -3,7 +3,7 @@ import type { Boundary } from '../../engine/boundary.ts'
 import type { Machine } from '../../engine/machine.ts'
 import type { Renaming, Symmetry } from '../../language/symmetry.ts'
 import type { TermBuilder, ValueSymmetry } from '../../language/value-symmetry.ts'
-import { boundaryKey } from '../view.ts'
+import { boundaryKey, memoizeComponent } from '../view.ts'
 import { ValueIdMap } from './transpositions.ts'
 import type { OrbitComponents } from './value-canonicalizer.ts'
 
@@ -48,18 +48,9 @@ export function listViewComponents(
   encode: (value: unknown) => number,
 ): OrbitComponents {
   const view = machine.program.alikeBy
-  const direct = machine.program.direct?.(machine.values)
   const readers = components.map((component) => {
-    const tracked = machine.predicate(view?.name ?? 'the state', () => component(machine.view))
-    const evaluate = direct?.predicate(component) ?? null
-    return (state: Int32Array): number => {
-      try {
-        if (evaluate !== null) return encode(evaluate(state))
-      } catch {
-        // The model's own function throws the same error, and reports it.
-      }
-      return encode(tracked.ask(state))
-    }
+    const value = memoizeComponent(machine, view?.name ?? 'the state', component)
+    return (state: Int32Array): number => encode(value.ask(state))
   })
   if (view !== null && boundary !== null) readers.push((state) => terms.atom(boundaryKey(boundary, state)))
   return {

@@ -1,7 +1,9 @@
+import { throwIfHalted } from '../../../core/halt.ts'
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { type Symmetry, transpose } from '../../language/symmetry.ts'
 import { ComparedPart, type ImageComparison, type PartResult } from './comparison.ts'
+import { collectSuccessors } from './state-images.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'
 
 interface Member {
@@ -182,16 +184,35 @@ export function listSteps(
   action: number,
   state: Int32Array,
 ): { readonly target: Int32Array; readonly violated: string }[] {
+  const targets = listTargets(machine, action, state)
+  if (targets !== null) return targets.map((target) => ({ target, violated: '' }))
   const { actions } = machine
   const changes: Change[] = []
-  for (const instance of actions.instancesOf(actions.membersOf(action), state, []))
-    if (actions.isEnabled(instance, state, []))
-      actions.eachOutcome(instance, state, [], (chosen, done) => changes.push(describeChange(machine, chosen, done, state, [], null)))
+  for (const instance of actions.instancesOf(actions.membersOf(action), state, null))
+    if (actions.isEnabled(instance, state, null))
+      actions.eachOutcome(instance, state, null, (chosen, done) => changes.push(describeChange(machine, chosen, done, state, [], null)))
   return changes.map(({ writes, violated }) => {
     const target = state.slice()
     for (const [slot, value] of writes) target[slot] = value
     return { target, violated }
   })
+}
+
+/** Returns the successors that the front end's evaluator emits for an action, or `null` if the model's own functions must compute them. */
+function listTargets({ actions, successors }: Machine, action: number, state: Int32Array): Int32Array[] | null {
+  if (successors.entries.hasStepProperties) return null
+  const targets: Int32Array[] = []
+  try {
+    for (const member of actions.membersOf(action)) {
+      const evaluate = actions.directMember(member)
+      if (evaluate === null) return null
+      for (const target of collectSuccessors(evaluate, state)) targets.push(target)
+    }
+  } catch {
+    throwIfHalted()
+    return null
+  }
+  return targets
 }
 
 /** @param partial the symmetry whose collections keep their operations unapplied, or `null` to apply them all and check the whole step */
