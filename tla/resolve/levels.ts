@@ -285,8 +285,13 @@ export class LevelChecker {
 }
 
 function join(summaries: readonly LevelSummary[]): LevelSummary {
-  const level = summaries.reduce<TlaLevel>((highest, one) => (one.level > highest ? one.level : highest), TlaLevel.constant)
-  return { level, uses: [...new Set(summaries.flatMap(({ uses }) => uses))] }
+  let level: TlaLevel = TlaLevel.constant
+  let uses: readonly string[] = []
+  for (const one of summaries) {
+    if (one.level > level) level = one.level
+    if (one.uses.length > 0) uses = uses.length === 0 ? one.uses : [...new Set([...uses, ...one.uses])]
+  }
+  return { level, uses }
 }
 
 function without({ level, uses }: LevelSummary, ids: readonly string[]): LevelSummary {

@@ -18,6 +18,8 @@ import type { ValueRules } from './value-rules.ts'
 
 /** Read access to the variables of a state. The fine-grained methods keep read sets small. */
 export interface VariableStore {
+  /** True if the reads may be recorded as the key of a cached result. */
+  readonly isTracked: boolean
   whole(variable: number): TlaValue
   /** Returns `x[a][b]...` for a path of arguments, reading as few slots as possible. */
   at(variable: number, path: readonly TlaValue[]): TlaValue
@@ -59,6 +61,7 @@ type Next = { readonly value: TlaValue } | Patch | SetPatch | typeof unchangedMa
 /** A state by the values of its variables. */
 export function storeFromValues(values: readonly TlaValue[]): VariableStore {
   return {
+    isTracked: false,
     whole: (variable) => values[variable] as TlaValue,
     at: (variable, path) => path.reduce(applyFunction, values[variable] as TlaValue),
     part: () => null,

@@ -24,7 +24,7 @@ import {
 } from '../values/value.ts'
 import { applyFunction, maxRangeSize, type Patch, type TlaMachine, unchangedMarker, type VariableStore } from './machine.ts'
 import { buildLayout, numberParts, type PartNumbers, type VariablePart, withChanges } from './parts.ts'
-import { type Cells, EncodedSlots, type SetLayout, type SlotReader, type SlotWriter, TrackedSlots } from './slot-access.ts'
+import { type Cells, EncodedSlots, type SetLayout, type SlotReader, type SlotWriter, TrackedSlots, VectorSlots } from './slot-access.ts'
 import { cellCodec, decodeContent, encodeContent, type SlotContent, type Stored, setCodec, UnsplitValue } from './slot-codecs.ts'
 
 export type { Cells } from './slot-access.ts'
@@ -209,6 +209,7 @@ export class Storage {
 /** A `VariableStore` over the slots of a state. */
 export class StoredState implements VariableStore {
   readonly slots: SlotReader
+  readonly isTracked: boolean
   /** The state object behind `slots`, if there is one. */
   readonly cells: Cells | null
   readonly #storage: Storage
@@ -218,6 +219,7 @@ export class StoredState implements VariableStore {
   constructor(storage: Storage, slots: SlotReader, cells: Cells | null) {
     this.#storage = storage
     this.slots = slots
+    this.isTracked = !(slots instanceof VectorSlots)
     this.cells = cells
   }
 

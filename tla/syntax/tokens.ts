@@ -147,7 +147,7 @@ export function tokenize(text: string, file: string, start = 0): Token[] {
     at++
   }
   while (at < text.length) {
-    if (/\s/.test(text[at] as string)) {
+    if (text[at] === ' ' || /\s/.test(text[at] as string)) {
       advance()
       continue
     }
@@ -172,7 +172,7 @@ export function tokenize(text: string, file: string, start = 0): Token[] {
       continue
     }
     const { kind, length, value } = tokenAt(text, at, place())
-    tokens.push({ ...place(), kind, text: value, isAdjacent: end === at, from: at, to: at + length })
+    tokens.push({ module: file, line, column: at - lineStart + 1, kind, text: value, isAdjacent: end === at, from: at, to: at + length })
     at += length
     end = at
     if (kind === 'word' && value === 'MODULE' && tokens.at(-2)?.text === '----') openModules++

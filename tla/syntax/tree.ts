@@ -155,7 +155,8 @@ export const identifierSeparator = '`'
 
 /** Returns the name that a resolved identifier has in the source. */
 export function sourceName(identifier: string): string {
-  return identifier.split(identifierSeparator)[0] as string
+  const end = identifier.indexOf(identifierSeparator)
+  return end < 0 ? identifier : identifier.slice(0, end)
 }
 
 export function nameExpression(place: SourcePlace, name: string, ...args: readonly Expression[]): NameExpression {

@@ -1,5 +1,4 @@
 /** Bounded caches for pure functions of interned values. Keys are compared in full, so a collision only evicts an entry. */
-import { cacheUsage } from '../../core/cache-usage.ts'
 import { areSame, hashOf, type Operand, type TlaValue } from './value.ts'
 
 const pairCacheBits = 13
@@ -20,33 +19,32 @@ export function memoizePairs<T extends { readonly id: number }, R>(compute: (a: 
   }
 }
 
-const entryBytes = 120
+interface CachedResult {
+  readonly owner: ResultCache
+  readonly args: readonly TlaValue[]
+  readonly result: Operand
+}
 
-/** The results of one operator, by its arguments. The cache is emptied when it is full, or when the search evicts its caches. */
+const resultCacheBits = 16
+/** One direct-mapped table serves all instances of `ResultCache`, which bounds their memory at about 10 MB for any specification. */
+const results: (CachedResult | null)[] = new Array<CachedResult | null>(2 ** resultCacheBits).fill(null)
+let resultCacheCount = 0
+
+/** The results of one function, by its arguments. */
 export class ResultCache {
-  readonly #entries = new Map<number, { readonly args: readonly TlaValue[]; readonly result: Operand }>()
-  readonly #capacity: number
-  #generation: number = cacheUsage.generation
-
-  constructor(capacity = 30_000) {
-    this.#capacity = capacity
-  }
+  readonly #seed: number = Math.imul(++resultCacheCount, 0x85ebca6b) >> 2
 
   get(args: readonly TlaValue[]): Operand | undefined {
-    const entry = this.#entries.get(keyOf(args))
-    return entry !== undefined && areSame(entry.args, args) ? entry.result : undefined
+    const entry = results[this.#indexOf(args)] as CachedResult | null
+    return entry?.owner === this && areSame(entry.args, args) ? entry.result : undefined
   }
 
   /** Keeps `args`, which must not change afterwards. */
   set(args: readonly TlaValue[], result: Operand): void {
-    if (this.#entries.size >= this.#capacity || this.#generation !== cacheUsage.generation) this.#entries.clear()
-    this.#generation = cacheUsage.generation
-    cacheUsage.bytes += entryBytes
-    this.#entries.set(keyOf(args), { args, result })
+    results[this.#indexOf(args)] = { owner: this, args, result }
   }
-}
 
-/** The key has 30 bits, so that V8 does not box it. */
-function keyOf(args: readonly TlaValue[]): number {
-  return hashOf(args, 1) & 0x3fff_ffff
+  #indexOf(args: readonly TlaValue[]): number {
+    return hashOf(args, this.#seed) >>> (32 - resultCacheBits)
+  }
 }
