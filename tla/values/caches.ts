@@ -1,4 +1,5 @@
 /** Bounded caches for pure functions of interned values. Keys are compared in full, so a collision only evicts an entry. */
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { areSame, hashOf, type Operand, type TlaValue } from './value.ts'
 
 const pairCacheBits = 13
@@ -29,6 +30,7 @@ const resultCacheBits = 16
 /** One direct-mapped table serves all instances of `ResultCache`, which bounds their memory at about 10 MB for any specification. */
 const results: (CachedResult | null)[] = new Array<CachedResult | null>(2 ** resultCacheBits).fill(null)
 let resultCacheCount = 0
+let generation = cacheUsage.generation
 
 /** The results of one function, by its arguments. */
 export class ResultCache {
@@ -41,6 +43,9 @@ export class ResultCache {
 
   /** Keeps `args`, which must not change afterwards. */
   set(args: readonly TlaValue[], result: Operand): void {
+    // After an eviction, the entries must not keep their values alive.
+    if (generation !== cacheUsage.generation) results.fill(null)
+    generation = cacheUsage.generation
     results[this.#indexOf(args)] = { owner: this, args, result }
   }
 

@@ -1,0 +1,106 @@
+/** Tests that the caches inside the evaluator change no result. */
+import { describe, expect, it } from 'vitest'
+import { check } from '../checker/index.ts'
+import { tierTuning } from '../checker/memo/tiers.ts'
+import { setForTest } from '../checker/testing/settings.ts'
+import { seeded } from '../core/random.ts'
+import { iterations } from './semantics/code.ts'
+import { loopCachePolicy } from './semantics/loop-cache.ts'
+import { randomSpecification } from './testing/random-specification.ts'
+import { Reference } from './testing/reference.ts'
+import { specification } from './testing/specification.ts'
+import { isIn, isSubset, mergeFunctions, setDifference, setIntersection, setUnion, subsets } from './values/operators.ts'
+import { type FunctionValue, functionOf, type ListedSet, setOf } from './values/value.ts'
+
+function cacheEveryLoop(force: 'cached' | 'direct' = 'direct'): void {
+  setForTest(tierTuning, { force })
+  setForTest(loopCachePolicy, { firstPause: 0, inputCost: 0 })
+}
+
+/** Checks an invariant in the 81 states in which `x`, `y`, `f[1]` and `f[2]` range over 0..2. `Size(n)` is a loop that returns n. */
+function checkEverywhere(formula: string): { readonly verdict: string; readonly distinct: number } {
+  const body = String.raw`VARIABLES x, y, f
+Init == x = 0 /\ y = 0 /\ f = <<0, 0>>
+Next == \/ x' = (x + 1) % 3 /\ UNCHANGED <<y, f>>
+        \/ y' = (y + 1) % 3 /\ UNCHANGED <<x, f>>
+        \/ \E i \in 1..2 : f' = [f EXCEPT ![i] = (@ + 1) % 3] /\ UNCHANGED <<x, y>>
+Size(n) == Cardinality({i \in 1..20 : i <= n})
+Twice(Op(_)) == Op(1) + Op(2)
+Inner(k) == INSTANCE Inner WITH v <- y + k
+Inv == ${formula}`
+  const { verdict, distinct } = check(specification(body, 'INIT Init NEXT Next INVARIANT Inv', { Inner: 'VARIABLE v\nValue == v' }))
+  return { verdict, distinct }
+}
+
+describe.each(['direct', 'cached'] as const)('a cached loop in the %s tier', (tier) => {
+  it.each([
+    ['a variable', String.raw`{x + i : i \in {y}} = {x + y}`],
+    ['an element at an outer index', String.raw`\A k \in {1, 1 + (x % 2)} : {f[k] : i \in {1}} = {f[k]}`],
+    ['an element at its own index', String.raw`[i \in 1..2 |-> f[i]] = f`],
+    ['an element at a computed index', String.raw`{f[1 + (x % 2)] : i \in {1}} = {f[1 + (x % 2)]}`],
+    ['two elements', String.raw`{f[1] + 3 * f[2] : i \in {1}} = {f[1] + 3 * f[2]}`],
+    ['an element of a local', String.raw`\A g \in {f}, k \in 1..2 : {g[k] : i \in {1}} = {f[k]}`],
+    ['a LET definition', String.raw`LET z == x + f[2] IN {LET w == z + y IN w : i \in {1}} = {x + f[2] + y}`],
+    ['an argument', String.raw`{Size(x + i) : i \in {y}} = {x + y}`],
+    ['an operator argument', String.raw`{Twice(LAMBDA k : f[k] + y) : i \in {1}} = {f[1] + f[2] + 2 * y}`],
+    ['an outer and an inner @', String.raw`[<<1>> EXCEPT ![1] = {[<<2>> EXCEPT ![1] = f[@]] : i \in {@}}] = <<{<<f[2]>>}>>`],
+    ['a recursive operator', String.raw`LET RECURSIVE R(_)  R(n) == IF n = 0 THEN y ELSE f[n] + R(n - 1) IN {R(i) : i \in {2}} = {R(2)}`],
+    ['a recursive function', String.raw`LET g[n \in 0..2] == IF n = 0 THEN y ELSE CHOOSE k \in 0..9 : k = x + g[n - 1] IN g[2] = y + 2 * x`],
+    ['a substitution', String.raw`{Inner(x)!Value : i \in {1}} = {x + y}`],
+    ['ENABLED', String.raw`(\E i \in {1} : ENABLED (y = i /\ x' = 0)) = (y = 1)`],
+    ['a lazy local', String.raw`\A S \in {Nat \ {x}, Int \ {x}} : {i \in 0..2 : i \notin S} = {x}`],
+    ['an element that may not exist', String.raw`\A k \in {x} : {IF k = 0 THEN y ELSE f[k] : i \in {1}} = {<<y, f[1], f[2]>>[k + 1]}`],
+  ])('is evaluated again if %s changes', (_, formula) => {
+    cacheEveryLoop(tier)
+    expect(checkEverywhere(formula)).toEqual({ verdict: 'holds', distinct: 81 })
+  })
+})
+
+it('runs a loop once for each value of its inputs', () => {
+  const countIterations = (): number => {
+    const before = iterations.count
+    expect(checkEverywhere(String.raw`Cardinality({i \in 1..1000 : i <= f[1]}) <= 2 + y`).verdict).toBe('holds')
+    return iterations.count - before
+  }
+  cacheEveryLoop()
+  const cached = countIterations()
+  setForTest(loopCachePolicy, { firstPause: 1e6 })
+  expect(cached).toBeLessThan(countIterations() / 10)
+})
+
+it('finds the states of the reference interpreter if every loop is cached', () => {
+  cacheEveryLoop()
+  for (let seed = 0; seed < 12; seed++) {
+    const { text } = randomSpecification(seeded(seed))
+    const { levels } = check(specification(text, 'SPECIFICATION Spec CHECK_DEADLOCK FALSE'))
+    const expected = new Reference(`---- MODULE Test ----\n${text}\n====`).levels()
+    expect(levels, text).toEqual(expected.map(({ length }) => length))
+  }
+})
+
+it('evaluates a constant recursive operator once for each argument', () => {
+  const formula = String.raw`LET RECURSIVE Fib(_)  Fib(n) == IF n < 2 THEN n ELSE Fib(n - 1) + Fib(n - 2) IN Fib(22 + x) > 17710`
+  const before = iterations.count
+  expect(checkEverywhere(formula).verdict).toBe('holds')
+  expect(iterations.count - before).toBeLessThan(5000)
+})
+
+it('agrees with bit masks on more pairs of sets than the caches hold', () => {
+  const numbersIn = (mask: number): number[] => [0, 1, 2, 3, 4, 5, 6].filter((bit) => (mask >> bit) & 1)
+  const sets = Array.from({ length: 128 }, (_, mask) => setOf(numbersIn(mask).reverse()))
+  const constantOn = (mask: number, value: string): FunctionValue => functionOf(numbersIn(mask).map((bit) => [bit, value]))
+  const wrong: string[] = []
+  for (const [b, right] of sets.entries())
+    for (const [a, left] of sets.entries()) {
+      const merged = mergeFunctions(constantOn(a, 'a'), constantOn(b, 'b')) as FunctionValue
+      const isRight =
+        (setUnion(left, right) as ListedSet).elements.join() === numbersIn(a | b).join() &&
+        setIntersection(left, right) === sets[a & b] &&
+        setDifference(left, right) === sets[a & ~b] &&
+        isSubset(left, right) === ((a & ~b) === 0) &&
+        [1, 2, 3].every(() => isIn(left, subsets(right)) === ((a & ~b) === 0)) &&
+        numbersIn(a | b).every((bit, i) => merged.values[i] === ((a >> bit) & 1 ? 'a' : 'b'))
+      if (!isRight) wrong.push(`${a}, ${b}`)
+    }
+  expect(wrong).toEqual([])
+})
