@@ -16,7 +16,7 @@ const noFailures: readonly StepFailure[] = []
 const noOperations: RecordedEffect['operations'] = []
 
 /** Collects the successors that a front end emits. */
-class EmittedSuccessors implements SuccessorSink {
+export class EmittedSuccessors implements SuccessorSink {
   successors: SlotChanges[] = []
   #state: Int32Array = new Int32Array(0)
   #changes: SlotChanges = []

@@ -192,8 +192,11 @@ export class Space {
     return list
   }
 
-  /** Returns the transition lists of the current state, in the model's order. */
-  lists(): number[] {
+  /**
+   * Returns the transition lists of the current state, in the model's order.
+   * @param needsInstances see `DirectSuccessors.listOfMembers`
+   */
+  lists(needsInstances = true): number[] {
     const { values } = this
     const { successors } = this.machine
     successors.expansions++
@@ -201,7 +204,7 @@ export class Space {
       .groups(values)
       .flatMap((part) =>
         part.source === null
-          ? [successors.listOfGroup(part, values)]
+          ? [successors.listOfGroup(part, values, needsInstances)]
           : successors.instancesTaking(part, part.source, values).map((instance) => successors.listOfInstance(instance, part, values)),
       )
     if (this.machine.values.fresh) this.#widenIfNeeded()

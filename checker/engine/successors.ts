@@ -119,8 +119,8 @@ export class Successors {
   }
 
   /** Returns the offset in `lists` of the successors of a group without a source. */
-  listOfGroup(group: TransitionGroup, state: Int32Array): number {
-    const list = group.tier.isDirect ? this.listDirectly(group, state, true) : this.#listThroughCache(group, state)
+  listOfGroup(group: TransitionGroup, state: Int32Array, needsInstances = true): number {
+    const list = group.tier.isDirect ? this.listDirectly(group, state, needsInstances) : this.#listThroughCache(group, state)
     return list === noList ? this.lists.beginTemporary() : list
   }
 

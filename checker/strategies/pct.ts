@@ -56,7 +56,7 @@ export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached:
   }
 
   return {
-    followsMessages: true,
+    inspectsChoices: true,
     start: () => {
       priorities = new Map()
       inFlight = new Map()

@@ -22,9 +22,9 @@ export const scratchLifetime: {
 } = { heapGrowth: 64 * 2 ** 20, statesPerMeasurement: 200, sampleStates: 10_000, valuesPerState: 4 }
 
 /** Creates an empty machine for the program of a search. The initial states of the search are valid in it. */
-export function createScratchMachine({ space, initial }: Search): Machine {
-  const { given, memoizes, memo } = space.machine
-  const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize: memoizes })
+export function createScratchMachine({ space, initial }: Search, memoize: boolean): Machine {
+  const { given, memo } = space.machine
+  const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize })
   // This interns the initial values under the same IDs as in the first machine, so the initial states need no second enumeration.
   machine.initialStates()
   const last = initial.at(initial.length - 1)

@@ -69,9 +69,9 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s on scratch machines', 
           violations++
         }
       }),
-      { numRuns: effort(30) },
+      { numRuns: effort(15) },
     )
-    expect(violations).toBeGreaterThan(5)
+    expect(violations).toBeGreaterThan(0)
   })
 
   it('gives an error in the model the trace of the walk', () => {

@@ -4,6 +4,7 @@
  *
  * The machine of the original search takes no steps. It holds only the initial states, the states of findings, and the totals.
  */
+import { isUserError } from '../../core/errors.ts'
 import { recoverLimit } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { StepFailure } from '../engine/step-checks.ts'
@@ -15,9 +16,9 @@ import { attachWalkTrace } from '../search/error-trace.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
-import { recordWalk, type SearchProvenance, type WalkPath } from '../search/traces.ts'
+import type { SearchProvenance } from '../search/traces.ts'
 import { HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
-import { type SimulatedStep, Walker } from './walker.ts'
+import { type SimulatedPath, type SimulatedStep, Walker } from './walker.ts'
 import { batchSize, isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
 export function simulate(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
@@ -109,11 +110,11 @@ class Simulator {
     if (this.#walks % batchSize.walks === 0) this.#random = seedBatch(this.#options.seed, this.#walks / batchSize.walks)
     this.#walker ??= new Walker(this.#search)
     const walker = this.#walker
-    const path: WalkPath = { initial: this.#random(this.#search.initial.length), instances: [] }
+    const path: SimulatedPath = { initial: this.#random(this.#search.initial.length), steps: [] }
     try {
       yield* this.#walk(walker, path)
     } catch (error) {
-      attachWalkTrace(error, this.#search, this.#provenance, recordWalk(walker.search, path))
+      if (isUserError(error)) attachWalkTrace(error, this.#search, this.#provenance, walker.record(path))
       throw error
     }
     if (this.#limit !== null) return
@@ -130,7 +131,7 @@ class Simulator {
     releaseModelValues(this.#search)
   }
 
-  *#walk(walker: Walker, path: WalkPath): Generator<Progress, void, void> {
+  *#walk(walker: Walker, path: SimulatedPath): Generator<Progress, void, void> {
     const totals = this.#search.space
     const { space, done } = walker.search
     let state: Int32Array = Int32Array.from(this.#search.initial.at(path.initial))
@@ -139,7 +140,7 @@ class Simulator {
       return
     }
     let isEnded = this.#arrive(walker, path, state, [])
-    while (!isEnded && path.instances.length < this.#options.maxDepth) {
+    while (!isEnded && path.steps.length < this.#options.maxDepth) {
       if (this.#isPauseDue()) yield* this.#pause()
       if (this.#limit !== null) return
       const before = state
@@ -167,11 +168,11 @@ class Simulator {
    * Appends a step to the path, and returns the step properties that it violates. Returns `null` and leaves the path unchanged if the step
    * leaves the boundary, unless it violates a property that also applies to such steps.
    */
-  #tryStep(walker: Walker, path: WalkPath, before: Int32Array, step: SimulatedStep): readonly StepFailure[] | null {
+  #tryStep(walker: Walker, path: SimulatedPath, before: Int32Array, step: SimulatedStep): readonly StepFailure[] | null {
     const totals = this.#search.space
-    const { instance, action, after } = step
+    const { action, after } = step
     // Append first, so that the trace of an error in the boundary or in a step property includes the step.
-    path.instances.push(instance)
+    path.steps.push(step)
     const isInside = walker.search.space.boundary?.admits(after) !== false
     const checked = walker.checkStep(before, after)
     const failures = (checked ?? []).filter(({ property }) => {
@@ -180,7 +181,7 @@ class Simulator {
     })
     totals.enabled[action] = (totals.enabled[action] as number) + 1
     if (!isInside && failures.length === 0) {
-      path.instances.pop()
+      path.steps.pop()
       totals.prunedCount++
       return null
     }
@@ -190,15 +191,15 @@ class Simulator {
   }
 
   /** Counts and checks the last state of the path, and returns whether the walk ends there. */
-  #arrive(walker: Walker, path: WalkPath, state: Int32Array, failures: readonly StepFailure[]): boolean {
+  #arrive(walker: Walker, path: SimulatedPath, state: Int32Array, failures: readonly StepFailure[]): boolean {
     const { space, judge, findings } = walker.search
     this.#generated++
-    this.#deepest = Math.max(this.#deepest, path.instances.length + 1)
+    this.#deepest = Math.max(this.#deepest, path.steps.length + 1)
     for (const failure of failures) this.#report(walker, path, state, { ...failure, kind: 'step', part: null })
     if (failures.length > 0 && space.boundary?.admits(state) === false) return true
     if (this.#hasLiveness) {
       const id = space.addUnchecked(state)
-      if (path.instances.length === 0) this.#sampledInitial.add(id)
+      if (path.steps.length === 0) this.#sampledInitial.add(id)
     }
     const found = judge.check(state)
     for (const finding of found) {
@@ -209,10 +210,10 @@ class Simulator {
   }
 
   /** Records a finding. Its state is copied to the search, where equal states have equal IDs whichever walker found them. */
-  #report(walker: Walker, path: WalkPath, state: Int32Array, found: Omit<SearchFinding, 'depth' | 'place'>): void {
+  #report(walker: Walker, path: SimulatedPath, state: Int32Array, found: Omit<SearchFinding, 'depth' | 'place'>): void {
     const { space, findings } = this.#search
     const id = space.addUnchecked(space.machine.encode(walker.machine.record(state)))
-    findings.add({ ...found, depth: path.instances.length + 1, place: { state: id, walk: recordWalk(walker.search, path) } })
+    findings.add({ ...found, depth: path.steps.length + 1, place: { state: id, walk: walker.record(path) } })
   }
 
   *#findLassos(walker: Walker): Generator<Progress, void, void> {

@@ -1,6 +1,15 @@
+import { runHaltable } from '../../core/halt.ts'
 import { Space } from '../engine/space.ts'
+import type { RecordedWalk } from '../search/findings.ts'
 import type { Search } from '../search/search.ts'
+import { recordWalk, type WalkPath } from '../search/traces.ts'
 import { createScratchMachine, HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
+
+/** A path in the cursor's space. Most walks never become a trace, so the arguments of their steps need not be computed. */
+export interface CursorPath extends WalkPath {
+  /** The steps whose instance is undetermined: the index in the path, the state before it, and the index among that state's transitions. */
+  readonly unnamed: { readonly step: number; readonly state: number; readonly index: number }[]
+}
 
 /**
  * The space in which `random` and `pct` compute successors. At first it is that of the search. Listing the successors of a state interns
@@ -44,6 +53,22 @@ export class WalkCursor {
     return space.addUnchecked(this.space.peek(state).map(copy))
   }
 
+  /** Determines the missing instances of a path, and records it. This changes the current state, and invalidates temporary lists. */
+  record(path: CursorPath): RecordedWalk {
+    const { space } = this
+    const { lists } = space.machine.successors
+    const nameSteps = (): void => {
+      for (const { step, state, index } of path.unnamed.splice(0)) {
+        space.load(state)
+        lists.discard()
+        path.instances[step] = lists.instanceAt(space.lists().flatMap((list) => lists.positions(list))[index] as number)
+      }
+    }
+    // A limit must not discard a violation.
+    runHaltable(() => null, nameSteps)
+    return recordWalk(this, path)
+  }
+
   /**
    * Moves to a new scratch machine if the heap has grown, and returns whether it did. Call it only between walks.
    * @param generated the number of states visited so far
@@ -52,7 +77,8 @@ export class WalkCursor {
     if (!this.#heap.hasGrown(generated) || !(this.isScratch || this.#isWasteful())) return false
     this.close()
     releaseModelValues(this.#search)
-    this.space = new Space(createScratchMachine(this.#search), this.#search.limits.reserve)
+    // Most values are new, so caches would rarely hit.
+    this.space = new Space(createScratchMachine(this.#search, false), this.#search.limits.reserve)
     this.#copies = this.space.machine.values.families.map(() => new Map())
     this.#heap = new HeapWatch(this.#search)
     return true

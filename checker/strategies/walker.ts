@@ -5,20 +5,33 @@
  * A walker owns a machine, and with it all interned values, action instances and caches, so discarding the walker frees them. Its choices
  * depend only on the state and the random numbers, never on IDs or on what is cached.
  */
+import { runHaltable, throwIfHalted } from '../../core/halt.ts'
 import type { Random } from '../../core/random.ts'
+import { EmittedSuccessors } from '../engine/direct-successors.ts'
 import type { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { StatePropertyChecker } from '../engine/state-properties.ts'
 import type { StepFailure } from '../engine/step-checks.ts'
 import type { RecordedEffect } from '../memo/tracking.ts'
+import type { RecordedWalk } from '../search/findings.ts'
 import type { Search } from '../search/search.ts'
+import { recordWalk } from '../search/traces.ts'
 import { createScratchMachine } from './scratch.ts'
+
+type SlotWrites = RecordedEffect['writes']
 
 /** A transition that the walker has found to be enabled. */
 export interface SimulatedStep {
-  readonly instance: number
+  /** Returns the action instance. It may evaluate the action again, so call it only for a trace. */
+  readonly findInstance: () => number
   readonly action: number
   readonly after: Int32Array
+}
+
+/** A walk in progress. `initial` is an index into the initial states. */
+export interface SimulatedPath {
+  readonly initial: number
+  readonly steps: SimulatedStep[]
 }
 
 export class Walker {
@@ -26,9 +39,10 @@ export class Walker {
   readonly search: Search
   readonly machine: Machine
   readonly #members: readonly number[]
+  readonly #emitted: EmittedSuccessors = new EmittedSuccessors()
 
   constructor(original: Search) {
-    const machine = createScratchMachine(original)
+    const machine = createScratchMachine(original, original.space.machine.memoizes)
     const judge = new StatePropertyChecker(machine)
     for (const { property, kind } of original.findings.first.values()) if (kind === 'sometimes') judge.retire(property)
     const { done } = machine.program
@@ -51,13 +65,27 @@ export class Walker {
     const tryEffect = (instance: number): SimulatedStep | null => {
       const outcome = actions.outcomeOrChoices(instance, state)
       if (!('writes' in outcome)) return findInRandomOrder(outcome, random, tryEffect)
-      const step = { instance, action: actions.instances[instance]?.action as number, after: this.#apply(instance, outcome, state) }
+      const action = actions.instances[instance]?.action as number
+      const step = { findInstance: () => instance, action, after: this.#apply(instance, outcome, state) }
       return accept(step) ? step : null
     }
-    const tryInstance = (instance: number): SimulatedStep | null => (actions.isEnabled(instance, state, []) ? tryEffect(instance) : null)
-    return findInRandomOrder(this.#members, random, (member) =>
-      findInRandomOrder(actions.instancesOf([member], state, []), random, tryInstance),
-    )
+    const tryInstance = (instance: number): SimulatedStep | null => (actions.isEnabled(instance, state, null) ? tryEffect(instance) : null)
+    return findInRandomOrder(this.#members, random, (member) => {
+      const emitted = this.#emit(member, state)
+      if (emitted === null) return findInRandomOrder(actions.instancesOf([member], state, null), random, tryInstance)
+      if (emitted.length === 0) return null
+      return findInRandomOrder([...emitted.keys()], random, (index) => {
+        const after = this.#apply(-1, { writes: emitted[index] as SlotWrites, operations: [] }, state)
+        const step = { findInstance: () => this.#listInstances(member, state)[index] as number, action: actions.actionOf(member), after }
+        return accept(step) ? step : null
+      })
+    })
+  }
+
+  record({ initial, steps }: SimulatedPath): RecordedWalk {
+    // A limit must not discard a violation.
+    const findInstances = (): number[] => steps.map((step) => step.findInstance())
+    return recordWalk(this.search, { initial, instances: runHaltable(() => null, findInstances) })
   }
 
   /** Returns the step properties that a transition violates, or `null` if it does not change the state. */
@@ -66,12 +94,36 @@ export class Walker {
     for (let slot = 0; slot < after.length; slot++) if (after[slot] !== before[slot]) changes.push([slot, after[slot] as number])
     if (changes.length === 0) return null
     const { steps, actionProperties } = this.machine.successors.entries
-    const violated = actionProperties.hasProperties ? actionProperties.check(before, changes, []) : []
-    const failure = steps.check(changes, before, violated, [])
+    const violated = actionProperties.hasProperties ? actionProperties.check(before, changes, null) : []
+    const failure = steps.check(changes, before, violated, null)
     return failure < 0 ? [] : (steps.failures[failure] as readonly StepFailure[])
   }
 
-  #apply(instance: number, { writes, operations }: RecordedEffect, state: Int32Array): Int32Array {
+  /** Returns a member's successors from the front end's evaluator, or `null` if the model's own functions must compute them. */
+  #emit(member: number, state: Int32Array): readonly SlotWrites[] | null {
+    const evaluate = this.machine.actions.directMember(member)
+    if (evaluate === null) return null
+    try {
+      this.machine.memo.runs++
+      this.#emitted.collect(evaluate, state)
+      return this.#emitted.successors
+    } catch {
+      // The model's functions report the error.
+      throwIfHalted()
+      return null
+    }
+  }
+
+  /** Returns the instance of each successor of a member, in the order of `#emit`. */
+  #listInstances(member: number, state: Int32Array): number[] {
+    const { actions } = this.machine
+    const found: number[] = []
+    for (const instance of actions.instancesOf([member], state, null))
+      if (actions.isEnabled(instance, state, null)) actions.eachOutcome(instance, state, null, (chosen) => found.push(chosen))
+    return found
+  }
+
+  #apply(instance: number, { writes, operations }: Pick<RecordedEffect, 'writes' | 'operations'>, state: Int32Array): Int32Array {
     const after = state.slice()
     for (const [slot, value] of writes) after[slot] = value
     for (const [slot, operation] of operations) after[slot] = this.machine.actions.apply(slot, operation, after[slot] as number, instance)

@@ -4,6 +4,7 @@
  */
 
 import { cacheUsage } from '../../core/cache-usage.ts'
+import { isUserError } from '../../core/errors.ts'
 import { recoverLimit } from '../../core/halt.ts'
 import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
@@ -16,13 +17,13 @@ import { attachWalkTrace } from '../search/error-trace.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Guarantee, Limit, Progress } from '../search/result.ts'
 import { checkDeadlock, type Exploration, ProgressTimer, progressOf, type Search } from '../search/search.ts'
-import { recordWalk, type WalkPath } from '../search/traces.ts'
-import { WalkCursor } from './walk-cursor.ts'
+import { type CursorPath, WalkCursor } from './walk-cursor.ts'
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
   /** The offset of its entry in the machine's transition lists. */
   readonly position: number
+  /** The action instance or, if that was left undetermined, the complement of the action. */
   readonly instance: number
   /** Keys for the messages that it receives and sends. A key names the slot and the content, or only the slot for a receive from a FIFO. */
   readonly takes: readonly string[]
@@ -30,8 +31,8 @@ export interface WalkChoice {
 }
 
 export interface Scheduler {
-  /** Whether it reads `takes` and `sends`. Otherwise they are empty, which saves evaluating each effect again. */
-  readonly followsMessages: boolean
+  /** Whether it reads the fields of its candidates. Otherwise `takes` and `sends` are empty, and instances may be left undetermined. */
+  readonly inspectsChoices: boolean
   /** Called at the start of each walk. */
   start(): void
   /** Returns the index of the candidate to take. There is at least one. */
@@ -99,12 +100,12 @@ export function* walk(
   let lassos: readonly Trace[] = []
   const enough = (): boolean => findings.isWitnessed || findings.violations.length + lassos.length >= limits.maxViolations
 
-  const arrive = (state: number, known: number, depth: number, path: WalkPath): boolean => {
+  const arrive = (state: number, known: number, depth: number, path: CursorPath): boolean => {
     generated++
     deepest = Math.max(deepest, depth)
     if (state < known) return false
     const found = judge.check(space.peek(state))
-    if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: recordWalk(cursor, path) })
+    if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: cursor.record(path) })
     return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
   const pause = function* (): Generator<Progress, void, void> {
@@ -118,16 +119,16 @@ export function* walk(
       random = seedBatch(options.seed, walks / batchSize.walks)
       scheduler = schedulerOf(random, reached)
     }
-    const path: WalkPath = { initial: random(search.initial.length), instances: [] }
+    const path: CursorPath = { initial: random(search.initial.length), instances: [], unnamed: [] }
     try {
       yield* followScheduler(path)
     } catch (error) {
       // The search cannot find the way to a state of a scratch machine.
-      if (cursor.isScratch) attachWalkTrace(error, search, how, recordWalk(cursor, path))
+      if (cursor.isScratch && isUserError(error)) attachWalkTrace(error, search, how, cursor.record(path))
       throw error
     }
   }
-  const followScheduler = function* (path: WalkPath): Generator<Progress, void, void> {
+  const followScheduler = function* (path: CursorPath): Generator<Progress, void, void> {
     const known = table.size
     // `current` is an ID in the cursor's space, and `state` is the ID of the same state in the search.
     let current = cursor.space.add(search.initial.at(path.initial))
@@ -146,7 +147,7 @@ export function* walk(
       const depth = path.instances.length + 1
       if (candidates.length === 0) {
         terminal.add(state)
-        checkDeadlock(search, space.peek(state), depth, { state, walk: recordWalk(cursor, path) })
+        checkDeadlock(search, space.peek(state), depth, { state, walk: cursor.record(path) })
         return
       }
       const before = table.size
@@ -155,6 +156,7 @@ export function* walk(
       const next = cursor.store(step.state)
       scheduler.taken(step.candidate, next === state ? 'nowhere' : seenInWalk.has(next) ? 'back' : 'on')
       seenInWalk.add(next)
+      if (step.candidate.instance < 0) path.unnamed.push({ step: depth - 1, state: current, index: candidates.indexOf(step.candidate) })
       path.instances.push(step.candidate.instance)
       const failed = failuresAt(cursor.space, step.candidate.position)
       for (const { property, message } of failed) {
@@ -164,7 +166,7 @@ export function* walk(
           part: null,
           message,
           depth: depth + 1,
-          place: { state: next, walk: recordWalk(cursor, path) },
+          place: { state: next, walk: cursor.record(path) },
         })
       }
       current = step.state
@@ -227,7 +229,7 @@ export function* walk(
 
 /** Creates a scheduler that chooses uniformly among the enabled transitions. */
 export function uniformScheduler(random: Random): Scheduler {
-  return { followsMessages: false, start: () => {}, choose: ({ length }) => random(length), taken: () => {}, guarantee: () => null }
+  return { inspectsChoices: false, start: () => {}, choose: ({ length }) => random(length), taken: () => {}, guarantee: () => null }
 }
 
 export function isPowerOfTwo(count: number): boolean {
@@ -255,11 +257,15 @@ function takeStep(space: Space, scheduler: Scheduler, all: readonly WalkChoice[]
       candidates.splice(index, 1)
       continue
     }
-    const action = space.machine.actions.instances[candidate.instance]?.action as number
+    const action = actionOf(space, candidate)
     space.taken[action] = (space.taken[action] as number) + 1
     return { candidate, state }
   }
   return null
+}
+
+function actionOf({ machine }: Space, { instance }: WalkChoice): number {
+  return instance < 0 ? ~instance : (machine.actions.instances[instance]?.action as number)
 }
 
 function failuresAt(space: Space, position: number): readonly { property: string; message: string }[] {
@@ -268,10 +274,10 @@ function failuresAt(space: Space, position: number): readonly { property: string
 }
 
 /** Returns a function that lists the candidates of the current state. It caches them per transition list. */
-function candidateReader(space: Space, { followsMessages }: Scheduler): () => readonly WalkChoice[] {
+function candidateReader(space: Space, { inspectsChoices }: Scheduler): () => readonly WalkChoice[] {
   const { machine } = space
   const cache = new Map<number, readonly WalkChoice[]>()
-  const needsMessages = followsMessages && machine.program.shape.slots.some(({ slot }) => slot.kind === 'accumulator')
+  const needsMessages = inspectsChoices && machine.program.shape.slots.some(({ slot }) => slot.kind === 'accumulator')
   const describe = (list: number): readonly WalkChoice[] =>
     machine.successors.lists.positions(list).map((position) => {
       const instance = machine.successors.lists.instanceAt(position)
@@ -291,13 +297,13 @@ function candidateReader(space: Space, { followsMessages }: Scheduler): () => re
     generation = cacheUsage.generation
     machine.successors.lists.discard()
     const enabled = new Set<number>()
-    const candidates = space.lists().flatMap((list) => {
+    const candidates = space.lists(inspectsChoices).flatMap((list) => {
       const isCached = machine.successors.lists.isCached(list)
       const found = (isCached ? cache.get(list) : undefined) ?? describe(list)
       if (isCached) cache.set(list, found)
       return found
     })
-    for (const { instance } of candidates) enabled.add(machine.actions.instances[instance]?.action as number)
+    for (const candidate of candidates) enabled.add(actionOf(space, candidate))
     for (const action of enabled) space.enabled[action] = (space.enabled[action] as number) + 1
     return candidates
   }
