@@ -32,6 +32,8 @@ export const groupProfile: TierProfile = { lookupWeight: 1, tolerance: 1.25, cos
 
 const missWeight = 1024
 const samplesPerReview = 16
+/** In a model with many tiers, the first review of each comes early: after `samples`, once all together have taken `total`. */
+const earlyReview = { samples: 4, total: 64 }
 const outlierFactor = 16
 /** An isolated direct evaluation runs unoptimized code on cold data, and takes about this many times as long as one in a series. */
 const coldFactor = 5
@@ -41,7 +43,7 @@ const [checkedFirst, checkIntervalMax] = [64, 8192]
 /** Above this miss rate the entries are mostly a waste of memory, so misses count double and the entries are freed. */
 const wastefulMissRate = 0.75
 /** The time in direct evaluation before a trial of the cache, as a multiple of the time that the last one lost. */
-const [patienceMin, patienceMax] = [16, 64]
+const [patienceMin, patienceMax] = [32, 128]
 
 /** A cache that a tier may empty. */
 export interface ReleasableCache {
@@ -52,6 +54,8 @@ export interface ReleasableCache {
 export class Tiers {
   /** Set while all caches are bypassed, to check their results. */
   isBypassed = false
+  /** The number of samples that all tiers have taken. */
+  samples = 0
   readonly memoizes: boolean
   readonly #counter: () => { runs: number }
   readonly #functionTiers: Tier[] = []
@@ -172,8 +176,9 @@ export class Tier {
     })
     this.#interval = Math.min(2 * this.#interval, tierTuning.intervalMax)
     this.#untilSample = this.#interval
+    const isEarly = ++this.#tiers.samples >= earlyReview.total && this.#callsBefore === 0
     if (tierTuning.force === 'alternate') this.#leaveCache(3, this.#calls % 2 === 0)
-    else if (this.#directTimes.length >= samplesPerReview) this.#review()
+    else if (this.#directTimes.length >= (isEarly ? earlyReview.samples : samplesPerReview)) this.#review()
     return cached
   }
 
