@@ -42,8 +42,10 @@ const timingInterval = 29
 const [checkedFirst, checkIntervalMax] = [64, 8192]
 /** Above this miss rate the entries are mostly a waste of memory, so misses count double and the entries are freed. */
 const wastefulMissRate = 0.75
-/** The time in direct evaluation before a trial of the cache, as a multiple of the time that the last one lost. */
-const [patienceMin, patienceMax] = [32, 128]
+/** Samples become up to this many times rarer while a cache is far ahead, so that they stay cheap compared with its lookups. */
+const backoffMax = 64
+/** The time in direct evaluation before a trial of the cache, as a multiple of the expected duration of the trial. */
+const [patienceMin, patienceMax] = [16, 64]
 
 /** A cache that a tier may empty. */
 export interface ReleasableCache {
@@ -108,6 +110,8 @@ export class Tier {
   #checkDue = 0
   #interval: number = tierTuning.intervalMin
   #untilSample: number = tierTuning.intervalMin
+  #backoff = 1
+  /** The milliseconds of direct evaluation that remain before the next trial of the cache. */
   #untilTrial = Number.POSITIVE_INFINITY
   #patience = patienceMin
   #calls = 0
@@ -156,9 +160,7 @@ export class Tier {
   /** Returns to the cache if it was faster, or if a trial is due. */
   endDirect(start: number): void {
     if (start >= 0) this.#recordDirect(performance.now() - start)
-    if (--this.#untilTrial > 0) return
-    this.isDirect = false
-    this.#startPeriod()
+    else if (tierTuning.force === 'alternate' && this.#untilTiming % 3 === 0) this.#returnToCache()
   }
 
   /** Times a lookup and the direct evaluation of the same input, passes both results to `compare`, and returns the first. */
@@ -175,9 +177,9 @@ export class Tier {
       compare(cached, direct)
     })
     this.#interval = Math.min(2 * this.#interval, tierTuning.intervalMax)
-    this.#untilSample = this.#interval
+    this.#untilSample = this.#interval * this.#backoff
     const isEarly = ++this.#tiers.samples >= earlyReview.total && this.#callsBefore === 0
-    if (tierTuning.force === 'alternate') this.#leaveCache(3, this.#calls % 2 === 0)
+    if (tierTuning.force === 'alternate') this.#leaveCache(0, this.#calls % 2 === 0)
     else if (this.#directTimes.length >= (isEarly ? earlyReview.samples : samplesPerReview)) this.#review()
     return cached
   }
@@ -207,8 +209,15 @@ export class Tier {
     this.#untilTiming = timingInterval
     if (this.#directTimes.push(time) < 2 * samplesPerReview) return
     this.#directCost = typicalMean(this.#directTimes)
+    this.#untilTrial -= this.#directCost * timingInterval * this.#directTimes.length
     this.#directTimes = []
-    if (this.#directCost > this.#cachedCost) this.#untilTrial = 0
+    if (this.#untilTrial <= 0 || this.#directCost > this.#cachedCost) this.#returnToCache()
+  }
+
+  #returnToCache(): void {
+    if (!this.#tiers.memoizes) return
+    this.isDirect = false
+    this.#startPeriod()
   }
 
   #review(): void {
@@ -223,12 +232,15 @@ export class Tier {
     const isWasteful = misses > wastefulMissRate * lookups
     const { tolerance, costMin } = this.#profile
     this.#cachedCost = isWasteful ? 2 * cached : cached / tolerance
+    const trialTime = (cached * lookups * samplesPerReview) / this.#directTimes.length
+    this.#backoff = 2 * cached < direct ? Math.min(4 * this.#backoff, backoffMax) : 1
+    this.#untilSample = this.#interval * this.#backoff
     this.#startPeriod()
     if (tierTuning.force === 'cached' || cached <= costMin || this.#cachedCost <= direct) {
       this.#patience = patienceMin
       return
     }
-    this.#leaveCache(this.#patience * lookups * Math.max(1, cached / direct - 1), isWasteful)
+    this.#leaveCache(this.#patience * trialTime, isWasteful)
     this.#patience = Math.min(2 * this.#patience, patienceMax)
   }
 
