@@ -70,7 +70,7 @@ export class Machine {
     })
     const tracker = new Tracker(this.values, probes)
     const catches = hasCatch(given)
-    const tiers = new Tiers(memoize, () => this.memo)
+    const tiers = new Tiers(memoize, this)
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
     this.memo = { tiers, probes, tracker, direct, isDirect: false, checkPurity, hasCatch: catches, runs: 0 }
     this.memoizes = tiers.memoizes

@@ -6,7 +6,7 @@ import type { Lookup } from '../memo/lookup.ts'
 import type { MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createSplitPolicy, groupByReads } from '../memo/read-groups.ts'
 import { Representatives } from '../memo/representatives.ts'
-import { cacheMismatchError, groupProfile, Tier } from '../memo/tiers.ts'
+import { cacheMismatchError, Tier } from '../memo/tiers.ts'
 import { Trie } from '../memo/trie.ts'
 import type { Machine } from './machine.ts'
 
@@ -139,7 +139,7 @@ export class StatePropertyChecker {
 
   #createGroup(parts: readonly PropertyPart[]): PropertyGroup {
     const known = this.#machine.lookup(this.#trie)
-    const tier = new Tier(this.#machine.memo.tiers, groupProfile, () => this.#states)
+    const tier = new Tier(this.#machine.memo.tiers, 'properties', () => this.#states)
     return { parts, cache: known, tier, together: createSplitPolicy(), verdicts: [], createdAt: this.#states }
   }
 

@@ -10,7 +10,7 @@ import { nameModelFunction } from '../language/blame.ts'
 import type { Lookup } from '../memo/lookup.ts'
 import type { MemoPolicy } from '../memo/memo.ts'
 import { createSplitPolicy, groupByEqualReads, groupByReads } from '../memo/read-groups.ts'
-import { cacheMismatchError, groupProfile, Tier } from '../memo/tiers.ts'
+import { cacheMismatchError, Tier } from '../memo/tiers.ts'
 import { Trie, wholeSlots } from '../memo/trie.ts'
 import type { ActionInstance, ActionTable, Runtime, Source } from './action-table.ts'
 import { DirectSuccessors, noList } from './direct-successors.ts'
@@ -303,7 +303,7 @@ export class Successors {
 
   #createGroup(members: readonly number[], source: Source | null): TransitionGroup {
     const known = this.#lookup(this.#trie)
-    const tier = new Tier(this.#runtime.memo.tiers, groupProfile, source === null ? () => this.expansions : undefined)
+    const tier = new Tier(this.#runtime.memo.tiers, 'actions', source === null ? () => this.expansions : undefined)
     return { members, source, tier, together: createSplitPolicy(), cache: known, instances: [] }
   }
 

@@ -188,8 +188,11 @@ function compileClaim(machine: Machine, property: string, definition: LivenessPr
     definition.kind === 'temporal' || premises.size > 0
       ? normalize(ltl.and([...premises.values(), ltl.not(formulaOf(definition))]), label)
       : { states: [definition.from ?? [], definition.check].flat(), steps: [definition.step ?? []].flat(), cases: null }
-  const memoizeState = (test: StatePredicate): MemoizedFunction<boolean> =>
-    machine.predicate(label, () => requireJudgement(test(machine.view), kind) === true)
+  const memoizeState = (test: StatePredicate): MemoizedFunction<boolean> => {
+    const evaluate = machine.evaluator?.predicate(test) ?? null
+    const run = (): boolean => requireJudgement(test(machine.view), kind) === true
+    return machine.predicate(label, run, evaluate && ((state) => evaluate(state) === true))
+  }
   return { property, kind, cases, tests: states.map(memoizeState), steps: steps.map((test) => memoizeStep(machine, label, test)) }
 }
 

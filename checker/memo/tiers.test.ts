@@ -31,7 +31,7 @@ describe('a tier', () => {
     onTestFinished(() => {
       performance.now = realNow
     })
-    const tier = new Tiers(true, () => ({ runs: 0 })).forFunction()
+    const tier = new Tiers(true, { memo: { runs: 0 }, successors: { hasDirectGroup: false } }).forFunction()
     tier.register({ release })
     return (calls, { missEvery, direct }) => {
       let directCalls = 0
@@ -107,6 +107,18 @@ describe('the cross-check', () => {
   it('accepts a correct search in WebAssembly', () => {
     useWebAssembly()
     expect(check(counters(() => true))).toMatchObject({ verdict: 'holds', distinct: 8 ** 4 })
+  })
+
+  it('accepts a search that enters and leaves WebAssembly as its tiers switch', () => {
+    useWebAssembly()
+    const model = counters(([first = 0, second = 0]) => first + second < 14)
+    const search = (): object => {
+      const { distinct, generated, levels, actions, violations } = check(model, { maxViolations: 99, checkPurity: false })
+      return { distinct, generated, levels, actions, violations }
+    }
+    const cached = search()
+    Object.assign(tierTuning, { force: 'alternate', intervalMin: 6000, intervalMax: 6000 } as const)
+    expect(search()).toEqual(cached)
   })
 
   it.each(['bfs', 'dfs'] as const)('stops %s if the cache confuses two values', (strategy) => {

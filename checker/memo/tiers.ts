@@ -17,24 +17,28 @@ export const tierTuning: { force: 'cached' | 'direct' | 'alternate' | null; inte
   intervalMax: 16_384,
 }
 
-export interface TierProfile {
-  /** What a lookup adds towards the next sample. Cheap lookups weigh less, so that sampling takes a small share of their time. */
-  readonly lookupWeight: number
-  /** How many times slower than direct evaluation the cache may be, since its misses pay off later. */
-  readonly tolerance: number
-  /** The milliseconds per lookup that the cache may always take. */
-  readonly costMin: number
+/** What a tier decides for: one model function, the successor lists of a group of actions, or the verdicts of a group of properties. */
+export type TierSubject = 'function' | 'actions' | 'properties'
+
+/** The machine that tiers belong to. */
+export interface TierHost {
+  /** Counts the calls of model functions. `Tiers.bypass` omits its own. */
+  readonly memo: { runs: number }
+  readonly successors: { readonly hasDirectGroup: boolean }
 }
 
-const functionProfile: TierProfile = { lookupWeight: 16, tolerance: 1, costMin: 0 }
-/** A group of actions or properties needs its cache to run in WebAssembly. */
-export const groupProfile: TierProfile = { lookupWeight: 1, tolerance: 1.25, costMin: 1e-4 }
-
+/** What a lookup and a miss add towards the next sample. Lookups of groups are much cheaper than those of functions. */
+const [groupWeight, functionWeight] = [1, 16]
 const missWeight = 1024
+/**
+ * The WebAssembly loop needs the caches of groups, which miss often at first. While it is an option, a group keeps its cache until the model
+ * has run this often, and then unless it has this miss rate and is this many times slower than direct evaluation.
+ */
+const investment = { runs: 10_000, missRate: 0.02, tolerance: 4 }
 const samplesPerReview = 16
 /** In a model with many tiers, the first review of each comes early: after `samples`, once all together have taken `total`. */
 const earlyReview = { samples: 4, total: 64 }
-const outlierFactor = 16
+const outlierFactor = 8
 /** An isolated direct evaluation runs unoptimized code on cold data, and takes about this many times as long as one in a series. */
 const coldFactor = 5
 /** The distance between timed direct evaluations. It is prime, so that it does not keep selecting the same instance. */
@@ -59,13 +63,12 @@ export class Tiers {
   /** The number of samples that all tiers have taken. */
   samples = 0
   readonly memoizes: boolean
-  readonly #counter: () => { runs: number }
+  readonly host: TierHost
   readonly #functionTiers: Tier[] = []
 
-  /** @param counter returns the count of calls of model functions, from which `bypass` omits its own */
-  constructor(memoize: boolean, counter: () => { runs: number }) {
+  constructor(memoize: boolean, host: TierHost) {
     this.memoizes = memoize && tierTuning.force !== 'direct'
-    this.#counter = counter
+    this.host = host
   }
 
   get bytes(): number {
@@ -74,7 +77,7 @@ export class Tiers {
 
   /** Creates the tier of one model function, which all its instances share. */
   forFunction(): Tier {
-    const tier = new Tier(this, functionProfile)
+    const tier = new Tier(this, 'function')
     this.#functionTiers.push(tier)
     return tier
   }
@@ -86,13 +89,13 @@ export class Tiers {
 
   bypass<T>(evaluate: () => T): T {
     const { isBypassed } = this
-    const { runs } = this.#counter()
+    const { runs } = this.host.memo
     this.isBypassed = true
     try {
       return evaluate()
     } finally {
       this.isBypassed = isBypassed
-      this.#counter().runs = runs
+      this.host.memo.runs = runs
     }
   }
 }
@@ -102,7 +105,8 @@ export class Tier {
   /** The number of lookups that WebAssembly has served, unless the constructor's `countLookups` includes them. */
   lookups = 0
   readonly #tiers: Tiers
-  readonly #profile: TierProfile
+  readonly #subject: TierSubject
+  readonly #lookupWeight: number
   readonly #countLookups: () => number
   #caches: ReleasableCache[] = []
   #trie: Trie | null = null
@@ -127,10 +131,11 @@ export class Tier {
   #directTimes: number[] = []
 
   /** @param countLookups returns the number of lookups so far, including those that `isSampleDue` does not see */
-  constructor(tiers: Tiers, profile: TierProfile, countLookups?: () => number) {
+  constructor(tiers: Tiers, subject: TierSubject, countLookups?: () => number) {
     this.isDirect = !tiers.memoizes
     this.#tiers = tiers
-    this.#profile = profile
+    this.#subject = subject
+    this.#lookupWeight = subject === 'function' ? functionWeight : groupWeight
     this.#countLookups = countLookups ?? (() => this.lookups + this.#calls)
     this.#lookupsBefore = this.#countLookups()
   }
@@ -142,7 +147,7 @@ export class Tier {
   /** Counts a lookup, and returns whether the caller must make it through `sample`. */
   isSampleDue(): boolean {
     this.#calls++
-    this.#untilSample -= this.#profile.lookupWeight
+    this.#untilSample -= this.#lookupWeight
     return this.#untilSample <= 0
   }
 
@@ -230,18 +235,25 @@ export class Tier {
     if (this.#directCost > estimate) this.#directCost = Math.max(estimate, 0.9 * this.#directCost)
     const direct = this.#directCost || estimate
     const isWasteful = misses > wastefulMissRate * lookups
-    const { tolerance, costMin } = this.#profile
-    this.#cachedCost = isWasteful ? 2 * cached : cached / tolerance
+    this.#cachedCost = isWasteful ? 2 * cached : cached
     const trialTime = (cached * lookups * samplesPerReview) / this.#directTimes.length
     this.#backoff = 2 * cached < direct ? Math.min(4 * this.#backoff, backoffMax) : 1
     this.#untilSample = this.#interval * this.#backoff
     this.#startPeriod()
-    if (tierTuning.force === 'cached' || cached <= costMin || this.#cachedCost <= direct) {
+    if (tierTuning.force === 'cached' || this.#cachedCost <= direct || this.#isInvestment(misses / lookups, cached / direct)) {
       this.#patience = patienceMin
       return
     }
     this.#leaveCache(this.#patience * trialTime, isWasteful)
     this.#patience = Math.min(2 * this.#patience, patienceMax)
+  }
+
+  /** Whether a cache that is currently slower is likely to pay off later. */
+  #isInvestment(missRate: number, slowdown: number): boolean {
+    const { memo, successors } = this.#tiers.host
+    if (this.#subject === 'function' || successors.hasDirectGroup) return false
+    if (this.#subject === 'actions' && missRate > wastefulMissRate) return false
+    return memo.runs < investment.runs || missRate < investment.missRate || slowdown < investment.tolerance
   }
 
   #leaveCache(untilTrial: number, shouldRelease: boolean): void {
@@ -266,7 +278,7 @@ export class Tier {
  */
 function typicalMean(times: readonly number[]): number {
   if (times.length === 0) return 0
-  const cap = outlierFactor * (Float64Array.from(times).sort()[(3 * times.length) >> 2] as number)
+  const cap = outlierFactor * (Float64Array.from(times).sort()[(3 * (times.length - 1)) >> 2] as number)
   return times.reduce((sum, time) => sum + Math.min(time, cap), 0) / times.length
 }
 

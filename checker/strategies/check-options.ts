@@ -39,7 +39,7 @@ export interface CheckOptions extends ProgramOptions {
   readonly workers?: number
   /** Whether each function of the model runs twice on a new input, to catch impure ones; true by default. */
   readonly checkPurity?: boolean
-  /** Whether to cache the results of the model's functions; true by default. Turn it off only for measurements. */
+  /** Whether the results of the model's functions may be cached; true by default. If false, they are always evaluated directly. */
   readonly memoize?: boolean
   /** Saves checkpoints of a breadth-first search, so that it can be resumed. */
   readonly journal?: Journal
