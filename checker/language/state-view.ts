@@ -155,6 +155,7 @@ class StateHandle extends View {
 }
 
 type Visitor = (member: unknown, index: number, family: unknown) => unknown
+type Reducer = (result: unknown, member: unknown, index: number, family: unknown) => unknown
 
 const resizers = new Set(['pop', 'push', 'shift', 'unshift'])
 
@@ -181,8 +182,15 @@ class FamilyHandle extends View {
       case 'every':
       case 'some':
       case 'findIndex':
+      case 'flatMap':
+      case 'forEach':
       case 'map':
         return (visit: Visitor, self?: unknown) => (members[key] as typeof members.map)(this.#visiting(visit, self))
+      case 'filter':
+        return (visit: Visitor, self?: unknown) => this.#filter(visit, self)
+      case 'reduce':
+      case 'reduceRight':
+        return (combine: Reducer, ...initial: unknown[]) => this.#reduce(key, combine, initial)
     }
     if (resizers.has(key)) return () => this.#rejectResizing(`calls ${key}()`)
     if (key in Array.prototype || !Number.isNaN(Number(key))) return Reflect.get(Array.prototype, key)
@@ -214,6 +222,28 @@ class FamilyHandle extends View {
     // The array method then throws its own TypeError.
     if (typeof visit !== 'function') return visit
     return (member, index) => visit.call(self, this.#objects.read(member), index, this.proxy)
+  }
+
+  #filter(test: Visitor, self: unknown): unknown[] {
+    if (typeof test !== 'function') return [].filter(test)
+    const kept: unknown[] = []
+    this.#node.members.forEach((member, index) => {
+      const value = this.#objects.read(member)
+      if (test.call(self, value, index, this.proxy)) kept.push(value)
+    })
+    return kept
+  }
+
+  #reduce(method: 'reduce' | 'reduceRight', combine: Reducer, initial: readonly unknown[]): unknown {
+    const { members } = this.#node
+    if (typeof combine !== 'function' || members.length === 0) return Reflect.apply(Array.prototype[method], [], [combine, ...initial])
+    let result = initial[0]
+    for (let i = 0; i < members.length; i++) {
+      const index = method === 'reduce' ? i : members.length - 1 - i
+      const value = this.#objects.read(members[index] as SlotNode)
+      result = i === 0 && initial.length === 0 ? value : combine(result, value, index, this.proxy)
+    }
+    return result
   }
 
   #rejectResizing(change: string): never {

@@ -10,11 +10,15 @@ import { isSetHandle } from './collections.ts'
 // Symbol.for: a user's model file may load a second copy of this module.
 const handler: unique symbol = Symbol.for('counterpoint.view') as never
 
-// `util.inspect` bypasses traps and looks at the proxy's target, so targets inherit a hook that leads it back to the proxy.
-class ArrayTarget extends Array<unknown> {
-  [inspect.custom](): unknown {
-    return [...this]
-  }
+// `util.inspect` bypasses traps and looks at the proxy's target, so targets have a hook that leads it back to the proxy.
+function createArrayTarget(): object {
+  // Constructing a subclass of Array is several times slower.
+  const target: unknown[] & { [inspect.custom]?: unknown } = []
+  target[inspect.custom] = inspectArray
+  return target
+}
+function inspectArray(this: unknown[]): unknown {
+  return [...this]
 }
 class RecordTarget {
   [inspect.custom](): unknown {
@@ -35,7 +39,7 @@ export abstract class View implements ProxyHandler<object> {
 
   constructor(isArray: boolean) {
     this.isArray = isArray
-    this.proxy = new Proxy(isArray ? new ArrayTarget() : new RecordTarget(), this)
+    this.proxy = new Proxy(isArray ? createArrayTarget() : new RecordTarget(), this)
   }
 
   /** The view behind a proxy; `undefined` for any other value. */
@@ -133,6 +137,7 @@ export abstract class View implements ProxyHandler<object> {
   preventExtensions(target: object): boolean {
     if (isMirrored(target)) return true
     for (const key of this.keys()) Reflect.defineProperty(target, key, this.getOwnPropertyDescriptor(target, key) as PropertyDescriptor)
+    Reflect.deleteProperty(target, inspect.custom)
     Object.setPrototypeOf(target, this.getPrototypeOf())
     return Reflect.preventExtensions(target)
   }
