@@ -27,7 +27,7 @@ import { DeclaredSymmetry } from './symmetry.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import { type Expression, type Module, type NameExpression, type SourcePlace, sourceName } from './syntax/tree.ts'
 import { ValueOrder } from './values/order.ts'
-import { functionOf, LazySet, ListedSet, type ModelValue, sequence, type TlaValue } from './values/value.ts'
+import { functionOf, LazySet, ListedSet, type ModelValue, type TlaValue } from './values/value.ts'
 
 type FairnessClaim = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 
@@ -258,20 +258,20 @@ export class Specification {
 
   #initialStates(init: readonly Formula[]): (readonly TlaValue[])[] {
     const machine = this.#machine
-    const found = new Map<TlaValue, readonly TlaValue[]>()
+    const found: (readonly TlaValue[])[] = []
+    const seen: ValueTrie = new Map()
     const end: Continuation = () => {
       const state = machine.names.map((name, variable) => {
         if (machine.next[variable] === undefined) throw failure(init[0]?.body.place, `Init does not assign a value to ${name}`)
         return machine.nextOf(variable)
       })
-      // Deduplicate by interned value, which is cheap enough for millions of initial states.
-      found.set(state.length === 1 ? (state[0] as TlaValue) : sequence(state), state)
+      if (addToTrie(seen, state) || found.length === 0) found.push(state)
       return false
     }
     machine.next = machine.names.map(() => undefined)
     for (const { fresh } of init) for (const slot of fresh) machine.locals[slot] = undefined
     init.reduceRight<Continuation>((go, { body, scope }) => this.#search.search(body, scope, 'next', go), end)()
-    return [...found.values()]
+    return found
   }
 
   get hasActionConstraints(): boolean {
@@ -525,3 +525,22 @@ export class Specification {
 }
 
 const sentenceMax = 120
+
+/** A set of lists of equal length. Unlike interned sequences, it can be garbage-collected. */
+type ValueTrie = Map<TlaValue, ValueTrie | null>
+
+/** Returns true if the list is not empty and was not in the trie yet. */
+function addToTrie(root: ValueTrie, values: readonly TlaValue[]): boolean {
+  let node: ValueTrie | null = root
+  let isNew = false
+  for (let i = 0; node !== null && i < values.length; i++) {
+    let next: ValueTrie | null | undefined = node.get(values[i] as TlaValue)
+    if (next === undefined) {
+      isNew = true
+      next = i === values.length - 1 ? null : new Map()
+      node.set(values[i] as TlaValue, next)
+    }
+    node = next
+  }
+  return isNew
+}

@@ -66,13 +66,9 @@ export class Storage {
   /** @param ranges the expected range of elements of each set variable */
   constructor(names: readonly string[], initial: readonly (readonly TlaValue[])[], ranges: ReadonlyMap<number, Operand>) {
     const numbers: PartNumbers = { slot: 0, id: 0 }
+    const distinctValues = names.map((_, variable) => listDistinctValues(initial, variable))
     this.layouts = names.map((name, variable) =>
-      chooseLayout(
-        name,
-        initial.map((state) => state[variable] as TlaValue),
-        ranges.get(variable) ?? null,
-        numbers,
-      ),
+      chooseLayout(name, distinctValues[variable] as TlaValue[], ranges.get(variable) ?? null, numbers),
     )
     this.#hasElementSlots = this.layouts.some((layout) => layout.set !== null && layout.set.range !== null)
     this.lastFunctions = Array.from({ length: numbers.id }, () => undefined)
@@ -80,7 +76,8 @@ export class Storage {
     this.#names = this.#leaves.map(({ part }) => part.name)
     this.#initial = initial
     const alternatives = this.#leaves.map(() => new Set<SlotContent>())
-    this.#splitInitialStates((slot, content) => alternatives[slot]?.add(content))
+    const collector: Pick<SlotWriter, 'put'> = { put: (slot, content) => alternatives[slot]?.add(content) }
+    for (const [variable, values] of distinctValues.entries()) for (const value of values) putPart(collector, this.partsOf(variable), value)
     this.slots = Object.fromEntries(
       this.#leaves.map(({ place, part }, slot) => [part.name, createSlot(place, [...(alternatives[slot] as Set<SlotContent>)])]),
     )
@@ -182,26 +179,28 @@ export class Storage {
     for (const { part, value } of changes) putPart(slots, part, value)
   }
 
-  /** Calls `put` for every slot of every initial state, in order. */
-  #splitInitialStates(put: SlotWriter['put']): void {
-    const slots = { put }
-    for (const state of this.#initial)
-      for (let variable = 0; variable < state.length; variable++) putPart(slots, this.partsOf(variable), state[variable] as TlaValue)
-  }
-
   #buildInitialTrie(): InitialTrie {
     const root: InitialTrie = new Map()
     const leaf: InitialTrie = new Map()
-    let node = root
-    this.#splitInitialStates((slot, content) => {
-      const isLast = slot === this.#leaves.length - 1
+    /** The path of the previous state, by slot. Consecutive states usually share most of it. */
+    const path = [root]
+    const put = (slot: number, content: SlotContent): void => {
+      const node = path[slot] as InitialTrie
       let next = node.get(content)
       if (next === undefined) {
-        next = isLast ? leaf : new Map()
+        next = slot === this.#leaves.length - 1 ? leaf : new Map()
         node.set(content, next)
       }
-      node = isLast ? root : next
-    })
+      path[slot + 1] = next
+    }
+    const inserter = { put }
+    let previous: readonly TlaValue[] = []
+    for (const state of this.#initial) {
+      let variable = 0
+      while (variable < state.length && state[variable] === previous[variable]) variable++
+      for (; variable < state.length; variable++) putPart(inserter, this.partsOf(variable), state[variable] as TlaValue)
+      previous = state
+    }
     return root
   }
 }
@@ -303,6 +302,13 @@ function putPart(slots: Pick<SlotWriter, 'put'>, part: VariablePart, value: TlaV
     const whole = UnsplitValue.of(value, part.path.length)
     for (let i = 0; i < part.slots.length; i++) slots.put(slot + i, whole)
   }
+}
+
+/** Returns the values of a variable in order of first appearance. */
+function listDistinctValues(states: readonly (readonly TlaValue[])[], variable: number): TlaValue[] {
+  const values = new Set<TlaValue>()
+  for (const state of states) values.add(state[variable] as TlaValue)
+  return [...values]
 }
 
 function requireSet(value: TlaValue): ListedSet {
