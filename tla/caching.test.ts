@@ -45,7 +45,7 @@ describe.each(['direct', 'cached'] as const)('a cached loop in the %s tier', (ti
     ['an operator argument', String.raw`{Twice(LAMBDA k : f[k] + y) : i \in {1}} = {f[1] + f[2] + 2 * y}`],
     ['an outer and an inner @', String.raw`[<<1>> EXCEPT ![1] = {[<<2>> EXCEPT ![1] = f[@]] : i \in {@}}] = <<{<<f[2]>>}>>`],
     ['a recursive operator', String.raw`LET RECURSIVE R(_)  R(n) == IF n = 0 THEN y ELSE f[n] + R(n - 1) IN {R(i) : i \in {2}} = {R(2)}`],
-    ['a recursive function', String.raw`LET g[n \in 0..2] == IF n = 0 THEN y ELSE CHOOSE k \in 0..9 : k = x + g[n - 1] IN g[2] = y + 2 * x`],
+    ['a defined function', String.raw`LET g[n \in 0..2] == IF n = 0 THEN y ELSE CHOOSE k \in 0..9 : k = x + g[n - 1] IN g[2] = y + 2 * x`],
     ['a substitution', String.raw`{Inner(x)!Value : i \in {1}} = {x + y}`],
     ['ENABLED', String.raw`(\E i \in {1} : ENABLED (y = i /\ x' = 0)) = (y = 1)`],
     ['a lazy local', String.raw`\A S \in {Nat \ {x}, Int \ {x}} : {i \in 0..2 : i \notin S} = {x}`],

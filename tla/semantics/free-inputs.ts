@@ -6,14 +6,14 @@ import { bindDefinitions } from './environment.ts'
 import { type Binding, bindExpression, type Scope } from './scope.ts'
 
 /** A function argument: a constant, or the local in a slot. */
-export type PathStep = { readonly slot: null; readonly value: TlaValue } | { readonly slot: number; readonly value: null }
+export type InputStep = { readonly slot: null; readonly value: TlaValue } | { readonly slot: number; readonly value: null }
 
 /** A local or variable that is applied to zero or more arguments, as in `log[i].term`. */
 export interface FreeInput {
   readonly isVariable: boolean
   /** The index of the variable, or the slot of the local. */
   readonly index: number
-  readonly path: readonly PathStep[]
+  readonly path: readonly InputStep[]
 }
 
 /** Substituting arguments can take exponential time, so the search gives up after this many subexpressions. */
@@ -44,10 +44,7 @@ export function findFreeInputs(compiler: CompileContext, e: Expression, scope: S
       case 'lambda':
         return visit(part.body, hide(at, namesOf(part.parameters)))
       case 'except':
-        return (
-          visit(part.function, at) &&
-          part.updates.every(({ path, value }) => visitAll(path, at) && visit(value, hide(at, ['@'])))
-        )
+        return visit(part.function, at) && part.updates.every(({ path, value }) => visitAll(path, at) && visit(value, hide(at, ['@'])))
       case 'prime':
       case 'unchanged':
       case 'box':
@@ -124,7 +121,7 @@ function asInput(compiler: CompileContext, e: Expression, scope: Scope): FreeInp
   return binding.kind === 'expression' || binding.kind === 'late' ? asInput(compiler, binding.body, binding.scope) : null
 }
 
-function asStep(compiler: CompileContext, e: Expression, scope: Scope): PathStep | null {
+function asStep(compiler: CompileContext, e: Expression, scope: Scope): InputStep | null {
   if (e.kind === 'literal') return { slot: null, value: typeof e.value === 'string' ? internString(e.value) : e.value }
   if (e.kind !== 'name' || e.args.length > 0) return null
   const { binding } = compiler.resolveSilently(e, scope)

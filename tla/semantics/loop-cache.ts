@@ -11,7 +11,7 @@ import { ResultCache } from '../values/caches.ts'
 import { FunctionValue, isLazy, type Operand, type TlaValue } from '../values/value.ts'
 import { inheritTestMark, iterations } from './code.ts'
 import type { CompileContext } from './context.ts'
-import { type FreeInput, findFreeInputs, type PathStep } from './free-inputs.ts'
+import { type FreeInput, findFreeInputs, type InputStep } from './free-inputs.ts'
 import type { TlaMachine } from './machine.ts'
 import type { Code, Scope } from './scope.ts'
 
@@ -120,10 +120,10 @@ class LoopCache {
     return key
   }
 
-  #readVariable(variable: number, path: readonly PathStep[]): TlaValue | null {
+  #readVariable(variable: number, path: readonly InputStep[]): TlaValue | null {
     const args = new Array<TlaValue>(path.length)
     for (let i = 0; i < path.length; i++) {
-      const argument = this.#readStep(path[i] as PathStep)
+      const argument = this.#readStep(path[i] as InputStep)
       if (argument === null) return null
       args[i] = argument
     }
@@ -138,10 +138,10 @@ class LoopCache {
     }
   }
 
-  #readLocal(slot: number, path: readonly PathStep[]): TlaValue | null {
+  #readLocal(slot: number, path: readonly InputStep[]): TlaValue | null {
     let value = this.#readSlot(slot)
     for (let i = 0; i < path.length; i++) {
-      const argument = this.#readStep(path[i] as PathStep)
+      const argument = this.#readStep(path[i] as InputStep)
       if (argument === null || !(value instanceof FunctionValue)) return null
       const at: number = value.indexOf(argument)
       value = at < 0 ? null : (value.values[at] as TlaValue)
@@ -149,7 +149,7 @@ class LoopCache {
     return value
   }
 
-  #readStep({ slot, value }: PathStep): TlaValue | null {
+  #readStep({ slot, value }: InputStep): TlaValue | null {
     return slot === null ? value : this.#readSlot(slot)
   }
 

@@ -63,7 +63,7 @@ export function storeFromValues(values: readonly TlaValue[]): VariableStore {
   return {
     isTracked: false,
     whole: (variable) => values[variable] as TlaValue,
-    at: (variable, path) => path.reduce(applyFunction, values[variable] as TlaValue),
+    at: (variable, path) => applyPath(values[variable] as TlaValue, path),
     part: () => null,
     partsOf: () => null,
     has: () => null,
@@ -217,17 +217,15 @@ export class TlaMachine {
     if (this.after !== null) return this.after.at(variable, path)
     const next = this.changeOf(variable)
     if (next === unchangedMarker) return this.nowAt(variable, path)
-    if (next === undefined || !('changes' in next)) return path.reduce(applyFunction, this.nextOf(variable))
+    if (next === undefined || !('changes' in next)) return applyPath(this.nextOf(variable), path)
     for (const { part, value } of next.changes) {
       const changed = part.path
       if (!changed.every((argument, i) => i >= path.length || argument === path[i])) continue
-      return changed.length > path.length
-        ? path.reduce(applyFunction, this.nextOf(variable))
-        : path.slice(changed.length).reduce(applyFunction, value)
+      return changed.length > path.length ? applyPath(this.nextOf(variable), path) : applyPath(value, path, changed.length)
     }
     // If the path leaves the domain, build the next value, so that the error message shows it.
     return partAt(this.store?.partsOf(variable) as VariablePart, path) === null
-      ? path.reduce(applyFunction, this.nextOf(variable))
+      ? applyPath(this.nextOf(variable), path)
       : this.nowAt(variable, path)
   }
 }
@@ -243,6 +241,13 @@ export function setContains(machine: TlaMachine, variable: number, element: TlaV
   } else if (change !== unchangedMarker) return isIn(element, machine.nextOf(variable))
   const at = mode === 'next' && after !== null ? after : store
   return at?.has(variable, element) ?? isIn(element, mode === 'now' ? machine.now(variable) : machine.nextOf(variable))
+}
+
+/** Applies a function to the arguments of a path, from the one at index `from`. */
+function applyPath(f: TlaValue, path: readonly TlaValue[], from = 0): TlaValue {
+  let value = f
+  for (let i = from; i < path.length; i++) value = applyFunction(value, path[i] as TlaValue)
+  return value
 }
 
 export function applyFunction(value: Operand, argument: TlaValue): TlaValue {
