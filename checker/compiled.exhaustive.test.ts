@@ -19,6 +19,7 @@ import { program } from './language/program.ts'
 import { partLookupTuning } from './memo/lookup.ts'
 import { splitTuning } from './memo/read-groups.ts'
 import { representativeTuning } from './memo/representatives.ts'
+import { CacheLimiter } from './search/cache-limiter.ts'
 import { Findings } from './search/findings.ts'
 import { bfs } from './strategies/bfs.ts'
 import { limits } from './strategies/limits.ts'
@@ -427,11 +428,13 @@ function exploreWith(model: Model, set: Setting, maxStates: number): ExploredSta
   for (const _ of initial.search());
   const findings = new Findings(1, (property) => judge.retire(property), { space })
   const journal = set.isLeft ? { journal: new MemoryJournal(true) } : {}
+  const bounds = limits({ maxStates })
   const run = bfs({
     space,
     judge,
     findings,
-    limits: limits({ maxStates }),
+    limits: bounds,
+    caches: new CacheLimiter(space, judge, bounds),
     done: null,
     initial,
     workers: set.workers ?? 1,
