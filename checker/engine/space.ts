@@ -200,13 +200,14 @@ export class Space {
     const { values } = this
     const { successors } = this.machine
     successors.expansions++
-    const found = successors
-      .groups(values)
-      .flatMap((part) =>
-        part.source === null
-          ? [successors.listOfGroup(part, values, needsInstances)]
-          : successors.instancesTaking(part, part.source, values).map((instance) => successors.listOfInstance(instance, part, values)),
-      )
+    const found: number[] = []
+    for (const part of successors.groups(values)) {
+      const { source } = part
+      if (source === null) found.push(successors.listOfGroup(part, values, needsInstances))
+      else
+        for (const instance of successors.instancesTaking(part, source, values))
+          found.push(successors.listOfInstance(instance, part, values))
+    }
     if (this.machine.values.fresh) this.#widenIfNeeded()
     return found
   }

@@ -5,6 +5,7 @@
 
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { isUserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { recoverLimit } from '../../core/halt.ts'
 import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
@@ -108,9 +109,11 @@ export function* walk(
     if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: cursor.record(path) })
     return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
-  const pause = function* (): Generator<Progress, void, void> {
+  const isPauseDue = (): boolean => {
     if (table.size > limits.maxStates) limit = 'states'
-    if (!timer.due()) return
+    return timer.due()
+  }
+  const pause = function* (): Generator<Progress, void, void> {
     yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
     limit = limits.exceeded() ?? limit
   }
@@ -139,7 +142,7 @@ export function* walk(
     scheduler.start()
     const seenInWalk = new Set([state])
     while (path.instances.length < options.maxDepth) {
-      yield* pause()
+      if (isPauseDue()) yield* pause()
       if (limit !== null) return
       search.caches.trim()
       cursor.space.load(current)
@@ -197,7 +200,7 @@ export function* walk(
     }
     while (limit === null && search.initial.length > 0 && !enough()) {
       if (walks >= options.walks) limit = 'walks'
-      yield* pause()
+      if (isPauseDue()) yield* pause()
       if (limit !== null) break
       if (cursor.moveIfFull(generated)) candidatesOf = candidateReader(cursor.space, scheduler)
       yield* runWalk()
@@ -248,13 +251,13 @@ function foldSeed(seed: number): number {
 
 /** Takes the transition that the scheduler chooses, and asks again if it leaves the boundary. Returns `null` if all do. */
 function takeStep(space: Space, scheduler: Scheduler, all: readonly WalkChoice[]): { candidate: WalkChoice; state: number } | null {
-  const candidates = [...all]
+  let candidates = all
   while (candidates.length > 0) {
     const index = scheduler.choose(candidates)
     const candidate = candidates[index] as WalkChoice
     const state = space.fire(candidate.position)
     if (state === outside) {
-      candidates.splice(index, 1)
+      candidates = candidates.toSpliced(index, 1)
       continue
     }
     const action = actionOf(space, candidate)
@@ -291,20 +294,24 @@ function candidateReader(space: Space, { inspectsChoices }: Scheduler): () => re
       }
       return { position, instance, takes, sends }
     })
+  const isCounted = new Uint8Array(space.enabled.length)
   let { generation } = cacheUsage
   return () => {
     if (generation !== cacheUsage.generation) cache.clear()
     generation = cacheUsage.generation
     machine.successors.lists.discard()
-    const enabled = new Set<number>()
-    const candidates = space.lists(inspectsChoices).flatMap((list) => {
-      const isCached = machine.successors.lists.isCached(list)
-      const found = (isCached ? cache.get(list) : undefined) ?? describe(list)
-      if (isCached) cache.set(list, found)
-      return found
-    })
-    for (const candidate of candidates) enabled.add(actionOf(space, candidate))
-    for (const action of enabled) space.enabled[action] = (space.enabled[action] as number) + 1
+    const candidates: WalkChoice[] = []
+    for (const list of space.lists(inspectsChoices)) {
+      if (machine.successors.lists.isEmpty(list)) continue
+      const found = machine.successors.lists.isCached(list) ? getOrMake(cache, list, () => describe(list)) : describe(list)
+      for (const candidate of found) candidates.push(candidate)
+    }
+    isCounted.fill(0)
+    for (const candidate of candidates) {
+      const action = actionOf(space, candidate)
+      if (isCounted[action] === 0) space.enabled[action] = (space.enabled[action] as number) + 1
+      isCounted[action] = 1
+    }
     return candidates
   }
 }

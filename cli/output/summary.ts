@@ -240,6 +240,7 @@ function formatTable(head: readonly string[], rows: readonly (readonly string[])
 }
 
 function costLines({
+  strategy,
   distinct,
   workers,
   seconds,
@@ -251,12 +252,13 @@ function costLines({
   modelRuns,
   guarantee,
 }: CheckResult): StyledText[] {
-  const speed = `${formatSeconds(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${formatCount(statesPerSecond)} states/s, ${bytesPerState.toFixed(1)} bytes/state`
+  const speed = `${formatSeconds(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${formatCount(statesPerSecond)} states/s`
   const memory = `states ${formatBytes(stateBytes)}, cache ${formatBytes(memoBytes)}`
+  const storage = strategy === 'simulate' ? '' : `, ${bytesPerState.toFixed(1)} bytes/state (${memory})`
   // In a small search, Node itself accounts for nearly all of the total.
   const each = distinct < 10_000 || bytesPerState === 0 ? '' : ` (${formatCount(Math.round(memoryBytes / distinct))} bytes/state)`
   return [
-    [span(`${speed} (${memory}); ${plural(modelRuns, 'model function call')}`)],
+    [span(`${speed}${storage}; ${plural(modelRuns, 'model function call')}`)],
     [span(`total memory: ${formatBytes(memoryBytes)}${each}`)],
     ...(guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]),
   ]
