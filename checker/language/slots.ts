@@ -333,7 +333,10 @@ export function ids(count: number, first: number = 0): Id[] {
   // Usually caused by a misspelt name. It would silently produce no slots or actions.
   for (const given of [count, first])
     if (given === undefined || Number.isNaN(Number(given))) fail('bad-model', `expected a number of slots or ids, got ${given}`)
-  return Array.from({ length: count }, (_, index) => (Number(first) + index) as Id)
+  // Models call this in guards, and `Array.from` is many times slower. The array rejects a length such as Infinity.
+  const all = new Array<Id>(Math.max(0, Math.trunc(count)))
+  for (let index = 0; index < all.length; index++) all[index] = (Number(first) + index) as Id
+  return all
 }
 
 /**
