@@ -36,6 +36,7 @@ describe.each(['direct', 'cached'] as const)('a cached loop in the %s tier', (ti
   it.each([
     ['a variable', String.raw`{x + i : i \in {y}} = {x + y}`],
     ['an element at an outer index', String.raw`\A k \in {1, 1 + (x % 2)} : {f[k] : i \in {1}} = {f[k]}`],
+    ['a function and its element', String.raw`\A k \in {1 + (x % 2)} : {f[i] - f[k] : i \in 1..2} = {f[1] - f[k], f[2] - f[k]}`],
     ['an element at its own index', String.raw`[i \in 1..2 |-> f[i]] = f`],
     ['an element at a computed index', String.raw`{f[1 + (x % 2)] : i \in {1}} = {f[1 + (x % 2)]}`],
     ['two elements', String.raw`{f[1] + 3 * f[2] : i \in {1}} = {f[1] + 3 * f[2]}`],

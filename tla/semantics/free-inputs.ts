@@ -90,11 +90,18 @@ export function findFreeInputs(compiler: CompileContext, e: Expression, scope: S
         return false
     }
   }
-  if (!visit(e, scope)) return null
-  // An input is redundant if another one contains it.
+  return visit(e, scope) ? removeRedundant(inputs) : null
+}
+
+/** Replaces each input that another one contains by the locals in the rest of its path: `f` and `i` determine `f[i]`, but `f` does not. */
+function removeRedundant(inputs: readonly FreeInput[]): FreeInput[] {
   const kept: FreeInput[] = []
-  for (const input of inputs.sort((a, b) => a.path.length - b.path.length))
-    if (!kept.some((other) => containsInput(other, input))) kept.push(input)
+  const add = (input: FreeInput): void => {
+    const whole = kept.find((other) => containsInput(other, input))
+    if (whole === undefined) kept.push(input)
+    else for (const { slot } of input.path.slice(whole.path.length)) if (slot !== null) add({ isVariable: false, index: slot, path: [] })
+  }
+  for (const input of inputs.toSorted((a, b) => a.path.length - b.path.length)) add(input)
   return kept
 }
 
