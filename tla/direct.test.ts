@@ -33,18 +33,20 @@ function compareWithInterpreter(model: Model): number {
   const states = new Map(interpreter.initialStates().map((state) => [JSON.stringify(state), state]))
   for (const state of states.values()) {
     const vector = machine.encode(interpreter.record(state))
-    const found: unknown[] = []
+    const found: Int32Array[] = []
     let next = vector.slice()
     const write = (slot: number, id: number): void => {
       next[slot] = id
     }
     const emit = (): void => {
-      found.push(machine.record(next))
+      found.push(next)
       next = vector.slice()
     }
     for (const member of members) member?.(vector, { write, emit })
     const expected = interpreter.transitions(state).map(({ after }) => after)
-    expect(found).toEqual(expected.map((one) => interpreter.record(one)))
+    expect(found.map((one) => machine.record(one))).toEqual(expected.map((one) => interpreter.record(one)))
+    // Equal values must also have equal IDs.
+    expect(found).toEqual(expected.map((one) => machine.encode(interpreter.record(one))))
     for (const one of expected) if (states.size < 40) states.set(JSON.stringify(one), one)
   }
   return states.size
