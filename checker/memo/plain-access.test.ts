@@ -44,8 +44,8 @@ describe('plain values and terms', () => {
     const terms = new TermTable()
     const circular: unknown[] = []
     circular.push(circular)
-    const invalid = [undefined, Number.NaN, new Map(), new Array(1), Object.assign([], { a: 1 }), { [Symbol()]: 1 }, Object.create({ a: 1 })]
-    for (const value of [...invalid, circular]) expect(terms.ofSimilar({ value }, terms.of({ value: [] }))).toBe(noTerm)
+    const invalid = [undefined, Number.NaN, new Map(), new Array(1), Object.assign([], { a: 1 }), { [Symbol()]: 1 }, circular]
+    for (const value of [...invalid, Object.create({ a: 1 })]) expect(terms.ofSimilar({ value }, terms.of({ value: [] }))).toBe(noTerm)
   })
 
   it('copies a term into a mutable tree, before and after its shapes are compiled', () => {
@@ -174,7 +174,8 @@ describe('a direct call', () => {
   it('gives an unchanged cell new objects in another state', () => {
     const first = new WeakMap<object, unknown>()
     const isFresh = (s: Untyped): boolean => (first.has(s.a) ? first : first.set(s.a, s.sent.size)).get(s.a) === s.sent.size
-    const model = modelOf({ when: (s: Untyped) => s.sent.size < 3, then: (s: Untyped) => s.sent.add(1) }, (on) => ({ fresh: on.always(isFresh) }))
+    const add = { when: (s: Untyped) => s.sent.size < 3, then: (s: Untyped) => s.sent.add(1) }
+    const model = modelOf(add, (on) => ({ fresh: on.always(isFresh) }))
     expect(outcomeOf(model, 'direct')).toEqual([])
   })
 })
