@@ -15,7 +15,7 @@ function counters(onCall: () => void, sumMax = 9): Model {
     onCall()
     return value
   }
-  const sumOf = (s: { readonly n: readonly number[] }): number => observed(s.n.reduce((sum, n) => sum + n, 0))
+  const sumOf = (s: { readonly n: Iterable<number> }): number => observed([...s.n].reduce((sum, n) => sum + n, 0))
   return defineModel({
     name: 'counters',
     about: 'Independent counters',

@@ -6,6 +6,7 @@ import { Space } from '../engine/space.ts'
 import { StatePropertyChecker } from '../engine/state-properties.ts'
 import { type CheckOptions, type CheckResult, cell, cells, check, choose, defineModel, ids, type Model, network } from '../index.ts'
 import { program } from '../language/program.ts'
+import { CacheLimiter } from '../search/cache-limiter.ts'
 import { Findings } from '../search/findings.ts'
 import { bfs } from '../strategies/bfs.ts'
 import { limits } from '../strategies/limits.ts'
@@ -376,7 +377,8 @@ describe('running out of memory', () => {
     const findings = new Findings(1, () => {})
     const initial = machine.initialStates()
     finish(initial.search())
-    const search = { space, judge: new StatePropertyChecker(machine), findings, limits: bounds, done: null, initial }
+    const judge = new StatePropertyChecker(machine)
+    const search = { space, judge, findings, limits: bounds, caches: new CacheLimiter(space, judge, bounds), done: null, initial }
     const exploration = finish(bfs(search))
     let allocations = 0
     const reserve = (): void => {
