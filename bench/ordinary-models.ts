@@ -8,15 +8,22 @@ import { ordinaryWorkloads } from './workloads.ts'
 const smoke = process.argv.includes('--smoke')
 const rows = Object.entries(ordinaryWorkloads(smoke)).map(([name, { title }]) => {
   process.stderr.write(`${title} ...\n`)
-  const runs = Array.from({ length: smoke ? 1 : 3 }, () => ['engine', 'naive'].map((explorer) => runChild<Measurement>('measure.ts', [name, explorer, String(smoke)])))
+  const runs = Array.from({ length: smoke ? 1 : 3 }, () =>
+    ['engine', 'naive'].map((explorer) => runChild<Measurement>('measure.ts', [name, explorer, String(smoke)])),
+  )
   const [engine, naive] = [0, 1].map((i) => ({
     distinct: runs[0]?.[i]?.distinct ?? 0,
     seconds: median(runs.map((run) => run[i]?.cpuSeconds ?? 0)),
     bytes: median(runs.map((run) => run[i]?.peakBytes ?? 0)),
   })) as [Figures, Figures]
   // The naive search counts states twice if they differ only in key order.
-  if (naive.distinct < engine.distinct) throw new Error(`${title}: the engine found ${engine.distinct} states, but the naive search ${naive.distinct}`)
-  const columns = [engine, naive].flatMap(({ distinct, seconds, bytes }) => [formatCount(distinct), seconds.toFixed(2), formatMegabytes(bytes)])
+  if (naive.distinct < engine.distinct)
+    throw new Error(`${title}: the engine found ${engine.distinct} states, but the naive search ${naive.distinct}`)
+  const columns = [engine, naive].flatMap(({ distinct, seconds, bytes }) => [
+    formatCount(distinct),
+    seconds.toFixed(2),
+    formatMegabytes(bytes),
+  ])
   return [title, ...columns, (engine.seconds / naive.seconds).toFixed(2)]
 })
 printTable(['model', 'states', 'cpu s', 'peak MB', 'naive states', 'naive cpu s', 'naive MB', 'ratio'], rows)

@@ -18,7 +18,10 @@ export function parseChildSeconds(output: string): number {
 }
 
 export async function measureProcess(command: readonly string[], cwd: string): Promise<ProcessUsage> {
-  const shell = spawn('sh', ['-c', '"$@" & echo $! >&3; wait; times >&3', 'sh', ...command], { cwd, stdio: ['ignore', 'pipe', 'inherit', 'pipe'] })
+  const shell = spawn('sh', ['-c', '"$@" & echo $! >&3; wait; times >&3', 'sh', ...command], {
+    cwd,
+    stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
+  })
   let [output, report, peakBytes] = ['', '', 0]
   shell.stdout?.on('data', (chunk: Buffer) => {
     output += chunk

@@ -78,7 +78,10 @@ describe('an interruption inside a model function', () => {
   it('keeps the violations and traces that WebAssembly has found', () => {
     setForTest(tuning, { from: 1, statesPerList: 0 })
     const options = { maxViolations: 20, properties: ['bounded'] }
-    const whole = check(counters(() => {}, 4), options).violations
+    const whole = check(
+      counters(() => {}, 4),
+      options,
+    ).violations
     const results = [...interruptThroughout(options, 4)]
     expect(results.some(({ limit, violations }) => limit === 'interrupted' && violations.length > 0)).toBe(true)
     for (const { verdict, violations } of results) {
@@ -93,7 +96,12 @@ describe('an interruption inside a model function', () => {
     for (const call of [20, 60, 120]) {
       const journal = new MemoryJournal(false)
       expect(interruptAt(call, { journal })?.limit).toBe('interrupted')
-      expect(check(counters(() => {}), { journal })).toMatchObject({ distinct, generated, levels, actions, verdict })
+      expect(
+        check(
+          counters(() => {}),
+          { journal },
+        ),
+      ).toMatchObject({ distinct, generated, levels, actions, verdict })
     }
   })
 })

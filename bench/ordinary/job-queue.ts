@@ -10,7 +10,11 @@ function reduce(store: Store, { type, job, worker }: JobEvent): Store {
     type === 'claim'
       ? { ...old, status: 'running', worker, tries: old.tries + 1 }
       : { ...old, worker: null, status: type === 'finish' ? 'done' : old.tries < 2 ? 'queued' : 'dead' }
-  return { ...store, jobs: store.jobs.map((old, i) => (i === job ? change(old) : old)), finished: store.finished + (type === 'finish' ? 1 : 0) }
+  return {
+    ...store,
+    jobs: store.jobs.map((old, i) => (i === job ? change(old) : old)),
+    finished: store.finished + (type === 'finish' ? 1 : 0),
+  }
 }
 
 function allows({ jobs }: Store, { type, job, worker }: JobEvent): boolean {
@@ -24,7 +28,9 @@ export const jobQueue: Model = defineModel({
   state: (c) => ({ store: cell<Store>({ jobs: ids(c.jobs).map(() => ({ status: 'queued', worker: null, tries: 0 })), finished: 0 }) }),
   actions: (on, c) => ({
     dispatch: on.action({
-      each: (['claim', 'finish', 'fail'] as const).flatMap((type) => ids(c.jobs).flatMap((job) => ids(c.workers).map((worker) => ({ type, job, worker })))),
+      each: (['claim', 'finish', 'fail'] as const).flatMap((type) =>
+        ids(c.jobs).flatMap((job) => ids(c.workers).map((worker) => ({ type, job, worker }))),
+      ),
       when: (s, event) => allows(s.store, event),
       then: (s, event) => {
         s.store = reduce(s.store, event) as typeof s.store
@@ -32,6 +38,9 @@ export const jobQueue: Model = defineModel({
     }),
   }),
   properties: (on) => ({
-    counted: on.always('finished jobs are counted', (s) => s.store.jobs.filter(({ status }) => status === 'done').length === s.store.finished),
+    counted: on.always(
+      'finished jobs are counted',
+      (s) => s.store.jobs.filter(({ status }) => status === 'done').length === s.store.finished,
+    ),
   }),
 })

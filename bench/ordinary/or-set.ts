@@ -11,7 +11,10 @@ function covers(a: Clock, b: Clock): boolean {
 function merge(a: Replica, b: Replica): Replica {
   const merged: Replica = { clock: { ...a.clock }, dots: {} }
   for (const [id, count] of Object.entries(b.clock)) merged.clock[id] = Math.max(count, merged.clock[id] ?? 0)
-  for (const [own, other] of [[a, b], [b, a]] as const)
+  for (const [own, other] of [
+    [a, b],
+    [b, a],
+  ] as const)
     for (const [item, dots] of Object.entries(own.dots))
       for (const [id, count] of Object.entries(dots)) {
         if (other.dots[item]?.[id] !== count && (other.clock[id] ?? 0) >= count) continue
@@ -58,7 +61,10 @@ export const orSet: Model = defineModel({
     }),
   }),
   properties: (on) => ({
-    associative: on.always('the order of merges does not matter', (s) => listItems(s.at.reduce(merge)) === listItems(s.at.reduceRight(merge))),
+    associative: on.always(
+      'the order of merges does not matter',
+      (s) => listItems(s.at.reduce(merge)) === listItems(s.at.reduceRight(merge)),
+    ),
     staysRemoved: on.step('an item comes back only with news', (before, after) =>
       before.at.every((old, i) => {
         const { clock, dots } = after.at[i] as Replica

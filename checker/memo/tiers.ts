@@ -46,6 +46,8 @@ const timingInterval = 29
 const [checkedFirst, checkIntervalMax] = [64, 8192]
 /** Above this miss rate the entries are mostly a waste of memory, so misses count double and the entries are freed. */
 const wastefulMissRate = 0.75
+/** Below this miss rate a cache is usually still warming up, and its cost is expected to fall by this factor. */
+const warming = { missRate: 0.4, gain: 4 }
 /** Samples become up to this many times rarer while a cache is far ahead, so that they stay cheap compared with its lookups. */
 const backoffMax = 64
 /** The time in direct evaluation before a trial of the cache, as a multiple of the expected duration of the trial. */
@@ -235,7 +237,7 @@ export class Tier {
     if (this.#directCost > estimate) this.#directCost = Math.max(estimate, 0.9 * this.#directCost)
     const direct = this.#directCost || estimate
     const isWasteful = misses > wastefulMissRate * lookups
-    this.#cachedCost = isWasteful ? 2 * cached : cached
+    this.#cachedCost = isWasteful ? 2 * cached : misses < warming.missRate * lookups ? cached / warming.gain : cached
     const trialTime = (cached * lookups * samplesPerReview) / this.#directTimes.length
     this.#backoff = 2 * cached < direct ? Math.min(4 * this.#backoff, backoffMax) : 1
     this.#untilSample = this.#interval * this.#backoff

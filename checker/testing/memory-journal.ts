@@ -83,5 +83,16 @@ export function checkWithResumes(model: Model, options: CheckOptions, ends: read
 
 /** Omits the fields that may differ between equivalent searches: time, memory and warnings. */
 export function comparableResult(result: CheckResult): object {
-  return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'memoryBytes', 'modelRuns', 'misspelt', 'warnings')
+  return omit(
+    result,
+    'seconds',
+    'statesPerSecond',
+    'bytesPerState',
+    'stateBytes',
+    'memoBytes',
+    'memoryBytes',
+    'modelRuns',
+    'misspelt',
+    'warnings',
+  )
 }

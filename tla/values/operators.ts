@@ -413,8 +413,7 @@ export function functionsFrom(from: Operand, to: Operand): LazySet {
   if (cached !== undefined) return cached
   const domain = (): ListedSet => materialize(from) as ListedSet
   const all = (): TlaValue[] => combinations(domain().elements.map(() => elementsOf(to))).map((values) => functionOn(domain(), values))
-  const has = (value: TlaValue): boolean =>
-    value instanceof FunctionValue && equal(value.domain, from) && areAllIn(value.values, to)
+  const has = (value: TlaValue): boolean => value instanceof FunctionValue && equal(value.domain, from) && areAllIn(value.values, to)
   const made = new LazySet(
     () => `[${textOf(from)} -> ${textOf(to)}]`,
     has,
