@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 import * as checker from '../checker/index.ts'
 import * as properties from '../properties/index.ts'
+import * as assertions from './assert.ts'
 import * as fastCheck from './fast-check.ts'
 import * as races from './races.ts'
 import * as traces from './traces.ts'
@@ -40,6 +41,11 @@ describe('an unknown option', () => {
     expect(functionsWithOptions.map(([name]) => name)).toEqual(
       expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz', 'checkRaces']),
     )
+  })
+
+  it('is rejected by assertions', () => {
+    expect(() => assertions.assertHolds(election, { maxState: 5 } as never)).toThrow('unknown option "maxState"')
+    expect(() => assertions.assertSerializable([], { sav: 'h.edn' } as never)).toThrow('unknown option "sav"')
   })
 
   it('is rejected by matchers, with a spelling suggestion', () => {

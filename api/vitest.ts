@@ -9,21 +9,21 @@
  * expect(log).toBeExplainedBy(raft, { hidden: ['receive'] })
  */
 import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
-import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../checker/index.ts'
-import { workloadLevel } from '../histories/drawing/show-workload.ts'
-import {
-  type ConsistencyLevel,
-  type ConsistencyOptions,
-  checkRecordedConsistency,
-  type RecordingVerdict,
-} from '../histories/verdicts/consistency.ts'
-import { checkRecordedInvariant, type InvariantOptions } from '../histories/verdicts/invariant.ts'
-import { checkRecordedIsolation, type IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
+import type { CheckOptions, Model } from '../checker/index.ts'
+import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
+import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
+import type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../properties/index.ts'
-import { showTrace } from '../traces/drawing/show.ts'
-import type { LogEvent } from '../traces/validation/log.ts'
-import { showValidation } from '../traces/validation/show-validation.ts'
-import { type ValidateOptions, validate } from '../traces/validation/validate.ts'
+import type { ValidateOptions } from '../traces/validation/validate.ts'
+import {
+  type AssertionOutcome,
+  evaluateBreaks,
+  evaluateConsistency,
+  evaluateExplainedBy,
+  evaluateHolds,
+  evaluateInvariant,
+  evaluateIsolation,
+} from './assertions/evaluate.ts'
 
 export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 export type { InvariantOptions } from '../histories/verdicts/invariant.ts'
@@ -116,53 +116,34 @@ declare module 'vitest' {
 
 type ToSatisfyLevel = <S extends Value>(level: ConsistencyLevel, spec: Spec<S>, options?: ConsistencyOptions) => void
 
-interface MatcherResult {
-  readonly pass: boolean
-  readonly message: () => string
-}
-
 /** `expect(model).toHold(options)` */
-export function toHold(this: unknown, model: unknown, options: CheckOptions = {}): MatcherResult {
-  const result = check(requireModel(model), options)
-  printWarnings(requireModel(model).name, result.warnings)
-  return { pass: passes(this, result.verdict, 'holds'), message: () => describeCheck(requireModel(model), result) }
+export function toHold(this: unknown, model: unknown, options: CheckOptions = {}): AssertionOutcome {
+  return evaluateHolds(isNegated(this), model, options)
 }
 
 /** `expect(model).toBreak(property, options)` */
-export function toBreak(this: unknown, model: unknown, property: string, options: CheckOptions = {}): MatcherResult {
-  const result = check(requireModel(model), { ...options, properties: [property] })
-  printWarnings(requireModel(model).name, result.warnings)
-  const { verdict = 'inconclusive' } = result.properties[property] ?? {}
-  return { pass: passes(this, verdict, 'violated'), message: () => describeCheck(requireModel(model), result) }
-}
-
-/** A test that passes shows no message, so warnings go to the console. */
-function printWarnings(subject: string, warnings: readonly string[]): void {
-  for (const warning of warnings) console.warn(`${subject}: warning: ${warning}`)
-}
-
-/** Returns the `pass` value of a matcher, chosen so that an inconclusive check fails both with and without `.not`. */
-function passes(matcher: unknown, verdict: Verdict, wanted: Verdict): boolean {
-  return verdict === wanted || (verdict === 'inconclusive' && (matcher as Partial<MatcherState> | undefined)?.isNot === true)
+export function toBreak(this: unknown, model: unknown, property: string, options: CheckOptions = {}): AssertionOutcome {
+  return evaluateBreaks(isNegated(this), model, property, options)
 }
 
 /** `expect(log).toBeExplainedBy(model, options)` */
-export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): MatcherResult {
-  if (!Array.isArray(log)) throw new TypeError('expected a list of events, such as { action, args, state }')
-  const validation = validate(requireModel(model), log as readonly LogEvent[], options)
-  // An inconclusive search fails both ways. Without `.not`, `isNot` is undefined.
-  const pass = validation.verdict === 'explained' || (validation.verdict === 'inconclusive' && this.isNot === true)
-  return { pass, message: () => showValidation(validation, options.where === undefined ? {} : { where: options.where }) }
+export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): AssertionOutcome {
+  return evaluateExplainedBy(isNegated(this), log, model, options)
 }
 
 /** `expect(history).toBeLinearizable(spec, options)` */
-export function toBeLinearizable(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): MatcherResult {
-  return toMatcherResult(this, 'linearizable', checkRecordedConsistency(recorded, 'linearizable', spec, options))
+export function toBeLinearizable(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): AssertionOutcome {
+  return evaluateConsistency(isNegated(this), recorded, 'linearizable', spec, options)
 }
 
 /** `expect(history).toBeSequentiallyConsistent(spec, options)` */
-export function toBeSequentiallyConsistent(this: MatcherState, recorded: unknown, spec: Spec, options?: ConsistencyOptions): MatcherResult {
-  return toMatcherResult(this, 'sequential', checkRecordedConsistency(recorded, 'sequential', spec, options))
+export function toBeSequentiallyConsistent(
+  this: MatcherState,
+  recorded: unknown,
+  spec: Spec,
+  options?: ConsistencyOptions,
+): AssertionOutcome {
+  return evaluateConsistency(isNegated(this), recorded, 'sequential', spec, options)
 }
 
 /**
@@ -174,24 +155,24 @@ export function toSatisfy(
   level: ConsistencyLevel | ((value: unknown) => boolean),
   spec?: Spec | string,
   options?: ConsistencyOptions,
-): MatcherResult {
+): AssertionOutcome {
   if (typeof level === 'function') return matchPredicate(this, received, level, spec)
-  return toMatcherResult(this, level, checkRecordedConsistency(received, level, spec as Spec, options))
+  return evaluateConsistency(isNegated(this), received, level, spec as Spec, options)
 }
 
 /** `expect(history).toBeSerializable(options)` */
-export function toBeSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): MatcherResult {
-  return toMatcherResult(this, 'serializable', checkRecordedIsolation(recorded, 'serializable', options))
+export function toBeSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): AssertionOutcome {
+  return evaluateIsolation(isNegated(this), recorded, 'serializable', options)
 }
 
 /** `expect(history).toBeStrictSerializable(options)` */
-export function toBeStrictSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): MatcherResult {
-  return toMatcherResult(this, 'strict-serializable', checkRecordedIsolation(recorded, 'strict-serializable', options))
+export function toBeStrictSerializable(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): AssertionOutcome {
+  return evaluateIsolation(isNegated(this), recorded, 'strict-serializable', options)
 }
 
 /** `expect(history).toBeSnapshotIsolated(options)` */
-export function toBeSnapshotIsolated(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): MatcherResult {
-  return toMatcherResult(this, 'snapshot-isolation', checkRecordedIsolation(recorded, 'snapshot-isolation', options))
+export function toBeSnapshotIsolated(this: MatcherState, recorded: unknown, options?: IsolationMatcherOptions): AssertionOutcome {
+  return evaluateIsolation(isNegated(this), recorded, 'snapshot-isolation', options)
 }
 
 /** `expect(history).toSatisfyIsolation(level, options)` */
@@ -200,8 +181,8 @@ export function toSatisfyIsolation(
   recorded: unknown,
   level: IsolationLevel,
   options?: IsolationMatcherOptions,
-): MatcherResult {
-  return toMatcherResult(this, level, checkRecordedIsolation(recorded, level, options))
+): AssertionOutcome {
+  return evaluateIsolation(isNegated(this), recorded, level, options)
 }
 
 /** `expect(history).toKeepInvariant(workload, options)` */
@@ -210,8 +191,8 @@ export function toKeepInvariant<Name extends WorkloadName>(
   recorded: unknown,
   workload: Name,
   options: InvariantOptions<Name> = {} as InvariantOptions<Name>,
-): MatcherResult {
-  return toMatcherResult(this, workloadLevel(workload), checkRecordedInvariant(recorded, workload, options))
+): AssertionOutcome {
+  return evaluateInvariant(isNegated(this), recorded, workload, options)
 }
 
 expect.extend({
@@ -228,21 +209,9 @@ expect.extend({
   toKeepInvariant,
 })
 
-/** Builds the matcher's result. An unknown, inapplicable or vacuous verdict fails both with and without `.not`. */
-function toMatcherResult(
-  { isNot }: MatcherState,
-  level: string,
-  { verdict, text, save, warnings, vacuity }: RecordingVerdict,
-): MatcherResult {
-  // Without `.not`, `isNot` is undefined.
-  const negated = isNot === true
-  const isVacuous = verdict === 'holds' && vacuity !== null
-  const pass = isVacuous ? negated : verdict === 'holds' || (verdict !== 'violated' && negated)
-  const saved = pass === negated ? save() : ''
-  if (isVacuous) return { pass, message: () => `nothing was checked, because ${vacuity}; await the calls, or fix their errors\n${saved}` }
-  printWarnings(level, warnings)
-  const expected = verdict === 'holds' ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
-  return { pass, message: () => `${expected}${text()}${saved}` }
+/** Without `.not`, `isNot` is undefined. */
+function isNegated(matcher: unknown): boolean {
+  return (matcher as Partial<MatcherState> | undefined)?.isNot === true
 }
 
 function matchPredicate(
@@ -250,30 +219,11 @@ function matchPredicate(
   received: unknown,
   predicate: (value: unknown) => boolean,
   message: unknown,
-): MatcherResult {
+): AssertionOutcome {
   const satisfies = typeof message === 'string' ? message : utils.printExpected(predicate)
   const expected = `expected the value ${isNot ? 'not ' : ''}to satisfy: ${satisfies}\nreceived: ${utils.printReceived(received)}`
   return {
     pass: predicate(received),
     message: () => `${utils.matcherHint(`${isNot ? '.not' : ''}.toSatisfy`, 'received', '')}\n\n${expected}`,
   }
-}
-
-function requireModel(model: unknown): Model {
-  if (isModel(model)) return model
-  throw new TypeError('expected a model created by defineModel')
-}
-
-function describeCheck(model: Model, result: CheckResult): string {
-  const verdicts = Object.entries(result.properties).map(
-    ([name, { verdict, message }]) => `${name}: ${verdict}${verdict === 'holds' || message === null ? '' : ` (${message})`}`,
-  )
-  const [violation] = result.violations
-  const why =
-    result.reason !== null ? `; ${result.reason}` : result.limit === null ? '' : `; the search stopped at the ${result.limit} limit`
-  return [
-    `${model.name}: ${result.verdict}, ${result.distinct} states${why}`,
-    ...verdicts,
-    ...(violation ? ['', showTrace(model, violation.trace)] : []),
-  ].join('\n')
 }

@@ -1,0 +1,161 @@
+/**
+ * `counterpoint/assert`: assertions about models and recorded histories, for any test runner. Each throws Node's `AssertionError` with the
+ * counterexample if it fails. A check that decides nothing, for example because a limit stopped it, fails too.
+ *
+ * @example
+ * import { assertHolds, assertLinearizable } from 'counterpoint/assert'
+ * assertHolds(raft, { constants: { servers: 2 } })
+ * assertLinearizable(record, register, { save: 'history.edn' })
+ */
+import { AssertionError } from 'node:assert'
+import type { CheckOptions, Model } from '../checker/index.ts'
+import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
+import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
+import type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
+import type { History, IsolationLevel, Spec, Value, WorkloadName } from '../properties/index.ts'
+import type { LogEvent } from '../traces/validation/log.ts'
+import type { ValidateOptions } from '../traces/validation/validate.ts'
+import {
+  type AssertionOutcome,
+  evaluateBreaks,
+  evaluateConsistency,
+  evaluateExplainedBy,
+  evaluateHolds,
+  evaluateInvariant,
+  evaluateIsolation,
+} from './assertions/evaluate.ts'
+
+export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
+export type { InvariantOptions } from '../histories/verdicts/invariant.ts'
+export type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
+
+/** A history, or the recorder that holds it. */
+export type RecordedHistory = History | { readonly history: History }
+
+/**
+ * Asserts that every property of the model holds.
+ *
+ * @example
+ * assertHolds(raft, { constants: { servers: 2 } })
+ */
+export function assertHolds(model: Model, options?: CheckOptions): void {
+  requirePass(assertHolds, evaluateHolds(false, model, options))
+}
+
+/**
+ * Asserts that the model violates the named property.
+ *
+ * @example
+ * assertBreaks(raft, 'electionSafety', { bugs: ['vote-not-persisted'] })
+ */
+export function assertBreaks(model: Model, property: string, options?: CheckOptions): void {
+  requirePass(assertBreaks, evaluateBreaks(false, model, property, options))
+}
+
+/**
+ * Asserts that a path of the model matches the events logged by a real run.
+ *
+ * @example
+ * assertExplainedBy(log, raft, { hidden: ['receive'] })
+ */
+export function assertExplainedBy(log: readonly LogEvent[], model: Model, options?: ValidateOptions): void {
+  requirePass(assertExplainedBy, evaluateExplainedBy(false, log, model, options))
+}
+
+/**
+ * Asserts that each operation appears to take effect at one moment between its call and its return.
+ *
+ * @example
+ * assertLinearizable(record, register, { save: 'history.edn' })
+ */
+export function assertLinearizable<S extends Value>(recorded: RecordedHistory, spec: Spec<S>, options?: ConsistencyOptions): void {
+  requirePass(assertLinearizable, evaluateConsistency(false, recorded, 'linearizable', spec, options))
+}
+
+/**
+ * Asserts that one total order, consistent with the order of each process, explains the operations.
+ *
+ * @example
+ * assertSequentiallyConsistent(record, register)
+ */
+export function assertSequentiallyConsistent<S extends Value>(
+  recorded: RecordedHistory,
+  spec: Spec<S>,
+  options?: ConsistencyOptions,
+): void {
+  requirePass(assertSequentiallyConsistent, evaluateConsistency(false, recorded, 'sequential', spec, options))
+}
+
+/**
+ * Asserts that the operations satisfy a consistency level.
+ *
+ * @example
+ * assertConsistency(record, 'causal', register)
+ */
+export function assertConsistency<S extends Value>(
+  recorded: RecordedHistory,
+  level: ConsistencyLevel,
+  spec: Spec<S>,
+  options?: ConsistencyOptions,
+): void {
+  requirePass(assertConsistency, evaluateConsistency(false, recorded, level, spec, options))
+}
+
+/**
+ * Asserts that some serial order explains the transactions.
+ *
+ * @example
+ * assertSerializable(transactions)
+ */
+export function assertSerializable(recorded: RecordedHistory, options?: IsolationMatcherOptions): void {
+  requirePass(assertSerializable, evaluateIsolation(false, recorded, 'serializable', options))
+}
+
+/**
+ * Asserts that some serial order that respects real time explains the transactions.
+ *
+ * @example
+ * assertStrictSerializable(transactions)
+ */
+export function assertStrictSerializable(recorded: RecordedHistory, options?: IsolationMatcherOptions): void {
+  requirePass(assertStrictSerializable, evaluateIsolation(false, recorded, 'strict-serializable', options))
+}
+
+/**
+ * Asserts that each transaction read from a snapshot, and that no two concurrent writers of a key both committed.
+ *
+ * @example
+ * assertSnapshotIsolated(transactions)
+ */
+export function assertSnapshotIsolated(recorded: RecordedHistory, options?: IsolationMatcherOptions): void {
+  requirePass(assertSnapshotIsolated, evaluateIsolation(false, recorded, 'snapshot-isolation', options))
+}
+
+/**
+ * Asserts that the transactions satisfy an isolation level.
+ *
+ * @example
+ * assertIsolation(transactions, 'read-committed')
+ */
+export function assertIsolation(recorded: RecordedHistory, level: IsolationLevel, options?: IsolationMatcherOptions): void {
+  requirePass(assertIsolation, evaluateIsolation(false, recorded, level, options))
+}
+
+/**
+ * Asserts that the operations satisfy the invariant of a Jepsen workload, such as the constant total of a bank.
+ *
+ * @example
+ * assertInvariant(record, 'bank', { total: 100 })
+ */
+export function assertInvariant<Name extends WorkloadName>(
+  recorded: RecordedHistory,
+  workload: Name,
+  options?: InvariantOptions<Name>,
+): void {
+  requirePass(assertInvariant, evaluateInvariant(false, recorded, workload, options))
+}
+
+/** @param assertion the function to omit from the stack trace, so that the trace starts in the test */
+function requirePass(assertion: (...args: never[]) => void, { pass, message }: AssertionOutcome): void {
+  if (!pass) throw new AssertionError({ message: message(), stackStartFn: assertion })
+}
