@@ -77,22 +77,43 @@ describe('counterpoint list', () => {
 })
 
 describe('counterpoint check', () => {
-  it('reports the verdicts, the coverage and the reproduce command', async () => {
+  it('prints the verdict, the properties, one line of statistics and the reproduce command', async () => {
     const { status, stdout, stderr } = await runCli(['check', ...small])
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-    const stable = stdout.replace(/^\d.*states\/s.*\n.*calls\ntotal memory: [\d.]+ [MG]B$/m, '<cost>')
-    expect(stable).toMatchInlineSnapshot(`
+    expect(stdout.replace(/[\d.]+ m?s$/m, '<time>')).toMatchInlineSnapshot(`
       "two-phase-commit: A transaction manager and resource managers agree to commit or
         to abort a transaction
         constants  resourceManagers=3
         strategy   breadth-first search
 
-      ✓ consistent  holds         no resource manager commits while another aborts
-      ✓ allCommit   holds         every resource manager commits (witness at depth 11)
-      ✓ allAbort    holds         every resource manager aborts (witness at depth 4)
+      ✓ holds: every property holds; all 288 reachable states explored
 
-      288 distinct states, 1,146 generated, depth 11
-      states per depth: 1 7 21 38 50 54 49 36 21 9 2
+      ✓ consistent  holds         no resource manager commits while another aborts
+      ✓ allCommit   holds         every resource manager commits (witnessed after 10
+                                  steps)
+      ✓ allAbort    holds         every resource manager aborts (witnessed after 3
+                                  steps)
+
+      288 distinct states, 1,146 generated, up to 10 steps, <time>
+
+      reproduce: counterpoint check two-phase-commit --set resourceManagers=3
+      "
+    `)
+  })
+
+  it('prints the counterexample between the verdict and the statistics, and measures it in steps', async () => {
+    const { status, stdout } = await runCli(['check', 'examples/lost-update.ts'])
+    expect(status).toBe(1)
+    expect(stdout).toContain('search\n\n✗ violated: noLostUpdate\n\nlost-update · 4 steps')
+    expect(stdout).toMatch(/process 1: write.*\(after 4 steps: .*\n12 distinct states/s)
+    expect(stdout).not.toMatch(/depth|node/)
+  })
+
+  it('adds the other statistics with --verbose', async () => {
+    const { stdout } = await runCli(['check', ...small, '--verbose'])
+    const stable = stdout.replace(/^\d.*states\/s.*\n.*calls\ntotal memory: [\d.]+ [MG]B$/m, '<cost>')
+    expect(stable.slice(stable.indexOf('new states'))).toMatchInlineSnapshot(`
+      "new states after 0, 1, ... steps: 1 7 21 38 50 54 49 36 21 9 2
 
       action           taken  enabled in states
       receivePrepared     96                 56
@@ -111,11 +132,14 @@ describe('counterpoint check', () => {
 
       <cost>
 
-      ✓ holds: every property holds; all 288 reachable states explored
-
       reproduce: counterpoint check two-phase-commit --set resourceManagers=3
       "
     `)
+  })
+
+  it.each([['--table'], ['--sweep', 'resourceManagers=2..3']])('rejects --verbose with %s', async (...flags) => {
+    const { status, stderr } = await runCli(['check', 'two-phase-commit', '--verbose', ...flags])
+    expect([status, stderr]).toEqual([2, expect.stringContaining('--verbose requires a single local check')])
   })
 
   it('prints one JSON document with the documented field names', async () => {
@@ -146,7 +170,7 @@ describe('counterpoint check', () => {
     expect(status).toBe(3)
     expect(stdout).toMatch(/^\? consistent {2}inconclusive {2}no resource/m)
     expect(stdout).toMatch(/^\? inconclusive: state limit reached; no violation in the \d+\s+states explored$/m)
-    expect(stdout).toMatch(/^all states up to depth \d+ were explored$/m)
+    expect(stdout).toMatch(/^all states within \d+ steps were explored$/m)
     expect(stdout.trimEnd().split('\n').at(-1)).toBe(
       'reproduce: counterpoint check two-phase-commit --set resourceManagers=3 --max-states 100',
     )
@@ -457,7 +481,7 @@ describe('end to end', () => {
     const bug = Object.keys(raft?.bugs ?? {})[0] as string
     const checked = await runCli(['check', 'raft', '--bug', bug, '--strategy', 'pct', '--out', 'raft.json'], { cwd: folder })
     expect({ status: checked.status, stderr: checked.stderr }).toEqual({ status: 1, stderr: '' })
-    expect(checked.stdout).toContain('minimized: no single step can be removed\n\nreproduce: ')
+    expect(checked.stdout).toContain('minimized: no single step can be removed\n\n✗ electionSafety ')
     expect(readdirSync(folder).filter((name) => name.endsWith('.tmp'))).toEqual([])
     const { property } = readTrace(readFileSync(join(folder, 'raft.json'), 'utf8'), 'raft.json')
     expect(checked.stdout).toContain(`\n  ${property} is violated: `)

@@ -49,6 +49,7 @@ interface CheckFlags extends DriverFlags {
   readonly fairness: boolean
   readonly minimize?: boolean
   readonly json?: boolean
+  readonly verbose?: boolean
   readonly table?: string | true
   readonly sweep?: readonly string[]
   readonly seeds?: string
@@ -108,6 +109,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', validatedText(parseDuration))
     .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', validatedText(parseBytes))
     .optionsGroup('Output:')
+    .option('--verbose', 'also print statistics by step, action and slot, and the speed and memory use')
     .option('--json', 'print the result as a single JSON document')
     .option('--markdown', 'print tables as Markdown')
     .option('--out <file>', 'save the counterexample or witness for `show` and `replay`; with --table, a directory for all traces')
@@ -124,6 +126,8 @@ export const defineCheck: Command = (command, io, end) => {
           ['bug', 'table', 'sweep', 'seeds', 'queue', 'disk', 'resume', 'symmetry', ...specificationOptions],
           'cannot be combined with --driver',
         )
+      if (flags.verbose === true && [flags.table, flags.sweep, flags.seeds, flags.queue].some((flag) => flag !== undefined))
+        throw new UserError('bad-option', '--verbose requires a single local check; remove it, or use --json for the statistics')
       if (flags.table === undefined) {
         if (markdown) throw new UserError('bad-option', '--markdown requires --table; add --table, or remove --markdown')
         if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined)
@@ -265,7 +269,7 @@ async function runDriverCheck(request: CheckRequest, flags: CheckFlags, io: Io):
 
 /** @param session supplies the model in place of `request.model`, and confirms the counterexamples */
 async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, session?: DriverSession): Promise<number> {
-  const { json = false, html, disk, resume, set = [] } = flags
+  const { json = false, verbose = false, html, disk, resume, set = [] } = flags
   const writes: readonly OutputFile[] = [
     ['--out', request.out],
     ['--html', html],
@@ -300,7 +304,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const result = { ...confirmed, warnings: [...confirmed.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
   const { written, failure }: SavedTraces = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
-  else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))
+  else io.stdout.write(reportText(result, instance, { request, written, minimal, verbose, printing }))
   if (!json && folder !== undefined && result.limit !== null) {
     const { maxStates: _, maxDepth: __, time: ___, memory: ____, ...unlimited } = request
     const more = [['--workers', request.workers], ...writes, ['--resume', folder]] as const
@@ -319,7 +323,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
 function reportUnstarted(result: CheckResult, json: boolean, io: Io): number {
   const printing = textOptionsFor(io)
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
-  else io.stdout.write(`${warningsText(result.warnings, printing)}\n${verdictText(result, printing)}`)
+  else io.stdout.write(`${verdictText(result, printing)}${warningsText(result.warnings, printing)}`)
   return exitStatus.inconclusive
 }
 

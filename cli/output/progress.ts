@@ -1,7 +1,7 @@
 /** Throttled progress output: one line that is redrawn on a terminal, and otherwise a new line every ten seconds. */
 import type { Progress, Strategy } from '../../checker/index.ts'
 import { isWalkStrategy } from '../../checker/language/trace.ts'
-import { formatCount } from '../../core/text/quantities.ts'
+import { formatCount, formatSteps } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { clock, type Io, type Output } from '../io.ts'
 import { formatBytes, formatSeconds } from '../quantities.ts'
@@ -58,7 +58,7 @@ export function progressText(progress: Progress, strategy: Strategy): string {
   const rate = seconds > 0 ? ` (${formatCount((distinct - earlier) / seconds)}/s)` : ''
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
   const left = isWalkStrategy(strategy) ? 'walks left' : 'frontier'
-  return `${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated, ${left} ${formatCount(frontier)}, depth ${depth}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+  return `${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated, ${left} ${formatCount(frontier)}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
 }
 
 /** Formats an estimate, rounded up to two significant digits. */

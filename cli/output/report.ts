@@ -1,4 +1,4 @@
-/** The text report of a check: the summary, the counterexamples, and the follow-up commands. */
+/** The text report of a check: the verdict, the counterexamples, the summary, and the follow-up commands. */
 import type { CheckResult, Program } from '../../checker/index.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
@@ -6,33 +6,29 @@ import type { TextOutputOptions } from '../io.ts'
 import { commandLines, commandsAfterCheck } from './next-commands.ts'
 import { type CheckRequest, commandText, driverOptions } from './reproduce.ts'
 import { summaryText, verdictText } from './summary.ts'
-import { warningsText } from './warnings.ts'
 
 export interface ReportContext {
   readonly request: CheckRequest
   /** The files to which the counterexamples or the witness were saved. */
   readonly written: readonly string[]
   readonly minimal: boolean | null
+  readonly verbose: boolean
   readonly printing: TextOutputOptions
 }
 
-export function reportText(result: CheckResult, instance: Program, { request, written, minimal, printing }: ReportContext): string {
-  const { properties, limit, witness } = result
+export function reportText(result: CheckResult, instance: Program, context: ReportContext): string {
+  const { request, written, minimal, verbose, printing } = context
   const found = reportedFindings(result)
-  const parts = [summaryText(result, instance, printing, request.maxViolations)]
+  const parts = [verdictText(result, printing)]
   for (const [i, { trace, part }] of found.entries()) {
     const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
     // Lassos are not minimized.
     const note = trace.loop === undefined ? minimalNote(minimal) : ''
     parts.push(`${number}${showTrace(instance.model, { ...trace, part }, printing)}${note}`)
   }
+  parts.push(summaryText(result, instance, printing, { maxViolations: request.maxViolations, verbose }))
   if (request.out !== undefined && found.length === 0)
-    parts.push(`no ${witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
-  if (result.warnings.length > 0) parts.push(warningsText(result.warnings, printing))
-  const violated = Object.values(properties).filter(({ verdict }) => verdict === 'violated')
-  // The drawing of a witness or a single counterexample already ends with the verdict.
-  const isVerdictShown = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))
-  if (!isVerdictShown) parts.push(verdictText(result, printing))
+    parts.push(`no ${result.witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
   const next = commandsAfterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })
   const others = written
     .slice(1)

@@ -27,8 +27,8 @@ const stepless: NonNullable<PropertyResult['trace']> = {
   steps: [],
 }
 
-function summary(changes: Partial<CheckResult>): string {
-  return summaryText({ ...base, ...changes }, instance, printing)
+function summary(changes: Partial<CheckResult>, verbose = false): string {
+  return summaryText({ ...base, ...changes }, instance, printing, { verbose })
 }
 
 function verdict(changes: Partial<CheckResult>): string {
@@ -36,7 +36,7 @@ function verdict(changes: Partial<CheckResult>): string {
 }
 
 describe('the summary of a check', () => {
-  it('shows the mark, verdict, description and depth of each property', () => {
+  it('shows the mark, verdict, description and step count of each property', () => {
     const properties = {
       safe: property('always', 'violated', { depth: 9, message: 'n is 3', part: 'upper bound' }),
       stepwise: property('step', 'holds', { sentence: '' }),
@@ -46,9 +46,9 @@ describe('the summary of a check', () => {
       noDeadlock: property('deadlock', 'inconclusive'),
     }
     expect(summary({ properties }).split('\n\n')[0]).toMatchInlineSnapshot(`
-      "✗ safe         violated      all is well (depth 9: upper bound: n is 3)
+      "✗ safe         violated      all is well (after 8 steps: upper bound: n is 3)
       ✓ stepwise     holds
-      ✓ reached      holds         all is well (witness at depth 4)
+      ✓ reached      holds         all is well (witnessed after 3 steps)
       ✗ unreachable  violated      all is well (no reachable state satisfies it)
       ? unseen       inconclusive  all is well (no witness so far)
       ? noDeadlock   inconclusive  all is well"
@@ -88,12 +88,29 @@ describe('the summary of a check', () => {
 
   it('distinguishes "never enabled" from "not enabled so far"', () => {
     const actions = { send: { taken: 1200, enabled: 30 }, crash: { taken: 0, enabled: 0 } }
-    expect(summary({ actions })).toContain('crash       0                  0  never enabled\n')
-    expect(summary({ actions, limit: 'states' })).toContain('crash       0                  0  not enabled so far\n')
+    expect(summary({ actions }, true)).toContain('crash       0                  0  never enabled\n')
+    expect(summary({ actions, limit: 'states' }, true)).toContain('crash       0                  0  not enabled so far\n')
+  })
+
+  it('warns of actions that never ran or changed nothing, unless the search stopped at a violation', () => {
+    const [used, unused] = [
+      { taken: 9, enabled: 9 },
+      { taken: 0, enabled: 0 },
+    ]
+    const changes = { actions: { send: used, idle: used, crash: unused, drop: unused }, ineffective: ['idle'] }
+    expect(summary(changes)).toContain('warning: action idle: never changed the state\nwarning: actions crash, drop: never enabled\n')
+    expect(summary({ ...changes, limit: 'states' })).toContain('warning: actions crash, drop: not enabled so far\n')
+    const violations = [{ property: 'stops', depth: 1, message: '', part: null, trace: stepless }]
+    expect(summary({ ...changes, violations })).not.toContain('warning')
+  })
+
+  it('names a limit that the overall verdict does not name', () => {
+    expect(summary({ verdict: 'violated', limit: 'time' })).toContain('\ntime limit reached\n')
+    expect(summary({ verdict: 'inconclusive', limit: 'time' })).not.toContain('time limit reached')
   })
 
   it('lists the slots with the most values first', () => {
-    expect(summary({ slots: { few: 2, many: 12345, some: 70 } })).toContain(
+    expect(summary({ slots: { few: 2, many: 12345, some: 70 } }, true)).toContain(
       'slot  distinct values\nmany           12,345\nsome               70\nfew                 2\n',
     )
   })
@@ -114,7 +131,7 @@ describe('the summary of a check', () => {
 
   it('shortens a long list of levels', () => {
     const levels = Array.from({ length: 500 }, (_, i) => i + 1)
-    expect(summary({ levels }).replace(/\s+/g, ' ')).toContain(' 39 40 ... 486 487 ')
+    expect(summary({ levels }, true).replace(/\s+/g, ' ')).toContain(' 39 40 ... 486 487 ')
   })
 
   it('prints the guarantee with its numbers', () => {
@@ -141,7 +158,7 @@ describe('the verdict', () => {
     const inconclusive = (limit: CheckResult['limit']) =>
       verdict({ verdict: 'inconclusive', limit, walks: 10, depth: 7 }).replace(/\s+/g, ' ')
     expect(inconclusive('states')).toContain('? inconclusive: state limit reached; no violation in the 56 states explored')
-    expect(inconclusive('depth')).toContain('paths were truncated at the depth limit (depth 7 reached)')
+    expect(inconclusive('depth')).toContain('paths were truncated at the depth limit (6 steps)')
     expect(inconclusive('time')).toContain('time limit reached')
     expect(inconclusive('memory')).toContain('memory limit reached')
     expect(inconclusive('walks')).toContain('10 random walks cannot prove a property')

@@ -1,4 +1,4 @@
-/** The text summary of a check: property verdicts, then coverage, then resource use. */
+/** The parts of a check's text report: the header, the overall verdict, and the summary of properties and statistics. */
 
 import { match, P } from 'ts-pattern'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
@@ -7,11 +7,13 @@ import { defaultViolationMessage, livenessKinds } from '../../checker/language/p
 import { nodeSlot } from '../../checker/language/search-hooks.ts'
 import { reportedFindings, statesSeen, viewQualifier } from '../../checker/search/result.ts'
 import { sortBy } from '../../core/collections.ts'
-import { formatCount, plural } from '../../core/text/quantities.ts'
+import { groupsOf } from '../../core/groups.ts'
+import { formatCount, formatSteps, plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
 import { findingText } from '../../traces/document/replay.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { formatBytes, formatSeconds } from '../quantities.ts'
+import { warningsText } from './warnings.ts'
 
 export const verdictMarks: Readonly<Record<Verdict, { readonly mark: string; readonly style: 'green' | 'red' | 'yellow' }>> = {
   holds: { mark: '✓', style: 'green' },
@@ -49,30 +51,49 @@ export function headerText({ model, constants, bugs, fairness }: Program, strate
   return renderLines([...wrap(title, { width, indent: 2 }), ...rows.flatMap((row) => wrap(row, { width, indent: 13 }))], colour)
 }
 
-/**
- * Formats the verdict of each property, the counts, the coverage and the resource use.
- * @param maxViolations the number of violations at which the search stops
- */
+export interface SummaryOptions {
+  /** The number of violations at which the search stops; 1 by default. */
+  readonly maxViolations?: number | undefined
+  /** Whether to add the statistics that do not qualify the verdict. */
+  readonly verbose?: boolean
+}
+
+/** Formats the verdict of each property, one line of statistics, and everything that qualifies the overall verdict. */
 export function summaryText(
   result: CheckResult,
   program: Program,
-  { width, colour }: TextOutputOptions,
-  maxViolations: number = 1,
+  printing: TextOutputOptions,
+  { maxViolations = 1, verbose = false }: SummaryOptions = {},
 ): string {
+  const { width, colour } = printing
   // Lassos are found after the exploration is complete, so they do not stop it early.
   const early = reportedFindings(result).filter(({ trace }) => trace.loop === undefined)
   const stopped = result.limit !== null || early.length >= maxViolations
-  const blocks: StyledText[][] = [
-    propertyRows(result, width, stopped && result.limit === null),
-    coverageLines(result, program, stopped).flatMap((line) => wrap(line, { width, indent: 2 })),
-    actionRows(result, stopped).flatMap((line) => wrap(line, { width, indent: 4 })),
-    slotRows(result, program).flatMap((line) => wrap(line, { width, indent: 4 })),
-    costLines(result).flatMap((line) => wrap(line, { width, indent: 2 })),
+  const stoppedAtFinding = stopped && result.limit === null
+  const render = (lines: readonly StyledText[], indent: number): string => {
+    const wrapped = lines.flatMap((line) => wrap(line, { width, indent }))
+    return wrapped.length === 0 ? '' : renderLines(wrapped, colour)
+  }
+  const properties = propertyRows(result, width, stoppedAtFinding)
+  // A search that stops at its first finding usually leaves actions unused, and the finding does not depend on them.
+  const warnings = [...(stoppedAtFinding ? [] : listActionWarnings(result, stopped)), ...result.warnings]
+  // The probability of finding a bug qualifies only a search that found none.
+  const guarantee = verbose || result.verdict !== 'violated' ? result.guarantee : null
+  const bound = guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]
+  const blocks = [
+    properties.length === 0 ? '' : renderLines(properties, colour),
+    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...bound], 2),
+    ...(verbose
+      ? [
+          render(shapeLines(result, program), 2),
+          render(actionRows(result, stopped), 4),
+          render(slotRows(result, program), 4),
+          render(costLines(result), 2),
+        ]
+      : []),
+    warningsText(warnings, printing),
   ]
-  return renderLines(
-    blocks.filter((block) => block.length > 0).flatMap((block, i) => (i === 0 ? block : [[], ...block])),
-    colour,
-  )
+  return blocks.filter((block) => block !== '').join('\n')
 }
 
 /** Returns the reason for the overall verdict, as a phrase. */
@@ -111,7 +132,7 @@ export function verdictText(result: CheckResult, { width, colour }: TextOutputOp
 
 const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
   states: () => 'state limit reached',
-  depth: ({ depth }) => `paths were truncated at the depth limit (depth ${depth} reached)`,
+  depth: ({ depth }) => `paths were truncated at the depth limit (${formatSteps(depth)})`,
   time: () => 'time limit reached',
   memory: () => 'memory limit reached',
   walks: ({ walks }) => `${plural(walks ?? 0, 'random walk')} cannot prove a property`,
@@ -144,25 +165,25 @@ function propertyRows({ properties, unchecked }: CheckResult, width: number, sto
 
 function propertyDetail(name: string, property: PropertyResult): string {
   const { kind, verdict, depth, part, message, trace } = property
+  const when = depth === 1 ? 'initially' : `after ${formatSteps(depth ?? 0)}`
   if (isLiveness(kind)) {
     if (message === null) return ''
     return trace === null ? `(${message})` : `(${lassoText(trace)}: ${message})`
   }
-  if (kind === 'sometimes' && verdict === 'holds') return `(witness at depth ${depth})`
+  if (kind === 'sometimes' && verdict === 'holds') return `(witnessed ${when})`
   if (kind === 'sometimes') return `(${message ?? 'no witness so far'})`
   // A property of the whole search, such as a POSTCONDITION, has a message but no depth.
   if (depth === null && message !== null) return `(${message})`
-  if (verdict === 'violated' && part === null && message === defaultViolationMessage(property.sentence)) return `(depth ${depth})`
-  return verdict === 'violated' ? `(depth ${depth}: ${findingText({ property: name, part, message: message ?? '' })})` : ''
+  if (verdict === 'violated' && part === null && message === defaultViolationMessage(property.sentence)) return `(${when})`
+  return verdict === 'violated' ? `(${when}: ${findingText({ property: name, part, message: message ?? '' })})` : ''
 }
 
 function isLiveness(kind: PropertyResult['kind']): boolean {
   return livenessKinds.some((known) => known === kind)
 }
 
-function coverageLines(result: CheckResult, program: Program, stopped: boolean): StyledText[] {
-  const { strategy, symmetry, generated, depth, levels, terminal, outside, walks, limit } = result
-  const lines: string[] = []
+function statisticsText(result: CheckResult): string {
+  const { strategy, symmetry, generated, depth, walks, seconds } = result
   const walked = walks === null ? '' : ` in ${plural(walks, 'walk')}`
   const distinct = plural(statesSeen(result), strategy === 'simulate' ? 'state visit' : 'distinct state')
   const states =
@@ -171,14 +192,19 @@ function coverageLines(result: CheckResult, program: Program, stopped: boolean):
       : symmetry.isLowerBound
         ? `${distinct} up to symmetry`
         : `${plural(symmetry.orbits, 'orbit')} of ${distinct}`
-  lines.push(`${states}${walked}, ${formatCount(generated)} generated, depth ${formatCount(depth)}`)
+  return `${states}${walked}, ${formatCount(generated)} generated, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}`
+}
+
+/** Describes what the search left out, and what an incomplete search still shows. */
+function qualifierLines(result: CheckResult, program: Program, stopped: boolean): StyledText[] {
+  const { strategy, levels, terminal, outside, limit } = result
+  const lines: string[] = []
+  // Otherwise, the overall verdict names the limit.
+  if (limit !== null && (result.verdict !== 'inconclusive' || result.reason !== null)) lines.push(limitReasons[limit](result))
   if (result.alikeBy !== null) lines.push(`states are deduplicated by ${result.alikeBy}; only the first with each value is explored`)
-  if (symmetry !== null) lines.push('all other counts include only one representative state per orbit')
-  if (limit !== null && strategy === 'bfs' && levels.length > 0)
-    lines.push(`all states up to depth ${formatCount(Math.max(levels.length - 1, 0))} were explored`)
-  if (levels.length > 0) lines.push(`${symmetry === null ? 'states' : 'orbits'} per depth: ${levelsText(levels)}`)
-  if (program.model.spec.done !== undefined) lines.push(plural(terminal, 'terminal state'))
-  else if (terminal > 0) {
+  if (limit !== null && limit !== 'depth' && strategy === 'bfs' && levels.length > 1)
+    lines.push(`all states within ${formatSteps(levels.length - 1)} were explored`)
+  if (program.model.spec.done === undefined && terminal > 0) {
     const why = program.tlc === null ? 'the model declares no `done`' : 'the configuration disables the check'
     lines.push(`${plural(terminal, 'terminal state')}, not checked for deadlock: ${why}`)
   }
@@ -194,27 +220,44 @@ function coverageLines(result: CheckResult, program: Program, stopped: boolean):
   return lines.map((line) => [span(line)])
 }
 
+function shapeLines({ symmetry, levels, terminal }: CheckResult, { model }: Program): StyledText[] {
+  const lines: string[] = []
+  if (symmetry !== null) lines.push('all other counts include only one representative state per orbit')
+  if (levels.length > 0) lines.push(`new ${symmetry === null ? 'states' : 'orbits'} after 0, 1, ... steps: ${levelsText(levels)}`)
+  if (model.spec.done !== undefined) lines.push(plural(terminal, 'terminal state'))
+  return lines.map((line) => [span(line)])
+}
+
 function lassoText({ steps, loop = 0 }: Trace): string {
   const [stem, round] = [plural(loop, 'step'), plural(steps.length - loop, 'step')]
   return loop === steps.length ? `${stem}, then stuttering forever` : `${stem}, then ${round} repeated forever`
 }
 
-/** Formats the state count of each depth, eliding the middle of a long list. */
+/** Formats the state count of each level, eliding the middle of a long list. */
 function levelsText(levels: readonly number[]): string {
   const texts = levels.map(formatCount)
   return (texts.length <= 60 ? texts : [...texts.slice(0, 40), '...', ...texts.slice(-15)]).join(' ')
 }
 
-/** Formats one row per action, and flags actions that were never enabled or never changed the state. */
-function actionRows({ strategy, actions, ineffective }: CheckResult, stopped: boolean): StyledText[] {
-  const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, formatCount(taken), formatCount(enabled)] as const)
+/** Returns a remark if an action was never enabled or never changed the state, or else an empty string. */
+function remarkOnAction({ strategy, actions, ineffective }: CheckResult, name: string, stopped: boolean): string {
+  if (actions[name]?.enabled !== 0) return ineffective.includes(name) ? 'never changed the state' : ''
   // A simulation does not evaluate every guard in every state.
-  const isPartial = strategy === 'simulate'
-  const never = isPartial ? 'not taken so far' : stopped ? 'not enabled so far' : 'never enabled'
-  return formatTable(['action', 'taken', isPartial ? 'found enabled' : 'enabled in states'], rows, (i) => {
-    const name = rows[i]?.[0] ?? ''
-    return actions[name]?.enabled === 0 ? never : ineffective.includes(name) ? 'never changed the state' : ''
-  })
+  return strategy === 'simulate' ? 'not taken so far' : stopped ? 'not enabled so far' : 'never enabled'
+}
+
+function listActionWarnings(result: CheckResult, stopped: boolean): string[] {
+  const groups = groupsOf(Object.keys(result.actions), (name) => remarkOnAction(result, name, stopped))
+  return [...groups].flatMap(([remark, names]) =>
+    remark === '' ? [] : [`${names.length === 1 ? 'action' : 'actions'} ${names.join(', ')}: ${remark}`],
+  )
+}
+
+function actionRows(result: CheckResult, stopped: boolean): StyledText[] {
+  const { strategy, actions } = result
+  const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, formatCount(taken), formatCount(enabled)] as const)
+  const head = ['action', 'taken', strategy === 'simulate' ? 'found enabled' : 'enabled in states']
+  return formatTable(head, rows, (i) => remarkOnAction(result, rows[i]?.[0] ?? '', stopped))
 }
 
 function slotRows({ slots }: CheckResult, { model }: Program): StyledText[] {
@@ -250,16 +293,12 @@ function costLines({
   memoBytes,
   memoryBytes,
   modelRuns,
-  guarantee,
 }: CheckResult): StyledText[] {
   const speed = `${formatSeconds(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${formatCount(statesPerSecond)} states/s`
   const memory = `states ${formatBytes(stateBytes)}, cache ${formatBytes(memoBytes)}`
   const storage = strategy === 'simulate' ? '' : `, ${bytesPerState.toFixed(1)} bytes/state (${memory})`
   // In a small search, Node itself accounts for nearly all of the total.
   const each = distinct < 10_000 || bytesPerState === 0 ? '' : ` (${formatCount(Math.round(memoryBytes / distinct))} bytes/state)`
-  return [
-    [span(`${speed}${storage}; ${plural(modelRuns, 'model function call')}`)],
-    [span(`total memory: ${formatBytes(memoryBytes)}${each}`)],
-    ...(guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]),
-  ]
+  const calls = plural(modelRuns, 'model function call')
+  return [[span(`${speed}${storage}; ${calls}`)], [span(`total memory: ${formatBytes(memoryBytes)}${each}`)]]
 }

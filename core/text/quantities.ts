@@ -15,3 +15,8 @@ export function plural(value: number, noun: string, nouns: string = `${noun}s`):
 export function formatShortDuration(seconds: number): string {
   return seconds < 0.1 ? `${(1000 * seconds).toFixed(1)} ms` : `${seconds.toFixed(2)} s`
 }
+
+/** Formats the depth of a search, in which initial states have depth 1, as the number of steps from an initial state. */
+export function formatSteps(depth: number): string {
+  return plural(Math.max(depth - 1, 0), 'step')
+}

@@ -198,11 +198,11 @@ function stateSpace(model: Model): string {
   )
   const rows = [...new Set([holding[0], holding.at(-1)])].flatMap((instance) => {
     if (instance === undefined) return []
-    const { constants: values = {}, distinct = 0, generated = 0, depth = 0 } = instance
+    const { constants: values = {}, distinct = 0, generated = 0, depth = 1 } = instance
     const named = Object.entries(values).map(([constant, value]) => `${constant}=${value}`)
-    return [[named.join(' ') || 'default', formatCount(distinct), formatCount(generated), `${depth}`]]
+    return [[named.join(' ') || 'default', formatCount(distinct), formatCount(generated), `${depth - 1}`]]
   })
-  return table(['constants', 'distinct states', 'generated states', 'depth'], rows)
+  return table(['constants', 'distinct states', 'generated states', 'steps to the farthest state'], rows)
 }
 
 function bullets(texts: readonly string[]): string {

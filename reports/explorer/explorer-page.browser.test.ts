@@ -221,7 +221,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       await waitForStep(page, 0, 0)
       expect(new URL(page.url()).hash).toMatch(/^#path=1&branches=0:0\.\d/)
       const elsewhere = page.getByRole('list', { name: 'from other initial states', exact: true })
-      await expect.poll(() => elsewhere.textContent()).toMatch(/step 1: node 1: <\/script><img src=x onerror=alert\(1\)>/)
+      await expect.poll(() => elsewhere.textContent()).toMatch(/step 1: process 1: <\/script><img src=x onerror=alert\(1\)>/)
       await expect.poll(() => page.locator('img').count()).toBe(0)
       await expect.poll(() => page.locator('.where strong').textContent()).toContain(hostile)
       await expect.poll(() => page.locator('.strip strong').first().textContent()).toBe(hostile)

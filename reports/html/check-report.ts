@@ -1,7 +1,7 @@
 import { describeBuiltInChecks, nothingChecked } from '../../checker/coverage.ts'
 import type { CheckResult, Program } from '../../checker/index.ts'
 import { reportedFindings, statesSeen, viewQualifier } from '../../checker/search/result.ts'
-import { formatCount, plural } from '../../core/text/quantities.ts'
+import { formatCount, formatSteps, plural } from '../../core/text/quantities.ts'
 import { isolateDirection } from '../../core/text/text.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { strategyNames } from '../../traces/drawing/strategies.ts'
@@ -118,7 +118,7 @@ function statistics(result: CheckResult): Fact[] {
     ['explored, one per orbit', symmetry?.orbits ?? null],
     ['without symmetry', unreduced],
     ['transitions', generated],
-    ['depth', depth],
+    ['paths', `up to ${formatSteps(depth)}`],
     ['walks', walks],
     ['limit reached', limit],
     ['time', seconds < 0.1 ? 'under 0.1 s' : `${seconds.toFixed(1)} s`],

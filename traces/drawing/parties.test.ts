@@ -286,7 +286,7 @@ describe('a family of collections', () => {
     expect(inFlight).toEqual([])
     expect(told[0]).toMatchObject({ sent: [], operations: [{ slot: 'box[1]', sign: '+', argument: 'receipt of 0' }] })
     const text = showTrace(model, trace)
-    expect(text).toContain('●     │     node 0: sort')
+    expect(text).toContain('●     │     process 0: sort')
     expect(text).toContain('box[1]: + "receipt of 0"')
     expect(text).toMatch(/finally +box\[1\]: \["receipt of 0"\]/)
     expect(traceMermaid(replayed)).toContain('Note over n0: 1 sort(0)<br/>box[1]: + #34;receipt of 0#34;')

@@ -2,12 +2,18 @@
 import type { Role } from '../../checker/index.ts'
 import type { LaneName } from './lanes.ts'
 
+const defaultRole = 'process'
+
 /** Maps lane numbers to names. The model's roles occupy consecutive lanes from 0, and any further lanes are identified by number. */
 export class Parties {
   readonly #roles: readonly Role[]
+  /** Whether the lanes are nodes that are identified by number alone. */
+  readonly areNodes: boolean
 
-  constructor(roles: readonly Role[]) {
+  /** @param hasNodes Whether the model speaks of nodes. If it has neither nodes nor roles, every lane is a `process`. */
+  constructor(roles: readonly Role[], hasNodes: boolean) {
     this.#roles = roles
+    this.areNodes = roles.length === 0 && hasNodes
   }
 
   /** The number of lanes that belong to a role. */
@@ -41,12 +47,14 @@ export class Parties {
 
   /** Returns each abbreviated role together with its full name. */
   legend(): readonly (readonly [short: string, name: string])[] {
+    if (this.#roles.length === 0) return this.areNodes ? [] : [[this.#shortRole(defaultRole), defaultRole]]
     return this.#roles.flatMap(({ name, count }) =>
       count === 0 || this.#shortRole(name) === name ? [] : [[this.#shortRole(name), name] as const],
     )
   }
 
   #memberOf(lane: number): { readonly role: string; readonly number: number; readonly isNumbered: boolean } | null {
+    if (this.#roles.length === 0) return this.areNodes ? null : { role: defaultRole, number: lane, isNumbered: true }
     let first = 0
     for (const { name, count, isNumbered } of this.#roles) {
       if (lane < first + count) return { role: name, number: lane - first, isNumbered }

@@ -163,22 +163,22 @@ describe('showTrace', () => {
       initially  n[0..1]: 0
                  stopped: false
 
-      node  0     1     env
+            p0    p1    env
             │     │     │
-         1  ●     │     │     node 0: raise
+         1  ●     │     │     process 0: raise
             │     │     │       n: 0 → 1, touched: + 0
-         2  │     ●     │     node 1: look
+         2  │     ●     │     process 1: look
             │     │     │       (changes nothing)
          3  │     │     ●     jump
             │     │     │       n[0]: 1 → 3
       ✗ n[0]: from 1 to 3
         slowly is violated: counters rise by one
 
-      finally    node 0  node 1
-      n          3       0
+      finally    process 0  process 1
+      n          3          0
       touched: [0]
 
-      ● acts
+      p process   ● acts
       "
     `)
   })
@@ -203,20 +203,20 @@ describe('showTrace', () => {
                  desk[0..1]: {papers: [a, b, c, d, e], tidy: true}
                  clock: 0
 
-      node  0     1     env
+            p0    p1    env
             │     │     │
-         1  ●     │     │     node 0: pass
+         1  ●     │     │     process 0: pass
             │     │     │       tray[1]: + work{size: 3}, queue[1]: + first
             │     │     │       queue[1]: + second, seen[1]: + 7, seen[0]: + 0
-         2  │     ●     │     node 1: take (work{size: 3})
+         2  │     ●     │     process 1: take (work{size: 3})
             │     │     │       tray[1]: - work{size: 3}, queue[1]: - first
             │     │     │       queue[1]: - second
-         3  │     ●     │     node 1: file
+         3  │     ●     │     process 1: file
             │     │     │       board: + work{size: 9}, pile: - old, line: + next
             │     │     │       log: + note "filed by 1"
          4  │     │     ●     next
             │     │     │       line: - next
-         5  │     ●     │     node 1: idle (0)
+         5  │     ●     │     process 1: idle (0)
             │     │     │       (changes nothing)
          6  │     │     ●     set {papers: [a, b, c, d, e, f], tidy: true}
             │     │     │       desk[0].papers: [a, b, c, d, e] → [a, b, c, d, e, f]
@@ -236,8 +236,8 @@ describe('showTrace', () => {
       ✗ early is violated
         it is never noon
 
-      finally    node 0  node 1
-      tidy       —       true
+      finally    process 0  process 1
+      tidy       —          true
       seen[0]: [0]
       seen[1]: [7]
       board: [rules, work{size: 9}]
@@ -245,7 +245,7 @@ describe('showTrace', () => {
       log: ["filed by 1"]
       clock: {at: noon, zone: null}
 
-      ● acts   ◆ timer
+      p process   ● acts   ◆ timer
       "
     `)
   })

@@ -67,7 +67,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   ]
   lines.push(...withLabel('in flight', story.inFlight.flatMap(inFlightFormatter(story.parties)), width, 1))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
-  const legend = [...(rows.length > 0 && seen.length > 0 ? story.parties.legend() : []), ...seen]
+  const legend = [...(rows.length > 0 && seen.length > 0 && story.nodes.length > 0 ? story.parties.legend() : []), ...seen]
   const meanings = legend.map(([symbol, meaning]) => [span(`${symbol} ${meaning}`, 'dim')])
   lines.push([], ...packLines(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
   const { real } = trace
@@ -210,7 +210,7 @@ function renderDiagram(
   if (loop !== null) rows.push(...wrap([span(endText(loop, story.steps.length, isFair), 'bold')], { width, indent: 6 }))
   if (lanes.width === 0) return { rows, symbols: {} }
   const names = lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : story.parties.shortNameOf(lane)))
-  const word = story.parties.count === 0 ? 'node' : ''
+  const word = story.parties.areNodes ? 'node' : ''
   const header = names.map((line, i): StyledText => [span(`${(i === 0 ? word : '').padStart(margin)}  `, 'dim'), ...line])
   return {
     rows: [...header, [span(' '.repeat(margin + 2)), ...start], ...rows],

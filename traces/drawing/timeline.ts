@@ -69,7 +69,9 @@ export interface TraceTimeline {
 export function buildTimeline(execution: Execution): TraceTimeline {
   const { slots, roles, states } = execution
   const boxes = mailboxes(slots)
-  const parties = new Parties(roles)
+  // A network is declared with its number of `nodes`.
+  const hasNodes = boxes.size > 0 || slots.some(({ family }) => /^nodes?$/i.test(family))
+  const parties = new Parties(roles, hasNodes)
   const tracker = new MessageTracker(states[0] ?? [], boxes)
   const networks = new Set([...boxes.values()].map(({ network }) => network))
   const steps = execution.steps.map((step, i) => {

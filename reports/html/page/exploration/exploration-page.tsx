@@ -58,8 +58,8 @@ export function ExplorationPage({ view: { levels, actions, properties, graph }, 
         />
         {levels.length > 0 && (
           <Bars
-            title="States by depth"
-            columns={['depth', 'new states']}
+            title="States by distance"
+            columns={['steps', 'new states']}
             rows={levels.map((count, depth) => ({ name: String(depth), count, more: null }))}
           />
         )}
