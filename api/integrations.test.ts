@@ -42,7 +42,7 @@ describe('the vitest matchers', () => {
   })
 
   it('include the counterexample in the failure message', () => {
-    expect(() => expect(lock(true)).toHold()).toThrow(/mutualExclusion: violated \(both clients are inside\)[\s\S]*node 1: acquire/)
+    expect(() => expect(lock(true)).toHold()).toThrow(/mutualExclusion: violated \(both clients are inside\)[\s\S]*process 1: acquire/)
   })
 
   it('fail with and without .not when a limit stops the search', () => {

@@ -98,10 +98,10 @@ describe('the summary of a check', () => {
       { taken: 0, enabled: 0 },
     ]
     const changes = { actions: { send: used, idle: used, crash: unused, drop: unused }, ineffective: ['idle'] }
-    expect(summary(changes)).toContain('warning: action idle: never changed the state\nwarning: actions crash, drop: never enabled\n')
-    expect(summary({ ...changes, limit: 'states' })).toContain('warning: actions crash, drop: not enabled so far\n')
+    expect(summary(changes)).toContain('\naction never changed the state: idle\nactions never enabled: crash, drop\n')
+    expect(summary({ ...changes, limit: 'states' })).toContain('\nactions not enabled so far: crash, drop\n')
     const violations = [{ property: 'stops', depth: 1, message: '', part: null, trace: stepless }]
-    expect(summary({ ...changes, violations })).not.toContain('warning')
+    expect(summary({ ...changes, violations })).not.toContain('crash')
   })
 
   it('names a limit that the overall verdict does not name', () => {

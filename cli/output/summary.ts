@@ -76,13 +76,13 @@ export function summaryText(
   }
   const properties = propertyRows(result, width, stoppedAtFinding)
   // A search that stops at its first finding usually leaves actions unused, and the finding does not depend on them.
-  const warnings = [...(stoppedAtFinding ? [] : listActionWarnings(result, stopped)), ...result.warnings]
+  const unused = stoppedAtFinding ? [] : unusedActionLines(result, stopped)
   // The probability of finding a bug qualifies only a search that found none.
   const guarantee = verbose || result.verdict !== 'violated' ? result.guarantee : null
   const bound = guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]
   const blocks = [
     properties.length === 0 ? '' : renderLines(properties, colour),
-    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...bound], 2),
+    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...unused, ...bound], 2),
     ...(verbose
       ? [
           render(shapeLines(result, program), 2),
@@ -91,7 +91,7 @@ export function summaryText(
           render(costLines(result), 2),
         ]
       : []),
-    warningsText(warnings, printing),
+    warningsText(result.warnings, printing),
   ]
   return blocks.filter((block) => block !== '').join('\n')
 }
@@ -246,10 +246,10 @@ function remarkOnAction({ strategy, actions, ineffective }: CheckResult, name: s
   return strategy === 'simulate' ? 'not taken so far' : stopped ? 'not enabled so far' : 'never enabled'
 }
 
-function listActionWarnings(result: CheckResult, stopped: boolean): string[] {
+function unusedActionLines(result: CheckResult, stopped: boolean): StyledText[] {
   const groups = groupsOf(Object.keys(result.actions), (name) => remarkOnAction(result, name, stopped))
   return [...groups].flatMap(([remark, names]) =>
-    remark === '' ? [] : [`${names.length === 1 ? 'action' : 'actions'} ${names.join(', ')}: ${remark}`],
+    remark === '' ? [] : [[span(visible(`${names.length === 1 ? 'action' : 'actions'} ${remark}: ${names.join(', ')}`), 'yellow')]],
   )
 }
 
