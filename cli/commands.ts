@@ -36,6 +36,12 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/fuzz.ts')).defineFuzz,
   },
   {
+    name: 'init',
+    about: 'Add a first model and its test to a new or existing project. Overwrites nothing.',
+    argument: ['[directory]', 'project, or directory inside one; created if it is missing (default: the current directory)'],
+    load: async () => (await import('./commands/init.ts')).defineInit,
+  },
+  {
     name: 'list',
     about: 'List the bundled models, or show the constants, known bugs, properties and tables of a model.',
     argument: ['[model]', 'model name, model file or topic, such as "split brain"'],

@@ -61,6 +61,7 @@ interface CheckFlags extends DriverFlags {
   readonly markdown?: boolean
   readonly out?: string
   readonly html?: string
+  readonly watch?: boolean
 }
 
 export const defineCheck: Command = (command, io, end) => {
@@ -76,6 +77,7 @@ export const defineCheck: Command = (command, io, end) => {
     )
     .option('--table [name]', 'check a table of the model against its expected results (default: all tables)')
     .option('--no-fairness', 'ignore fairness constraints, so an execution may stop in any state')
+    .option('--watch', 'check again whenever the model or a file that it imports changes')
     .optionsGroup('Search:')
     .addOption(
       new Option('--strategy <name>', 'search strategy; bfs finds shortest traces, simulate suits random walks on large models')
@@ -119,6 +121,8 @@ export const defineCheck: Command = (command, io, end) => {
     .addHelpText('after', examples)
     .action(async (name: string, flags: CheckFlags) => {
       const request = requestOf(name, flags)
+      const watchStatus = flags.watch ? await (await import('../watch/watch.ts')).watchModel(name, command, io) : null
+      if (watchStatus !== null) return end(watchStatus)
       const [json, markdown] = [flags.json === true, flags.markdown === true]
       if (flags.driver !== undefined)
         rejectOptions(
@@ -180,7 +184,8 @@ Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 inte
  * holds.
  */
 function rejectTableConflicts(table: string, command: Commander): void {
-  const allowed = ['table', 'json', 'markdown', 'out', 'maxStates', 'maxDepth', 'time', 'memory', 'purityCheck', 'workers', 'queue']
+  const limits = ['maxStates', 'maxDepth', 'time', 'memory']
+  const allowed = ['table', 'json', 'markdown', 'out', ...limits, 'purityCheck', 'workers', 'queue', 'watch']
   const conflicting = command.options.find((option) => {
     const name = option.attributeName()
     const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)

@@ -8,8 +8,11 @@ import {
   program,
   requireTables,
 } from '../../checker/index.ts'
+import { badOption } from '../../core/errors.ts'
+import { nearest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import { modelNames } from '../../models/by-name.ts'
 import { models } from '../../models/index.ts'
 import { mentions, modelsCalled, themes } from '../../models/themes.ts'
 import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
@@ -59,7 +62,10 @@ async function findModels(name: string, cwd: string): Promise<readonly Model[]> 
   if (looksLikeFile(name) || models.some((model) => model.name === name)) return [await loadValidatedModel(name, cwd)]
   const called = modelsCalled(name)
   const found = models.filter((model) => (called.length > 0 ? called.includes(model.name) : matchesText(model, name)))
-  return found.length > 0 ? found : [await loadValidatedModel(name, cwd)]
+  if (found.length > 0) return found
+  const near = nearest(name, modelNames)
+  const remedy = '"counterpoint list" shows all of them, and "counterpoint init" starts your own (for a file, give its path)'
+  throw badOption(`no bundled model matches "${name}"; ${near === null ? remedy : `did you mean "${near}"? ${remedy}`}`)
 }
 
 /** Returns whether the text occurs in the description of the model, its known bugs or its tables. */

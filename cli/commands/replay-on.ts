@@ -24,6 +24,7 @@ import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { replayWalk, withMappingNote } from '../../traces/fuzz/walked-target.ts'
+import type { Adapter } from '../../traces/replay/adapter.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/load-model.ts'
@@ -33,6 +34,7 @@ import { silentProgress } from '../output/progress.ts'
 import { type CommandOption, commandText, type DriverFlags, driverOptions, shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { loadTarget } from './load-target.ts'
+import { superviseSteps } from './supervise-steps.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 
 export interface TargetFlags extends DriverFlags {
@@ -82,11 +84,12 @@ export async function replayOnTarget(
       `--on ${target.name} supports only traces of ${target.models.join(', ')}; this is a trace of ${replayed.trace.model}`,
     )
   validateOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
-  const interrupted = handleInterrupts(io, silentProgress(), 'after this step')
+  const interrupted = handleInterrupts(io, silentProgress(), 'after this step', looksLikeFile(on))
+  const supervise = (adapter: Adapter): Adapter => (looksLikeFile(on) ? superviseSteps(adapter, interrupted.signal, io) : adapter)
   const ready = new ReadyTarget(target, options, driver === null ? `--on ${target.name}` : target.name)
   try {
     const scenario = scenarioOf(target, replayed)
-    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1 }, interrupted.signal)
+    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise }, interrupted.signal)
     const [first] = runs
     // Ctrl-C also reaches a server that is still starting, and stops it.
     if (first === undefined) return exitStatus.interrupted
@@ -120,14 +123,17 @@ interface ReplayPlan {
   readonly scenario: Scenario
   readonly replayed: Replay
   readonly count: number
+  readonly supervise: (adapter: Adapter) => Adapter
 }
 
 /** Replays the scenario up to `count` times. Returns no runs if Ctrl-C arrives before the target is ready. */
-async function runReplays({ target, ready, scenario, replayed, count }: ReplayPlan, signal: AbortSignal): Promise<readonly RealRun[]> {
+async function runReplays(plan: ReplayPlan, signal: AbortSignal): Promise<readonly RealRun[]> {
+  const { target, ready, scenario, replayed, count, supervise } = plan
   const runs: RealRun[] = []
   while (runs.length < count && !(signal.aborted && runs.length > 0)) {
     try {
-      const { adapter, begin } = await ready.ready(scenario, replayed)
+      const { adapter: opened, begin } = await ready.ready(scenario, replayed)
+      const adapter = supervise(opened)
       const run =
         replayed.trace.kind === 'path' || target instanceof DriverTarget
           ? await replayWalk(target, { adapter, begin }, replayed, signal)

@@ -29,6 +29,9 @@ export interface LoadedModel {
   readonly parts: readonly string[]
 }
 
+/** Called after each attempt to load a model, with the error if it failed. */
+export const loadListeners: ((error?: unknown) => void)[] = []
+
 /**
  * Loads a model by name or path.
  * @throws UserError with a one-line message that includes the source location, if there is one
@@ -36,6 +39,18 @@ export interface LoadedModel {
  * const { model } = await loadModel('Lease.tla#small.cfg', process.cwd())
  */
 export async function loadModel(name: string, cwd: string): Promise<LoadedModel> {
+  let failure: unknown
+  try {
+    return await loadByKind(name, cwd)
+  } catch (error) {
+    failure = error
+    throw error
+  } finally {
+    for (const listener of loadListeners) listener(failure)
+  }
+}
+
+async function loadByKind(name: string, cwd: string): Promise<LoadedModel> {
   const specification = parseSpecificationName(name)
   if (specification !== null) return loadSpecification(specification, cwd)
   const file = resolve(cwd, name)

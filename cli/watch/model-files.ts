@@ -1,0 +1,63 @@
+/** The part of `check --watch` that runs in the process of each check, and tells the watcher which files the model consists of. */
+import { existsSync, writeSync } from 'node:fs'
+import { dirname, join, resolve, sep } from 'node:path'
+import { isUserError, thrownText } from '../../core/errors.ts'
+import { defaultConfigPath, listModuleDirectories, specificationFiles } from '../../tla/files.ts'
+import { importedFiles, sourceFilesOf } from '../loading/import-graph.ts'
+import { loadListeners } from '../loading/load-model.ts'
+import { parseSpecificationName, type SpecificationName } from '../loading/specification-name.ts'
+import { userFiles } from '../loading/user-files.ts'
+import { packageFolder } from '../package.ts'
+
+/** Absolute paths, which need not exist. */
+export interface ModelFiles {
+  readonly files: readonly string[]
+  /** The directories in which a missing import may appear. */
+  readonly directories: readonly string[]
+}
+
+/** The file descriptor on which the watcher receives one `ModelFiles` per line, as JSON. */
+export const reportDescriptor = 3
+
+/** Reports the model's files when it has loaded or failed to load, and again on exit, since a model may also read files later. */
+export function reportModelFiles(name: string, cwd: string): void {
+  const specification = parseSpecificationName(name)
+  const report = (error?: unknown): void => {
+    const found = specification === null ? listModuleFiles(resolve(cwd, name), error) : listSpecificationFiles(specification, cwd)
+    try {
+      // The write is synchronous, because the search may block the event loop.
+      writeSync(reportDescriptor, `${JSON.stringify(found)}\n`)
+    } catch {
+      // The watcher has been killed. The check can still finish.
+    }
+  }
+  loadListeners.push(report)
+  process.on('exit', () => {
+    if (userFiles.length > 0) report()
+  })
+}
+
+function listModuleFiles(path: string, error: unknown): ModelFiles {
+  const ignored = [`${sep}node_modules${sep}`, join(packageFolder(), 'dist', sep)]
+  const parts = [...importedFiles(), ...(existsSync(path) ? sourceFilesOf(path) : [])]
+  const files = [path, ...parts.filter((file) => !ignored.some((directory) => file.includes(directory)))]
+  // The import graph has only the imports that were resolved.
+  const missing = /Cannot find module '(.+?)'/.exec(error === undefined ? '' : thrownText(error))?.slice(1) ?? []
+  const candidates = files.flatMap((file) => [file, ...missing.map((request) => resolve(dirname(file), request))])
+  return { files, directories: [...new Set(candidates.map((file) => dirname(file)))] }
+}
+
+function listSpecificationFiles(specification: SpecificationName, cwd: string): ModelFiles {
+  const path = resolve(cwd, specification.path)
+  const config = resolve(dirname(path), specification.config ?? defaultConfigPath(path))
+  const modulePath = specification.modulePath.map((directory) => resolve(dirname(path), directory))
+  try {
+    return {
+      files: [config, ...specificationFiles(path, config, modulePath)].map((file) => resolve(file)),
+      directories: listModuleDirectories(path, modulePath).map((directory) => resolve(directory)),
+    }
+  } catch (error) {
+    if (isUserError(error)) return { files: [path, config], directories: modulePath }
+    throw error
+  }
+}

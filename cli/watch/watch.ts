@@ -1,0 +1,160 @@
+/**
+ * `check --watch`. Each check runs in a new process, because Node cannot unload modules, and a model that never returns can only be killed.
+ *
+ * Files are polled by path. Unlike file system events, this also works if an editor replaces a file, if a directory is recreated, and on
+ * network and container mounts.
+ */
+import { spawn } from 'node:child_process'
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { relative, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Command as Commander } from 'commander'
+import { badOption, UserError } from '../../core/errors.ts'
+import { visible } from '../../core/text/text.ts'
+import { rejectOptions } from '../commands/driver-options.ts'
+import { exitStatus, type Io } from '../io.ts'
+import { looksLikeFile } from '../loading/load-model.ts'
+import { parseSpecificationName } from '../loading/specification-name.ts'
+import { type ModelFiles, reportDescriptor, reportModelFiles } from './model-files.ts'
+
+const pollIntervalMs = 150
+/** Set in the process of a check, which receives the watcher's own arguments. */
+const childVariable = 'COUNTERPOINT_WATCH_CHILD'
+
+/**
+ * Reruns the command line whenever a file of the model changes, and returns the exit status when the user interrupts it.
+ * @returns null in the process of a single check, which the caller must then run
+ */
+export async function watchModel(name: string, command: Commander, io: Io): Promise<number | null> {
+  if (io.env[childVariable] !== undefined) {
+    reportModelFiles(name, io.cwd)
+    return null
+  }
+  rejectOptions(command, ['json', 'disk', 'resume', 'queue', 'driver'], 'cannot be combined with --watch')
+  for (const output of ['out', 'html'])
+    if (command.getOptionValue(output) === '-') throw badOption(`--${output} - cannot be combined with --watch; name a file`)
+  const file = parseSpecificationName(name)?.path ?? name
+  if (!looksLikeFile(file)) throw badOption(`--watch requires a model file, but "${name}" is not a path; give one, or remove --watch`)
+  if (!existsSync(resolve(io.cwd, file))) throw new UserError('bad-file', `${file}: file not found; give the path of a model file`)
+  return rerunOnChange(resolve(io.cwd, file), io)
+}
+
+async function rerunOnChange(path: string, io: Io): Promise<number> {
+  let isInterrupted = false
+  const removeListener = io.onInterrupt(() => {
+    isInterrupted = true
+  })
+  let check = new WatchedCheck([path], io)
+  try {
+    while (!isInterrupted) {
+      if (check.hasUsageError) return exitStatus.badInput
+      const changed = check.findChange()
+      if (changed !== undefined) {
+        const wasRunning = await check.stop()
+        io.stderr.write(`\n${visible(relative(io.cwd, changed) || '.')} changed; ${wasRunning ? 'restarting the check' : 'checking again'}\n\n`)
+        // An editor may save in several steps, and a formatter may then save again.
+        await sleep(pollIntervalMs)
+        check = new WatchedCheck(check.listFiles(), io)
+      }
+      await sleep(pollIntervalMs)
+    }
+    return exitStatus.interrupted
+  } finally {
+    await check.stop()
+    removeListener()
+  }
+}
+
+/** One run of the check, with the versions of the files that it saw. */
+class WatchedCheck {
+  /** Whether the check rejected its options before it loaded the model. No edit can correct that. */
+  hasUsageError = false
+  readonly #startedAt = Date.now()
+  readonly #fileVersions: Map<string, string>
+  readonly #directoryVersions = new Map<string, string>()
+  readonly #reported = new Set<string>()
+  readonly #kill: () => void
+  readonly #closed: Promise<void>
+  #state: 'running' | 'cancelled' | 'finished' | 'failed' = 'running'
+
+  /** @param files those of the previous check. They stay watched until this check has finished, since it may fail before it finds them all. */
+  constructor(files: readonly string[], io: Io) {
+    this.#fileVersions = new Map(files.map((file) => [file, readFileVersion(file)]))
+    const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+      cwd: io.cwd,
+      env: { ...io.env, [childVariable]: '1' },
+      stdio: ['ignore', 'inherit', 'inherit', 'pipe'],
+    })
+    this.#kill = () => void child.kill('SIGKILL')
+    child.on('error', ({ message }) => io.stderr.write(`error: cannot start the check: ${message}\n`))
+    createInterface({ input: child.stdio[reportDescriptor] as Readable }).on('line', (line) => {
+      // Killing the process can truncate its last line.
+      if (this.#state === 'running' && line.endsWith(']}')) this.#addFiles(JSON.parse(line) as ModelFiles)
+    })
+    this.#closed = new Promise((resolveClosed) => {
+      child.on('close', (status, signal) => {
+        resolveClosed()
+        if (this.#state === 'cancelled') return
+        const hasVerdict = status === exitStatus.holds || status === exitStatus.violated || status === exitStatus.inconclusive
+        this.#state = hasVerdict ? 'finished' : 'failed'
+        this.hasUsageError = status === exitStatus.badInput && this.#reported.size === 0
+        if (this.hasUsageError || status === exitStatus.interrupted || signal === 'SIGINT') return
+        if (signal !== null) io.stderr.write(`error: the check was ended by ${signal}\n`)
+        io.stderr.write('\nwatching for changes (press Ctrl-C to quit)\n')
+      })
+    })
+  }
+
+  listFiles(): readonly string[] {
+    return [...(this.#state === 'finished' ? this.#reported : this.#fileVersions.keys())]
+  }
+
+  /** Returns a file that has changed since the check started or, if the check failed, a directory that has gained or lost a source file. */
+  findChange(): string | undefined {
+    const file = this.listFiles().find((one) => readFileVersion(one) !== this.#fileVersions.get(one))
+    if (file !== undefined || this.#state !== 'failed') return file
+    return [...this.#directoryVersions].find(([directory, version]) => readDirectoryVersion(directory) !== version)?.[0]
+  }
+
+  /** Kills the process, and returns whether it was still running. */
+  async stop(): Promise<boolean> {
+    const isRunning = this.#state === 'running'
+    if (isRunning) {
+      this.#state = 'cancelled'
+      this.#kill()
+    }
+    await this.#closed
+    return isRunning
+  }
+
+  #addFiles({ files, directories }: ModelFiles): void {
+    for (const file of files) {
+      this.#reported.add(file)
+      if (!this.#fileVersions.has(file)) this.#fileVersions.set(file, readFileVersion(file, this.#startedAt))
+    }
+    for (const directory of directories)
+      if (!this.#directoryVersions.has(directory)) this.#directoryVersions.set(directory, readDirectoryVersion(directory))
+  }
+}
+
+/** @param since if the file changed after this time, the check may have read older content, and the result equals no real version */
+function readFileVersion(file: string, since: number = Number.POSITIVE_INFINITY): string {
+  try {
+    const { ino, size, mtimeMs, ctimeMs } = statSync(file)
+    return ctimeMs > since ? 'outdated' : `${ino} ${size} ${mtimeMs} ${ctimeMs}`
+  } catch {
+    return 'missing'
+  }
+}
+
+function readDirectoryVersion(directory: string): string {
+  try {
+    return readdirSync(directory)
+      .filter((name) => /^[^.].*\.([cm]?[jt]sx?|json|tla)$/i.test(name))
+      .join('/')
+  } catch {
+    return 'missing'
+  }
+}
