@@ -27,7 +27,7 @@ export const defineInit: Command = (command, io, end) => {
     // A file with another extension counts too, because the test's import could resolve to it.
     const existing = existsSync(project.directory) ? readdirSync(project.directory).find(isStarterFile) : undefined
     if (existing !== undefined)
-      throw new UserError('bad-file', `${displayPath(existing)} already exists, so nothing was written; rename it, or give another directory`)
+      throw new UserError('bad-file', `${displayPath(existing)} already exists; rename it, or give another directory`)
     for (const { name, text } of files) {
       try {
         mkdirSync(project.directory, { recursive: true })

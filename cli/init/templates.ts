@@ -94,7 +94,7 @@ const model = `defineModel({
   }),
 
   // Where the system may stop. Any other state without an enabled action is a deadlock.
-  done: (s) => s.isConfirmed || s.sent === c.attempts,
+  done: (s, c) => s.isConfirmed || s.sent === c.attempts,
 })
 `
 

@@ -52,8 +52,8 @@ async function rerunOnChange(path: string, io: Io): Promise<number> {
       if (check.hasUsageError) return exitStatus.badInput
       const changed = check.findChange()
       if (changed !== undefined) {
-        const wasRunning = await check.stop()
-        io.stderr.write(`\n${visible(relative(io.cwd, changed) || '.')} changed; ${wasRunning ? 'restarting the check' : 'checking again'}\n\n`)
+        const next = (await check.stop()) ? 'restarting the check' : 'checking again'
+        io.stderr.write(`\n${visible(relative(io.cwd, changed) || '.')} changed; ${next}\n\n`)
         // An editor may save in several steps, and a formatter may then save again.
         await sleep(pollIntervalMs)
         check = new WatchedCheck(check.listFiles(), io)
