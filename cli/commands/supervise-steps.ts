@@ -6,13 +6,14 @@ import { exitStatus, type Io } from '../io.ts'
 const slowStepMs = 5000
 /** After an interrupt, the time for the step to return, and then again for the implementation to stop. */
 const graceMs = 1000
+const advice = 'if it waits for a later step, start the call without awaiting it (docs/how-to/replay.md). Press Ctrl-C to stop.'
 
-/** Wraps an adapter for one run. If `signal` aborts and the current step does not return, the step throws, and the process exits soon after. */
+/** Wraps an adapter for one run. If `signal` aborts and the step does not return, it throws, and the process exits soon after. */
 export function superviseSteps(adapter: Adapter, signal: AbortSignal, io: Io): Adapter {
   let count = 0
   const step: Adapter['step'] = (next) => {
     const label = `step ${++count}${next.kind === 'operation' ? ` (${visible(next.operation)})` : ''}`
-    const notice = `${label} has not returned after ${slowStepMs / 1000} s; if it waits for a later step, start the call without awaiting it (docs/how-to/replay.md). Press Ctrl-C to stop.\n`
+    const notice = `${label} has not returned after ${slowStepMs / 1000} s; ${advice}\n`
     const timers = [setTimeout(() => io.stderr.write(notice), slowStepMs)]
     return new Promise((resolve, reject) => {
       const abandon = (): void => {

@@ -79,7 +79,7 @@ class WatchedCheck {
   readonly #closed: Promise<void>
   #state: 'running' | 'cancelled' | 'finished' | 'failed' = 'running'
 
-  /** @param files those of the previous check. They stay watched until this check has finished, since it may fail before it finds them all. */
+  /** @param files those of the previous check. They stay watched until this one has a verdict, since it may fail to find them all. */
   constructor(files: readonly string[], io: Io) {
     this.#fileVersions = new Map(files.map((file) => [file, readFileVersion(file)]))
     const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
