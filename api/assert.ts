@@ -8,7 +8,8 @@
  * assertLinearizable(record, register, { save: 'history.edn' })
  */
 import { AssertionError } from 'node:assert'
-import type { CheckOptions, Model } from '../checker/index.ts'
+import type { CheckOptions, Model, ModelNames } from '../checker/index.ts'
+import type { KnownName, WithKnownNames } from '../checker/language/known-names.ts'
 import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 import type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
@@ -38,6 +39,10 @@ export type RecordedHistory = History | { readonly history: History }
  * @example
  * assertHolds(raft, { constants: { servers: 2 } })
  */
+export function assertHolds<Names extends ModelNames, C extends string, P extends string, B extends string>(
+  model: Model<Names>,
+  options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+): void
 export function assertHolds(model: Model, options?: CheckOptions): void {
   requirePass(assertHolds, evaluateHolds(false, model, options))
 }
@@ -48,6 +53,11 @@ export function assertHolds(model: Model, options?: CheckOptions): void {
  * @example
  * assertBreaks(raft, 'electionSafety', { bugs: ['vote-not-persisted'] })
  */
+export function assertBreaks<Names extends ModelNames, C extends string, P extends string, B extends string>(
+  model: Model<Names>,
+  property: KnownName<P, Names['property']>,
+  options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+): void
 export function assertBreaks(model: Model, property: string, options?: CheckOptions): void {
   requirePass(assertBreaks, evaluateBreaks(false, model, property, options))
 }
@@ -58,6 +68,11 @@ export function assertBreaks(model: Model, property: string, options?: CheckOpti
  * @example
  * assertExplainedBy(log, raft, { hidden: ['receive'] })
  */
+export function assertExplainedBy<Names extends ModelNames, C extends string, B extends string>(
+  log: readonly LogEvent[],
+  model: Model<Names>,
+  options?: WithKnownNames<ValidateOptions, Names, C, never, B>,
+): void
 export function assertExplainedBy(log: readonly LogEvent[], model: Model, options?: ValidateOptions): void {
   requirePass(assertExplainedBy, evaluateExplainedBy(false, log, model, options))
 }

@@ -9,7 +9,8 @@
  * expect(log).toBeExplainedBy(raft, { hidden: ['receive'] })
  */
 import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
-import type { CheckOptions, Model } from '../checker/index.ts'
+import type { CheckOptions, Model, ModelNames } from '../checker/index.ts'
+import type { KnownName, WithKnownNames } from '../checker/language/known-names.ts'
 import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 import type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
@@ -38,21 +39,31 @@ declare module 'vitest' {
      * @example
      * expect(raft).toHold({ constants: { servers: 2 } })
      */
-    toHold(options?: CheckOptions): void
+    toHold<Names extends ModelNames, C extends string, P extends string, B extends string>(
+      this: ModelAssertion<Names>,
+      options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+    ): void
     /**
      * Asserts that the model violates the named property.
      *
      * @example
      * expect(raft).toBreak('electionSafety', { bugs: ['vote-not-persisted'] })
      */
-    toBreak(property: string, options?: CheckOptions): void
+    toBreak<Names extends ModelNames, C extends string, P extends string, B extends string>(
+      this: ModelAssertion<Names>,
+      property: KnownName<P, Names['property']>,
+      options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+    ): void
     /**
      * Asserts that a path of the model matches the events logged by a real run. Fails if a limit stops the search.
      *
      * @example
      * expect(log).toBeExplainedBy(raft, { hidden: ['receive'] })
      */
-    toBeExplainedBy(model: Model, options?: ValidateOptions): void
+    toBeExplainedBy<Names extends ModelNames, C extends string, B extends string>(
+      model: Model<Names>,
+      options?: WithKnownNames<ValidateOptions, Names, C, never, B>,
+    ): void
     /**
      * Asserts that each operation of a history or recorder appears to take effect at one moment between its call and its return.
      *
@@ -113,6 +124,9 @@ declare module 'vitest' {
     toSatisfy: AsymmetricMatchersContaining['toSatisfy'] & ToSatisfyLevel
   }
 }
+
+/** The type of `expect(model)` in any version of vitest, from which a matcher infers the model's names. `object` admits other subjects. */
+type ModelAssertion<Names extends ModelNames> = ReturnType<typeof expect<Model<Names>>> | object
 
 type ToSatisfyLevel = <S extends Value>(level: ConsistencyLevel, spec: Spec<S>, options?: ConsistencyOptions) => void
 

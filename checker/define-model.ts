@@ -5,8 +5,12 @@ import { requireOptions } from '../core/options.ts'
 import type { ConstantDecls } from './language/constants.ts'
 import { type Bug, type ErasedSpec, isModel, type Model, type ModelSpec, type RefinedModel } from './language/model.ts'
 import { requireRecord } from './language/program.ts'
+import type { PropertyRecord } from './language/properties.ts'
 import type { Layout } from './language/state.ts'
 import { refinement } from './refinement.ts'
+
+/** The keys of any member of the union `T`, as strings. */
+type KeyNames<T> = T extends unknown ? (string extends keyof T ? string : `${keyof T & (string | number)}`) : never
 
 /**
  * Defines a model. Nothing runs until it is checked.
@@ -27,7 +31,10 @@ export function defineModel<
   const C extends ConstantDecls = Record<never, never>,
   const B extends Readonly<Record<string, string | Bug>> = Record<never, never>,
   L extends Layout = Layout,
->(spec: ModelSpec<C, B, L>): Model {
+  P extends PropertyRecord = PropertyRecord,
+>(
+  spec: ModelSpec<C, B, L, P>,
+): NoInfer<Model<{ constant: KeyNames<C>; property: KeyNames<P> | 'noDeadlock' | 'refines'; bug: KeyNames<B> }>> {
   requireParts(spec)
   const bugs = Object.entries(spec.bugs ?? {}).map(([name, bug]) => [name, typeof bug === 'string' ? { about: bug } : bug] as const)
   // Models written in plain JavaScript may omit `about` and the parts of a table.

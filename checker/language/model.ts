@@ -127,7 +127,12 @@ export interface RefinedModel<C extends ConstantDecls, L extends Layout> {
 }
 
 /** The argument of `defineModel`. */
-export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends Layout> {
+export interface ModelSpec<
+  C extends ConstantDecls,
+  B extends Readonly<Record<string, string | Bug>>,
+  L extends Layout,
+  P extends PropertyRecord = PropertyRecord,
+> {
   readonly name: string
   /** A one-sentence description of the modelled system. */
   readonly about: string
@@ -149,7 +154,7 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   /** Returns the actions by name. Define them with `on.action` and `on.receive`. */
   readonly actions: (on: ActionBuilder<L>, c: Constants<C>, bug: BugSwitch<B>) => ActionRecord
   /** Returns the properties by name. Define them with `on.always`, `on.sometimes`, `on.step` and the liveness operators. */
-  readonly properties: (on: PropertyBuilder<L>, c: Constants<C>, bug: BugSwitch<B>) => PropertyRecord
+  readonly properties: (on: PropertyBuilder<L>, c: Constants<C>, bug: BugSwitch<B>) => P
   /**
    * The abstract model that this one implements. Adds the property `refines`, which is violated by a step that has no counterpart in that
    * model.
@@ -223,9 +228,21 @@ export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<st
   readonly tables?: Readonly<Record<string, Omit<Table, 'expect'> & Partial<Pick<Table, 'expect'>>>>
 }
 
-/** A model with its types erased, as `defineModel` returns it. Pass it to `check`, or export it as the default of a model file. */
-export interface Model {
+/** The names that a model declares, each kind as a union of string literals. */
+export interface ModelNames {
+  readonly constant: string
+  readonly property: string
+  readonly bug: string
+}
+
+/**
+ * A model, as `defineModel` returns it. Pass it to `check`, or export it as the default of a model file. A plain `Model` accepts any names
+ * at compile time.
+ */
+export interface Model<Names extends ModelNames = ModelNames> {
   readonly '~counterpoint': 'model'
+  /** Absent at run time. The union with `object` keeps all models assignable to each other, whatever their names. */
+  readonly '~names'?: { readonly declared: Names } | object
   readonly name: string
   readonly about: string
   readonly source: string
