@@ -164,7 +164,7 @@ describe('the history matchers', () => {
       () => expect(hard).toBeLinearizable(queue, { limits, algorithm: 'general' }),
       () => expect(hard).not.toBeLinearizable(queue, { limits, algorithm: 'general' }),
     ])
-      expect(failure(assert)).toMatch(/stopped by the time limit[\s\S]*hint: raise limits\.seconds/)
+      expect(failure(assert)).toMatch(/stopped by the time limit[\s\S]*hint: raise timeMs/)
   })
 
   it('reject non-histories, invalid specifications and unknown operations', () => {

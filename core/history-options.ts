@@ -1,7 +1,7 @@
 /** Options shared by the history checkers, and their validation. */
 import type { Limits } from './budget.ts'
 import { HistoryError } from './history-error.ts'
-import { type OptionNames, requireOptions as requireKnown } from './options.ts'
+import { type OptionNames, requireOptions as requireKnown, requireLimit } from './options.ts'
 import type { Value } from './value.ts'
 
 export type { OptionNames } from './options.ts'
@@ -23,6 +23,17 @@ export interface Reading {
 
 export type FailReading = 'did-not-happen' | 'observed'
 
+/** The limits of a history check, under the names that `check` uses. Reaching one gives the verdict `unknown`. */
+export interface LimitOptions {
+  /** The time limit, in milliseconds. */
+  readonly timeMs?: number
+  /** The memory limit, in bytes. */
+  readonly memoryBytes?: number
+  /** `limits.seconds` and `limits.megabytes` are aliases of `timeMs` and `memoryBytes`, in other units. */
+  readonly limits?: Limits
+}
+
+export const limitOptionNames: OptionNames<LimitOptions> = { timeMs: true, memoryBytes: true, limits: true }
 const limitNames: OptionNames<Limits> = { seconds: true, readSeconds: true, megabytes: true }
 export const readingNames: OptionNames<Reading> = {
   fail: ['did-not-happen', 'observed'],
@@ -39,9 +50,29 @@ const badOption = (message: string): HistoryError => new HistoryError('option', 
  */
 export function requireOptions<T extends object>(context: string, options: T, names: OptionNames<NoInfer<T>>): void {
   requireKnown(context, options, names, badOption)
-  const { limits, reading } = options as { readonly limits?: Limits; readonly reading?: Reading }
+  const { timeMs, memoryBytes, limits, reading } = options as LimitOptions & { readonly reading?: Reading }
   if (limits !== undefined) requireKnown(`${context}: limits`, limits, limitNames, badOption)
   if (reading !== undefined) requireKnown(`${context}: reading`, reading, readingNames, badOption)
+  const badLimit = (problem: string): HistoryError => badOption(`${context}: ${problem}`)
+  requireLimit('timeMs', timeMs, { name: 'limits.seconds', value: limits?.seconds, unit: 1000 }, badLimit)
+  requireLimit('memoryBytes', memoryBytes, { name: 'limits.megabytes', value: limits?.megabytes, unit: 2 ** 20 }, badLimit)
+}
+
+/** Merges the limits and their aliases, which `requireOptions` has found to agree. */
+export function resolveLimits({ timeMs, memoryBytes, limits }: LimitOptions): Limits {
+  return {
+    ...limits,
+    ...(timeMs !== undefined && { seconds: timeMs / 1000 }),
+    ...(memoryBytes !== undefined && { megabytes: memoryBytes / 2 ** 20 }),
+  }
+}
+
+/** Returns the options with `spent` seconds deducted from the time limit, so that successive checks share one limit. */
+export function withTimeLeft<T extends LimitOptions>(options: T, spent: number): T {
+  const { seconds } = resolveLimits(options)
+  if (seconds === undefined) return options
+  const { timeMs: _, ...others } = options
+  return { ...others, limits: { ...options.limits, seconds: Math.max(0, seconds - spent) } } as T
 }
 
 /** Returns the options that are listed in `names`, for passing to a function that accepts only those. */

@@ -1,9 +1,6 @@
 /** Suggestions for misspelled names in error messages. */
 import { closest, distance } from 'fastest-levenshtein'
 
-/** The maximum number of candidates listed in a message. */
-const listedMax = 10
-
 /** Returns the candidate closest to `name` by edit distance, or `null` if none is close enough to be a likely misspelling. */
 export function nearest(name: string, candidates: readonly string[]): string | null {
   if (candidates.length === 0) return null
@@ -13,8 +10,11 @@ export function nearest(name: string, candidates: readonly string[]): string | n
   return distance(lowerName, near) <= Math.max(2, name.length / 3) ? (candidates[lowerCandidates.indexOf(near)] ?? null) : null
 }
 
-/** Returns the end of an error message: `; did you mean "x"?` if a candidate is close, and otherwise a list of the candidates. */
-export function suggest(name: string, candidates: readonly string[]): string {
+/**
+ * Returns the end of an error message: `; did you mean "x"?` if a candidate is close, and otherwise a list of the candidates.
+ * @param listedMax the maximum number of candidates to list
+ */
+export function suggest(name: string, candidates: readonly string[], listedMax: number = 10): string {
   if (candidates.length === 0) return '; none are declared'
   const near = nearest(name, candidates)
   if (near !== null) return `; did you mean "${near}"?`

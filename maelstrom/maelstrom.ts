@@ -6,6 +6,7 @@ import { UserError } from '../checker/index.ts'
 import { clock as hostClock } from '../core/clock.ts'
 import { type OptionNames, requireOptions } from '../core/history-options.ts'
 import { suggest } from '../core/names.ts'
+import { requireLimit } from '../core/options.ts'
 import { seeded } from '../core/random.ts'
 import { requirePosix } from '../io/posix.ts'
 import { ProcessReaper } from '../io/reaper.ts'
@@ -46,7 +47,9 @@ export interface MaelstromOptions extends Partial<Faults> {
   readonly clock?: Clock
   /** The maximum number of runs spent on shrinking; by default 300 with the virtual clock and 30 with real clocks. */
   readonly shrinkRuns?: number
-  /** The time limit for all runs together, including shrinking. */
+  /** The time limit for all runs together, including shrinking, in milliseconds. */
+  readonly timeMs?: number
+  /** An alias of `timeMs`. */
   readonly timeLimitMs?: number
   readonly signal?: AbortSignal
   /** Called before each run. */
@@ -102,6 +105,7 @@ const optionNames: OptionNames<MaelstromOptions> = {
   level: true,
   clock: true,
   shrinkRuns: true,
+  timeMs: true,
   timeLimitMs: true,
   signal: true,
   onRun: true,
@@ -222,7 +226,7 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
  */
 export async function replayMaelstrom(
   document: ScheduleDocument,
-  options: Pick<MaelstromOptions, 'folder' | 'signal' | 'timeLimitMs'> & { readonly bin?: string } = {},
+  options: Pick<MaelstromOptions, 'folder' | 'signal' | 'timeMs' | 'timeLimitMs'> & { readonly bin?: string } = {},
 ): Promise<MaelstromResult> {
   requireOptions('replayMaelstrom', options, optionNames)
   const { workload, bin, args, nodes, clients, clock, level, seed, steps } = document
@@ -280,6 +284,7 @@ class ScheduleRunner {
   /** @param version the format version of the schedule being replayed */
   constructor(options: MaelstromOptions, version: ScheduleVersion = scheduleVersion) {
     requireOptions('maelstrom', options, optionNames)
+    requireLimit('timeMs', options.timeMs, { name: 'timeLimitMs', value: options.timeLimitMs }, (text) => new UserError('bad-option', text))
     requirePosix('running Maelstrom nodes')
     const { bin, args, clock, level, nodes = defaults.nodes, clients = nodes } = options
     const workload = workloads.get(options.workload)
@@ -296,11 +301,11 @@ class ScheduleRunner {
       ...(clock === undefined ? {} : { clock }),
     })
     this.#options = options
-    const { signal, timeLimitMs = Number.POSITIVE_INFINITY } = options
+    const { signal, timeMs = options.timeLimitMs ?? Number.POSITIVE_INFINITY } = options
     if (signal?.aborted) this.#stop()
     signal?.addEventListener('abort', this.#stop)
     // Avoid AbortSignal.timeout: its signal can be garbage-collected before it fires if only AbortSignal.any refers to it.
-    if (timeLimitMs < 2 ** 31) this.#timer = setTimeout(this.#stop, timeLimitMs).unref()
+    if (timeMs < 2 ** 31) this.#timer = setTimeout(this.#stop, timeMs).unref()
     this.#version = version
     this.workload = workload
     this.nodes = nodes

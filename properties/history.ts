@@ -50,6 +50,12 @@ export function operations<V>(history: History<V>): HistoryOperation<V>[] {
   const open = new Map<number | string, { invocation: HistoryEvent<V>; completion: HistoryEvent<V> | null }>()
   let last = -1
   for (const event of history) {
+    if (event.index === undefined)
+      throw new HistoryError(
+        'history-events',
+        `${last < 0 ? 'the first event' : `the event after event ${last}`} has no index; ` +
+          'number the events, as in events.map((event, index) => ({ ...event, index }))',
+      )
     if (!(event.index > last))
       throw eventError(event, 'its index is not greater than the previous one; number the events in increasing order from 0')
     last = event.index

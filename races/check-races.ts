@@ -89,7 +89,7 @@ class RaceSearch {
     await this.#oracle.runSerialOrders()
     if (replay !== undefined) return this.#runReplay(replay)
 
-    const deadline = elapsedMs() + 1000 * seconds
+    const deadline = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
     const isOutOfTime = (): boolean => elapsedMs() > deadline
     const attempt = (strategy: SchedulingStrategy): Promise<FailedExecution | null> => this.#attempt(strategy)
     const searched = await searchSchedules(attempt, { isReduced: true, maxSchedules, isOutOfTime })
@@ -115,7 +115,8 @@ class RaceSearch {
         `${plural(diverged, 'schedule')} did not repeat, so something is not reset by setup or is nondeterministic, such as a random delay or a timer that started before setup.`,
       )
     else if (!isExhausted) {
-      const limit = schedules < maxSchedules ? 'seconds' : 'schedules'
+      const timeOption = this.#options.seconds === undefined ? 'timeMs' : 'seconds'
+      const limit = schedules < maxSchedules ? timeOption : 'schedules'
       this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`)
     }
     return this.#conclude(schedules, isExhausted)

@@ -1,6 +1,6 @@
 /** The options and the result of `checkRaces`. */
 import { badOption } from '../core/errors.ts'
-import { type OptionNames, requireOptions } from '../core/options.ts'
+import { type OptionNames, requireLimit, requireOptions } from '../core/options.ts'
 import { replayPattern } from './search/replay-string.ts'
 
 export type RaceCalls<App> = Readonly<Record<string, (app: App) => unknown>>
@@ -26,7 +26,9 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   readonly replay?: string
   /** The maximum number of schedules; 1,000 by default. */
   readonly schedules?: number
-  /** Also stops the search after this much real time. The result then depends on the machine's speed. */
+  /** Also stops the search after this many milliseconds of real time. The result then depends on the machine's speed. */
+  readonly timeMs?: number
+  /** An alias of `timeMs`, in seconds. */
   readonly seconds?: number
   /** Rejects unless every schedule was covered and all I/O was controlled. */
   readonly requireExhaustive?: boolean
@@ -64,6 +66,7 @@ const optionNames: OptionNames<AnyRaceOptions> = {
   teardown: true,
   replay: true,
   schedules: true,
+  timeMs: true,
   seconds: true,
   requireExhaustive: true,
   latency: true,
@@ -102,6 +105,7 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
     const value = options[name]
     if (value !== undefined && !(typeof value === 'number' && value >= 0)) fail(`${name} must be a number of at least 0, not ${value}`)
   }
+  requireLimit('timeMs', options.timeMs, { name: 'seconds', value: options.seconds, unit: 1000 }, fail)
   if (options.html !== undefined && (typeof options.html !== 'string' || options.html === ''))
     fail("html must be the path of a file, as in html: 'race.html'")
   for (const name of ['requireExhaustive', 'separate'] as const)

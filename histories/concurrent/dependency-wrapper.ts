@@ -10,6 +10,7 @@
  * | another function that returns a promise | only the reply, because the promise is known only after the call |
  * | any other function | none |
  */
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
 import { types } from 'node:util'
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -46,6 +47,9 @@ interface Invocation {
   readonly owner?: object | undefined
 }
 
+/** The wrapper whose `runUnscheduled` started the current code. */
+const unscheduled = new AsyncLocalStorage<DependencyWrapper>()
+
 export class DependencyWrapper {
   readonly #run: Run
   /** By original, the value that the system sees. Objects that the system passed in map to themselves, which preserves their identity. */
@@ -61,6 +65,11 @@ export class DependencyWrapper {
   wrap<T extends object>(dependency: T, name?: string): Scheduled<T> {
     const shown = name ?? (typeof dependency === 'function' ? (dependency as AnyFunction).name : getClassName(dependency))
     return this.#createProxy(dependency, () => shown, 'all') as Scheduled<T>
+  }
+
+  /** Runs `body` after the end of the run. Its calls go directly to the dependencies, while those of abandoned operations never return. */
+  runUnscheduled(body: () => unknown): unknown {
+    return unscheduled.run(this, body)
   }
 
   /** Returns the original of a view. A plain object or an array that directly contains views is copied. */
@@ -201,7 +210,8 @@ export class DependencyWrapper {
 
   async #addOperation(invocation: Invocation, isSent: boolean): Promise<unknown> {
     const run = this.#run
-    // Calls after the end of the run never return, which stops background loops.
+    if (unscheduled.getStore() === this) return this.#exposeResult(await invocation.invoke(), invocation)
+    // Other calls after the end of the run never return, which stops background loops.
     if (run.phase !== 'running') return new Promise(() => {})
     const caller = rawContext()?.call
     const text = invocation.name()

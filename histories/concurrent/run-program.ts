@@ -28,6 +28,8 @@ export interface RunOptions {
   readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
   /** The virtual milliseconds by which a timer may overtake other steps; 0 by default. Longer timers fire when nothing else can run. */
   readonly latency?: number
+  /** Releases what `system` created. It runs after every interleaving, even one that left operations unfinished. */
+  readonly teardown?: () => unknown
 }
 
 export interface RunStep {
@@ -74,7 +76,7 @@ export async function runProgram(
   system: (schedule: ClientSchedule) => object,
   options: RunOptions = {},
 ): Promise<ProgramRun> {
-  requireOptions('runProgram', options, { errors: true, latency: true })
+  requireOptions('runProgram', options, { errors: true, latency: true, teardown: true })
   const { history, steps, failures } = await withProgramRuntime(() =>
     attemptProgram(program, createFastCheckStrategy(scheduler), system, { ...options, mayBlock: true }),
   )
@@ -92,9 +94,10 @@ export async function attemptProgram(
   program: ConcurrentProgram,
   strategy: DelegatingStrategy,
   createSystem: SystemFactory,
-  { errors, latency = defaultLatencyMs, mayBlock = false }: RunOptions & { readonly mayBlock?: boolean },
+  { errors, latency = defaultLatencyMs, teardown, mayBlock = false }: RunOptions & { readonly mayBlock?: boolean },
 ): Promise<ProgramAttempt> {
   if (!(typeof latency === 'number' && latency >= 0)) throw new RangeError(`latency must be a number of at least 0, not ${latency}`)
+  if (teardown !== undefined && typeof teardown !== 'function') throw new TypeError('teardown must be a function')
   const { idleTimeoutMs, maxIdleTimers } = blockingLimits[mayBlock ? 'allowed' : 'forbidden']
   const steps: RunStep[] = []
   const failures: unknown[] = []
@@ -111,6 +114,7 @@ export async function attemptProgram(
   const dependencies = new DependencyWrapper(run)
   const schedule: Schedule = (dependency, name) => dependencies.wrap(dependency, name)
   let system: SystemUnderTest
+  let attempt: ProgramAttempt
   try {
     const argument = Object.assign(schedule, { client: getActiveClient })
     system = (await runInContext({ call: run.background }, () => createSystem(argument))) as SystemUnderTest
@@ -122,8 +126,11 @@ export async function attemptProgram(
     await executeRun(run, bodies, { ...strategy, choose }, true)
   } finally {
     run.end()
+    // Teardown may settle abandoned operations, which must not change the result of the run.
+    attempt = { history: record.history, steps, failures: [...failures], log: run.log.filter(({ text }) => text !== 'starts') }
+    if (teardown !== undefined) await dependencies.runUnscheduled(teardown)
   }
-  return { history: record.history, steps, failures, log: run.log.filter(({ text }) => text !== 'starts') }
+  return attempt
 
   function choose(enabled: readonly StepChoice[], isTimerNear: boolean): number | Promise<number> {
     const recordStep = (index: number): number => {

@@ -12,8 +12,8 @@ import { unbreakable, wrapKeepingPhrases } from './unbreakable-text.ts'
 export interface OperationsOptions {
   /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  /** Whether to use ANSI colours. They carry no extra information. */
-  readonly colours: boolean
+  /** Whether to use ANSI colours; false by default. They carry no extra information. */
+  readonly colours?: boolean
   /** The IDs of the failing operations, which are marked with `✗`. */
   readonly mark?: ReadonlySet<number>
   /** The IDs of the operations in the conflict, which are drawn with heavy lines. By default all are drawn alike. */
@@ -24,9 +24,9 @@ export interface OperationsOptions {
 export const widthMin = 40
 
 /** Returns the timeline as text, or an empty string if there are no operations. */
-export function showOperations(operations: readonly Operation[], options: OperationsOptions): string {
+export function showOperations(operations: readonly Operation[], options: OperationsOptions = {}): string {
   requireOptions('showOperations', options, { width: true, colours: true, mark: true, core: true })
-  return renderLines(operationRows(operations, options), options.colours)
+  return renderLines(operationRows(operations, options), options.colours ?? false)
 }
 
 /** Returns the timeline and its legend as styled lines. */

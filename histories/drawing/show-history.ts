@@ -24,8 +24,8 @@ export interface JudgementOptions {
   readonly file?: string
   /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  /** Whether to use ANSI colours. They carry no extra information. */
-  readonly colours: boolean
+  /** Whether to use ANSI colours; false by default. They carry no extra information. */
+  readonly colours?: boolean
   /** All operations of the history. If there are few, they are drawn as context for the conflict. */
   readonly operations?: readonly Operation[]
   /** Advice to print if a resource limit stopped the check. */
@@ -36,9 +36,9 @@ export interface JudgementOptions {
  * Formats a verdict and its evidence for a terminal.
  *
  * @example
- * console.log(showJudgement(verify(history, register), { colours: false }))
+ * console.log(showJudgement(verify(history, register)))
  */
-export function showJudgement(judgement: HistoryJudgement, options: JudgementOptions): string {
+export function showJudgement(judgement: HistoryJudgement, options: JudgementOptions = {}): string {
   requireOptions('showJudgement', options, { file: true, width: true, colours: true, operations: true, hint: true })
   const width = Math.max(options.width ?? 80, widthMin)
   const { decision } = judgement
@@ -48,7 +48,7 @@ export function showJudgement(judgement: HistoryJudgement, options: JudgementOpt
     .with({ verdict: 'unknown' }, (unknown) => unknownLines(unknown, width, options.hint))
     .with({ verdict: 'inapplicable' }, ({ reason }) => paragraph([span(reason)], width))
     .exhaustive()
-  return renderLines([...headline(judgement, width, options.file), ...evidence], options.colours)
+  return renderLines([...headline(judgement, width, options.file), ...evidence], options.colours ?? false)
 }
 
 /** The most operations in one timeline; more would be unreadable. */
@@ -140,7 +140,7 @@ function drawConflict(
   const plain = key === undefined ? drawn : drawn.map((operation) => ({ ...operation, key: undefined }))
   const rows = operationRows(plain, {
     width: options.width,
-    colours: options.colours,
+    colours: options.colours ?? false,
     core: new Set(conflict.map(({ id }) => id)),
     ...(failing === null ? {} : { mark: new Set([failing.id]) }),
   })

@@ -17,7 +17,7 @@ export interface IsolationTextOptions {
   readonly model: string
   /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  readonly colours: boolean
+  readonly colours?: boolean
   /** Advice to print if a resource limit stopped the check. */
   readonly hint?: string
 }
@@ -35,7 +35,7 @@ export function showIsolation(judgement: IsolationJudgement, options: IsolationT
 /** Lists the anomalies that were found, with a proof of the first of each kind. */
 export function showAnomalies(judgement: IsolationJudgement, options: IsolationTextOptions): string {
   requireOptions('showAnomalies', options, textOptionNames)
-  const { width = 80, colours } = options
+  const { width = 80, colours = false } = options
   const { anomalies, counts, facts, anomaliesLimit } = judgement
   const stopped = anomaliesLimit === null ? '' : ` before the ${anomaliesLimit} limit`
   const named = [...new Map([...anomalies].reverse().map((anomaly) => [anomaly.name, anomaly])).values()].reverse()
@@ -61,7 +61,7 @@ export function isolationReason(judgement: IsolationJudgement): string {
 function showSingleLevel(
   judgement: IsolationJudgement,
   level: LevelJudgement,
-  { file, model, width = 80, colours, hint }: IsolationTextOptions,
+  { file, model, width = 80, colours = false, hint }: IsolationTextOptions,
 ): string {
   const { sign, text: verdict, style } = verdictText(level)
   const facts = [model, transactionsText(judgement), algorithmLabel(level.algorithm), formatShortDuration(judgement.seconds)].join(' · ')
@@ -89,7 +89,7 @@ const columns: readonly LevelOrder[] = ['none', 'session', 'real-time']
 const columnNames: Readonly<Record<LevelOrder, string>> = { none: 'plain', session: 'session', 'real-time': 'real time' }
 const columnWidth = 11
 
-function showLevelTable(judgement: IsolationJudgement, { file, model, width = 80, colours }: IsolationTextOptions): string {
+function showLevelTable(judgement: IsolationJudgement, { file, model, width = 80, colours = false }: IsolationTextOptions): string {
   const { levels, weakest, strongest } = judgement
   const nameWidth = Math.max(...levelBases.map((base) => base.length)) + 2
   const title = [

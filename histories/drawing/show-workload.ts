@@ -21,16 +21,16 @@ export interface WorkloadTextOptions {
   readonly file?: string
   /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  readonly colours: boolean
+  readonly colours?: boolean
 }
 
 /** The most findings that are shown of each kind. */
 const shownMax = 3
 
 /** Formats a workload verdict for a terminal. */
-export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOptions): string {
+export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOptions = {}): string {
   requireOptions('showWorkload', options, { file: true, width: true, colours: true })
-  const { file, width = 80, colours } = options
+  const { file, width = 80, colours = false } = options
   const { model, history, decision, seconds } = judged
   const { verdict, findings, counts, operations, note } = decision
   const { sign, text, style } = verdictText({ level: workloadLevel(model), verdict })

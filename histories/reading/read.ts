@@ -4,9 +4,8 @@
  * The pipeline: detect the format, parse raw events, inspect their non-standard fields, infer tuples and the time unit from the first
  * events, validate each event, and arrange events with equal times.
  */
-import type { Limits } from '../../core/budget.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import { type LimitOptions, limitOptionNames, type OptionNames, requireOptions, resolveLimits } from '../../core/history-options.ts'
 import type { History, HistoryEvent, Reading, Value } from '../../properties/index.ts'
 import { awditEvents } from '../formats/awdit.ts'
 import { counterpointEvents } from '../formats/counterpoint.ts'
@@ -38,7 +37,8 @@ import { OtherFields } from './other-fields.ts'
 import type { HistoryRepairs } from './repairs.ts'
 import { TieBreaker } from './ties.ts'
 
-export interface ReadOptions {
+/** The limits bound the time for reading, and the memory for a single line or value. Reaching either throws `LimitReached`. */
+export interface ReadOptions extends LimitOptions {
   /** The name of the history in error messages, usually its file name. */
   readonly file: string
   /** Overrides format detection. */
@@ -53,8 +53,6 @@ export interface ReadOptions {
   readonly renumber?: boolean
   /** Maps the columns and codes of a CSV or JSON file to fields and operations. */
   readonly map?: FieldMap
-  /** The time for reading, and the memory for a single line or value. Reaching either throws `LimitReached`. Unlimited by default. */
-  readonly limits?: Limits
 }
 
 export const readOptionNames: OptionNames<ReadOptions> = {
@@ -65,7 +63,7 @@ export const readOptionNames: OptionNames<ReadOptions> = {
   timeUnit: true,
   renumber: true,
   map: true,
-  limits: true,
+  ...limitOptionNames,
 }
 
 /** A history that is being read. `line`, `annotations`, `setAside`, `mended` and `warnings` reflect the events consumed so far. */
@@ -189,7 +187,7 @@ export function readInOrder(
 
 /** Opens a history whose events come in the order of its lines, except that neighbours with equal times are arranged. */
 export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, shared: SharedReadState = {}): OpenFile {
-  const source = new TextSource(chunks, options.file, options.limits)
+  const source = new TextSource(chunks, options.file, resolveLimits(options))
   try {
     return buildReader(source, options, shared)
   } catch (error) {
@@ -200,7 +198,7 @@ export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, sha
 
 /** The specification that the beginning of a file names, without reading its events; null if it names none. */
 export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOptions): string | null {
-  const source = new TextSource(chunks, options.file, options.limits)
+  const source = new TextSource(chunks, options.file, resolveLimits(options))
   try {
     return detectFormat(source, options).model
   } finally {

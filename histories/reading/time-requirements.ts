@@ -1,7 +1,8 @@
 /** Handles checks for which a history's times are insufficient: missing, in an ambiguous unit, or tied. */
 import { clock } from '../../core/clock.ts'
+import { withTimeLeft } from '../../core/history-options.ts'
 import type { History, HistoryJudgement, JudgeOptions, LevelName, Operation, Spec } from '../../properties/index.ts'
-import { judge, withTimeLeft } from '../../properties/verify.ts'
+import { judge } from '../../properties/verify.ts'
 import type { HistoryFiles } from './history-files.ts'
 import { openTiesReason, settleOpenTies } from './ties.ts'
 

@@ -9,7 +9,7 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { startClock, TimeoutError, withTimeout } from './timeouts.ts'
+import { resolveTimeout, startClock, TimeoutError, withTimeout } from './timeouts.ts'
 
 /** The failed call that is passed to the `errors` option. */
 export interface RecordedCall {
@@ -22,6 +22,8 @@ export interface RecorderOptions {
   /** Returns monotonic nanoseconds since any origin. Defaults to the monotonic clock of the process. */
   readonly clock?: () => number
   /** The timeout of each call, in milliseconds. By default there is none. */
+  readonly timeMs?: number
+  /** An alias of `timeMs`. */
   readonly timeoutMs?: number
   /**
    * Classifies an error: `fail` if the operation certainly had no effect, otherwise `info`. The default, `info`, is always safe, since a
@@ -36,6 +38,8 @@ export interface CallOptions<T> {
   /** Maps the result to the plain data that is recorded. By default the result itself is recorded. */
   readonly result?: (result: T) => unknown
   /** Overrides the recorder's timeout. */
+  readonly timeMs?: number
+  /** An alias of `timeMs`. */
   readonly timeoutMs?: number
 }
 
@@ -72,14 +76,15 @@ export interface Recorder {
  * Records the calls of any number of concurrent clients.
  *
  * @example
- * const record = recorder({ timeoutMs: 1000 })
+ * const record = recorder({ timeMs: 1000 })
  * const client = record.client()
  * await client.call('write', 1, () => redis.set('x', 1))
  * await client.call('read', null, () => redis.get('x'))
  * verify(record.history, register)
  */
 export function recorder(options: RecorderOptions = {}): Recorder {
-  requireOptions('recorder', options, { clock: true, timeoutMs: true, errors: true })
+  requireOptions('recorder', options, { clock: true, timeMs: true, timeoutMs: true, errors: true })
+  const defaultTimeoutMs = resolveTimeout('recorder', options)
   const events: HistoryEvent[] = []
   const clock = options.clock ?? startClock()
   const names = new ProcessNames()
@@ -99,11 +104,12 @@ export function recorder(options: RecorderOptions = {}): Recorder {
     const idle = [first]
     return {
       call: async (f, input, run, callOptions = {}) => {
-        requireOptions(`call of ${f}`, callOptions, { key: true, result: true, timeoutMs: true })
+        requireOptions(`call of ${f}`, callOptions, { key: true, result: true, timeMs: true, timeoutMs: true })
+        const timeoutMs = resolveTimeout(`call of ${f}`, callOptions) ?? defaultTimeoutMs
         const call = recordedCall(f, input, callOptions.key)
         const process = idle.shift() ?? names.allocate(first)
         push(process, 'invoke', call, call.input)
-        const result = await withTimeout(run, callOptions.timeoutMs ?? options.timeoutMs, f).catch((error: unknown) => {
+        const result = await withTimeout(run, timeoutMs, f).catch((error: unknown) => {
           const outcome: unknown = classifyError(error, call, options)
           complete(process, outcome === 'fail' ? 'fail' : 'info', call, call.input)
           if (outcome === 'fail' || outcome === 'info') throw error
@@ -111,7 +117,7 @@ export function recorder(options: RecorderOptions = {}): Recorder {
         })
         try {
           const { result: resultOf = (value: unknown) => value } = callOptions
-          complete(process, 'ok', call, plainCopy(resultOf(result), `the result of ${f}`))
+          complete(process, 'ok', call, copyResult(resultOf(result), f))
         } catch (error) {
           // The operation ran but its result cannot be recorded, so it is indeterminate regardless of `errors`.
           complete(process, 'info', call, call.input)
@@ -140,6 +146,16 @@ function recordedCall(f: string, input: unknown, key: Value | undefined): Record
     f,
     input: plainCopy(input, `the input of ${f}`),
     ...(key === undefined ? {} : { key: plainCopy(key, `the key of ${f}`) }),
+  }
+}
+
+function copyResult(result: unknown, f: string): Value {
+  try {
+    return plainCopy(result, `the result of ${f}`)
+  } catch (error) {
+    if (!(error instanceof HistoryError)) throw error
+    const remedy = 'return plain data, or convert it with the option `result` of `call`, as in { result: (reply) => reply.rowCount }'
+    throw new HistoryError('not-plain-data', `${error.message}; ${remedy}`)
   }
 }
 

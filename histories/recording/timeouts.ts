@@ -1,10 +1,22 @@
 /** Timeouts and timestamps of the recorders. Both keep working under fake timers. */
 import { clock } from '../../core/clock.ts'
+import { HistoryError } from '../../core/history-error.ts'
+import { requireLimit } from '../../core/options.ts'
 import { startRealTimer } from '../../core/timers.ts'
 
 /** A recorded operation took too long, so its outcome is unknown. */
 export class TimeoutError extends Error {
   override readonly name = 'TimeoutError'
+}
+
+/**
+ * Returns the timeout that the options set under either of its names.
+ * @throws HistoryError `option` if `timeMs` is invalid or the two disagree
+ */
+export function resolveTimeout(context: string, options: { readonly timeMs?: number; readonly timeoutMs?: number }): number | undefined {
+  const { timeMs, timeoutMs } = options
+  requireLimit('timeMs', timeMs, { name: 'timeoutMs', value: timeoutMs }, (problem) => new HistoryError('option', `${context}: ${problem}`))
+  return timeMs ?? timeoutMs
 }
 
 /**

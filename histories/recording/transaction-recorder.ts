@@ -10,12 +10,14 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { startClock, TimeoutError, withTimeout } from './timeouts.ts'
+import { resolveTimeout, startClock, TimeoutError, withTimeout } from './timeouts.ts'
 
 export interface TransactionRecorderOptions {
   /** Returns monotonic nanoseconds since any origin. Defaults to the monotonic clock of the process. */
   readonly clock?: () => number
   /** The timeout of each transaction passed to `run`, in milliseconds. By default there is none. */
+  readonly timeMs?: number
+  /** An alias of `timeMs`. */
   readonly timeoutMs?: number
   /**
    * Returns whether an error proves that the transaction was rolled back, as a serialization failure does. By default no error does, which
@@ -96,7 +98,8 @@ interface DeferredEvent {
  * })
  */
 export function transactionRecorder(options: TransactionRecorderOptions = {}): TransactionRecorder {
-  requireOptions('transactionRecorder', options, { clock: true, timeoutMs: true, isAbort: true })
+  requireOptions('transactionRecorder', options, { clock: true, timeMs: true, timeoutMs: true, isAbort: true })
+  const timeoutMs = resolveTimeout('transactionRecorder', options)
   const clock = options.clock ?? startClock()
   const moments: DeferredEvent[] = []
   const names = new ProcessNames()
@@ -107,7 +110,7 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
     run: async (process, body) => {
       const transaction = begin(process)
       try {
-        const result = await withTimeout(() => body(transaction), options.timeoutMs, 'a transaction')
+        const result = await withTimeout(() => body(transaction), timeoutMs, 'a transaction')
         if (transaction.isOpen) transaction.commit()
         return result
       } catch (error) {

@@ -67,7 +67,7 @@ export function checkRecordedConsistency<S extends Value>(
       return showJudgement(judgement, {
         colours: false,
         operations,
-        hint: 'raise limits.seconds or limits.megabytes, or check a shorter history',
+        hint: 'raise timeMs or memoryBytes, or check a shorter history',
       })
     },
     save: () => saveAndDescribe(history, save),

@@ -32,8 +32,7 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   const judgement = judgeIsolation(table, { ...judging, levels: [level] })
   return {
     verdict: judgement.levels[0]?.verdict ?? 'unknown',
-    text: () =>
-      showIsolation(judgement, { model: 'transactions', colours: false, hint: 'raise limits.seconds, or check a shorter history' }),
+    text: () => showIsolation(judgement, { model: 'transactions', colours: false, hint: 'raise timeMs, or check a shorter history' }),
     warnings: describePendingCalls(recorded),
     vacuity: describeFailedReads(transactions),
     save: () => saveAndDescribe(history, save),

@@ -6,7 +6,7 @@
 import { Budget } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
-import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
+import { type OptionNames, pickOptions, requireOptions, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { keyOf } from '../../core/value.ts'
 import { nothingChecked, withAmbiguity } from '../../properties/decision.ts'
 import { HistorySurvey, type StartingPoint } from '../../properties/history-survey.ts'
@@ -25,7 +25,7 @@ import { LinearizabilityStream } from '../../properties/linearizability/stream.t
 import { isWithoutEffect, operationsOf } from '../../properties/operation.ts'
 import { specs } from '../../properties/specs/index.ts'
 import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
-import { judge, judgeOptionNames, withTimeLeft } from '../../properties/verify.ts'
+import { judge, judgeOptionNames } from '../../properties/verify.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import { type FormatName, formats } from '../formats/formats.ts'
 import type { Ties } from '../formats/polylin.ts'
@@ -342,7 +342,7 @@ function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: bo
   const began = clock.now()
   let isSmall: boolean | undefined
   const fits = (): boolean => {
-    isSmall ??= fitsInMemory(reopen().events, new Budget(withTimeLeft(check.options, (clock.now() - began) / 1000).limits))
+    isSmall ??= fitsInMemory(reopen().events, new Budget(resolveLimits(withTimeLeft(check.options, (clock.now() - began) / 1000))))
     return isSmall
   }
   const hasStalled = ({ decision }: HistoryJudgement): boolean => decision.verdict === 'unknown' && decision.limit === 'configurations'
@@ -416,11 +416,11 @@ function runStream(
   events: Iterable<HistoryEvent<Value>>,
   spec: Spec,
   reading: Reading,
-  { limits = {} }: JudgeOptions,
+  options: JudgeOptions,
   stopsAtStall?: () => boolean,
 ): HistoryJudgement {
   const started = clock.now()
-  const stream = new LinearizabilityStream(spec, { reading, limits }, stopsAtStall)
+  const stream = new LinearizabilityStream(spec, { reading, limits: resolveLimits(options) }, stopsAtStall)
   for (const event of events) {
     stream.push(event)
     if (stream.decision) break
