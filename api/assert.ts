@@ -31,7 +31,7 @@ export type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 export type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
 
 /** A history, or the recorder that holds it. */
-export type RecordedHistory = History | { readonly history: History }
+export type HistoryOrRecorder = History | { readonly history: History }
 
 /**
  * Asserts that every property of the model holds.
@@ -83,7 +83,7 @@ export function assertExplainedBy(log: readonly LogEvent[], model: Model, option
  * @example
  * assertLinearizable(record, register, { save: 'history.edn' })
  */
-export function assertLinearizable<S extends Value>(recorded: RecordedHistory, spec: Spec<S>, options?: ConsistencyOptions): void {
+export function assertLinearizable<S extends Value>(recorded: HistoryOrRecorder, spec: Spec<S>, options?: ConsistencyOptions): void {
   requirePass(assertLinearizable, evaluateConsistency(false, recorded, 'linearizable', spec, options))
 }
 
@@ -94,7 +94,7 @@ export function assertLinearizable<S extends Value>(recorded: RecordedHistory, s
  * assertSequentiallyConsistent(record, register)
  */
 export function assertSequentiallyConsistent<S extends Value>(
-  recorded: RecordedHistory,
+  recorded: HistoryOrRecorder,
   spec: Spec<S>,
   options?: ConsistencyOptions,
 ): void {
@@ -108,7 +108,7 @@ export function assertSequentiallyConsistent<S extends Value>(
  * assertConsistency(record, 'causal', register)
  */
 export function assertConsistency<S extends Value>(
-  recorded: RecordedHistory,
+  recorded: HistoryOrRecorder,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options?: ConsistencyOptions,
@@ -122,7 +122,7 @@ export function assertConsistency<S extends Value>(
  * @example
  * assertSerializable(transactions)
  */
-export function assertSerializable(recorded: RecordedHistory, options?: IsolationMatcherOptions): void {
+export function assertSerializable(recorded: HistoryOrRecorder, options?: IsolationMatcherOptions): void {
   requirePass(assertSerializable, evaluateIsolation(false, recorded, 'serializable', options))
 }
 
@@ -132,7 +132,7 @@ export function assertSerializable(recorded: RecordedHistory, options?: Isolatio
  * @example
  * assertStrictSerializable(transactions)
  */
-export function assertStrictSerializable(recorded: RecordedHistory, options?: IsolationMatcherOptions): void {
+export function assertStrictSerializable(recorded: HistoryOrRecorder, options?: IsolationMatcherOptions): void {
   requirePass(assertStrictSerializable, evaluateIsolation(false, recorded, 'strict-serializable', options))
 }
 
@@ -142,7 +142,7 @@ export function assertStrictSerializable(recorded: RecordedHistory, options?: Is
  * @example
  * assertSnapshotIsolated(transactions)
  */
-export function assertSnapshotIsolated(recorded: RecordedHistory, options?: IsolationMatcherOptions): void {
+export function assertSnapshotIsolated(recorded: HistoryOrRecorder, options?: IsolationMatcherOptions): void {
   requirePass(assertSnapshotIsolated, evaluateIsolation(false, recorded, 'snapshot-isolation', options))
 }
 
@@ -152,7 +152,7 @@ export function assertSnapshotIsolated(recorded: RecordedHistory, options?: Isol
  * @example
  * assertIsolation(transactions, 'read-committed')
  */
-export function assertIsolation(recorded: RecordedHistory, level: IsolationLevel, options?: IsolationMatcherOptions): void {
+export function assertIsolation(recorded: HistoryOrRecorder, level: IsolationLevel, options?: IsolationMatcherOptions): void {
   requirePass(assertIsolation, evaluateIsolation(false, recorded, level, options))
 }
 
@@ -163,7 +163,7 @@ export function assertIsolation(recorded: RecordedHistory, level: IsolationLevel
  * assertInvariant(record, 'bank', { total: 100 })
  */
 export function assertInvariant<Name extends WorkloadName>(
-  recorded: RecordedHistory,
+  recorded: HistoryOrRecorder,
   workload: Name,
   options?: InvariantOptions<Name>,
 ): void {

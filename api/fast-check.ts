@@ -10,7 +10,6 @@
  * const system = (schedule) => new Counter(schedule(new MemoryStore()))
  * await fc.assert(linearizable(counter, { commands: { increment: fc.constant(null), read: fc.constant(null) }, system }))
  */
-import { types } from 'node:util'
 import fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
@@ -244,7 +243,7 @@ function describeFailure<S extends Value>(
   passed: Set<string>,
   tally: CallTally,
 ): string | null {
-  if (failures.length > 0) return `✗ an operation threw: ${String(failures[0])}\n${describeBrokenChain(failures[0])}`
+  if (failures.length > 0) return `✗ an operation threw: ${String(failures[0])}\n`
   const stuck = options.mayBlock ? undefined : operations(history).find(({ completion }) => completion === null)?.invocation
   if (stuck !== undefined)
     return (
@@ -268,12 +267,6 @@ function describeFailure<S extends Value>(
   if (verdict !== 'holds' && !isEmpty) return `${text()}${save()}`
   if (seen !== null) passed.add(seen)
   return null
-}
-
-/** Returns a hint if the error may come from a chain, such as `db.collection('c').get()`, whose first call now returns a promise. */
-function describeBrokenChain(error: unknown): string {
-  if (!types.isNativeError(error) || !/\(\.\.\.\)\.\w+ is not a function/.test(error.message)) return ''
-  return '  schedule(db) makes every method of db asynchronous; to keep its synchronous methods unchanged, use schedule({ db }).db\n'
 }
 
 /**

@@ -46,8 +46,8 @@ describe('a misspelled literal name', () => {
     expect(() => explore(counter, { bugs: ['overshot'] }).next()).toThrow('unknown bug "overshot"')
     // @ts-expect-error unknown property
     expect(() => check(flag, { witness: 'rased' })).toThrow('rased')
-    // @ts-expect-error the model has no constants
-    expect(() => check(flag, { constants: { workers: 1 } })).toThrow('unknown constant "workers"')
+    // @ts-expect-error unknown constant
+    expect(() => check(counter, { constants: { Worker: 1 } })).toThrow('unknown constant "Worker"')
     // @ts-expect-error unknown option
     expect(() => check(counter, { maxState: 1 })).toThrow('unknown option "maxState"')
   })
@@ -76,6 +76,10 @@ describe('a name compiles', () => {
     expect(check(counter, { constants: { workers: '3' }, properties: ['bounded', 'noDeadlock'] }).verdict).toBe('holds')
     expect(counter).toBreak('bounded', { bugs: ['overshoot'] })
     assertBreaks(counter, 'bounded', { bugs: ['overshoot'], constants: { workers: 1 } })
+  })
+
+  it('if it is a constant that resembles no declared one, which fails at run time', () => {
+    expect(() => check(counter, { constants: { clerks: 1 } })).toThrow('unknown constant "clerks"')
   })
 
   it('if its type is string', () => {

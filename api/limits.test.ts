@@ -25,7 +25,7 @@ describe('timeMs and memoryBytes', () => {
   })
 
   it('stop checkRaces', async () => {
-    const setup = () => controlled({ get: async () => 1 })
+    const setup = () => ({ get: controlled(async () => 1) })
     const read = async (store: ReturnType<typeof setup>): Promise<number> => (await store.get()) + (await store.get())
     const { exhausted, notes } = await checkRaces({ setup, calls: { a: read, b: read }, check: () => true, timeMs: Number.MIN_VALUE })
     expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('raise timeMs')])

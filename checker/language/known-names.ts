@@ -14,11 +14,37 @@ export type KnownName<Given extends string, Declared extends string> = string ex
       ? Given
       : Declared
 
+type Head<Text extends string> = Text extends `${infer First}${string}` ? First : ''
+type Tail<Text extends string> = Text extends `${Head<Text>}${infer Rest}` ? Rest : ''
+
+/** Includes `true` if the edit distance between `A` and `B` is at most the length of `Edits`. */
+type IsNear<A extends string, B extends string, Edits extends readonly unknown[]> = A extends B
+  ? true
+  : Head<A> extends Head<B>
+    ? IsNear<Tail<A>, Tail<B>, Edits>
+    : Edits extends readonly [unknown, ...infer Left]
+      ? IsNear<Tail<A>, B, Left> | IsNear<A, Tail<B>, Left> | IsNear<Tail<A>, Tail<B>, Left>
+      : false
+
+/** A message for each member of `Declared` that is within two edits of `Given`, ignoring case; `never` if there is none. */
+type Suggestion<Given extends string, Declared extends string> = Declared extends unknown
+  ? true extends IsNear<Lowercase<Given>, Lowercase<Declared>, [1, 2]>
+    ? `unknown constant ${Given}; did you mean ${Declared}?`
+    : never
+  : never
+
+/**
+ * The type of the value for the constant `Given`: a message if the name is misspelled, and otherwise `unknown`. A name that resembles no
+ * declared one is left to the run-time check, because programs in `released/` pass such a name to test that check, and must still compile.
+ */
+type ConstantOverride<Given extends string, Declared extends string> =
+  Given extends KnownName<Given, Declared> ? unknown : [Suggestion<Given, Declared>] extends [never] ? unknown : Suggestion<Given, Declared>
+
 interface NameOptions<Names extends ModelNames, C extends string, P extends string, B extends string> {
   /** Overrides for the declared defaults. Strings are parsed as on the command line. */
   readonly constants?: string extends Names['constant']
     ? Readonly<Record<string, unknown>>
-    : { readonly [Name in C]?: Name extends KnownName<Name, Names['constant']> ? unknown : `unknown constant ${Name}` }
+    : { readonly [Name in C]?: ConstantOverride<Name, Names['constant']> }
   /** The known bugs to enable. */
   readonly bugs?: readonly KnownName<B, Names['bug']>[]
   /** The names of the properties to check. Defaults to all. */

@@ -48,19 +48,6 @@ it('teardown runs after every interleaving, and can call a wrapped dependency', 
   expect([failed, opened > 1, closed]).toEqual([true, true, opened])
 })
 
-it('a chain that schedule has made asynchronous fails with a remedy that works', async () => {
-  const db = { collection: () => ({ get: async () => null }) }
-  const reads = (wrap: (schedule: ClientSchedule) => typeof db) =>
-    linearizable(register, {
-      commands: { read: nothing },
-      system: (schedule) => ({ read: () => wrap(schedule).collection().get() }),
-    })
-  const broken = await fc.check(reads((schedule) => schedule(db) as unknown as typeof db))
-  expect(String(broken.errorInstance)).toContain('use schedule({ db }).db')
-  const repaired = reads((schedule) => schedule({ db }).db)
-  await fc.assert(repaired, { numRuns: 3 })
-})
-
 it('tried counts programs, exhausted programs and interleavings', async () => {
   const short = linearizable(mutex, { commands, system: createLock(true), errors: () => 'fail', clients: 2, operations: 1 })
   await fc.assert(short, { numRuns: 5 })

@@ -2,9 +2,10 @@
  * Maelstrom's broadcast workload. Like Maelstrom's checker, it treats the messages of all nodes as one grow-only set: a message may reach
  * a node late, but the last read must contain it.
  */
+import { requireOptions } from '../../../core/history-options.ts'
 import { isRecord, type Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
-import { judgeSet, type SetOptions } from './set.ts'
+import { judgeSet, type SetOptions, setOptionNames } from './set.ts'
 import type { WorkloadDecision } from './workload.ts'
 
 /** These operations configure the nodes and carry no messages. */
@@ -19,6 +20,7 @@ const setupOperations: ReadonlySet<string> = new Set(['topology', 'init'])
  * const { verdict, counts } = judgeBroadcast(events)
  */
 export function judgeBroadcast(history: Iterable<HistoryEvent<Value>>, options: SetOptions = {}): WorkloadDecision {
+  requireOptions('judgeBroadcast', options, setOptionNames)
   const events = [...history]
     .filter(({ f }) => !setupOperations.has(f))
     .map(({ key: _, ...event }) => {
