@@ -291,7 +291,7 @@ describe('--resume after a change to the model', () => {
     await start(['check', 'endings.mjs', '--disk', 'endings'], folder)
     writeFiles({ 'endings.mjs': source.replaceAll('\n', '\r\n') })
     const { status, stdout } = await start(['check', 'endings.mjs', '--resume', 'endings'], folder)
-    expect([status, stdout]).toEqual([0, expect.stringContaining('resuming after 10 levels and 9 states')])
+    expect([status, stdout]).toEqual([0, expect.stringContaining('resuming after 8 steps and 9 states')])
   })
 })
 

@@ -14,7 +14,7 @@ import { statesMax } from '../../checker/store/fingerprint-index.ts'
 import { memoryLimit } from '../../checker/strategies/limits.ts'
 import { pick } from '../../core/collections.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
-import { formatCount, plural } from '../../core/text/quantities.ts'
+import { formatCount, formatSteps, plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import { sourceFilesOf } from '../loading/import-graph.ts'
 import type { LoadedModel } from '../loading/load-model.ts'
@@ -256,7 +256,9 @@ function tryWrite<T>({ path, reject }: Location, action: () => T): T {
 
 function describeProgress({ levels }: Checkpoint): string {
   const states = levels.reduce((sum, count) => sum + count, 0)
-  return `resuming after ${plural(levels.length, 'level')} and ${plural(states, 'state')}`
+  // The last level of a finished search is empty.
+  const depth = levels.filter((count) => count > 0).length
+  return `resuming after ${formatSteps(depth)} and ${plural(states, 'state')}`
 }
 
 /**
