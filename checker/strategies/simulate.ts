@@ -18,7 +18,7 @@ import type { Limit, Progress } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
 import type { SearchProvenance } from '../search/traces.ts'
 import { HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
-import { type SimulatedPath, type SimulatedStep, Walker } from './walker.ts'
+import { type SimulatedPath, type SimulatedStep, PathWalker } from './walker.ts'
 import { batchSize, isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
 export function simulate(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
@@ -33,7 +33,7 @@ class Simulator {
   readonly #timer: ProgressTimer = new ProgressTimer()
   readonly #lassos: Trace[] = []
   #random: Random = seeded(0)
-  #walker: Walker | null = null
+  #walker: PathWalker | null = null
   /** The IDs of the initial states in the walker's sample. */
   #sampledInitial: Set<number> = new Set()
   #heap: HeapWatch
@@ -108,7 +108,7 @@ class Simulator {
 
   *#runNextWalk(): Generator<Progress, void, void> {
     if (this.#walks % batchSize.walks === 0) this.#random = seedBatch(this.#options.seed, this.#walks / batchSize.walks)
-    this.#walker ??= new Walker(this.#search)
+    this.#walker ??= new PathWalker(this.#search)
     const walker = this.#walker
     const path: SimulatedPath = { initial: this.#random(this.#search.initial.length), steps: [] }
     try {
@@ -131,7 +131,7 @@ class Simulator {
     releaseModelValues(this.#search)
   }
 
-  *#walk(walker: Walker, path: SimulatedPath): Generator<Progress, void, void> {
+  *#walk(walker: PathWalker, path: SimulatedPath): Generator<Progress, void, void> {
     const totals = this.#search.space
     const { space, done } = walker.search
     let state: Int32Array = Int32Array.from(this.#search.initial.at(path.initial))
@@ -168,7 +168,7 @@ class Simulator {
    * Appends a step to the path, and returns the step properties that it violates. Returns `null` and leaves the path unchanged if the step
    * leaves the boundary, unless it violates a property that also applies to such steps.
    */
-  #tryStep(walker: Walker, path: SimulatedPath, before: Int32Array, step: SimulatedStep): readonly StepFailure[] | null {
+  #tryStep(walker: PathWalker, path: SimulatedPath, before: Int32Array, step: SimulatedStep): readonly StepFailure[] | null {
     const totals = this.#search.space
     const { action, after } = step
     // Append first, so that the trace of an error in the boundary or in a step property includes the step.
@@ -191,7 +191,7 @@ class Simulator {
   }
 
   /** Counts and checks the last state of the path, and returns whether the walk ends there. */
-  #arrive(walker: Walker, path: SimulatedPath, state: Int32Array, failures: readonly StepFailure[]): boolean {
+  #arrive(walker: PathWalker, path: SimulatedPath, state: Int32Array, failures: readonly StepFailure[]): boolean {
     const { space, judge, findings } = walker.search
     this.#generated++
     this.#deepest = Math.max(this.#deepest, path.steps.length + 1)
@@ -210,13 +210,13 @@ class Simulator {
   }
 
   /** Records a finding. Its state is copied to the search, where equal states have equal IDs whichever walker found them. */
-  #report(walker: Walker, path: SimulatedPath, state: Int32Array, found: Omit<SearchFinding, 'depth' | 'place'>): void {
+  #report(walker: PathWalker, path: SimulatedPath, state: Int32Array, found: Omit<SearchFinding, 'depth' | 'place'>): void {
     const { space, findings } = this.#search
     const id = space.addUnchecked(space.machine.encode(walker.machine.record(state)))
     findings.add({ ...found, depth: path.steps.length + 1, place: { state: id, walk: walker.record(path) } })
   }
 
-  *#findLassos(walker: Walker): Generator<Progress, void, void> {
+  *#findLassos(walker: PathWalker): Generator<Progress, void, void> {
     const sample = { initial: this.#sampledInitial, depth: this.#deepest, how: this.#provenance }
     const { limit, lassos } = yield* findSampledLassos(walker.search, sample)
     this.#lassos.push(...lassos.filter((lasso) => this.#lassos.every(({ property }) => property !== lasso.property)))

@@ -34,7 +34,7 @@ export interface SimulatedPath {
   readonly steps: SimulatedStep[]
 }
 
-export class Walker {
+export class PathWalker {
   /** A copy of the original search that evaluates the model on this walker's machine. It shares the limits and the findings. */
   readonly search: Search
   readonly machine: Machine
