@@ -10,7 +10,7 @@
  * const system = (schedule) => new Counter(schedule(new MemoryStore()))
  * await fc.assert(linearizable(counter, { commands: { increment: fc.constant(null), read: fc.constant(null) }, system }))
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
 import { byDelays, type Choose, createRoundRobinStrategy } from '../histories/concurrent/delay-bounding.ts'
@@ -32,7 +32,7 @@ import {
 } from '../histories/verdicts/consistency.ts'
 import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
 import { formatSchedule } from '../races/format-schedule.ts'
-import { PathArbitrary } from '../traces/fast-check-paths.ts'
+import { PathArbitrary, type ShrunkValues, toShrunkValues } from '../traces/fast-check-paths.ts'
 
 export type { Schedule, Scheduled } from '../histories/concurrent/dependency-wrapper.ts'
 export {
@@ -128,7 +128,7 @@ export interface Tried {
 }
 
 /** A fast-check property that reports its coverage. A pass applies only to the interleavings that were tried. */
-export type ConcurrentProperty = fc.IAsyncPropertyWithHooks<[ConcurrentProgram]> & { readonly tried: Tried }
+export type ConcurrentProperty = ReturnType<typeof fc.asyncProperty<[ConcurrentProgram]>> & { readonly tried: Tried }
 
 /** The default budget per program. The step limit keeps the test's duration roughly independent of the system. */
 const [interleavingsMax, stepsMax] = [100, 300]
@@ -327,9 +327,9 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
     return false
   }
 
-  override shrink(_value: ConcurrentProgram, drafts: unknown): fc.Stream<fc.Value<ConcurrentProgram>> {
+  override shrink(_value: ConcurrentProgram, drafts: unknown): ShrunkValues<ConcurrentProgram> {
     const clients = drafts as readonly (readonly GeneratedCall[])[]
-    return fc.stream(this.#shrinkCandidates(clients)).map((shrunk) => this.#valueOf(shrunk))
+    return toShrunkValues(this.#shrinkCandidates(clients), (shrunk) => this.#valueOf(shrunk))
   }
 
   *#shrinkCandidates(clients: readonly (readonly GeneratedCall[])[]): Generator<readonly (readonly GeneratedCall[])[], void, undefined> {
@@ -337,7 +337,7 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
     for (const [i, calls] of clients.entries())
       for (const [j, draft] of calls.entries()) {
         for (let key = 0; key < draft.key; key++) yield replaceCall(clients, i, j, { ...draft, key })
-        const inputs = this.#commands[draft.rank]?.[1].shrink(draft.input.value, draft.input.context) ?? fc.Stream.nil<fc.Value<Value>>()
+        const inputs = this.#commands[draft.rank]?.[1].shrink(draft.input.value, draft.input.context) ?? []
         for (const input of inputs) yield replaceCall(clients, i, j, { ...draft, input })
       }
     const greatest = Math.max(...clients.flat().map(({ key }) => key))

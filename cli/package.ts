@@ -36,13 +36,15 @@ export function packageVersion(): string {
 export function packageBuild(): string {
   if (import.meta.url.endsWith('.ts')) return `${packageVersion()} from sources`
   const folder = packageFolder()
+  // The bundle is always built from scratch, and its files do not correspond to sources.
+  const isBundled = !existsSync(join(folder, 'dist/cli/package.js.map'))
   const hash = createHash('sha256')
   for (const layer of sourceFolders) {
     const built = join(folder, 'dist', layer)
     // Skip stale build output whose source no longer exists.
-    const sources = new Set(filesIn(join(folder, layer)))
+    const sources = isBundled ? null : new Set(filesIn(join(folder, layer)))
     for (const file of filesIn(built))
-      if (file.endsWith('.js') && sources.has(file.replace(/js$/, 'ts'))) hash.update(readFileSync(join(built, file)))
+      if (file.endsWith('.js') && (sources?.has(file.replace(/js$/, 'ts')) ?? true)) hash.update(readFileSync(join(built, file)))
   }
   return `${packageVersion()} ${hash.digest('hex').slice(0, 12)}`
 }

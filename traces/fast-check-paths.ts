@@ -2,10 +2,23 @@
  * A fast-check arbitrary for paths through a model. Each step picks an enabled action uniformly, then one of that action's transitions.
  * Paths shrink by removing steps.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Simulation, UserError } from '../checker/index.ts'
 import { groupBy } from '../core/collections.ts'
 import { continuations, initialPaths, pathPrefix, type StatePath, shrinkPath } from './fuzz/path.ts'
+
+/** The result of `shrink`: a `Stream` in fast-check 4, and a native iterator in fast-check 5. */
+export type ShrunkValues<T> = ReturnType<fc.Arbitrary<T>['shrink']>
+
+/** Lazily converts candidates to the result of `shrink` in the installed version of fast-check. */
+export function toShrunkValues<C, T>(candidates: Iterable<C>, toValue: (candidate: C) => fc.Value<T>): ShrunkValues<T> {
+  function* convert(): Generator<fc.Value<T>, void, undefined> {
+    for (const candidate of candidates) yield toValue(candidate)
+  }
+  // Bundlers reject a direct reference to an export that is missing.
+  const stream = 'stream' in fc ? (Reflect.get(fc, 'stream') as (values: unknown) => unknown) : null
+  return (stream === null ? convert() : stream(convert())) as ShrunkValues<T>
+}
 
 export interface PathOptions {
   /** The maximum number of steps. */
@@ -45,8 +58,8 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
     return false
   }
 
-  override shrink(path: StatePath): fc.Stream<fc.Value<StatePath>> {
-    return fc.stream(this.#shrinkCandidates(path)).map((candidate) => new fc.Value(candidate, undefined))
+  override shrink(path: StatePath): ShrunkValues<StatePath> {
+    return toShrunkValues(this.#shrinkCandidates(path), (candidate) => new fc.Value(candidate, undefined))
   }
 
   *#shrinkCandidates(path: StatePath): Generator<StatePath, void, undefined> {

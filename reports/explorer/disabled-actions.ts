@@ -94,6 +94,6 @@ function sourceOf(f: (...given: never[]) => unknown): string | null {
 /** Removes the last line's indentation from every line but the first, which has none. */
 function withoutIndent(text: string): string {
   const lines = text.split('\n')
-  const indent = /^ */.exec(lines.at(-1) ?? '')?.[0].length ?? 0
-  return lines.map((line, i) => (i === 0 ? line : line.slice(Math.min(indent, /^ */.exec(line)?.[0].length ?? 0)))).join('\n')
+  const indent = /^[ \t]*/.exec(lines.at(-1) ?? '')?.[0].length ?? 0
+  return lines.map((line, i) => (i === 0 ? line : line.slice(Math.min(indent, /^[ \t]*/.exec(line)?.[0].length ?? 0)))).join('\n')
 }

@@ -79,6 +79,7 @@ export class DriverProcess {
    * Validates a value that the driver sent.
    * @param what the value's name in the error, such as `reply`
    * @throws UserError `bad-driver` naming the first invalid field
+   * @internal
    */
   parse<T>(schema: z.ZodType<T>, value: Json, what: string): T {
     const { data, error } = schema.safeParse(value)

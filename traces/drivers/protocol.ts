@@ -64,6 +64,7 @@ function optionalList<T>(element: z.ZodType<T>): z.ZodType<T[]> {
 }
 
 // The objects are strict, because ignoring a misspelt field such as `send` would make every property hold.
+/** @internal */
 export const greetingSchema: z.ZodType<NodeGreeting> = z.strictObject({
   driver: z.literal(1, 'expected 1, the only protocol version that this version of Counterpoint supports'),
   name: z.string().min(1),
@@ -72,6 +73,7 @@ export const greetingSchema: z.ZodType<NodeGreeting> = z.strictObject({
   quiet: z.boolean().exactOptional(),
 })
 
+/** @internal */
 export const replySchema: z.ZodType<NodeReply> = z.strictObject({
   state: z.record(z.string(), json),
   sent: optionalList(z.strictObject({ to: z.int().nonnegative(), message: z.object({ kind: z.string() }).catchall(json) })),
@@ -81,6 +83,7 @@ export const replySchema: z.ZodType<NodeReply> = z.strictObject({
 })
 
 // A stack trace becomes one line, like every other violation message.
+/** @internal */
 export const failureSchema: z.ZodType<NodeFailure> = z.object({
   failed: z.string().transform((text) => clip(text.trim().replace(/\s*\n\s*/g, ' | '), 600)),
 })

@@ -44,12 +44,14 @@ const mappingSchema = z.strictObject({
   args: emptyIfNull(z.array(z.int().nonnegative()), []).exactOptional(),
 })
 
+/** @internal */
 export const implementationGreetingSchema: z.ZodType<ImplementationGreeting> = z.strictObject({
   implementation: z.literal(1, 'expected 1, the only protocol version that this version of Counterpoint supports'),
   name: z.string().min(1),
   actions: emptyIfNull(z.record(z.string(), mappingSchema.nullable()), {}).default({}),
 })
 
+/** @internal */
 export const implementationReplySchema: z.ZodType<ImplementationReply> = z
   .strictObject({
     // Values come from JSON.parse, so they need no further validation.

@@ -1,0 +1,180 @@
+/**
+ * Replaces the compiler's output in dist/ with the published form of the package:
+ *
+ * - dist/: ES modules, merged into chunks so that a command loads few files.
+ * - dist/cjs/: the library as CommonJS, for Jest and other loaders that cannot `require` an ES module. Node itself always loads the ES
+ *   modules, through the `module-sync` condition, so a process has one copy of every class.
+ * - The declarations that the entry points refer to. They exist once, in dist/cjs/, so that both module systems see the same types.
+ *
+ * Usage: npm run build:package
+ */
+import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
+import { type Plugin, type PluginContext, rolldown } from 'rolldown'
+import { getOrMake } from '../core/get-or-make.ts'
+
+interface Manifest {
+  readonly exports: Readonly<Record<string, string | { readonly default: string; readonly require?: unknown }>>
+  readonly dependencies: Readonly<Record<string, string>>
+  readonly peerDependencies: Readonly<Record<string, string>>
+}
+
+/** File contents by path, relative to dist/. */
+type OutputFiles = Map<string, string>
+
+const root = resolve(import.meta.dirname, '..')
+const dist = join(root, 'dist')
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
+const targets = Object.values(manifest.exports).filter((target) => typeof target !== 'string')
+const toModuleName = (target: { readonly default: string }): string => target.default.replace(/^\.\/dist\/|\.js$/g, '')
+const esmEntries = targets.map(toModuleName)
+const cjsEntries = targets.filter((target) => target.require !== undefined).map(toModuleName)
+/** The modules that are loaded by path: the binary, the module hooks and the worker thread. */
+const programs = ['cli/main', 'cli/loading/model-hooks', 'cli/jobs/thread']
+const page = 'reports/html/page'
+const zodChunk = 'core/zod'
+
+if (!existsSync(join(dist, 'cli/main.js.map'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
+
+const files: OutputFiles = new Map([
+  ...(await bundle('esm', [...esmEntries, ...programs], '')),
+  ...(await bundle('cjs', cjsEntries, 'cjs/')),
+  ...collectDeclarations(),
+  ['cjs/package.json', '{ "type": "commonjs" }\n'],
+  ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readFileSync(join(dist, page, name), 'utf8')] as const),
+])
+rmSync(dist, { recursive: true })
+for (const [path, text] of files) {
+  mkdirSync(dirname(join(dist, path)), { recursive: true })
+  writeFileSync(join(dist, path), text)
+}
+cpSync(join(dist, page), join(dist, 'cjs', page), { recursive: true })
+chmodSync(join(dist, 'cli/main.js'), 0o755)
+
+async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix: string): Promise<OutputFiles> {
+  let chunkOf = new Map<string, string>()
+  const build = await rolldown({
+    input: Object.fromEntries(entries.map((name) => [name, join(dist, `${name}.js`)])),
+    platform: 'node',
+    tsconfig: false,
+    // We use a small part of zod, which takes 8 MB when installed.
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !id.startsWith('\0') && id !== 'zod',
+    // The explorer shows the source text of the bundled models.
+    optimization: { inlineConst: false },
+    plugins: [
+      preserveModuleUrls(),
+      {
+        name: 'plan-chunks',
+        // Importing an entry point must have the same effects as it has without bundling.
+        transform: (_code, id) => (isOwn(id) ? { moduleSideEffects: true } : null),
+        buildEnd(): void {
+          chunkOf = planChunks(this)
+        },
+      },
+    ],
+  })
+  const { output } = await build.generate({
+    format,
+    minify: false,
+    comments: { jsdoc: false },
+    // Jest supports `import()` only with an experimental flag.
+    dynamicImportInCjs: false,
+    minifyInternalExports: false,
+    codeSplitting: { includeDependenciesRecursively: false, groups: [{ name: (id) => (isOwn(id) ? chunkOf.get(id) : nameLibrary(id)) }] },
+    chunkFileNames: ({ facadeModuleId: id }) => (id && isOwn(id) && !chunkOf.has(id) ? toDistPath(id) : '[name].js'),
+    banner: ({ name }) => (name === zodChunk ? `/*! zod\n${readFileSync(join(root, 'node_modules/zod/LICENSE'), 'utf8')}*/` : ''),
+  })
+  await build.close()
+  return new Map(output.flatMap((file) => (file.type === 'chunk' ? [[prefix + file.fileName, file.code] as const] : [])))
+}
+
+function nameLibrary(id: string): string {
+  return id.startsWith('\0') ? 'core/bundler-runtime' : zodChunk
+}
+
+/**
+ * Returns the chunk of every module that is not a root, that is, an entry point or the target of an `import()`.
+ *
+ * Modules share a chunk if the same roots load them, so nothing is loaded needlessly, and if they are in the same area, because stack
+ * frames are attributed by folder. The areas of one layer may import each other, so a chunk's modules must also have the same number of
+ * such crossings below them. Together with the layer table, this keeps the imports between chunks free of cycles.
+ */
+function planChunks(context: PluginContext): Map<string, string> {
+  const ids = [...context.getModuleIds()].filter(isOwn).sort()
+  const importsOf = (id: string): string[] => context.getModuleInfo(id)?.importedIds.filter(isOwn) ?? []
+  const roots = ids.filter((id) => context.getModuleInfo(id)?.isEntry || context.getModuleInfo(id)?.dynamicImporters.length)
+  const loaders = new Map<string, number[]>()
+  for (const [index, start] of roots.entries()) {
+    const reached = new Set([start])
+    // Iterating a set also visits the elements that are added meanwhile.
+    for (const id of reached) for (const next of importsOf(id)) reached.add(next)
+    for (const id of reached) getOrMake(loaders, id, () => []).push(index)
+  }
+  const crossings = new Map<string, number>()
+  const countCrossings = (id: string): number =>
+    getOrMake(crossings, id, () => {
+      const inLayer = importsOf(id).filter((next) => layerOf(next) === layerOf(id))
+      return Math.max(0, ...inLayer.map((next) => countCrossings(next) + Number(areaOf(next) !== areaOf(id))))
+    })
+  const names = new Map<string, string>()
+  const nameChunk = (id: string): string =>
+    getOrMake(names, `${areaOf(id)} ${countCrossings(id)} ${loaders.get(id)}`, () => `${areaOf(id)}/chunk-${names.size}`)
+  return new Map(ids.filter((id) => !roots.includes(id)).map((id) => [id, nameChunk(id)]))
+}
+
+function layerOf(id: string): string {
+  return toDistPath(id).replace(/\/.*/, '')
+}
+
+/** Keep the nested folders in step with `internalFolders` in checker/language/source-location.ts. */
+function areaOf(id: string): string {
+  return ['reports/explorer', 'traces/fuzz'].find((folder) => toDistPath(id).startsWith(`${folder}/`)) ?? layerOf(id)
+}
+
+/** Keeps the value of `import.meta.url` in a module that moves to a chunk, because modules locate files relative to it. */
+function preserveModuleUrls(): Plugin {
+  return {
+    name: 'preserve-module-urls',
+    transform: (code, id) => (isOwn(id) ? code.replaceAll('import.meta.url', `__moduleUrl(${JSON.stringify(toDistPath(id))})`) : null),
+    renderChunk: (code, { fileName }, { format }) => {
+      const base = format === 'cjs' ? 'require("node:url").pathToFileURL(__filename)' : 'import.meta.url'
+      const locate = (path: string): string => `new URL("./${posix.relative(posix.dirname(fileName), path)}", ${base}).href`
+      return code.replace(/__moduleUrl\("(.*?)"\)/g, (_, path: string) => locate(path))
+    },
+  }
+}
+
+function collectDeclarations(): OutputFiles {
+  const specifiers = /(?<=^(?:import|export)\b.* from ['"]|^import ['"]|\bimport\(['"])[^'"]+/gm
+  const read = (name: string): string => readFileSync(join(dist, `${name}.d.ts`), 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, '')
+  const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier).replace(/\.[jt]s$/, '')
+  const locateShared = (from: string, name: string): string => `${posix.relative(posix.dirname(from), `cjs/${name}`)}.js`
+  const declarations: OutputFiles = new Map()
+  const reached = new Set(esmEntries)
+  for (const name of reached) {
+    const text = read(name)
+    const imports = text.match(specifiers) ?? []
+    for (const specifier of imports) {
+      if (specifier.startsWith('.')) reached.add(resolveImport(name, specifier))
+      else if (!specifier.startsWith('node:') && !(specifier in { ...manifest.dependencies, ...manifest.peerDependencies }))
+        throw new Error(`${name}.ts: its declarations import ${specifier}, which users do not have; mark those that use it @internal`)
+    }
+    const isEntry = esmEntries.includes(name)
+    if (!isEntry || cjsEntries.includes(name)) declarations.set(`cjs/${name}.d.ts`, text)
+    if (!isEntry) continue
+    // A peer has separate types for each module system, so an entry point that imports one needs a copy of its own.
+    const redirect = (specifier: string): string =>
+      specifier.startsWith('.') ? locateShared(name, resolveImport(name, specifier)) : specifier
+    const importsPeer = imports.some((specifier) => specifier in manifest.peerDependencies)
+    declarations.set(`${name}.d.ts`, importsPeer ? text.replace(specifiers, redirect) : `export * from '${locateShared(name, name)}'\n`)
+  }
+  return declarations
+}
+
+function isOwn(id: string): boolean {
+  return id.startsWith(dist + sep)
+}
+
+function toDistPath(id: string): string {
+  return relative(dist, id).replaceAll(sep, '/')
+}
