@@ -32,7 +32,9 @@ const cjsEntries = targets.filter((target) => target.require !== undefined).map(
 /** The modules that are loaded by path: the binary, the module hooks and the worker thread. */
 const programs = ['cli/main', 'cli/loading/model-hooks', 'cli/jobs/thread']
 const page = 'reports/html/page'
-const zodChunk = 'core/zod'
+const zodFolder = join('node_modules', 'zod', sep)
+/** csv-parse is required on demand. Its package holds several builds, of which we need this one, which has no imports. */
+const csvParser = formatLicence('csv-parse') + readFileSync(join(root, 'node_modules/csv-parse/dist/cjs/sync.cjs'), 'utf8')
 
 if (!existsSync(join(dist, 'cli/main.js.map'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
 
@@ -40,6 +42,8 @@ const files: OutputFiles = new Map([
   ...(await bundle('esm', [...esmEntries, ...programs], '')),
   ...(await bundle('cjs', cjsEntries, 'cjs/')),
   ...collectDeclarations(),
+  ['histories/formats/csv-parse.cjs', csvParser],
+  ['cjs/histories/formats/csv-parse.cjs', csvParser],
   ['cjs/package.json', '{ "type": "commonjs" }\n'],
   ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readFileSync(join(dist, page, name), 'utf8')] as const),
 ])
@@ -49,6 +53,7 @@ for (const [path, text] of files) {
   writeFileSync(join(dist, path), text)
 }
 cpSync(join(dist, page), join(dist, 'cjs', page), { recursive: true })
+cpSync(join(root, 'maelstrom/virtual-clock.cjs'), join(dist, 'cjs/maelstrom/virtual-clock.cjs'))
 chmodSync(join(dist, 'cli/main.js'), 0o755)
 
 async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix: string): Promise<OutputFiles> {
@@ -57,12 +62,14 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     input: Object.fromEntries(entries.map((name) => [name, join(dist, `${name}.js`)])),
     platform: 'node',
     tsconfig: false,
+    preserveEntrySignatures: 'allow-extension',
     // We use a small part of zod, which takes 8 MB when installed.
     external: (id) => !id.startsWith('.') && !isAbsolute(id) && !id.startsWith('\0') && id !== 'zod',
     // The explorer shows the source text of the bundled models.
     optimization: { inlineConst: false },
     plugins: [
       preserveModuleUrls(),
+      { name: 'locate-csv-parser', renderChunk: (code) => code.replace('("csv-parse/sync")', '("./csv-parse.cjs")') },
       {
         name: 'plan-chunks',
         // Importing an entry point must have the same effects as it has without bundling.
@@ -80,16 +87,20 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     // Jest supports `import()` only with an experimental flag.
     dynamicImportInCjs: false,
     minifyInternalExports: false,
-    codeSplitting: { includeDependenciesRecursively: false, groups: [{ name: (id) => (isOwn(id) ? chunkOf.get(id) : nameLibrary(id)) }] },
-    chunkFileNames: ({ facadeModuleId: id }) => (id && isOwn(id) && !chunkOf.has(id) ? toDistPath(id) : '[name].js'),
-    banner: ({ name }) => (name === zodChunk ? `/*! zod\n${readFileSync(join(root, 'node_modules/zod/LICENSE'), 'utf8')}*/` : ''),
+    codeSplitting: {
+      includeDependenciesRecursively: false,
+      groups: [{ debugName: 'planned', name: (id) => (isOwn(id) ? chunkOf.get(id) : id.includes(zodFolder) ? 'zod' : null) }],
+    },
+    // A chunk without modules of ours holds a library or only re-exports.
+    chunkFileNames: ({ moduleIds }) => `${moduleIds.filter(isOwn).map(areaOf)[0] ?? 'core'}/[name].chunk.js`,
+    banner: ({ name }) => (name === 'zod' ? formatLicence('zod') : ''),
   })
   await build.close()
   return new Map(output.flatMap((file) => (file.type === 'chunk' ? [[prefix + file.fileName, file.code] as const] : [])))
 }
 
-function nameLibrary(id: string): string {
-  return id.startsWith('\0') ? 'core/bundler-runtime' : zodChunk
+function formatLicence(name: string): string {
+  return `/*! ${name}\n${readFileSync(join(root, 'node_modules', name, 'LICENSE'), 'utf8')}*/\n`
 }
 
 /**
@@ -118,7 +129,7 @@ function planChunks(context: PluginContext): Map<string, string> {
     })
   const names = new Map<string, string>()
   const nameChunk = (id: string): string =>
-    getOrMake(names, `${areaOf(id)} ${countCrossings(id)} ${loaders.get(id)}`, () => `${areaOf(id)}/chunk-${names.size}`)
+    getOrMake(names, `${areaOf(id)} ${countCrossings(id)} ${loaders.get(id)}`, () => `shared-${names.size}`)
   return new Map(ids.filter((id) => !roots.includes(id)).map((id) => [id, nameChunk(id)]))
 }
 

@@ -1,13 +1,14 @@
 /**
  * Installs the package from its tarball into an empty project outside this repository, and tests it as a user would: the binary, the
- * library from JavaScript, the type declarations, a custom model and the examples. Deletes its temporary files.
+ * library from JavaScript, the type declarations, a custom model and the examples. Further projects test CommonJS, Jest,
+ * node:test, pnpm and fast-check 5. Deletes its temporary files.
  *
  * Usage: tsx .ci/tarball-check.ts [FILE.tgz]. Without an argument it runs `npm pack` first.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
 
 const root = resolve(import.meta.dirname, '..')
@@ -38,14 +39,10 @@ step('the package installs from its tarball without warnings about it', () => {
   cpSync(join(installed, 'examples'), join(project, 'examples'), { recursive: true })
 })
 
-step('the package contains only the build, sources, manual, examples and licence', () => {
+step('the package contains only the build, manual, examples and licence', () => {
   const files = listFiles(installed)
-  const unexpected = files.filter(
-    (file) =>
-      !/^(?:dist|core|io|checker|properties|models|tla|traces|races|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(
-        file,
-      ),
-  )
+  const expected = /^(?:dist|docs|examples)\/|^(?:LICENSE|README\.md|package\.json|maelstrom\/virtual-clock\.cjs)$/
+  const unexpected = files.filter((file) => !expected.test(file) || file.endsWith('.map'))
   expectNone('unexpected files', [
     ...unexpected,
     ...files.filter((file) => /\.test\.|\/testing\/|\/fixtures\//.test(file) && !file.startsWith('examples/')),
@@ -62,25 +59,15 @@ step('the package contains only the build, sources, manual, examples and licence
       'dist/reports/html/page/page.js',
     ].filter((file) => !files.includes(file)),
   )
-  const sources = files.filter((file) => file.endsWith('.ts') && !/^(dist|examples)\//.test(file))
-  // The report page ships as a bundle, without its sources.
-  const built = files.filter((file) => /^dist\/.*\.js$/.test(file) && !file.startsWith('dist/reports/html/page/'))
-  expectNone(
-    'sources that were not built',
-    sources.filter((file) => !built.includes(`dist/${file.replace(/\.ts$/, '.js')}`)),
-  )
-  expectNone(
-    'build outputs without a source',
-    built.filter((file) => !sources.includes(file.replace(/^dist\/(.*)\.js$/, '$1.ts'))),
-  )
-  expectNone(
-    'source maps with missing sources',
-    files.filter((file) => file.endsWith('.map')).filter((file) => !hasAllSources(join(installed, file))),
-  )
   expectNone(
     'binaries without execute permission',
     process.platform !== 'win32' && !(statSync(join(installed, 'dist/cli/main.js')).mode & 0o100) ? ['dist/cli/main.js'] : [],
   )
+})
+
+step('the installation takes at most 60 MiB', () => {
+  const mebibytes = measureDiskUsage(join(project, 'node_modules')) / 2 ** 20
+  if (mebibytes > 60) throw new Error(`it takes ${mebibytes.toFixed(1)} MiB`)
 })
 
 step('the binary prints its version', () => {
@@ -112,6 +99,14 @@ step('the binary checks a user model in a CommonJS project', () => {
 
 step('the binary verifies a recorded history', () => counterpoint(['verify', 'examples/stale-read.edn'], 1))
 
+step('the binary reads CSV, runs jobs in threads, and writes a page', () => {
+  writeFileSync(join(project, 'history.csv'), 'client,op,value,start,end\n0,write,1,1,2\n1,read,1,3,4\n')
+  counterpoint(['verify', 'history.csv', '--model', 'register'])
+  counterpoint(['check', 'my-model.ts', '--sweep', 'clients=1,2'])
+  counterpoint(['check', 'my-model.ts', '--bug', 'no-test', '--html', 'report.html'], 1)
+  expectEqual('the page has its script', readFileSync(join(project, 'report.html'), 'utf8').includes('<script'), true)
+})
+
 step('the binary works when installed globally', () => {
   const [prefix, elsewhere] = [join(work, 'global'), join(work, 'elsewhere')]
   run('npm', ['install', '--global', '--prefix', prefix, '--no-audit', '--no-fund', '--prefer-offline', tarball])
@@ -133,6 +128,44 @@ for (const unchecked of ['true', 'false']) {
     tsc([...compile, ...nodeTypes]),
   )
 }
+
+const cache = 'examples/fast-check-oracle/cache.ts'
+const install = ['install', '--no-audit', '--no-fund', '--prefer-offline']
+const commonJs = createProject('commonjs', { jest: { preset: 'ts-jest', testMatch: ['**/*.test.ts'] } }, ['my-model.ts', cache])
+const runTool = (name: string, args: readonly string[], cwd: string): string => run(join(commonJs, 'node_modules/.bin', name), args, 0, cwd)
+
+step('the package installs in a CommonJS project', () => {
+  const tools = ['jest@30', 'ts-jest@29', 'typescript@5.9', '@types/jest@30', '@types/node@20', 'fast-check@4', 'pnpm@10']
+  run('npm', [...install, tarball, ...tools], 0, commonJs)
+  const compilerOptions = { strict: true, esModuleInterop: true, target: 'es2022', module: 'commonjs', types: ['jest', 'node'] }
+  writeFileSync(join(commonJs, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
+})
+
+for (const module of ['commonjs', 'node16'])
+  step(`the types compile with "module": "${module}"`, () => runTool('tsc', ['--noEmit', '--module', module], commonJs))
+
+step('the library works in Jest with ts-jest', () =>
+  runTool('jest', ['--runInBand', '--testTimeout=250000', '--cacheDirectory', join(work, 'jest')], commonJs),
+)
+
+step('the library works in node:test with require', () => run(process.execPath, ['--test', 'require.test.cjs'], 0, commonJs))
+
+const pnpm = createProject('pnpm', { type: 'module' }, [cache, 'examples/model-based-testing'])
+
+step('npm accepts the package beside fast-check 5', () => run('npm', [...install, '--dry-run', tarball, 'fast-check@5'], 0, pnpm))
+
+step('the binary and the library work with pnpm and fast-check 5', () => {
+  runTool('pnpm', ['add', '--store-dir', join(work, 'store'), tarball, 'fast-check@5', '@types/node@20', 'core-js@3'], pnpm)
+  const compile = ['--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2022', '--lib', 'esnext', 'shrink.ts']
+  runTool('tsc', compile, pnpm)
+  // fast-check 5 needs the iterator helpers of Node 22.
+  const polyfill = 'Iterator' in globalThis ? [] : ['--require', 'core-js/actual/iterator']
+  run(process.execPath, [...polyfill, 'shrink.js'], 0, pnpm)
+  const fuzz = ['fuzz', 'model-based-testing/lease-model.ts', '--on', './model-based-testing/wrong.ts', '--seed', '1']
+  const printed = run(process.execPath, [...polyfill, 'node_modules/counterpoint/dist/cli/main.js', ...fuzz], 1, pnpm)
+  expectEqual('the walk diverges', /diverge/.test(printed), true)
+  runTool('pnpm', ['exec', 'counterpoint', 'check', 'model-based-testing/lease-model.ts'], pnpm)
+})
 
 const peers = ['vitest', 'fast-check', 'typescript', '@types/node']
 const examples = readdirSync(join(project, 'examples'), { withFileTypes: true }).filter(
@@ -230,10 +263,20 @@ function readDevDependencies(folder: string): string[] {
   return Object.keys(devDependencies)
 }
 
-/** Returns whether every source that a source map refers to exists. */
-function hasAllSources(map: string): boolean {
-  const { sources } = JSON.parse(readFileSync(map, 'utf8')) as { sources: readonly string[] }
-  return sources.every((source) => existsSync(join(dirname(map), source)))
+/** Returns the bytes that a folder takes on a file system with 4 KiB blocks. */
+function measureDiskUsage(folder: string): number {
+  const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => !entry.isSymbolicLink())
+  const sizes = entries.map((entry) => (entry.isFile() ? statSync(join(entry.parentPath, entry.name)).size : 1))
+  return sizes.reduce((total, size) => total + Math.ceil(size / 4096) * 4096, 0)
+}
+
+/** Creates a project from the folder `name` in .ci/ and the given files of the ES module project. */
+function createProject(name: string, manifest: object, shared: readonly string[]): string {
+  const folder = join(work, name)
+  cpSync(join(root, '.ci', name), folder, { recursive: true })
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, ...manifest }))
+  for (const file of shared) cpSync(join(project, file), join(folder, basename(file)), { recursive: true })
+  return folder
 }
 
 function listFiles(folder: string): string[] {
