@@ -15,9 +15,7 @@ export function toShrunkValues<C, T>(candidates: Iterable<C>, toValue: (candidat
   function* convert(): Generator<fc.Value<T>, void, undefined> {
     for (const candidate of candidates) yield toValue(candidate)
   }
-  // Bundlers reject a direct reference to an export that is missing.
-  const stream = 'stream' in fc ? (Reflect.get(fc, 'stream') as (values: unknown) => unknown) : null
-  return (stream === null ? convert() : stream(convert())) as ShrunkValues<T>
+  return 'stream' in fc ? fc.stream(convert()) : (convert() as unknown as ShrunkValues<T>)
 }
 
 export interface PathOptions {
@@ -87,8 +85,20 @@ export async function findFailingPath(
   seed: number,
   test: (path: StatePath) => Promise<boolean>,
 ): Promise<ShrunkPath | null> {
-  const { counterexample, numShrinks } = await fc.check(fc.asyncProperty(paths, test), { seed, numRuns: 1 })
+  const { counterexample, numShrinks } = await checkProperty(fc.asyncProperty(paths, test), { seed, numRuns: 1 })
   return counterexample === null ? null : { path: counterexample[0], shrinks: numShrinks }
+}
+
+/** Runs a property and returns the details instead of throwing them. fast-check 5 has no `check`, and passes them to plugins. */
+async function checkProperty<Ts>(property: fc.IAsyncProperty<Ts>, parameters: fc.Parameters<Ts>): Promise<fc.RunDetails<Ts>> {
+  if ('check' in fc) return fc.check(property, parameters)
+  const completed: fc.RunDetails<Ts>[] = []
+  const collect = (): object => ({ onAllRunsComplete: (details: fc.RunDetails<Ts>): void => void completed.push(details) })
+  const { assert } = fc as { readonly assert: (property: unknown, parameters: object) => Promise<void> }
+  await assert(property, { ...parameters, noDefaultPlugins: true, noGlobalPlugins: true, plugins: [collect] })
+  const [details] = completed
+  if (details === undefined) throw new Error('fast-check did not report the result of a run')
+  return details
 }
 
 /** Groups paths by their last action, so that an action with many instances does not dominate the random choice. */

@@ -20,7 +20,7 @@ test('a model holds, and its known bug breaks it', () => {
 
 test('a counterexample survives being written and read', () => {
   const trace = check(lock, { bugs: ['no-test'] }).properties['exclusive']?.trace
-  expect(trace && readTrace(writeTrace(trace)).steps).toHaveLength(2)
+  expect(trace && readTrace(writeTrace(trace), 'trace.json').steps).toHaveLength(2)
 })
 
 test('a search with worker threads finds the published number of states', () => {

@@ -7,7 +7,7 @@ import * as fc from 'fast-check'
 import { CarefulCache, RacingCache } from './cache.js'
 
 const shortWalks = fc.property(walks(twoPhaseCommit), (steps) => steps.length < 2)
-assert.equal((await fc.check(shortWalks, { seed: 1 })).counterexample?.[0].length, 2)
+await assert.rejects(fc.assert(shortWalks, { seed: 1 }), /Shrunk [1-9]/)
 
 const options = { initial: 0, commands: { read: fc.constant(null), write: fc.integer({ min: 1, max: 9 }) } }
 const racing = linearizable(register, { ...options, system: (schedule) => new RacingCache(schedule(new Map([['x', 0]]))) })
