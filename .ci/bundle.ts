@@ -156,7 +156,7 @@ function preserveModuleUrls(): Plugin {
 }
 
 function collectDeclarations(): OutputFiles {
-  const specifiers = /(?<=^(?:import\b|export\b|\}).* from ['"]|^import ['"]|\bimport\(['"])[^'"]+/gm
+  const specifiers = /(?<=^(?!\s*\/?\*).* from ['"]|^import ['"]|\bimport\(['"])[^'"]+/gm
   const read = (name: string): string => readFileSync(join(dist, `${name}.d.ts`), 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, '')
   const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier).replace(/\.[jt]s$/, '')
   const locateShared = (from: string, name: string): string => `${posix.relative(posix.dirname(from), `cjs/${name}`)}.js`
