@@ -19,7 +19,7 @@ export function handleInterrupts(
   let first: number | null = null
   const interrupt = (): void => {
     progress.clear()
-    if (first !== null && now() - first > duplicateSignalMs) return io.exitNow(exitStatus.interrupted)
+    if (first !== null && now() - first > duplicateSignalMs) io.exitNow(exitStatus.interrupted)
     if (first !== null) return
     first = now()
     controller.abort()

@@ -81,7 +81,7 @@ it('finds the states of the reference interpreter if every loop is cached', () =
 })
 
 it('evaluates a constant recursive operator once for each argument', () => {
-  const formula = String.raw`LET RECURSIVE Fib(_)  Fib(n) == IF n < 2 THEN n ELSE Fib(n - 1) + Fib(n - 2) IN Fib(22 + x) > 17710`
+  const formula = 'LET RECURSIVE Fib(_)  Fib(n) == IF n < 2 THEN n ELSE Fib(n - 1) + Fib(n - 2) IN Fib(22 + x) > 17710'
   const before = iterations.count
   expect(checkEverywhere(formula).verdict).toBe('holds')
   expect(iterations.count - before).toBeLessThan(5000)

@@ -118,9 +118,21 @@ describe('simulate', () => {
       about: '',
       state: () => ({ n: cell(0) }),
       actions: (on) => ({
-        one: on.action({ then: (s) => void (s.n = -1) }),
-        none: on.action({ then: (s) => void (s.n = choose<number>([])) }),
-        many: on.action({ then: (s) => void (s.n = choose(ids(20))) }),
+        one: on.action({
+          then: (s) => {
+            s.n = -1
+          },
+        }),
+        none: on.action({
+          then: (s) => {
+            s.n = choose<number>([])
+          },
+        }),
+        many: on.action({
+          then: (s) => {
+            s.n = choose(ids(20))
+          },
+        }),
       }),
       properties: (on) => ({ small: on.always((s) => s.n < 1000) }),
     })
@@ -141,7 +153,14 @@ describe('simulate', () => {
       name: 'cycling',
       about: '',
       state: () => ({ n: cell(0) }),
-      actions: (on) => ({ turn: on.action({ fair: 'weak', then: (s) => void (s.n = (s.n + 1) % 3) }) }),
+      actions: (on) => ({
+        turn: on.action({
+          fair: 'weak',
+          then: (s) => {
+            s.n = (s.n + 1) % 3
+          },
+        }),
+      }),
       properties: (on) => ({ ends: on.eventually('n reaches 3', (s) => s.n === 3) }),
     })
     expect(simulate(cycling).violations).toMatchObject([{ property: 'ends', trace: { strategy: 'simulate', loop: 0 } }])
