@@ -24,10 +24,12 @@ const counter = defineModel({
 
 /** Builds a history of operations that do not overlap. */
 function sequence(...calls: readonly (readonly [process: number, f: string, input: Value, output: Value])[]): History {
-  return calls.flatMap(([process, f, input, output], i): History => [
-    { index: 2 * i, process, type: 'invoke', f, value: input },
-    { index: 2 * i + 1, process, type: 'ok', f, value: output },
-  ])
+  return calls.flatMap(
+    ([process, f, input, output], i): History => [
+      { index: 2 * i, process, type: 'invoke', f, value: input },
+      { index: 2 * i + 1, process, type: 'ok', f, value: output },
+    ],
+  )
 }
 
 function errorOf(action: () => void): Error {

@@ -18,7 +18,7 @@ import type { Limit, Progress } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
 import type { SearchProvenance } from '../search/traces.ts'
 import { HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
-import { type SimulatedPath, type SimulatedStep, PathWalker } from './walker.ts'
+import { PathWalker, type SimulatedPath, type SimulatedStep } from './walker.ts'
 import { batchSize, isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
 export function simulate(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {

@@ -209,7 +209,10 @@ function SelectedState({ graph, chosen, onChoose }: ChosenProperties): JSX.Eleme
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class="beside" tabIndex={0} aria-label="selected state">
       <h2>
-        State {chosen} <span class="faint">after {node?.depth} {node?.depth === 1 ? 'step' : 'steps'}</span>
+        State {chosen}{' '}
+        <span class="faint">
+          after {node?.depth} {node?.depth === 1 ? 'step' : 'steps'}
+        </span>
       </h2>
       <pre>{node?.text}</pre>
       {list('Outgoing steps', out, 'to')}
