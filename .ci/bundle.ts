@@ -137,9 +137,10 @@ function layerOf(id: string): string {
   return toDistPath(id).replace(/\/.*/, '')
 }
 
-/** Keep the nested folders in step with `internalFolders` in checker/language/source-location.ts. */
+/** The nested areas are those that checker/language/source-location.ts and races/scheduler/real-io.ts look for in stack frames. */
 function areaOf(id: string): string {
-  return ['reports/explorer', 'traces/fuzz'].find((folder) => toDistPath(id).startsWith(`${folder}/`)) ?? layerOf(id)
+  const nested = ['reports/explorer', 'traces/fuzz', 'races/scheduler/virtual-clock']
+  return nested.find((area) => toDistPath(id).startsWith(`${area}/`) || toDistPath(id) === `${area}.js`) ?? layerOf(id)
 }
 
 /** Keeps the value of `import.meta.url` in a module that moves to a chunk, because modules locate files relative to it. */
