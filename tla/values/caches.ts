@@ -32,17 +32,31 @@ const results: (CachedResult | null)[] = new Array<CachedResult | null>(2 ** res
 let resultCacheCount = 0
 let generation = cacheUsage.generation
 
+/** After `lookups` with fewer than `hits`, a cache skips the next `pause` lookups, since a miss costs as much as a small call. */
+const review = { lookups: 8192, hits: 1024, pause: 2 ** 17 }
+
 /** The results of one function, by its arguments. */
 export class ResultCache {
   readonly #seed: number = Math.imul(++resultCacheCount, 0x85ebca6b) >> 2
+  /** The lookups since the last review. Negative during a pause. */
+  #lookups = 0
+  #hits = 0
 
   get(args: readonly TlaValue[]): Operand | undefined {
+    if (++this.#lookups === review.lookups) {
+      this.#lookups = this.#hits < review.hits ? -review.pause : 0
+      this.#hits = 0
+    }
+    if (this.#lookups < 0) return undefined
     const entry = results[this.#indexOf(args)] as CachedResult | null
-    return entry?.owner === this && areSame(entry.args, args) ? entry.result : undefined
+    if (entry?.owner !== this || !areSame(entry.args, args)) return undefined
+    this.#hits++
+    return entry.result
   }
 
   /** Keeps `args`, which must not change afterwards. */
   set(args: readonly TlaValue[], result: Operand): void {
+    if (this.#lookups < 0) return
     // After an eviction, the entries must not keep their values alive.
     if (generation !== cacheUsage.generation) results.fill(null)
     generation = cacheUsage.generation

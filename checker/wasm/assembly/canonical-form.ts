@@ -21,7 +21,7 @@ export let imageCount: u32 = 0
 const IMAGE: usize = WORDS > 2 ? 16 : 8
 
 /** Whether the host verifies the successors that the boundary prunes. They are then recorded after their parent's successor lists. */
-export let recordsPruned = false
+export let recordsPruned: bool = false
 
 /**
  * In a parallel search, a candidate holds a canonical form, and the address this many bytes above it holds the successor itself and the
