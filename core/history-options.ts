@@ -53,6 +53,8 @@ export function requireOptions<T extends object>(context: string, options: T, na
   const { timeMs, memoryBytes, limits, reading } = options as LimitOptions & { readonly reading?: Reading }
   if (limits !== undefined) requireKnown(`${context}: limits`, limits, limitNames, badOption)
   if (reading !== undefined) requireKnown(`${context}: reading`, reading, readingNames, badOption)
+  // A function without `limits` has no aliases, and validates its own limits.
+  if (!Object.hasOwn(names, 'limits')) return
   const badLimit = (problem: string): HistoryError => badOption(`${context}: ${problem}`)
   requireLimit('timeMs', timeMs, { name: 'limits.seconds', value: limits?.seconds, unit: 1000 }, badLimit)
   requireLimit('memoryBytes', memoryBytes, { name: 'limits.megabytes', value: limits?.megabytes, unit: 2 ** 20 }, badLimit)
