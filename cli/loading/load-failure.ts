@@ -16,7 +16,7 @@ export function describeLoadFailure(error: unknown, path: string, displayPath: s
   if (isUserError(error)) return `${displayPath}: ${error.message}`
   if (!(error instanceof Error)) return `${displayPath}: threw ${String(error)} while loading; correct the file`
   const [message = ''] = error.message.split('\n')
-  const addressSpace = /WebAssembly.*(memory|allocate)/i.test(message) ? blameAddressSpace(displayPath) : null
+  const addressSpace = describeAllocationFailure(message, displayPath)
   if (addressSpace !== null) return addressSpace
   // The error format of esbuild, which compiles TypeScript for tsx.
   const compiler = /^(.+):(\d+):(\d+): ERROR: (.+)$/m.exec(error.message)
@@ -29,6 +29,11 @@ export function describeLoadFailure(error: unknown, path: string, displayPath: s
   if ((error as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND')
     return `${displayPath}: ${message}; install it, or correct the import`
   return `${displayPath}${throwLocation(error, path)}: threw while loading: ${error.name}: ${message}`
+}
+
+/** Node's loader fails in this way either in the import or in a promise that nothing awaits, whichever comes first. */
+function describeAllocationFailure(message: string, displayPath: string): string | null {
+  return /WebAssembly.*(memory|allocate)/i.test(message) ? blameAddressSpace(displayPath) : null
 }
 
 function describeSyntaxError(error: Error, message: string, path: string, displayPath: string): string {
@@ -47,7 +52,10 @@ function lineOfSyntaxError(path: string): string {
 /** Describes an uncaught exception or unhandled rejection that came from a user's file. */
 export function describeUncaught(error: unknown, path: string, displayPath: string): string {
   if (!(error instanceof Error)) return `${displayPath}: uncaught exception: ${String(error)}; correct the file`
-  return `${displayPath}${throwLocation(error, path)}: uncaught ${error.name}: ${error.message.split('\n')[0]}`
+  const [message = ''] = error.message.split('\n')
+  return (
+    describeAllocationFailure(message, displayPath) ?? `${displayPath}${throwLocation(error, path)}: uncaught ${error.name}: ${message}`
+  )
 }
 
 function throwLocation(error: Error, path: string): string {

@@ -56,6 +56,7 @@ describe('lazy loading', () => {
       files.filter((file) => /^(models|properties|traces|histories|maelstrom|reports)\//.test(file) && !printing.test(file)).sort(),
     ).toEqual([
       'histories/reading/file-chunks.ts',
+      'histories/reading/gunzip-chunks.ts',
       'models/by-name.ts',
       'models/two-phase-commit/two-phase-commit.ts',
       'traces/replay/show-run.ts',
