@@ -4,7 +4,7 @@ import type { SlotAccess } from '../language/slots.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import type { RecordedEffect, Tracker } from './tracking.ts'
 
-/** What the engine needs during one run of a model function. `Tracker` documents the members. */
+/** The interface for state access during one run of a model function. `Tracker` documents the members. */
 export interface StateAccess extends SlotAccess {
   readonly isWatching: boolean
   readonly isTouched: boolean

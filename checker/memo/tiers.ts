@@ -17,7 +17,7 @@ export const tierTuning: { force: 'cached' | 'direct' | 'alternate' | null; inte
   intervalMax: 16_384,
 }
 
-/** What a tier decides for: one model function, the successor lists of a group of actions, or the verdicts of a group of properties. */
+/** The scope of a tier: one model function, the successor lists of a group of actions, or the verdicts of a group of properties. */
 export type TierSubject = 'function' | 'actions' | 'properties'
 
 /** The machine that tiers belong to. */
@@ -27,7 +27,7 @@ export interface TierHost {
   readonly successors: { readonly hasDirectGroup: boolean }
 }
 
-/** What a lookup and a miss add towards the next sample. Lookups of groups are much cheaper than those of functions. */
+/** The weights of a lookup and a miss in the sampling interval. Lookups of groups are much cheaper than those of functions. */
 const [groupWeight, functionWeight] = [1, 16]
 const missWeight = 1024
 /**
@@ -58,7 +58,7 @@ export interface ReleasableCache {
   release(): void
 }
 
-/** What the tiers of one machine share. */
+/** The state shared by the tiers of one machine. */
 export class Tiers {
   /** Set while all caches are bypassed, to check their results. */
   isBypassed = false

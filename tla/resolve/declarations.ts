@@ -29,7 +29,7 @@ export type Declaration = {
   | { readonly kind: 'import'; readonly via: string; readonly original: Declaration }
 )
 
-/** What a subexpression selector needs to know about a definition. */
+/** A resolved definition with its labels, for resolving subexpression selectors. */
 export interface DefinitionSource {
   readonly definition: OperatorDefinition | FunctionDefinition
   readonly labels: ReadonlyMap<string, Label>

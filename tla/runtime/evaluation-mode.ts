@@ -29,7 +29,7 @@ export function dependsOnSearch(program: ResolvedProgram, e: Expression): boolea
 }
 
 /**
- * Returns a call of a random operator that steps or constraints evaluate, or `null` if there is none. TLC draws anew in each evaluation,
+ * Returns a call of a random operator that steps or constraints evaluate, or `null` if there is none. TLC resamples in each evaluation,
  * so one fixed sample could disable an action for good. A constant definition is drawn once in TLC too, so it does not count.
  */
 export function findRandomStep(program: ResolvedProgram, configuration: TlcConfiguration): NameExpression | null {

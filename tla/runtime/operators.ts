@@ -24,7 +24,7 @@ import { type Registers, type SearchPosition, TlcRuntime, unavailableError } fro
 /** The register that maps each name under `_POSSIBLE` to the number of times that it was true. */
 export const possibleRegister = 's:_possible'
 
-/** What a call does besides computing a value. `writes` is invisible to the behaviour unless something `reads`. */
+/** The side effects of a call. `writes` is invisible to the behaviour unless something `reads`. */
 export type RuntimeEffect = 'none' | 'writes' | 'reads'
 
 interface CallSite {
