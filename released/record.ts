@@ -1,17 +1,30 @@
 /**
  * Records the public surface and the stored files of a release, which every later version must keep supporting. Run it once per release.
+ * It needs Python, PostgreSQL, MariaDB and Redis.
  *
  * Usage: npm run build && npx tsx released/record.ts VERSION
  */
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { checkRaces, RaceError } from '../api/races.ts'
 import { recorder, transactionRecorder } from '../api/traces.ts'
 import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
-import { type CommandRun, collectFieldTypes, generateExportsModule, listModelNames, listOptions, type Surface } from './surface.ts'
+import { racePrograms } from '../races/programs/testing/programs.ts'
+import { ProgramServers } from '../races/programs/testing/servers.ts'
+import {
+  type CommandRun,
+  collectFieldTypes,
+  generateExportsModule,
+  listModelNames,
+  listOptions,
+  readReleases,
+  type Surface,
+  splitCommand,
+} from './surface.ts'
 
 const [version] = process.argv.slice(2)
 if (version === undefined) throw new Error('usage: npx tsx released/record.ts VERSION')
@@ -29,8 +42,16 @@ for (const name of [
   'maelstrom',
   'model-based-testing',
   'tla',
+  'drivers/chubby',
+  'drivers/dynamo',
+  'drivers/implementation',
 ])
-  cpSync(join(root, 'examples', name), join(folder, 'inputs', name), { recursive: true, filter: (path) => !/\.test\.ts$/.test(path) })
+  cpSync(join(root, 'examples', name), join(folder, 'inputs', name), {
+    recursive: true,
+    filter: (path) => !/(\.test\.ts|\.md|\.gitignore|__pycache__)$/.test(path),
+  })
+for (const name of ['election-driver.mjs', 'election-node.mjs'])
+  cpSync(join(root, 'traces/drivers/testing', name), join(folder, 'inputs/drivers/raft', name))
 cpSync(join(import.meta.dirname, 'fixtures'), join(folder, 'inputs'), { recursive: true })
 
 const { exports: entries } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { exports: Record<string, unknown> }
@@ -66,6 +87,12 @@ for (const model of models)
     const { status, stderr } = await runCli(['check', model.name, '--bug', bug, '--out', join(folder, 'traces', trace)])
     console.log(`${trace}: ${status} ${stderr}`)
   }
+
+/** The drivers are copies, so they keep speaking this release's protocols. */
+const raftDriver = 'node inputs/drivers/raft/election-driver.mjs'
+const [dynamoDriver, chubbyDriver, queueDriver] = ['dynamo', 'chubby', 'implementation'].map(
+  (name) => `python3 -B inputs/drivers/${name}/driver.py`,
+)
 
 /** Typical scripted commands, which run in the recorded folder. They are quick, and cover the exit statuses 0 to 3. */
 const commands = [
@@ -107,12 +134,57 @@ const commands = [
   'replay fuzz.json --on ./inputs/model-based-testing/wrong.ts --json',
   'maelstrom --bin inputs/maelstrom/lin-kv-cached.mjs --workload lin-kv --out schedule.json --json',
   'maelstrom --replay schedule.json --json',
+  ...['delays', 'random', 'pct'].flatMap((strategy) => [
+    `maelstrom --bin inputs/maelstrom/broadcast-once.mjs --workload broadcast --nodes 2 --ops 4 --drops 2 --duplicates 1 --partitions 1 --strategy ${strategy} --seed 7 --out schedule-${strategy}.json --json`,
+    `maelstrom --replay schedule-${strategy}.json --json`,
+  ]),
+  `check raft --driver '${raftDriver} quiet fifo' --strategy bfs --set elections=1 --set restarts=1 --json`,
+  `check raft --driver '${raftDriver} forgets-vote' --set elections=2 --set restarts=1 --out driver-raft.json --json`,
+  `check raft --driver '${raftDriver} panics' --set elections=1 --json`,
+  `check raft --driver '${raftDriver} invalid-json' --set elections=1`,
+  `replay traces/raft.vote-not-persisted.json --driver '${raftDriver} forgets-vote' --json`,
+  `replay driver-raft.json --driver '${raftDriver} forgets-vote' --json`,
+  `replay driver-raft.json --driver '${raftDriver}' --json`,
+  'show driver-raft.json',
+  `check dynamo --driver '${dynamoDriver}' --strategy bfs --set writes=1 --set crashes=0 --json`,
+  ...[
+    ['dynamo', 'no-tombstones', dynamoDriver],
+    ['chubby', 'no-sequencer-check', chubbyDriver],
+    ['chubby-cache', 'late-fill', chubbyDriver],
+    ['chubby-cell', 'promise-forgotten', chubbyDriver],
+  ].flatMap(([model, bug, driver]) => [
+    `replay traces/${model}.${bug}.json --driver '${driver} ${bug}' --out driver-${model}.json --json`,
+    `replay driver-${model}.json --driver '${driver} ${bug}' --json`,
+  ]),
+  `fuzz inputs/drivers/implementation/Jobs.tla --driver '${queueDriver}' --runs 10 --json`,
+  `fuzz ./inputs/drivers/implementation/jobs.ts --driver '${queueDriver} --lossy' --out driver-fuzz.json --json`,
+  `replay driver-fuzz.json --driver '${queueDriver} --lossy' --json`,
 ]
 const runs: CommandRun[] = []
 for (const command of commands) {
-  const { status, stdout, stderr } = await runCli(command.split(' '), { cwd: folder })
+  const { status, stdout, stderr } = await runCli(splitCommand(command), { cwd: folder })
   console.log(`${command}: ${status} ${stderr}`)
   runs.push({ command, status, fields: stdout.startsWith('{') && command.endsWith('--json') ? collectFieldTypes(JSON.parse(stdout)) : {} })
+}
+
+// A trace that an earlier release has recorded is tested there.
+const earlier = readReleases()
+for (const trace of readdirSync(join(folder, 'traces')).map((name) => `traces/${name}`)) {
+  const bytes = readFileSync(join(folder, trace))
+  const isCopy = earlier.map((release) => join(release.folder, trace)).some((file) => existsSync(file) && bytes.equals(readFileSync(file)))
+  if (isCopy && !commands.some((command) => command.includes(trace))) rmSync(join(folder, trace))
+}
+
+const races: Record<string, string> = {}
+const servers = new ProgramServers()
+try {
+  for (const program of racePrograms) {
+    const error: unknown = await servers.run(program, 'racy', checkRaces).catch((thrown: unknown) => thrown)
+    if (!(error instanceof RaceError)) throw new Error(`${program.name}: no race was found`, { cause: error })
+    races[program.name] = error.replay
+  }
+} finally {
+  await servers.stop()
 }
 
 /** Each search is saved where the limit stops it, or at its end if there is no limit. */
@@ -141,5 +213,5 @@ const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
 cpSync(join(outside, 'checkpoints'), join(folder, 'checkpoints'), { recursive: true })
 rmSync(outside, { recursive: true })
 
-const surface: Surface = { options: await listOptions(runCli), names: await listModelNames(runCli), runs, checkpoints }
+const surface: Surface = { options: await listOptions(runCli), names: await listModelNames(runCli), runs, checkpoints, races }
 writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, null, 1)}\n`)

@@ -1,16 +1,15 @@
 /** Tests that the current version still supports everything recorded for each release. See record.ts. */
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runCli } from '../cli/testing/io.ts'
-import { collectFieldTypes, listModelNames, listOptions, type Surface } from './surface.ts'
+import { lockService } from '../traces/drivers/chubby/testing/known-bugs.ts'
+import { collectFieldTypes, listModelNames, listOptions, readReleases, type Surface, splitCommand } from './surface.ts'
 
-const versions = readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, 'surface.json')))
+const missingPython = lockService.missing()
 
-describe.each(versions)('compatibility with %s', (version) => {
-  const released = join(import.meta.dirname, version)
-  const surface = JSON.parse(readFileSync(join(released, 'surface.json'), 'utf8')) as Surface
+describe.each(readReleases())('compatibility with $version', ({ folder: released, surface }) => {
   let cwd = ''
   beforeAll(() => {
     // Work on a copy, because some commands write next to their inputs.
@@ -32,25 +31,38 @@ describe.each(versions)('compatibility with %s', (version) => {
     expect(surface.names.filter((name) => !now.has(name))).toEqual([])
   })
 
-  it.each(surface.runs)('$command exits with $status and keeps its JSON fields', async ({ command, status, fields }) => {
-    const ran = await runCli(command.split(' '), { cwd })
-    expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([status, status === 2])
-    if (Object.keys(fields).length > 0) expect(findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))).toEqual([])
-  })
+  it.for(surface.runs)(
+    '$command exits with $status and keeps its JSON fields',
+    async ({ command, status, fields }, { skip, onTestFinished }) => {
+      if (command.includes('python3') && missingPython !== null) skip(missingPython)
+      const out = /--out (\S+)/.exec(command)?.[1]
+      // Later commands must read the file that the release wrote.
+      if (out !== undefined) onTestFinished(() => cpSync(join(released, out), join(cwd, out)))
+      const ran = await runCli(splitCommand(command), { cwd })
+      expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([status, status === 2])
+      if (Object.keys(fields).length > 0) expect(findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))).toEqual([])
+      if (out !== undefined && /^maelstrom .*--seed/.test(command))
+        expect(readSchedule(join(cwd, out))).toEqual(readSchedule(join(released, out)))
+    },
+  )
 
   it.for(surface.checkpoints ?? [])(
-    '$directory resumes to the result of a new search, and is left unchanged',
+    '$directory resumes to the result of a new search, and keeps its states',
     async ({ command, directory }) => {
       const summarize = async (...more: string[]): Promise<unknown> => {
-        const { status, stdout, stderr } = await runCli([...command.split(' '), ...more, '--json'], { cwd })
+        const { status, stdout, stderr } = await runCli([...splitCommand(command), ...more, '--json'], { cwd })
         const { verdict, distinct, generated, levels, violations } = JSON.parse(stdout || '{}')
         return { status, stderr, verdict, distinct, generated, levels, violations }
       }
       const expected = await summarize()
       expect(expected).toMatchObject({ stderr: '', verdict: expect.stringMatching(/holds|violated/) })
       expect([await summarize('--resume', directory), await summarize('--resume', directory)]).toEqual([expected, expected])
-      for (const file of readdirSync(join(released, directory)))
-        expect(readFileSync(join(cwd, directory, file))).toEqual(readFileSync(join(released, directory, file)))
+      const read = (folder: string, file: string): Buffer => readFileSync(join(folder, directory, file))
+      const states = read(released, 'states')
+      expect(read(cwd, 'states').subarray(0, states.length)).toEqual(states)
+      // A search appends to a checkpoint of schema 2, and restarts beside an older one.
+      if (JSON.parse(read(released, 'search.json').toString()).schema !== 2)
+        for (const file of ['search.json', 'states']) expect(read(cwd, file)).toEqual(read(released, file))
     },
   )
 
@@ -59,6 +71,12 @@ describe.each(versions)('compatibility with %s', (version) => {
     expect(await runCli(['show', `traces/${trace}`], { cwd })).toMatchObject({ status: 0, stderr: '' })
   })
 })
+
+/** Returns the parts of a saved Maelstrom schedule that `--seed` determines. */
+function readSchedule(file: string): unknown {
+  const { seed, steps } = JSON.parse(readFileSync(file, 'utf8'))
+  return { seed, steps }
+}
 
 /** Returns the fields that are missing or have changed type. A field that was always null may have any type. */
 function findBrokenFields(then: Surface['runs'][number]['fields'], now: Surface['runs'][number]['fields']): string[] {

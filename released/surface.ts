@@ -1,5 +1,6 @@
 /** Captures the public surface as data: the exports of each entry point, the options, the exit statuses and the JSON fields. */
-import { readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { parseAst } from 'vitest/node'
 
 export interface Surface {
@@ -10,6 +11,8 @@ export interface Surface {
   readonly names: readonly string[]
   /** Directories written by `--disk`, each with the command that resumes it. Absent before 17b6742. */
   readonly checkpoints?: readonly { readonly command: string; readonly directory: string }[]
+  /** The replay string of the race in each program of `races/programs`, by name. Absent before 319a15b. */
+  readonly races?: Readonly<Record<string, string>>
 }
 
 export interface CommandRun {
@@ -17,6 +20,20 @@ export interface CommandRun {
   readonly status: number
   /** The types of each field of the JSON output, by path. Several types are separated by spaces, as in `null string`. */
   readonly fields: Readonly<Record<string, string>>
+}
+
+/** Returns the recorded releases. */
+export function readReleases(): { readonly version: string; readonly folder: string; readonly surface: Surface }[] {
+  return readdirSync(import.meta.dirname).flatMap((version) => {
+    const folder = join(import.meta.dirname, version)
+    const file = join(folder, 'surface.json')
+    return existsSync(file) ? [{ version, folder, surface: JSON.parse(readFileSync(file, 'utf8')) as Surface }] : []
+  })
+}
+
+/** Splits a recorded command at its spaces, except those in single quotes. */
+export function splitCommand(command: string): string[] {
+  return [...command.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
 }
 
 type Run = (argv: readonly string[]) => Promise<{ readonly stdout: string }>
@@ -88,5 +105,5 @@ export function generateExportsModule(file: string, entry: string): string {
     const ids = declaration.declarations?.map(({ id }) => id) ?? (declaration.id ? [declaration.id] : [])
     return ids.map(({ name }) => `${/^TS(?:Interface|TypeAlias)/.test(declaration.type) ? 'type ' : ''}${name}`)
   })
-  return `export {\n${names.map((name) => `  ${name},\n`).join('')}} from '${entry}'\n`
+  return `export {\n${[...new Set(names)].map((name) => `  ${name},\n`).join('')}} from '${entry}'\n`
 }
