@@ -3,17 +3,15 @@
  * instances of all models.
  */
 import { explore } from '../checker/index.ts'
-import { sampling } from '../checker/strategies/knuth-estimator.ts'
 import { clock } from '../core/clock.ts'
 import { models } from '../models/index.ts'
 import { printTable } from './table.ts'
 
 const [smallest, largest] = [40_000, 5_000_000]
 
-// A fast fake clock simulates a long search: progress is reported at every opportunity, and sampling is never short of time.
+// A fast fake clock simulates a long search: progress is reported at every opportunity.
 let time = 0
 clock.now = clock.wall = () => (time += 100)
-Object.assign(sampling, { after: 0, share: 1e6 })
 
 const tallies = [2, 5, 10, 25, 50].map((percent) => ({ percent, searches: 0, ranges: 0, right: 0 }))
 for (const model of models)

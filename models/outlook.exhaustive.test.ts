@@ -1,14 +1,9 @@
 /** Compares a running search's estimate of the total number of states with the declared sizes of the models. */
 import { expect, it, vi } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
-import { sampling } from '../checker/strategies/knuth-estimator.ts'
-import { setForFile } from '../checker/testing/settings.ts'
 import { clock } from '../core/clock.ts'
 import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
-
-// Sample from the start and without a time budget, as a long search would.
-setForFile(sampling, { after: 0, share: 1e6 })
 
 /** Smaller searches finish before their progress matters. */
 const [smallest, largest] = [5000, isThorough ? 40_000 : 10_000]

@@ -14,7 +14,6 @@ import { ProgressTimer, progressOf, type Search, type SearchRun, StateIntArray }
 import { Checkpointer } from './checkpointer.ts'
 import { JavaScriptExpander, TieredExpander } from './expanders.ts'
 import { GrowthWatch } from './growth.ts'
-import { KnuthEstimator } from './knuth-estimator.ts'
 import { LassoWatch } from './lasso-watch.ts'
 import { estimateStateCount } from './size-estimate.ts'
 import { StoragePolicy } from './storage-policy.ts'
@@ -26,7 +25,6 @@ export function* bfs(search: Search): SearchRun {
   const recorder = journal && new Checkpointer(search, journal, parents)
   const timer = new ProgressTimer()
   const growth = new GrowthWatch(space)
-  const paths = new KnuthEstimator(space, limits)
   const lassoWatch = new LassoWatch(search)
   let lassos: readonly Trace[] = []
   let limit: Limit | null = null
@@ -76,7 +74,7 @@ export function* bfs(search: Search): SearchRun {
       if (size > limits.maxStates) limit = 'states'
       if (timer.due(batchSize)) {
         const share = 1 - (levelEnd - head) / (levels.at(-1) ?? 1)
-        const expected = estimateStateCount({ levels, share, next: size - levelEnd, found: size, sampled: paths.total(levels) })
+        const expected = estimateStateCount({ levels, share, next: size - levelEnd, found: size })
         const growing = growth.at(limits.seconds())
         yield { ...progressOf(search, { generated: generated(), frontier: size - head, depth }), earlier, expected, growing }
         caches.review()

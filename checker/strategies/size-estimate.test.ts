@@ -25,19 +25,6 @@ describe('the estimate of the number of states', () => {
     expect(expectedOf([1, 5, 9, 9, 5, 1])).toBeNull()
   })
 
-  it('averages in a sampled estimate, unless the search has already exceeded it', () => {
-    const reached = (count: number) => ({
-      levels: bell.slice(0, count),
-      share: 0,
-      next: 0,
-      found: bell.slice(0, count).reduce((a, b) => a + b),
-    })
-    expect(estimateStateCount({ ...reached(12), sampled: 100_000 })).toEqual({ least: 31_623, most: 316_227 })
-    const { most } = expectedAfter(21) ?? { most: 0 }
-    expect((estimateStateCount({ ...reached(21), sampled: 4 * total })?.most ?? 0) / most).toBeCloseTo(2, 1)
-    expect(estimateStateCount({ ...reached(21), sampled: 10 })).toEqual(expectedAfter(21))
-  })
-
   it('is never below the number of states found', () => {
     expect(expectedAfter(41)?.least).toBe(total)
     expect(expectedAfter(41, 1, 0)?.least).toBe(total)

@@ -1,7 +1,6 @@
 /**
  * Extrapolates the final size of a breadth-first search from its level sizes. The logarithm of the ratio between consecutive levels tends
- * to fall linearly with depth, so a line is fitted to the latest ratios and followed until the levels are empty. If there is also a sampled
- * estimate (`knuth-estimator.ts`), the result is their geometric mean.
+ * to fall linearly with depth, so a line is fitted to the latest ratios and followed until the levels are empty.
  */
 import type { Progress } from '../search/result.ts'
 
@@ -13,8 +12,6 @@ interface LevelProgress {
   readonly next: number
   /** The number of states discovered. */
   readonly found: number
-  /** The sampled estimate of the total. */
-  readonly sampled?: number | null
 }
 
 /** Extrapolation needs this many levels, and a last level that grew by at most this factor. */
@@ -26,18 +23,16 @@ const fitWindows = [5, 8, 50]
 /** Estimates are usually within a factor of three once a sixth of the states has been discovered. */
 const [uncertainty, shareMin] = [Math.sqrt(10), 1 / 6]
 
-export function isEndInSight(levels: readonly number[]): boolean {
+function isEndInSight(levels: readonly number[]): boolean {
   const [before = 1, last = 1] = levels.slice(-2)
   return levels.length >= levelsMin && last <= growthMax * before
 }
 
 /** Returns a range for the total that spans at most a factor of ten, or `null` if there is no usable estimate. */
 export function estimateStateCount(progress: LevelProgress): NonNullable<Progress['expected']> | null {
-  const { found, sampled = null } = progress
-  // Ignore a sampled estimate that the search has already exceeded.
-  const estimates = [extrapolateLevels(progress), sampled !== null && sampled >= found ? sampled : null].filter((total) => total !== null)
-  if (estimates.length === 0) return null
-  const total = estimates.reduce((product, one) => product * one) ** (1 / estimates.length)
+  const { found } = progress
+  const total = extrapolateLevels(progress)
+  if (total === null) return null
   return { least: Math.max(found, Math.ceil(total / uncertainty)), most: Math.max(found, Math.floor(total * uncertainty)) }
 }
 
