@@ -2,12 +2,14 @@
  * Tests programs that speak the Maelstrom protocol. It runs them under many schedules, checks each client history, and shrinks the first
  * schedule that fails. The result includes a document from which that schedule can be replayed.
  */
+
 import { UserError } from '../checker/index.ts'
 import { clock as hostClock } from '../core/clock.ts'
 import { type OptionNames, requireOptions } from '../core/history-options.ts'
 import { suggest } from '../core/names.ts'
 import { requireLimit } from '../core/options.ts'
 import { seeded } from '../core/random.ts'
+import { shellQuote } from '../core/text/shell-quote.ts'
 import { requirePosix } from '../io/posix.ts'
 import { ProcessReaper } from '../io/reaper.ts'
 import { isolationLevelOf, isolationLevels } from '../properties/index.ts'
@@ -164,7 +166,7 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
       if (last.interrupted) break
       operations += last.history.filter(({ type }) => type === 'ok').length
       for (const [text, times] of last.errors) errors.set(text, (errors.get(text) ?? 0) + times)
-      if (last.fault !== null && !last.isSetUp) throw new UserError('bad-option', `--bin ${options.bin}: ${last.fault.message}`)
+      if (last.fault !== null && !last.isSetUp) throw new UserError('bad-option', `--bin ${shellQuote(options.bin)}: ${last.fault.message}`)
       if (last.wrong !== null) {
         await stopOthers()
         return await shrinkViolation(last)

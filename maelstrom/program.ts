@@ -1,7 +1,9 @@
 /** Determines how to start the program under test, and whether it can use the virtual clock. */
+
 import { closeSync, existsSync, lstatSync, openSync, readSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { UserError } from '../checker/index.ts'
+import { shellQuote } from '../core/text/shell-quote.ts'
 import { findProgram } from '../io/programs.ts'
 import type { NodeProgram } from './node-process.ts'
 
@@ -27,8 +29,8 @@ export function resolveProgram({ bin, args = [], folder: requestedFolder, clock 
   if (file !== null && ['.js', '.mjs', '.cjs'].includes(extname(bin)))
     return { command: process.execPath, args: [file, ...args], source: file, folder, clock: clock === 'auto' ? 'virtual' : clock }
   const found = file ?? findProgram(bin)
-  if (found === null) throw new UserError('bad-option', `--bin ${bin}: file not found; pass a JavaScript file or an executable`)
-  if (!isExecutable(found)) throw new UserError('bad-option', `--bin ${bin}: not executable; run chmod +x on it`)
+  if (found === null) throw new UserError('bad-option', `--bin ${shellQuote(bin)}: file not found; pass a JavaScript file or an executable`)
+  if (!isExecutable(found)) throw new UserError('bad-option', `--bin ${shellQuote(bin)}: not executable; run chmod +x on it`)
   const interpreter = interpreterOf(found)
   const isOfNode = interpreter.some((word) => /\bnode\b/.test(word))
   const common = { folder, clock: clock === 'auto' ? (isOfNode ? 'virtual' : 'real') : clock } as const

@@ -15,6 +15,7 @@ import { memoryLimit } from '../../checker/strategies/limits.ts'
 import { pick } from '../../core/collections.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { formatCount, formatSteps, plural } from '../../core/text/quantities.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { visible } from '../../core/text/text.ts'
 import { sourceFilesOf } from '../loading/import-graph.ts'
 import type { LoadedModel } from '../loading/load-model.ts'
@@ -67,7 +68,7 @@ export function openCheckpoint(flag: '--disk' | '--resume', directory: string, c
   const root: Location = {
     path: resolve(cwd, directory),
     shown: directory,
-    reject: (problem) => new UserError('bad-file', `${flag} ${directory}: ${problem}`),
+    reject: (problem) => new UserError('bad-file', `${flag} ${shellQuote(directory)}: ${problem}`),
   }
   const requireExpectedContent = (): void => {
     const isSaved = listCheckpoints(root).length > 0

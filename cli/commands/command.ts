@@ -1,8 +1,8 @@
 /** The type of a subcommand, and option parsers that several of them use. */
 import type { Command as Commander } from 'commander'
 import { UserError } from '../../core/errors.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import type { Io } from '../io.ts'
-import { shellQuote } from '../output/reproduce.ts'
 
 /** Defines the options and action of a subcommand. Unless it throws, the action calls `end` with the exit status. */
 export type Command = (program: Commander, io: Io, end: (status: number) => void) => void

@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
 import { thrownText, UserError } from '../../core/errors.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { visible } from '../../core/text/text.ts'
 import { detectProject, type ProjectSetup } from '../init/project.ts'
 import { createStarterFiles, type StarterFile, starterBug, starterName } from '../init/templates.ts'
 import { exitStatus } from '../io.ts'
-import { shellQuote } from '../output/reproduce.ts'
 import { packageFolder } from '../package.ts'
 import type { Command } from './command.ts'
 

@@ -14,9 +14,9 @@ import {
   writeSchedule,
 } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type InputFile, type OutputFile, readText, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
-import { shellQuote } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast, parseDuration } from '../quantities.ts'

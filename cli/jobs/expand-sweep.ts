@@ -1,8 +1,9 @@
 /** Expands `--sweep` and `--seeds` into one check for each combination of their values. */
 import { isWalkStrategy } from '../../checker/language/trace.ts'
 import { UserError } from '../../core/errors.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { parseAssignments } from '../commands/command.ts'
-import { type CheckRequest, shellQuote } from '../output/reproduce.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 
 /** A larger sweep is almost certainly a typo, such as `1..1000000` for `1..10`. */
 const maxRequests = 10_000

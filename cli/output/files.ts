@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { UserError } from '../../core/errors.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { fileChunks } from '../../histories/reading/file-chunks.ts'
 import { decodeText } from '../../io/text-file.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
@@ -55,7 +56,7 @@ export function validateOutputs(writes: readonly OutputFile[], reads: readonly I
     if (file === undefined) continue
     const names = file === '-' ? ['-'] : identityKeysOf(resolve(cwd, file))
     const why = names.flatMap((name) => conflicts.get(name) ?? [])[0]
-    if (why !== undefined) throw new UserError('bad-file', `${flag} ${file}: ${why}; choose another file`)
+    if (why !== undefined) throw new UserError('bad-file', `${flag} ${shellQuote(file)}: ${why}; choose another file`)
     for (const name of names) conflicts.set(name, `${flag} also writes to this file`)
     if (file !== '-') requireWritable(file, cwd, flag)
   }
@@ -73,26 +74,27 @@ function identityKeysOf(path: string): readonly string[] {
 
 function requireWritable(file: string, cwd: string, flag: string): void {
   const path = resolve(cwd, file)
-  if (!isFolder(dirname(path))) throw new UserError('bad-file', `${flag} ${file}: folder ${dirname(file)} not found; create it first`)
+  if (!isFolder(dirname(path)))
+    throw new UserError('bad-file', `${flag} ${shellQuote(file)}: folder ${dirname(file)} not found; create it first`)
   if (existsSync(path) && !statSync(path).isFile())
-    throw new UserError('bad-file', `${flag} ${file}: not a regular file; choose another name`)
+    throw new UserError('bad-file', `${flag} ${shellQuote(file)}: not a regular file; choose another name`)
   if (!isWritable(dirname(path)))
-    throw new UserError('bad-file', `${flag} ${file}: folder ${dirname(file)} is not writable; choose another one`)
+    throw new UserError('bad-file', `${flag} ${shellQuote(file)}: folder ${dirname(file)} is not writable; choose another one`)
 }
 
 /** Throws unless `folder` is a writable folder or can be created. */
 export function requireNewFolder(folder: string, cwd: string, flag: string): void {
   const path = resolve(cwd, folder)
   if (isFolder(path)) requireWritableFolder(folder, cwd, flag)
-  else if (existsSync(path)) throw new UserError('bad-file', `${flag} ${folder}: not a folder; choose another name`)
+  else if (existsSync(path)) throw new UserError('bad-file', `${flag} ${shellQuote(folder)}: not a folder; choose another name`)
   else requireWritable(folder, cwd, flag)
 }
 
 /** Throws unless `folder` exists and is writable. */
 export function requireWritableFolder(folder: string, cwd: string, flag = '--out'): void {
   const path = resolve(cwd, folder)
-  if (!isFolder(path)) throw new UserError('bad-file', `${flag} ${folder}: folder not found; create it first`)
-  if (!isWritable(path)) throw new UserError('bad-file', `${flag} ${folder}: folder not writable; choose another one`)
+  if (!isFolder(path)) throw new UserError('bad-file', `${flag} ${shellQuote(folder)}: folder not found; create it first`)
+  if (!isWritable(path)) throw new UserError('bad-file', `${flag} ${shellQuote(folder)}: folder not writable; choose another one`)
 }
 
 /** Returns an `Io` that prints to stderr if one of the outputs is `-`, so that stdout contains only that file. */
@@ -109,7 +111,10 @@ export function saveText(text: string, file: string, io: Io, flag = '--out'): vo
     if (file === '-') (io.files ?? io.stdout).write(text)
     else writeFileAtomically(resolve(io.cwd, file), text)
   } catch (error) {
-    throw new UserError('bad-file', `${flag} ${file}: cannot write the file (${(error as Error).message}); choose another location`)
+    throw new UserError(
+      'bad-file',
+      `${flag} ${shellQuote(file)}: cannot write the file (${(error as Error).message}); choose another location`,
+    )
   }
 }
 

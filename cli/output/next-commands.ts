@@ -1,6 +1,8 @@
 /** The follow-up commands at the end of a trace's HTML report or terminal drawing. Each can be run as printed. */
+
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
-import { type CheckRequest, type CommandOption, commandText, driverOptions, reproduceCommand, shellQuote } from './reproduce.ts'
+import { type CheckRequest, type CommandOption, commandText, driverOptions, reproduceCommand } from './reproduce.ts'
 
 interface CheckContext {
   readonly request: CheckRequest

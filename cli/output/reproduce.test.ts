@@ -1,6 +1,5 @@
-import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { reproduceCommand, shellQuote } from './reproduce.ts'
+import { reproduceCommand } from './reproduce.ts'
 
 describe('the command that reproduces a check', () => {
   it('omits options that have their default values', () => {
@@ -38,22 +37,5 @@ describe('the command that reproduces a check', () => {
     expect(command).toBe(
       "counterpoint check './my model.ts' --set nodes=3 --set 'mode=it'\\''s' --bug a --bug b --property p --witness w --strategy dfs --max-states 10 --max-depth 20 --time 30s --memory 4g --max-violations 2 --no-fairness --symmetry --no-purity-check --no-minimize",
     )
-  })
-
-  it.each(['\x1b[45m', 'a\nb', "it's\t1\\", 'é\u202e7'])('escapes the control characters in %j, and bash restores them', (argument) => {
-    expect(shellQuote(argument)).not.toMatch(/[\p{Cc}\p{Cf}]/u)
-    expect(execFileSync('bash', ['-c', `printf %s ${shellQuote(argument)}`], { encoding: 'utf8' })).toBe(argument)
-  })
-
-  it('quotes arguments with shell metacharacters', () => {
-    expect(['a', 'a b', '', '$x', 'é', './a/b-c_1.ts', 'a=b'].map(shellQuote)).toEqual([
-      'a',
-      "'a b'",
-      "''",
-      "'$x'",
-      "'é'",
-      './a/b-c_1.ts',
-      'a=b',
-    ])
   })
 })

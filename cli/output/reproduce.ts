@@ -1,7 +1,7 @@
 /** Builds shell commands, in particular the one that reproduces a check. */
 import type { CheckOptions } from '../../checker/index.ts'
 import { isWalkStrategy } from '../../checker/language/trace.ts'
-import { escapeInvisible } from '../../core/text/characters.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { splitModelName } from '../loading/specification-name.ts'
 
 /** The options that start a driver, as the user wrote them. */
@@ -86,15 +86,4 @@ export function commandText(name: string, args: readonly string[], options: read
     return value === true ? [flag] : [flag, `${value}`]
   })
   return ['counterpoint', name, ...args.flatMap((arg) => expandModel(arg)), ...words].map(shellQuote).join(' ')
-}
-
-/** Quotes an argument for a POSIX shell. Control and invisible characters become `$'...'` escapes, so they cannot drive the terminal. */
-export function shellQuote(argument: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(argument)) return argument
-  if (escapeInvisible(argument) === argument) return `'${argument.replaceAll("'", "'\\''")}'`
-  // Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the locale.
-  const escapeBytes = (character: string): string =>
-    [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')
-  const characters = [...argument].map((one) => (escapeInvisible(one) === one ? one.replace(/['\\]/, '\\$&') : escapeBytes(one)))
-  return `$'${characters.join('')}'`
 }

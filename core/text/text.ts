@@ -1,6 +1,7 @@
 /** Styled terminal text: spans, word wrapping and rendering. */
 import { styleText } from 'node:util'
 import { columnsOf, endIsolate, escapeInvisible, isolate, textWidth } from './characters.ts'
+import { quotedOptionPattern } from './shell-quote.ts'
 
 export { clip, escapeInvisible as visible, textWidth } from './characters.ts'
 
@@ -62,7 +63,10 @@ export interface WrapOptions {
   readonly linesMax?: number
 }
 
-/** Wraps text at spaces, and splits words that are wider than a line. */
+/** Matches a word and the space after it. The group captures a quoted option, which counts as one word. */
+const wordPattern = new RegExp(`(?!$)(${quotedOptionPattern.source})?[^ ]* ?`, 'g')
+
+/** Wraps text at spaces, and splits words that are wider than a line. A quoted option is never split, so that it can be pasted. */
 export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.POSITIVE_INFINITY }: WrapOptions): StyledText[] {
   const lines: Span[][] = [[]]
   let columns = 0
@@ -78,11 +82,11 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
     columns = indent
   }
   for (const { text: whole, style } of text) {
-    for (const token of whole.split(/(?<= )/)) {
+    for (const [token, option] of whole.matchAll(wordPattern)) {
       const bare = textWidth(token.trimEnd())
-      if (columns + bare > width && columns > indent && bare <= width - indent) next()
+      if (columns + bare > width && columns > indent && (bare <= width - indent || option !== undefined)) next()
       let rest = token
-      while (columns + textWidth(rest.trimEnd()) > width) {
+      while (option === undefined && columns + textWidth(rest.trimEnd()) > width) {
         // Take at least one character per line, to guarantee progress.
         const head = prefixWithin(rest, width - columns) || (columns > indent ? '' : (Array.from(rest)[0] ?? ''))
         if (head !== '') put(head, style)

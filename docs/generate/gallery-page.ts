@@ -1,5 +1,5 @@
 /** Defines docs/gallery.md: screenshots of reports, each with the commands that produce it. */
-import { shellQuote } from '../../cli/output/reproduce.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 
 /** The folder of the screenshots, relative to docs/. */
 export const galleryFolder = 'gallery'

@@ -1,6 +1,8 @@
 /** The user's mapping from the columns and codes of a file to the fields of a history. */
+
 import { HistoryError } from '../../core/history-error.ts'
 import { suggest } from '../../core/names.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 
 /**
  * The entries of `--map`: a field and its column or nested path, or a code and its meaning.
@@ -54,7 +56,10 @@ export function validateFieldMap(map: FieldMap): void {
       throw new HistoryError('option', `--map takes FIELD=COLUMN, but "${name}" is not a field${suggest(name, names)}`)
     }
     if (typeof value !== 'string' || value === '' || allowed?.includes(value) === false)
-      throw new HistoryError('option', `--map ${name}=${String(value)}: expected ${allowed?.join(' or ') ?? 'a name'} after the =`)
+      throw new HistoryError(
+        'option',
+        `${formatMapOption({ [name]: String(value) })}: expected ${allowed?.join(' or ') ?? 'a name'} after the =`,
+      )
   }
 }
 
@@ -84,8 +89,7 @@ export function formatFieldMap(map: FieldMap): string {
 
 /** Formats entries as an option that can be pasted into a POSIX shell. */
 export function formatMapOption(map: FieldMap): string {
-  const text = formatFieldMap(map)
-  return `--map ${/^[\w.,=+:/@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`}`
+  return `--map ${shellQuote(formatFieldMap(map))}`
 }
 
 /** Returns the meaning that the map gives to a code, which may differ in letter case. */

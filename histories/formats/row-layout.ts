@@ -81,7 +81,10 @@ function findPath(table: RowTable, entry: string, path: string): string {
   const found = columns.find((name) => name.toLowerCase() === path.toLowerCase())
   if (found !== undefined) return found
   const choices = columns.slice(0, 30).join(', ')
-  throw new HistoryError('option', `${table.source.file}: --map ${entry}=${path}: there is no such column; choose one of ${choices}`)
+  throw new HistoryError(
+    'option',
+    `${table.source.file}: ${formatMapOption({ [entry]: path })}: there is no such column; choose one of ${choices}`,
+  )
 }
 
 /** Replaces a column of objects with the paths of their members, unless the objects are themselves values or errors. */

@@ -3,7 +3,8 @@
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
-import { isList, isRecord, showValue } from '../../core/value.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
+import { isList, isRecord, keyOf } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
 import type { FieldMap } from '../formats/field-map.ts'
@@ -137,7 +138,7 @@ function checkInvariant(
       if (initial !== undefined && !isList(initial))
         throw new HistoryError(
           'option',
-          `--initial ${showValue(initial)}: the initial value of a set must be a list of elements, such as [1, 2]`,
+          `--initial ${shellQuote(keyOf(initial))}: the initial value of a set must be a list of elements, such as [1, 2]`,
         )
       return workloads[model](history, initial === undefined ? {} : { initial })
     case 'long-fork':
@@ -151,5 +152,5 @@ function checkInvariant(
 function requireInteger(value: Value, model: 'bank' | 'counter'): number | bigint {
   if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) return value
   const expected = model === 'bank' ? 'balances such as {"0": 50, "1": 50}, or their total as an integer' : 'an integer'
-  throw new HistoryError('option', `--initial ${showValue(value)}: the initial value of a ${model} must be ${expected}`)
+  throw new HistoryError('option', `--initial ${shellQuote(keyOf(value))}: the initial value of a ${model} must be ${expected}`)
 }

@@ -1,12 +1,12 @@
 /** Prints the results of `verify` as text or JSON, and writes the requested output files. */
 
 import type { AnyVerdict } from '../../../api/traces.ts'
+import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { anyDocument, cycleGraph } from '../../../histories/verdicts/any-verdict.ts'
 import { jsonText, worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
 import type { OracleVerdict } from '../../../properties/index.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../../io.ts'
 import { saveText } from '../../output/files.ts'
-import { shellQuote } from '../../output/reproduce.ts'
 import { formatBytes } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './reproduce.ts'

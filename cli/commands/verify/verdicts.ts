@@ -2,8 +2,9 @@
 
 import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/traces.ts'
 import { formatCount, plural } from '../../../core/text/quantities.ts'
+import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { clip, renderLines, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
-import { showValue } from '../../../core/value.ts'
+import { keyOf } from '../../../core/value.ts'
 import { showJudgement } from '../../../histories/drawing/show-history.ts'
 import { isolationReason, showAnomalies, showIsolation } from '../../../histories/drawing/show-isolation.ts'
 import { showWorkload, workloadLevel } from '../../../histories/drawing/show-workload.ts'
@@ -179,7 +180,7 @@ function describeReadingChoices(found: FileVerdict): string[] {
     ...(isOneClient ? ['no process IDs (one client assumed)'] : []),
     ...(timeUnit === 'ns' ? [] : [`--time-unit ${timeUnit}`]),
     ...(independent ? ['split by key'] : []),
-    ...(failures === undefined ? [] : [`--fail ${[failures].flat().join(' ')}`]),
+    ...(failures === undefined ? [] : [failures].flat().map((failure) => `--fail ${shellQuote(failure)}`)),
     ...(reading.nil === undefined ? [] : [`--nil ${reading.nil}`]),
     ...(reading.neverWritten === undefined ? [] : [`--never-written ${reading.neverWritten}`]),
     ...initialText(reading),
@@ -188,7 +189,7 @@ function describeReadingChoices(found: FileVerdict): string[] {
 }
 
 function initialText({ initial }: Pick<Reading, 'initial'>): string[] {
-  return initial === undefined ? [] : [`--initial ${visible(showValue(initial))}`]
+  return initial === undefined ? [] : [`--initial ${shellQuote(keyOf(initial))}`]
 }
 
 /** Formats the footer: skipped lines, warnings, event counts and reading options. */

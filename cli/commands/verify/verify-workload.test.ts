@@ -259,7 +259,7 @@ describe('verify of workloads', () => {
     [[good.counter, '--initial', '0.5'], '--initial 0.5: the initial value of a counter must be an integer'],
     [
       [good.bank, '--initial', '"a"'],
-      '--initial a: the initial value of a bank must be balances such as {"0": 50, "1": 50}, or their total as an integer',
+      '--initial \'"a"\': the initial value of a bank must be balances such as {"0": 50, "1": 50}, or their total as an integer',
     ],
     [[good.bank, '--initial', '{"a": "b"}'], 'bank-good.edn: the initial balances of a bank must be a map of integers by account'],
     [[good.set, '--initial', '1'], '--initial 1: the initial value of a set must be a list of elements, such as [1, 2]'],

@@ -55,7 +55,8 @@ async function documentOf(...argv: readonly string[]) {
 
 const withoutSeconds = (text: string): string => text.replaceAll(/\d+\.\d+ (ms|s)\b/g, '? s')
 const expectNarrow = (text: string): void => {
-  for (const line of text.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80)
+  // A quoted option stays on one line, so that it can be pasted.
+  for (const line of text.split('\n')) if (!/^ *--initial \$?'.*',?$/.test(line)) expect(line.length, line).toBeLessThanOrEqual(80)
 }
 
 describe('the verdict on a file', () => {

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { check, type Trace } from '../../../checker/index.ts'
-import { shellQuote } from '../../../cli/output/reproduce.ts'
+import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { raft } from '../../../models/index.ts'
 import { checkDriver } from '../check-driver.ts'
 import { replayOnDriver } from '../replay-driver.ts'

@@ -1,7 +1,9 @@
 /** Finds and starts a private MariaDB or MySQL server. */
+
 import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
+import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { findProgram, findUnprivilegedUser } from '../../../io/programs.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
 import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
@@ -67,7 +69,7 @@ export async function startInnodb(
     command: '/bin/sh',
     args: [
       '-c',
-      `${quoteForShell(install, ...data, ...installOptions)} && exec ${quoteForShell(program, ...data, ...settings, ...instanceOptions, ...options)}`,
+      `${[install, ...data, ...installOptions].map(shellQuote).join(' ')} && exec ${[program, ...data, ...settings, ...instanceOptions, ...options].map(shellQuote).join(' ')}`,
     ],
     folder,
     owner,
@@ -78,10 +80,6 @@ export async function startInnodb(
     },
   })
   return { port, server }
-}
-
-function quoteForShell(...words: readonly string[]): string {
-  return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
 }
 
 /** MySQL has no default account for TCP connections. */

@@ -1,6 +1,8 @@
 /** The known bugs of the three Chubby models, each planted in the example lock service behind a switch of the same name. */
+
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { shellQuote } from '../../../../core/text/shell-quote.ts'
 import type { DriverCase, ExampleDriver } from '../../testing/driver-case.ts'
 
 const python = '/usr/bin/python3'
@@ -10,7 +12,7 @@ export const lockService: ExampleDriver = {
   name: 'example lock service',
   missing: () =>
     spawnSync(python, ['-c', 'import sys; sys.exit(sys.version_info < (3, 10))']).status === 0 ? null : 'apt install python3',
-  build: () => `${python} -B '${script}'`,
+  build: () => `${python} -B ${shellQuote(script)}`,
 }
 
 const violations: readonly (readonly [model: string, bug: string, property: string])[] = [

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../../cli/output/reproduce.ts'
+import { shellQuote } from '../../../../core/text/shell-quote.ts'
 
 /**
  * Returns the command of an implementation driver that runs in Node.

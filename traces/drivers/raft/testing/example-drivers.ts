@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { shellQuote } from '../../../../cli/output/reproduce.ts'
+import { shellQuote } from '../../../../core/text/shell-quote.ts'
 import type { ExampleDriver } from '../../testing/driver-case.ts'
 import { plantBugs } from './planted-bugs.ts'
 
