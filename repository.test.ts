@@ -240,7 +240,11 @@ function misplacedImports(file: string, source: string): string[] {
 
 function followsCheckerLayers(from: string, to: string): boolean {
   const rankOf = (file: string): number =>
-    dirname(file) === 'checker' ? checkerLayers.length : checkerLayers.indexOf(file.split('/')[1] ?? '')
+    file === 'checker/settings.ts'
+      ? 0
+      : dirname(file) === 'checker'
+        ? checkerLayers.length
+        : checkerLayers.indexOf(file.split('/')[1] ?? '')
   return from.startsWith('checker/store/') ? to.startsWith('checker/store/') : rankOf(to) >= 0 && rankOf(to) <= rankOf(from)
 }
 

@@ -3,83 +3,71 @@
  *
  * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.exhaustive.test.ts
  */
+
 import { availableParallelism } from 'node:os'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort } from '../core/testing/effort.ts'
-import { check } from './check.ts'
 import { Machine } from './engine/machine.ts'
 import { Space } from './engine/space.ts'
 import { StatePropertyChecker } from './engine/state-properties.ts'
 import { type CheckResult, cell, cells, defineModel, ids } from './index.ts'
 import type { Model } from './language/model.ts'
 import { program } from './language/program.ts'
-import { partLookupTuning } from './memo/lookup.ts'
-import { splitTuning } from './memo/read-groups.ts'
-import { representativeTuning } from './memo/representatives.ts'
 import { CacheLimiter } from './search/cache-limiter.ts'
 import { Findings } from './search/findings.ts'
+import { defaultSettings, type EngineSettings, withSettings } from './settings.ts'
 import { bfs } from './strategies/bfs.ts'
 import { limits } from './strategies/limits.ts'
 import { forceFingerprintIndex, MemoryJournal } from './testing/memory-journal.ts'
 import { randomModel } from './testing/random-model.ts'
-import { setForFile } from './testing/settings.ts'
+import { createCheck, eagerCaches, inJavaScript } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
 import { WasmMemorySet } from './wasm/compiled-states.ts'
 import { WasmExternalSet } from './wasm/external-set.ts'
-import { tuning } from './wasm/tuning.ts'
 
-// Lower the thresholds, so that small models get the optimizations meant for large ones.
-setForFile(partLookupTuning, { leaves: 1, missesPerReview: 3 })
-setForFile(splitTuning, { missesPerReview: 2 })
-setForFile(representativeTuning, { from: 2, foundByParts: 0, partsPerRead: Infinity })
+const lowered = { ...eagerCaches, slotReviewMisses: 3, splitReviewMisses: 2 }
+const check = createCheck(lowered)
 
-const defaults = { ...tuning }
-afterEach(() => {
-  Object.assign(tuning, defaults)
-})
-
-const inJavaScript = { from: Number.POSITIVE_INFINITY }
-const always = { from: 1, statesPerList: 0, workers: 1 }
-const parallel = { ...always, helpersFrom: 1, threadsMax: 64, roundsMin: 1, isPaced: false }
-const workersOnly = { ...parallel, isFirstAtWork: false }
+const always = { wasmFrom: 1, statesPerList: 0, workers: 1 }
+const parallel = { ...always, statesPerWorker: 1, threadsMax: 64, roundsMin: 1, isPaced: false }
+const workersOnly = { ...parallel, coordinatorExpands: false }
 const settings = [
   { ...always, roundStates: 1, hasSleepSets: true },
   { ...always, roundStates: 7, hasSleepSets: false },
   { ...always, roundStates: 4096, hasSleepSets: true },
   // Too little memory for the transition cache, and eventually for the states.
-  { ...always, roundStates: 7, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
-  { ...always, from: 20, roundStates: 7, hasSleepSets: true },
+  { ...always, roundStates: 7, hasSleepSets: true, memorySizes: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
+  { ...always, wasmFrom: 20, roundStates: 7, hasSleepSets: true },
   // Sleep sets overflow repeatedly.
   { ...always, roundStates: 7, hasSleepSets: true, sleepBytesMin: 64 },
   // Verdicts are cached per property group.
-  { ...always, roundStates: 7, hasSleepSets: true, judgementsMin: 2 },
-  { ...workersOnly, workers: 2, roundStates: 3, hasSleepSets: true, judgementsMin: 2 },
+  { ...always, roundStates: 7, hasSleepSets: true, verdictMissesMin: 2 },
+  { ...workersOnly, workers: 2, roundStates: 3, hasSleepSets: true, verdictMissesMin: 2 },
   // States spill to the journal.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
   // The visited set has many shards, and sleep sets spill too.
-  { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12, queuedBytesMin: 16 },
+  { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, shardBuckets: 2 ** 12, queuedBytesMin: 16 },
   { ...always, ...forceFingerprintIndex, roundStates: 3, hasSleepSets: true, isLeft: true },
   // States have already spilled when WebAssembly takes over.
-  { ...always, ...forceFingerprintIndex, from: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
+  { ...always, ...forceFingerprintIndex, wasmFrom: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
   // The search is parallel until the states have to spill.
   { ...parallel, workers: 2, roundStates: 3, hasSleepSets: true, windowStates: 1, sharedBytesMax: 500, isLeft: true },
   { ...parallel, workers: 2, roundStates: 3, hasSleepSets: true },
   { ...parallel, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
   { ...workersOnly, workers: 3, roundStates: 1, hasSleepSets: true },
   { ...workersOnly, workers: 3, roundStates: 7, hasSleepSets: false },
-  { ...parallel, workers: 3, roundStates: 1, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
+  { ...parallel, workers: 3, roundStates: 1, hasSleepSets: true, memorySizes: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
 ]
 
 describe('the WebAssembly search', () => {
-  it.each(settings)('gives the same results as JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
+  it.each(settings)('gives the same results as JavaScript: $wasmFrom, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
     const run = (model: Model, set: Setting): unknown => {
-      Object.assign(tuning, defaults, set)
       try {
         const journal = set.isLeft ? { journal: new MemoryJournal(true) } : {}
-        return withoutCosts(check(model, { maxStates: 300, maxViolations: 3, workers: set.workers ?? 1, ...journal }))
+        return withoutCosts(check(model, withSettings(set, { maxStates: 300, maxViolations: 3, workers: set.workers ?? 1, ...journal })))
       } catch (error) {
         if (isUserError(error)) return error.message
         throw error
@@ -94,7 +82,7 @@ describe('the WebAssembly search', () => {
   })
 
   it.each(settings)(
-    'assigns the same state IDs and parents as JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft',
+    'assigns the same state IDs and parents as JavaScript: $wasmFrom, $roundStates, $hasSleepSets, $workers, $isLeft',
     (setting) => {
       const expectSameStates = (model: Model, statesMax: number): void => {
         const { isCompiled, ...found } = exploreWith(model, setting, statesMax)
@@ -123,7 +111,7 @@ function withoutCosts(result: CheckResult): object {
   return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'memoryBytes', 'modelRuns', 'workers')
 }
 
-type Setting = Partial<typeof tuning> & { readonly workers?: number; readonly isLeft?: boolean }
+type Setting = Partial<EngineSettings> & { readonly workers?: number; readonly isLeft?: boolean }
 
 /** A model with enough states for the workers to start before the search ends. */
 const counters = defineModel({
@@ -181,8 +169,7 @@ it.each([
   ['dials, for a witness', dials, { witness: 'near' }],
 ])('a parallel search stops at the same point, with the same counts, as a sequential one: %s', (_, model, options) => {
   const run = (setting: Setting): unknown => {
-    Object.assign(tuning, defaults, setting)
-    return withoutCosts(check(model, { ...options, workers: setting.workers ?? 1 }))
+    return withoutCosts(check(model, withSettings(setting, { ...options, workers: setting.workers ?? 1 })))
   }
   expect(run({ ...workersOnly, workers: 4 })).toEqual(run(inJavaScript))
 })
@@ -192,10 +179,10 @@ it.each([
   ['two workers', { ...parallel, workers: 2 }, true],
   ['three workers', { ...parallel, workers: 3 }, true],
   ['more workers than cores, in small rounds', { ...workersOnly, workers: 9, roundStates: 4 }, true],
-  ['the most workers', { ...parallel, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
+  ['the most workers', { ...parallel, workers: 64, statesPerWorker: 500, roundStates: 16 }, true],
   ['sleep sets that are dropped', { ...parallel, workers: 2, sleepBytesMin: 64 }, true],
-  ['a memory that grows', { ...parallel, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
-  ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
+  ['a memory that grows', { ...parallel, workers: 2, memorySizes: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
+  ['a memory that ends, and gives the states back', { ...always, memorySizes: [mebibyte, 1.25 * mebibyte] }, false],
 ])('finds the same states and parents as JavaScript with %s', (_, setting, isCompiled) => {
   const found = exploreWith(counters, setting, 100_000)
   const expected = exploreWith(counters, inJavaScript, 100_000)
@@ -235,9 +222,8 @@ it("records the correct parents when a level's sleep sets spill in several chunk
 })
 
 it('finds every state in an index that was rebuilt in several parallel batches', () => {
-  Object.assign(tuning, parallel, { partitionsEach: 1 })
   const spy = vi.spyOn(WasmMemorySet, 'of')
-  expect(check(sliders, { workers: 2 })).toMatchObject({ distinct: 4 ** 9, workers: 2 })
+  expect(check(sliders, withSettings({ ...parallel, partitionsEach: 1 }, { workers: 2 }))).toMatchObject({ distinct: 4 ** 9, workers: 2 })
   const states = spy.mock.results.at(-1)?.value as WasmMemorySet
   spy.mockRestore()
   const words = new Int32Array(states.layout.words)
@@ -284,8 +270,7 @@ describe.each([
   })
 
   it('propagate an error thrown by the model', () => {
-    Object.assign(tuning, defaults, setting)
-    expect(() => check(gears(true), { workers: setting.workers })).toThrow('the lever broke')
+    expect(() => check(gears(true), withSettings(setting, { workers: setting.workers }))).toThrow('the lever broke')
   })
 })
 
@@ -361,8 +346,7 @@ it('keeps list-based sleep sets valid when the state layout is widened', () => {
     properties: (on) => ({ order: on.sometimes('b, then a, late', (s) => s.a && s.b && s.last === 1 && s.time === 1000) }),
   })
   const found = check(late)
-  Object.assign(tuning, inJavaScript)
-  expect(withoutCosts(found)).toEqual(withoutCosts(check(late)))
+  expect(withoutCosts(found)).toEqual(withoutCosts(check(late, withSettings(inJavaScript, {}))))
 })
 
 /** A model in which no two states agree on the combined read set of the properties. */
@@ -390,8 +374,12 @@ it.each([always, { ...workersOnly, workers: 3 }])(
   'caches verdicts per group when the combined read set is too large: $workers',
   (setting) => {
     const run = (set: Setting): unknown => {
-      Object.assign(tuning, defaults, set, { judgementsMin: 20 })
-      return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
+      return withoutCosts(
+        check(
+          odometer,
+          withSettings({ ...set, verdictMissesMin: 20 }, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }),
+        ),
+      )
     }
     const byGroups = vi.spyOn(StatePropertyChecker.prototype, 'verdictFrom')
     expect(run(setting)).toEqual(run(inJavaScript))
@@ -401,14 +389,14 @@ it.each([always, { ...workersOnly, workers: 3 }])(
 )
 
 it('limits the number of workers by the memory budget', () => {
-  Object.assign(tuning, parallel)
   const memoryBytes = 2 ** 27 * Math.ceil(process.memoryUsage.rss() / 2 ** 27 + 2)
-  expect(check(counters, { workers: 64, memoryBytes, maxStates: 2000 }).workers).toBe(memoryBytes / 2 ** 27)
+  expect(check(counters, withSettings(parallel, { workers: 64, memoryBytes, maxStates: 2000 })).workers).toBe(memoryBytes / 2 ** 27)
 })
 
 it('limits the number of workers to the number of cores', () => {
-  Object.assign(tuning, parallel, { threadsMax: defaults.threadsMax })
-  expect(check(counters, { workers: 1000, maxStates: 2000 }).workers).toBeLessThanOrEqual(availableParallelism())
+  expect(
+    check(counters, withSettings({ ...parallel, threadsMax: defaultSettings.threadsMax }, { workers: 1000, maxStates: 2000 })).workers,
+  ).toBeLessThanOrEqual(availableParallelism())
 })
 
 interface ExploredStates {
@@ -419,9 +407,8 @@ interface ExploredStates {
 }
 
 function exploreWith(model: Model, set: Setting, maxStates: number): ExploredStates {
-  Object.assign(tuning, defaults, set)
   const instance = program(model)
-  const machine = new Machine(instance, { checkPurity: true, memoize: true })
+  const machine = new Machine(instance, { checkPurity: true, memoize: true, settings: { ...defaultSettings, ...lowered, ...set } })
   const space = new Space(machine, () => {})
   const judge = new StatePropertyChecker(machine)
   const initial = machine.initialStates()

@@ -36,7 +36,7 @@ export function* concludeSearch(
     counterexample:
       first === undefined ? null : { trace: first.trace, states: () => replayTrace(search.space.machine.program, first.trace) },
   })
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(search.limits.clock)
   let step: ReturnType<typeof run.next>
   try {
     for (step = run.next(); !step.done; step = run.next()) {

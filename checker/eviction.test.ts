@@ -1,14 +1,11 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { cacheUsage } from '../core/cache-usage.ts'
 import { bag, cell, cells, check, defineModel, ids } from './index.ts'
-import { partLookupTuning } from './memo/lookup.ts'
-import { tierTuning } from './memo/tiers.ts'
-import { cacheTuning } from './search/cache-limiter.ts'
+import { withSettings } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 import { MemoryGauge } from './strategies/memory-gauge.ts'
 import { comparableResult } from './testing/memory-journal.ts'
-import { setForTest } from './testing/settings.ts'
-import { tuning } from './wasm/tuning.ts'
+import { inWebAssembly } from './testing/settings.ts'
 
 const relay = defineModel({
   name: 'relay',
@@ -51,26 +48,21 @@ function countEvictions(run: () => void): number {
 describe('evicting the caches', () => {
   it.each<[string, CheckOptions]>([
     ['bfs', {}],
-    ['WebAssembly', {}],
+    ['WebAssembly', withSettings(inWebAssembly, {})],
     ['dfs', { strategy: 'dfs' }],
     ['random', { strategy: 'random', walks: 30 }],
     ['pct', { strategy: 'pct', walks: 30 }],
-  ])('changes no count, verdict or trace in %s', (name, given) => {
-    setForTest(tierTuning, { force: 'cached' })
-    setForTest(partLookupTuning, { leaves: 4 })
-    if (name === 'WebAssembly') setForTest(tuning, { from: 1, statesPerList: 0 })
-    const options = { ...given, maxViolations: 1000 }
+  ])('changes no count, verdict or trace in %s', (_, given) => {
+    const options = withSettings({ tier: 'cached', partLookupFrom: 4 }, { ...given, maxViolations: 1000 })
     const expected = check(relay, options)
     expect(expected.violations.length).toBeGreaterThan(0)
-    setForTest(cacheTuning, { bytesMax: 20_000, reviewEvery: 0 })
-    const evictions = countEvictions(() => expect(comparableResult(check(relay, options))).toEqual(comparableResult(expected)))
+    const evicting = withSettings({ cacheBytesMax: 20_000, cacheReviewBytes: 0 }, options)
+    const evictions = countEvictions(() => expect(comparableResult(check(relay, evicting))).toEqual(comparableResult(expected)))
     expect(evictions).toBeGreaterThan(3)
   })
 
   it('happens only if the caches are larger than the free memory', () => {
-    setForTest(tierTuning, { force: 'cached' })
-    setForTest(cacheTuning, { bytesMin: 0, shareMin: 0, reviewEvery: 0 })
-    const options = { properties: ['two'] }
+    const options = withSettings({ tier: 'cached', evictionMin: { bytes: 0, share: 0 }, cacheReviewBytes: 0 }, { properties: ['two'] })
     expect(countEvictions(() => check(relay, options))).toBe(0)
     const free = vi.spyOn(MemoryGauge.prototype, 'freeBytes').mockReturnValue(50_000)
     onTestFinished(() => free.mockRestore())

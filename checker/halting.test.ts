@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { modelCallCost, poll, polling } from '../core/halt.ts'
-import { type CheckResult, cell, cells, check, defineModel, ids, type Model } from './index.ts'
+import { modelCallCost, poll } from '../core/halt.ts'
+import { type CheckResult, cell, cells, defineModel, ids, type Model } from './index.ts'
+import { withSettings } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { saving } from './strategies/checkpointer.ts'
 import { MemoryJournal } from './testing/memory-journal.ts'
-import { setForFile, setForTest } from './testing/settings.ts'
-import { tuning } from './wasm/tuning.ts'
+import { createCheck, createSteppingClock, inWebAssembly } from './testing/settings.ts'
 
-setForFile(polling, { intervalMs: 0 })
+const check = createCheck({ pollIntervalMs: 0, checkpointIntervalMs: 0 })
 
 /** Three counters from 0 to 3, and so 64 states. Every function calls `onCall`. */
 function counters(onCall: () => void, sumMax = 9): Model {
@@ -76,8 +75,7 @@ describe('an interruption inside a model function', () => {
   )
 
   it('keeps the violations and traces that WebAssembly has found', () => {
-    setForTest(tuning, { from: 1, statesPerList: 0 })
-    const options = { maxViolations: 20, properties: ['bounded'] }
+    const options = withSettings(inWebAssembly, { maxViolations: 20, properties: ['bounded'] })
     const whole = check(
       counters(() => {}, 4),
       options,
@@ -91,7 +89,6 @@ describe('an interruption inside a model function', () => {
   })
 
   it('leaves a checkpoint that resumes to the complete result', () => {
-    setForTest(saving, { everyMs: 0 })
     const { distinct, generated, levels, actions, verdict } = check(counters(() => {}))
     for (const call of [20, 60, 120]) {
       const journal = new MemoryJournal(false)
@@ -114,7 +111,7 @@ it('stops within one expansion when the time limit is reached', () => {
     actions: (on) => ({ never: on.action({ over: () => ids(1000), when: (s) => s.x < 0, then: () => {} }) }),
     properties: (on) => ({ any: on.always('any state will do', () => true) }),
   })
-  const { limit, modelRuns } = check(wide, { timeMs: Number.MIN_VALUE })
+  const { limit, modelRuns } = check(wide, withSettings({ clock: createSteppingClock(1) }, { timeMs: 1 }))
   expect(limit).toBe('time')
   expect(modelRuns).toBeLessThan(10)
 })

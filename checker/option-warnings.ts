@@ -3,7 +3,7 @@
  * log validation and repeated flags, which have no `SearchPlan`.
  */
 import type { SearchPlan } from './plan.ts'
-import { tuning as symmetryTuning } from './reduction/symmetry/transpositions.ts'
+import { imagesMax } from './reduction/symmetry/images.ts'
 import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 
@@ -88,7 +88,7 @@ export function explainWorkerShortage(options: CheckOptions, result: CheckResult
   if (result.strategy !== 'bfs' || result.workers > 1) return false
   // A resumed search may have had little left to explore.
   const isLarge = result.distinct >= parallelFromStates && !options.journal?.saved
-  const permutations = result.symmetry ? `, with at most ${symmetryTuning.imagesMax} permutations of processes` : ''
+  const permutations = result.symmetry ? `, with at most ${imagesMax} permutations of processes` : ''
   return (
     isLarge &&
     `the search used one thread; each additional worker needs a core and 128 MB of the memory limit, and a state must fit in 128 bits${permutations}`

@@ -2,14 +2,15 @@
  * Resolves the options of a check into a `SearchPlan`. This file decides which options can be combined: an impossible combination is
  * rejected, and an option that is accepted but cannot be honoured is listed as a downgrade. `listDowngrades` has one rule per option.
  */
+
 import { badOption, messageWithoutFix } from '../core/errors.ts'
 import { formatCount } from '../core/text/quantities.ts'
 import type { StateEquivalence } from './language/model.ts'
 import type { Program } from './language/program.ts'
 import { isLiveness } from './language/properties.ts'
 import type { Strategy } from './language/trace.ts'
+import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { batchSize } from './strategies/walks.ts'
 
 export interface SearchPlan {
   readonly strategy: Strategy
@@ -236,8 +237,9 @@ function explainSingleThread(
   if (!hasWalkThreads) return 'only the command line runs random walks in parallel'
   // Batches of walks can run in parallel only if none depends on the results of the others.
   const areIndependent = maxStates === undefined && maxViolations === 1 && !hasLiveness(program)
-  if (walks > batchSize.walks && areIndependent) return false
-  return `walks run in parallel only if there are more than ${formatCount(batchSize.walks)}, and no liveness properties, --max-states or --max-violations`
+  const { walksPerBatch } = settingsOf(options)
+  if (walks > walksPerBatch && areIndependent) return false
+  return `walks run in parallel only if there are more than ${formatCount(walksPerBatch)}, and no liveness properties, --max-states or --max-violations`
 }
 
 function explainUnusedFairness(program: Program, declaresFairness: () => boolean): string | false {

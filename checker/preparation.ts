@@ -1,6 +1,5 @@
 /** Applies the limits of a check to the work before its search: compiling the model and evaluating its constants. */
 import { memoryUsage } from 'node:process'
-import { clock } from '../core/clock.ts'
 import { type HaltReason, recoverLimit, runHaltable } from '../core/halt.ts'
 import { resolveConstants } from './language/constants.ts'
 import type { Model } from './language/model.ts'
@@ -20,12 +19,12 @@ export function prepareWithinLimits<T>(
   options: CheckOptions,
   prepare: () => T,
 ): { readonly value: T; readonly options: CheckOptions } | { readonly result: CheckResult } {
-  const { exceeded } = limits(options)
+  const { exceeded, clock, pollIntervalMs } = limits(options)
   const started = clock.now()
   const overdueMs = (): number => clock.now() - started - graceMs
   const check = (): HaltReason | null => (overdueMs() >= 0 || options.signal?.aborted ? exceeded() : null)
   try {
-    const value = runHaltable(check, prepare)
+    const value = runHaltable({ exceeded: check, clock, pollIntervalMs }, prepare)
     const { timeMs } = options
     const spentMs = overdueMs()
     return { value, options: timeMs === undefined || spentMs <= 0 ? options : { ...options, timeMs: Math.max(1, timeMs - spentMs) } }

@@ -3,8 +3,10 @@ import { isUserError } from '../core/errors.ts'
 import { defineModel } from './define-model.ts'
 import type { Model, Table } from './language/model.ts'
 import { cell } from './language/slots.ts'
+import { withSettings } from './settings.ts'
 import { judgeTable, judgingTable, type TableCell } from './table.ts'
 import { requireTables } from './table-plan.ts'
+import { createSteppingClock } from './testing/settings.ts'
 
 /** A model that counts to `end` in steps of one, or of two with the bug. */
 function counterModel(tables: Readonly<Record<string, Partial<Table>>>): Model {
@@ -152,7 +154,7 @@ describe('the cells of a table', () => {
       columns: { reached: { property: 'endsAtFour' } },
       expect: { a: ['violated'], b: ['violated'] },
     }
-    const { verdict, cells } = judgeTable(counterModel({ long }), 'long', { timeMs: 1 })
+    const { verdict, cells } = judgeTable(counterModel({ long }), 'long', withSettings({ clock: createSteppingClock(10) }, { timeMs: 500 }))
     expect(verdict).toBe('inconclusive')
     expect(cells.map(({ checks }) => checks[0]?.limit)).toEqual(['time', 'time'])
     const controller = new AbortController()
@@ -168,7 +170,7 @@ describe('the cells of a table', () => {
       columns: { reached: { property: 'reachesFour' } },
       expect: { a: ['holds'], b: ['holds'] },
     }
-    const first = judgingTable(counterModel({ long }), 'long').next()
+    const first = judgingTable(counterModel({ long }), 'long', withSettings({ clock: createSteppingClock(10) }, {})).next()
     expect(first).toMatchObject({
       done: false,
       value: { decided: 1, cells: 2, row: 'b', column: 'reached', search: { depth: expect.any(Number) } },

@@ -6,12 +6,20 @@
  * cannot cancel it: the next `poll` or `throwIfHalted` throws again.
  */
 import { isOutOfMemory } from './budget.ts'
-import { clock } from './clock.ts'
+import type { Clock } from './clock.ts'
 
 export type HaltReason = 'time' | 'memory' | 'interrupted'
 
 /** Returns the reason to stop, if there is one. May take microseconds. */
-export type HaltCheck = () => HaltReason | null
+type HaltCheck = () => HaltReason | null
+
+/** The limits that `poll` enforces. */
+export interface PolledLimits {
+  readonly exceeded: HaltCheck
+  readonly clock: Clock
+  /** The minimum wall time between two calls of `exceeded`. */
+  readonly pollIntervalMs: number
+}
 
 /** Unwinds a computation to its `recoverLimit`. Test with `isHalting` instead of `instanceof`, because the error may have been replaced. */
 class Halted extends Error {
@@ -24,15 +32,13 @@ interface Polling {
   check: HaltCheck | null
   /** The wall time of the last check, in milliseconds. */
   checkedAt: number
-  /** Milliseconds between checks. It exceeds a search's time slice, so a search with cheap steps stops between two of them. Tests lower it. */
-  intervalMs: number
   pending: HaltReason | null
 }
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.polling') as never
 const shared = globalThis as { [key]?: Polling }
-shared[key] ??= { credit: 0, check: null, checkedAt: 0, intervalMs: 200, pending: null }
+shared[key] ??= { credit: 0, check: null, checkedAt: 0, pending: null }
 export const polling: Polling = shared[key]
 
 const creditPerClockRead = 1024
@@ -54,9 +60,6 @@ function checkIfDue(): void {
   throwIfHalted()
   polling.credit = creditPerClockRead
   if (polling.check === null) return
-  const now = clock.wall()
-  if (now - polling.checkedAt < polling.intervalMs) return
-  polling.checkedAt = now
   polling.pending = polling.check()
   throwIfHalted()
 }
@@ -87,9 +90,14 @@ export function recoverLimit(error: unknown): HaltReason {
  * Runs `compute` with `poll` enabled. Calls may be nested; only the innermost check applies. The caller must pass errors to `recoverLimit`.
  * @throws Halted if `compute` does not recover from a halt, even if it returns
  */
-export function runHaltable<T>(check: HaltCheck, compute: () => T): T {
+export function runHaltable<T>({ exceeded, clock, pollIntervalMs }: PolledLimits, compute: () => T): T {
   const outer = polling.check
-  polling.check = check
+  polling.check = () => {
+    const now = clock.wall()
+    if (now - polling.checkedAt < pollIntervalMs) return null
+    polling.checkedAt = now
+    return exceeded()
+  }
   polling.checkedAt = clock.wall()
   try {
     const value = compute()
@@ -100,7 +108,7 @@ export function runHaltable<T>(check: HaltCheck, compute: () => T): T {
   }
 }
 
-/** Runs `compute` with `poll` disabled, because unwinding it would leave shared data inconsistent. */
+/** Runs `compute` with `poll` disabled, because unwinding it would lose a result or leave shared data inconsistent. */
 export function runUnhaltable<T>(compute: () => T): T {
   const outer = polling.check
   polling.check = null
@@ -112,10 +120,10 @@ export function runUnhaltable<T>(compute: () => T): T {
 }
 
 /** Like `runHaltable`, for a generator. Polling is disabled while it is suspended, so that several searches can alternate. */
-export function* iterateHaltable<Y, R>(check: HaltCheck, run: Generator<Y, R, void>): Generator<Y, R, void> {
+export function* iterateHaltable<Y, R>(limits: PolledLimits, run: Generator<Y, R, void>): Generator<Y, R, void> {
   try {
     for (;;) {
-      const step = runHaltable(check, () => run.next())
+      const step = runHaltable(limits, () => run.next())
       if (step.done) return step.value
       yield step.value
     }

@@ -1,7 +1,9 @@
 /** Compares a running search's estimate of the total number of states with the declared sizes of the models. */
-import { expect, it, vi } from 'vitest'
+
+import { expect, it } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
-import { clock } from '../core/clock.ts'
+import { withSettings } from '../checker/settings.ts'
+import { createSteppingClock } from '../checker/testing/settings.ts'
 import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 
@@ -16,20 +18,18 @@ const sizedInstances = models.flatMap((model) =>
 
 /** Returns the first progress report with at least `states` states. */
 function progressAt(states: number, model: Model, variant: CheckOptions): Progress | null {
-  for (const progress of explore(model, { ...variant, checkPurity: false })) if (progress.distinct >= states) return progress
+  // A fast clock makes the search report progress as often as possible.
+  const options = withSettings({ clock: createSteppingClock(1000) }, { ...variant, checkPurity: false })
+  for (const progress of explore(model, options)) if (progress.distinct >= states) return progress
   return null
 }
 
 it('halfway through a search, the estimated range contains the true size for 90% of the instances', () => {
-  let time = 0
-  // Advance the clock on every read, so that progress is reported as often as possible.
-  vi.spyOn(clock, 'wall').mockImplementation(() => (time += 1000))
   const wrong = sizedInstances.flatMap(({ model, distinct, variant }) => {
     const { least, most } = progressAt(distinct / 2, model, variant)?.expected ?? { least: 0, most: 0 }
     expect(most).toBeLessThanOrEqual(10 * least)
     return least <= distinct && distinct <= most ? [] : [`${model.name}: ${distinct} states, not ${least} to ${most}`]
   })
-  vi.restoreAllMocks()
   expect(sizedInstances.length).toBeGreaterThan(isThorough ? 40 : 10)
   expect(wrong.length, wrong.join('\n')).toBeLessThanOrEqual(sizedInstances.length / 10)
 })

@@ -1,15 +1,17 @@
 /** Interrupts and resumes searches, covering the compiled loop, limits, several kinds of violations and liveness. */
+
 import { describe, expect, it } from 'vitest'
-import { type CheckOptions, check, type Model } from '../checker/index.ts'
+import type { CheckOptions, Model } from '../checker/index.ts'
+import { withSettings } from '../checker/settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../checker/testing/memory-journal.ts'
-import { setForFile } from '../checker/testing/settings.ts'
-import { tuning } from '../checker/wasm/tuning.ts'
+import { createCheck } from '../checker/testing/settings.ts'
 import { chubby } from './chubby/chubby.ts'
 import { tokenRing } from './mutual-exclusion/token-ring.ts'
 import { raft } from './raft/raft.ts'
 import { twoPhaseCommit } from './two-phase-commit/two-phase-commit.ts'
 
-setForFile(tuning, { from: 1000 })
+const early = { wasmFrom: 1000 }
+const check = createCheck(early)
 
 describe('a resumed search gives the same result as an uninterrupted one', () => {
   it.each<[string, Model, CheckOptions, readonly number[]]>([
@@ -19,7 +21,7 @@ describe('a resumed search gives the same result as an uninterrupted one', () =>
     ['after a violated step property', raft, { bugs: ['leader-ignores-higher-term'], maxViolations: 5 }, [200, 2000]],
     ['after one of several violations', raft, { bugs: ['vote-without-log-check'], maxViolations: 3 }, [2000, 7000]],
   ])('%s', (_, model, options, ends) => {
-    expect(comparableResult(checkWithResumes(model, options, ends))).toEqual(comparableResult(check(model, options)))
+    expect(comparableResult(checkWithResumes(model, withSettings(early, options), ends))).toEqual(comparableResult(check(model, options)))
   })
 })
 

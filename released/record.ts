@@ -202,7 +202,11 @@ const outside = mkdtempSync(join(tmpdir(), 'counterpoint-record-'))
 cpSync(join(folder, 'inputs'), join(outside, 'inputs'), { recursive: true })
 mkdirSync(join(outside, 'checkpoints'))
 const journal = pathToFileURL(join(root, 'dist/checker/strategies/checkpointer.js'))
-const node = ['--import', `data:text/javascript,import { saving } from '${journal}'; saving.everyMs = 0`, join(root, 'dist/cli/main.js')]
+const node = [
+  '--import',
+  `data:text/javascript,import { Checkpointer } from '${journal}'; Object.defineProperty(Checkpointer.prototype, 'isDue', { value: true })`,
+  join(root, 'dist/cli/main.js'),
+]
 const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
   const directory = `checkpoints/${name}`
   const args = `${command} ${limit ?? ''} --disk ${directory}`.split(/ +/)

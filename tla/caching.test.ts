@@ -1,8 +1,8 @@
 /** Tests that the caches inside the evaluator change no result. */
-import { describe, expect, it } from 'vitest'
+
+import { afterEach, describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
-import { tierTuning } from '../checker/memo/tiers.ts'
-import { setForTest } from '../checker/testing/settings.ts'
+import { type EngineSettings, withSettings } from '../checker/settings.ts'
 import { seeded } from '../core/random.ts'
 import { iterations } from './semantics/code.ts'
 import { loopCachePolicy } from './semantics/loop-cache.ts'
@@ -12,13 +12,18 @@ import { specification } from './testing/specification.ts'
 import { isIn, isSubset, mergeFunctions, setDifference, setIntersection, setUnion, subsets } from './values/operators.ts'
 import { type FunctionValue, functionOf, type ListedSet, setOf } from './values/value.ts'
 
-function cacheEveryLoop(force: 'cached' | 'direct' = 'direct'): void {
-  setForTest(tierTuning, { force })
-  setForTest(loopCachePolicy, { firstPause: 0, inputCost: 0 })
+const usualPolicy = { ...loopCachePolicy }
+afterEach(() => void Object.assign(loopCachePolicy, usualPolicy))
+
+function cacheEveryLoop(): void {
+  Object.assign(loopCachePolicy, { firstPause: 0, inputCost: 0 })
 }
 
 /** Checks an invariant in the 81 states in which `x`, `y`, `f[1]` and `f[2]` range over 0..2. `Size(n)` is a loop that returns n. */
-function checkEverywhere(formula: string): { readonly verdict: string; readonly distinct: number } {
+function checkEverywhere(
+  formula: string,
+  tier: EngineSettings['tier'] = 'direct',
+): { readonly verdict: string; readonly distinct: number } {
   const body = String.raw`VARIABLES x, y, f
 Init == x = 0 /\ y = 0 /\ f = <<0, 0>>
 Next == \/ x' = (x + 1) % 3 /\ UNCHANGED <<y, f>>
@@ -28,7 +33,10 @@ Size(n) == Cardinality({i \in 1..20 : i <= n})
 Twice(Op(_)) == Op(1) + Op(2)
 Inner(k) == INSTANCE Inner WITH v <- y + k
 Inv == ${formula}`
-  const { verdict, distinct } = check(specification(body, 'INIT Init NEXT Next INVARIANT Inv', { Inner: 'VARIABLE v\nValue == v' }))
+  const { verdict, distinct } = check(
+    specification(body, 'INIT Init NEXT Next INVARIANT Inv', { Inner: 'VARIABLE v\nValue == v' }),
+    withSettings({ tier }, {}),
+  )
   return { verdict, distinct }
 }
 
@@ -52,8 +60,8 @@ describe.each(['direct', 'cached'] as const)('a cached loop in the %s tier', (ti
     ['a lazy local', String.raw`\A S \in {Nat \ {x}, Int \ {x}} : {i \in 0..2 : i \notin S} = {x}`],
     ['an element that may not exist', String.raw`\A k \in {x} : {IF k = 0 THEN y ELSE f[k] : i \in {1}} = {<<y, f[1], f[2]>>[k + 1]}`],
   ])('is correct in every state if it depends on %s', (_, formula) => {
-    cacheEveryLoop(tier)
-    expect(checkEverywhere(formula)).toEqual({ verdict: 'holds', distinct: 81 })
+    cacheEveryLoop()
+    expect(checkEverywhere(formula, tier)).toEqual({ verdict: 'holds', distinct: 81 })
   })
 })
 
@@ -65,7 +73,7 @@ it('runs a loop once for each value of its inputs', () => {
   }
   cacheEveryLoop()
   const cached = countIterations()
-  setForTest(loopCachePolicy, { firstPause: 1e6 })
+  loopCachePolicy.firstPause = 1e6
   // The engine also verifies its first calls with tracked reads, which are never cached. Of the 81 direct calls, all but 3 can hit.
   expect(countIterations() - cached).toBeGreaterThan(70 * 1000)
 })
@@ -74,7 +82,7 @@ it('finds the states of the reference interpreter if every loop is cached', () =
   cacheEveryLoop()
   for (let seed = 0; seed < 8; seed++) {
     const { text } = randomSpecification(seeded(seed))
-    const { levels } = check(specification(text, 'SPECIFICATION Spec CHECK_DEADLOCK FALSE'))
+    const { levels } = check(specification(text, 'SPECIFICATION Spec CHECK_DEADLOCK FALSE'), withSettings({ tier: 'direct' }, {}))
     const expected = new Reference(`---- MODULE Test ----\n${text}\n====`).levels()
     expect(levels, text).toEqual(expected.map(({ length }) => length))
   }
@@ -83,7 +91,7 @@ it('finds the states of the reference interpreter if every loop is cached', () =
 it('evaluates a constant recursive operator once for each argument', () => {
   const formula = 'LET RECURSIVE Fib(_)  Fib(n) == IF n < 2 THEN n ELSE Fib(n - 1) + Fib(n - 2) IN Fib(22 + x) > 17710'
   const before = iterations.count
-  expect(checkEverywhere(formula).verdict).toBe('holds')
+  expect(checkEverywhere(formula, 'adaptive').verdict).toBe('holds')
   expect(iterations.count - before).toBeLessThan(5000)
 })
 

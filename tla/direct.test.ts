@@ -1,21 +1,16 @@
-import { afterEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Machine } from '../checker/engine/machine.ts'
 import { check, type Model, program, simulation } from '../checker/index.ts'
-import { tierTuning } from '../checker/memo/tiers.ts'
+import { withSettings } from '../checker/settings.ts'
 import { seeded } from '../core/random.ts'
 import { randomSpecification } from './testing/random-specification.ts'
 import { specification } from './testing/specification.ts'
 
-const { intervalMin, intervalMax } = tierTuning
-afterEach(() => {
-  Object.assign(tierTuning, { force: null, intervalMin, intervalMax })
-})
-
 /** Checks a model in each tier, requires equal results, and returns one. */
 function checkInEveryTier(create: () => Model): Record<string, unknown> {
-  const [cached, ...others] = (['cached', 'direct', 'alternate'] as const).map((force) => {
-    Object.assign(tierTuning, { force, intervalMin: 64, intervalMax: 64 })
-    const { verdict, distinct, generated, levels, violations } = check(create(), { workers: 1 })
+  const [cached, ...others] = (['cached', 'direct', 'alternate'] as const).map((tier) => {
+    const options = withSettings({ tier, sampleInterval: { min: 64, max: 64 } }, {})
+    const { verdict, distinct, generated, levels, violations } = check(create(), options)
     const traces = violations.map(({ property, message, trace }) => ({ property, message, initial: trace.initial, steps: trace.steps }))
     return { verdict, distinct, generated, levels, traces }
   })

@@ -1,10 +1,8 @@
 import { expect, it } from 'vitest'
-import { check } from '../checker/index.ts'
-import { setForFile } from '../checker/testing/settings.ts'
-import { polling } from '../core/halt.ts'
+import { createCheck } from '../checker/testing/settings.ts'
 import { specification } from './testing/specification.ts'
 
-setForFile(polling, { intervalMs: 0 })
+const check = createCheck({ pollIntervalMs: 0 })
 
 /** Returns a signal that counts as aborted once it has been read this many times. */
 function abortAfter(reads: number): AbortSignal {

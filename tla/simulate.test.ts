@@ -1,31 +1,33 @@
 /** Tests that releasing values between walks frees them and changes no result. */
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
-import { expect, it } from 'vitest'
+
+import { expect, it, onTestFinished } from 'vitest'
 import { check } from '../checker/index.ts'
 import { program } from '../checker/language/program.ts'
-import { tierTuning } from '../checker/memo/tiers.ts'
-import { scratchLifetime } from '../checker/strategies/scratch.ts'
+import { type EngineSettings, withSettings } from '../checker/settings.ts'
 import { replay } from '../checker/testing/replay.ts'
-import { setForTest } from '../checker/testing/settings.ts'
+import { machinePerWalk } from '../checker/testing/settings.ts'
 import { specification } from './testing/specification.ts'
 import { releaseStoredValues, storedText, storedValue } from './values/stored.ts'
 import { sequence, setOf } from './values/value.ts'
 
-async function collectGarbage(): Promise<void> {
-  await new Promise((done) => setImmediate(done))
-  setFlagsFromString('--expose-gc')
-  ;(runInNewContext('gc') as () => void)()
-}
-
-it('frees unreferenced values, and keeps the identity of the others', async () => {
+it('holds released values only weakly, and keeps the identity of those that survive', () => {
   const kept = setOf([sequence([7001, 'kept'])])
   const text = storedText(sequence([7002, kept]))
-  const dropped = new WeakRef(storedValue(text) as object)
+  // The runtime never promises to collect an object, so the test clears the weak references itself.
+  const collected = new Set<unknown>()
+  const { deref } = WeakRef.prototype
+  WeakRef.prototype.deref = function (this: WeakRef<object>) {
+    const target = deref.call(this)
+    return collected.has(target) ? undefined : target
+  }
+  onTestFinished(() => {
+    WeakRef.prototype.deref = deref
+  })
   for (let round = 0; round < 2; round++) {
+    const dropped = storedValue(text)
     releaseStoredValues()
-    await collectGarbage()
-    expect(dropped.deref()).toBeUndefined()
+    collected.add(dropped)
+    expect(storedValue(text)).not.toBe(dropped)
     expect(setOf([sequence([7001, 'kept'])])).toBe(kept)
     expect(storedValue(text)).toBe(sequence([7002, kept]))
   }
@@ -39,17 +41,17 @@ Write == \E entry \in Entries : log' = Append(log, entry) /\ seen' = seen \cup {
 Drop == log # <<>> /\ log' = Tail(log) /\ seen' = seen \ {Head(log)}
 Next == Write \/ Drop
 Partial == seen # Entries`
-  const run = (): unknown => {
+  const run = (settings: Partial<EngineSettings>): unknown => {
     const model = specification(journal, 'INIT Init NEXT Next INVARIANT Partial')
-    const { generated, actions, violations } = check(model, { strategy, walks: 6, maxDepth: 30, maxViolations: 100 })
+    const { generated, actions, violations } = check(
+      model,
+      withSettings(settings, { strategy, walks: 6, maxDepth: 30, maxViolations: 100 }),
+    )
     expect(violations.length).toBeGreaterThan(0)
     for (const { trace } of violations) expect(replay(program(model), trace).findings).toHaveLength(1)
     return { generated, actions, violations }
   }
-  setForTest(tierTuning, { force: 'cached' })
-  const usual = run()
-  tierTuning.force = 'direct'
-  expect(run()).toEqual(usual)
-  setForTest(scratchLifetime, { heapGrowth: 0, statesPerMeasurement: 0, valuesPerState: 0 })
-  expect(run()).toEqual(usual)
+  const usual = run({ tier: 'cached' })
+  expect(run({ tier: 'direct' })).toEqual(usual)
+  expect(run({ tier: 'direct', ...machinePerWalk })).toEqual(usual)
 })

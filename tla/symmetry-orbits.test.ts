@@ -1,9 +1,9 @@
 /** Tests of symmetries that hold only up to orbits, and of SYMMETRY together with VIEW, checkpoints and `trustSymmetry`. */
+
 import { describe, expect, it } from 'vitest'
 import { check, type Model, type Trace } from '../checker/index.ts'
+import { withSettings } from '../checker/settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../checker/testing/memory-journal.ts'
-import { setForTest } from '../checker/testing/settings.ts'
-import { tuning } from '../checker/wasm/tuning.ts'
 import { seeded } from '../core/random.ts'
 import { effort } from '../core/testing/effort.ts'
 import { replay } from '../traces/document/replay.ts'
@@ -89,8 +89,8 @@ describe.each([false, true])('SYMMETRY with checkpoints (states on disk: %s)', (
     'NEXT Fair SYMMETRY All INVARIANT Modest',
   ])('resumes %s with the same result', (configuration) => {
     const expected = comparableResult(check(load(configuration)))
-    setForTest(tuning, { windowStates: 1 })
-    expect(comparableResult(checkWithResumes(load(configuration), {}, [1, 4], isOnDisk))).toEqual(expected)
+    const spilling = withSettings({ windowStates: 1 }, {})
+    expect(comparableResult(checkWithResumes(load(configuration), spilling, [1, 4], isOnDisk))).toEqual(expected)
   })
 
   it('starts over without symmetry if a resumed search refutes it', () => {

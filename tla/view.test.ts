@@ -1,9 +1,9 @@
 /** Compares VIEW with a plain breadth-first search that follows TLC's semantics. */
+
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
+import { withSettings } from '../checker/settings.ts'
 import { checkWithResumes, comparableResult } from '../checker/testing/memory-journal.ts'
-import { setForTest } from '../checker/testing/settings.ts'
-import { tuning } from '../checker/wasm/tuning.ts'
 import { replay } from '../traces/document/replay.ts'
 import { specification } from './testing/specification.ts'
 
@@ -137,7 +137,7 @@ Values == [f |-> f, s |-> s]`
   it.each([false, true])('resumes from a checkpoint with the same result (states on disk: %s)', (isOnDisk) => {
     const model = specification(clock, `${given(12)} SPECIFICATION Spec VIEW Hands`)
     const expected = comparableResult(check(model))
-    setForTest(tuning, { windowStates: 1 })
-    expect(comparableResult(checkWithResumes(model, {}, [1, 5], isOnDisk))).toEqual(expected)
+    const spilling = withSettings({ windowStates: 1 }, {})
+    expect(comparableResult(checkWithResumes(model, spilling, [1, 5], isOnDisk))).toEqual(expected)
   })
 })

@@ -1,15 +1,12 @@
 /** Forces small models to memoize by parts of slots, as large ones do, and compares the findings with an unmemoized search. */
+
 import { describe, expect, it } from 'vitest'
-import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { cells, ids } from '../language/slots.ts'
-import { partLookupTuning } from '../memo/lookup.ts'
-import { representativeTuning } from '../memo/representatives.ts'
-import { setForFile } from '../testing/settings.ts'
+import { createCheck, eagerCaches } from '../testing/settings.ts'
 
-setForFile(partLookupTuning, { leaves: 1 })
-setForFile(representativeTuning, { from: 2, foundByParts: 0, partsPerRead: Infinity })
+const check = createCheck(eagerCaches)
 
 function findings(model: Model, memoize: boolean): string[] {
   const { violations } = check(model, { maxViolations: Number.POSITIVE_INFINITY, memoize })

@@ -7,15 +7,12 @@ import { cacheMismatchError } from '../memo/tiers.ts'
 import type { Space } from './space.ts'
 import type { StatePropertyChecker } from './state-properties.ts'
 
-/** The distance between sampled states is a fraction of the number expanded so far, within these bounds. Tests lower them. */
-export const crossCheckTuning: { intervalMin: number; intervalMax: number } = { intervalMin: 256, intervalMax: 2 ** 17 }
-
 export class CrossCheck {
   readonly #space: Space
   readonly #judge: StatePropertyChecker
   readonly #parentOf: (state: number) => number
   #expanded = 0
-  #due: number = crossCheckTuning.intervalMin
+  #due: number
   #size = 0
   #findings = 0
 
@@ -23,6 +20,7 @@ export class CrossCheck {
     this.#parentOf = parentOf
     this.#space = space
     this.#judge = judge
+    this.#due = space.machine.settings.crossCheckInterval.min
   }
 
   /** Call before each batch of expansions. */
@@ -38,9 +36,9 @@ export class CrossCheck {
   end(first: number, count: number): void {
     this.#expanded += count
     if (this.#expanded < this.#due) return
-    const { intervalMin, intervalMax } = crossCheckTuning
-    this.#due = this.#expanded + Math.min(Math.max(intervalMin, this.#expanded / 8), intervalMax)
     const { machine, table } = this.#space
+    const { min, max } = machine.settings.crossCheckInterval
+    this.#due = this.#expanded + Math.min(Math.max(min, this.#expanded / 8), max)
     if (!machine.memoizes) return
     machine.memo.tiers.bypass(() => {
       this.#requireVisited(first + count - 1)

@@ -19,6 +19,7 @@ import type { DirectAccess } from '../memo/state-access.ts'
 import { Tiers } from '../memo/tiers.ts'
 import { Tracker } from '../memo/tracking.ts'
 import type { Trie } from '../memo/trie.ts'
+import { defaultSettings, type EngineSettings } from '../settings.ts'
 import { ActionTable } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
@@ -28,12 +29,14 @@ import { Successors } from './successors.ts'
 export interface MachineOptions {
   readonly checkPurity: boolean
   readonly memoize: boolean
+  readonly settings?: EngineSettings
 }
 
 export class Machine {
   readonly program: Program
   /** The program as it was passed in. In `program`, a set with known elements is spread over one slot per element; here it is one slot. */
   readonly given: Program
+  readonly settings: EngineSettings
   readonly slots: number
   readonly values: SlotValues
   readonly memo: MemoContext
@@ -47,8 +50,9 @@ export class Machine {
   /** `null` without `checkPurity`, which permits extra calls, and for a TLA+ specification, whose values have no identity. */
   readonly #audit: IdentityAudit | null
 
-  constructor(given: Program, { checkPurity, memoize }: MachineOptions) {
+  constructor(given: Program, { checkPurity, memoize, settings = defaultSettings }: MachineOptions) {
     this.given = given
+    this.settings = settings
     this.#audit = checkPurity && given.tlc === null ? new IdentityAudit(given) : null
     this.#shape = expandSets(given.shape)
     const { symmetry } = given
@@ -183,7 +187,7 @@ export class Machine {
 
   /** Creates a lookup table, which `adapt` resizes and `memoBytes` counts. */
   lookup(trie: Trie): Lookup {
-    const made = new Lookup(trie, this.memo.probes, (slot) => this.values.sizeOf(slot))
+    const made = new Lookup(trie, this.memo.probes, (slot) => this.values.sizeOf(slot), this.settings)
     this.#lookups.push(made)
     return made
   }

@@ -74,6 +74,11 @@ export class SlotValues implements TrackedValues, ValueIds {
     return this.terms.bytes + this.#resultCache.bytes + this.#collections.bytes
   }
 
+  /** The number of distinct values in all families together. */
+  get count(): number {
+    return this.#values.reduce((sum, { size }) => sum + size, 0)
+  }
+
   /** Returns the number of distinct values in each family, in the order of `families`. */
   sizes(): number[] {
     return this.#values.map(({ size }) => size)

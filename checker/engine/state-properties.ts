@@ -67,7 +67,9 @@ export class StatePropertyChecker {
 
   constructor(machine: Machine, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
-    this.#representatives = new Representatives(machine.memo.probes, machine.slots, () => this.#groups.map(({ cache: known }) => known))
+    this.#representatives = new Representatives(machine.memo.probes, machine.slots, machine.settings, () =>
+      this.#groups.map(({ cache: known }) => known),
+    )
     this.#parts = [...properties].flatMap(([property, definition]) => {
       if (definition.kind === 'step' || isLiveness(definition)) return []
       const { kind, sentence, parts } = definition
@@ -140,7 +142,7 @@ export class StatePropertyChecker {
   #createGroup(parts: readonly PropertyPart[]): PropertyGroup {
     const known = this.#machine.lookup(this.#trie)
     const tier = new Tier(this.#machine.memo.tiers, 'properties', () => this.#states)
-    return { parts, cache: known, tier, together: createSplitPolicy(), verdicts: [], createdAt: this.#states }
+    return { parts, cache: known, tier, together: createSplitPolicy(this.#machine.settings), verdicts: [], createdAt: this.#states }
   }
 
   /** Returns the state under which verdicts are cached: its representative, unless no group uses its cache. */
@@ -169,9 +171,8 @@ export class StatePropertyChecker {
   #verdictOf(group: PropertyGroup, key: Int32Array, state: Int32Array): StateVerdict {
     const { parts, tier } = group
     if (!tier.isDirect) return tier.isSampleDue() ? this.#sample(group, key, state) : this.#lookUp(group, key, state)
-    const start = tier.beginDirect()
     const findings = this.#evaluate(parts, state, null)
-    tier.endDirect(start)
+    tier.countDirect()
     return findings.length === 0 ? cleanVerdict : { findings, reads: null }
   }
 
@@ -179,7 +180,6 @@ export class StatePropertyChecker {
     const { parts, cache: known, tier, verdicts } = group
     const leaf = known.find(key)
     if (leaf >= 0) return verdicts[leaf] as StateVerdict
-    const start = performance.now()
     group.together.miss(this.#states - group.createdAt)
     const { probes } = this.#machine.memo
     const all: number[] = []
@@ -188,7 +188,7 @@ export class StatePropertyChecker {
     const verdict = { findings, reads }
     this.#representatives.add(reads)
     known.record(reads, this.#representatives.of(state), verdicts.push(verdict) - 1)
-    tier.recordMiss(start)
+    tier.countMiss()
     if (!group.together.on) this.#split(group)
     return verdict
   }
@@ -210,7 +210,7 @@ export class StatePropertyChecker {
 
   /** Splits a group by the slots that its properties read, if they differ enough. */
   #split(group: PropertyGroup): void {
-    group.together = createSplitPolicy()
+    group.together = createSplitPolicy(this.#machine.settings)
     const groups = groupByReads(group.parts, ({ judgement }) => judgement.slots, false)
     if (groups.length === 1) return
     this.#groups = this.#groups.flatMap((existing) => (existing === group ? groups.map((parts) => this.#createGroup(parts)) : [existing]))

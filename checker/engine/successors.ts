@@ -129,9 +129,8 @@ export class Successors {
    * @param needsInstances see `DirectSuccessors.listOfMembers`
    */
   listDirectly({ members, tier }: TransitionGroup, state: Int32Array, needsInstances: boolean): number {
-    const start = tier.beginDirect()
     const list = this.#direct.listOfMembers(members, state, this.checksTemporaryLists, needsInstances)
-    tier.endDirect(start)
+    tier.countDirect()
     if (!this.#discardIfIdle()) return list
     const reads: number[] = []
     return this.#buildList(this.#actions.instancesOf(members, state, reads), reads, state, { keep: false })
@@ -159,9 +158,8 @@ export class Successors {
     const { tier, source } = group
     if (!tier.isDirect)
       return tier.isSampleDue() ? this.#sampleInstance(instance, group, state) : this.#lookUpInstance(instance, group, state)
-    const start = tier.beginDirect()
     const list = this.#direct.listOfInstance(instance, state, this.checksTemporaryLists)
-    tier.endDirect(start)
+    tier.countDirect()
     if (this.#discardIfIdle()) return this.#buildList([instance], [], state, { keep: false, source })
     return list === noList ? this.lists.beginTemporary() : list
   }
@@ -184,14 +182,13 @@ export class Successors {
 
   #cacheList(group: TransitionGroup, state: Int32Array): number {
     const { members, tier, cache: known } = group
-    const start = performance.now()
     group.together.miss(this.expansions)
     if (!group.together.on) this.#split(group)
     const reads: number[] = []
     const instances = this.#actions.instancesOf(members, state, reads)
     const list = this.#buildList(instances, reads, state, { keep: true, goesByParts: known.goesByParts })
     known.record(reads, state, list)
-    tier.recordMiss(start)
+    tier.countMiss()
     return list
   }
 
@@ -199,10 +196,9 @@ export class Successors {
     this.#roots[instance] ??= this.#trie.root()
     const cached = this.#trie.find(this.#roots[instance] as number, state)
     if (cached >= 0) return cached
-    const start = performance.now()
     const list = this.#buildList([instance], [], state, { keep: true, source })
     this.#trie.record(this.#roots[instance] as number, this.lists.slotsOf(list), wholeSlots, state, list)
-    tier.recordMiss(start)
+    tier.countMiss()
     return list
   }
 
@@ -304,12 +300,12 @@ export class Successors {
   #createGroup(members: readonly number[], source: Source | null): TransitionGroup {
     const known = this.#lookup(this.#trie)
     const tier = new Tier(this.#runtime.memo.tiers, 'actions', source === null ? () => this.expansions : undefined)
-    return { members, source, tier, together: createSplitPolicy(), cache: known, instances: [] }
+    return { members, source, tier, together: createSplitPolicy(this.#runtime.settings), cache: known, instances: [] }
   }
 
   /** Splits a group by the slots that its members read, if they differ enough. */
   #split(group: TransitionGroup): void {
-    group.together = createSplitPolicy()
+    group.together = createSplitPolicy(this.#runtime.settings)
     const slotsOf = (member: number): ReadonlySet<number> => this.#actions.slotsOf(member)
     // Before caching is disabled for the whole group, split it more finely. A single guard over all servers may be causing the misses.
     const subgroups = group.tier.isDirect ? groupByEqualReads(group.members, slotsOf) : groupByReads(group.members, slotsOf, true)

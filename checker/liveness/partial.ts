@@ -25,7 +25,7 @@ export function* findLassosInPart(
 ): Generator<Progress, readonly Trace[], void> {
   const initial = new Set<number>()
   for (let state = 0; state < size && parents.get(state) === -1; state++) initial.add(state)
-  const run = iterateHaltable(search.limits.exceeded, findSampledLassos(search, { initial, depth, how: { strategy, seed: null } }, size))
+  const run = iterateHaltable(search.limits, findSampledLassos(search, { initial, depth, how: { strategy, seed: null } }, size))
   try {
     for (let next = run.next(); ; next = run.next()) {
       if (next.done) return next.value.lassos

@@ -41,7 +41,7 @@ export function* findSampledLassos(
     parents.set(state, initial.has(state) ? -1 : 0)
   }
   let edges = 0
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(limits.clock)
   for (let state = 0; state < size; state++) {
     const limit = timer.due() ? limits.exceeded() : null
     if (limit !== null) return { limit, lassos: [] }

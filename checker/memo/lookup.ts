@@ -8,25 +8,16 @@
  *
  * A hit at one level fills the levels above it. Levels 1 and 2, or level 3, are switched off if they almost always miss.
  */
+
 import { isUserError } from '../../core/errors.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
 import { Interner } from '../../core/interner.ts'
+import type { EngineSettings } from '../settings.ts'
 import { MemoPolicy } from './memo.ts'
 import type { Probes } from './projections.ts'
 import { type Trie, wholeSlots } from './trie.ts'
 
 const bitsMax = 18
-
-/** Tuning for level 3. Tests lower these values to exercise it with small models. */
-export const partLookupTuning: { leaves: number; missesPerReview: number } = {
-  /**
-   * The number of leaves at which level 3 starts. More slows down the start of a search, while other threads wait; fewer costs
-   * `raft-membership` time and memory.
-   */
-  leaves: 128,
-  /** Large, because early in a search most combinations of slot values are new, including those that will recur. */
-  missesPerReview: 2 ** 14,
-}
 
 /** The miss rate at which a level is switched off. It is high because a lookup costs far less than computing a leaf. */
 const missRateMax = 0.85
@@ -48,16 +39,19 @@ export class Lookup {
   /** The number of hits at level 3. */
   foundByParts = 0
   #leaves = 0
+  readonly #partsFrom: number
   #partsRoot = -1
   /** Decides whether the levels by whole slots are worth trying first. */
-  readonly #slotPolicy: MemoPolicy = new MemoPolicy(true, missRateMax, partLookupTuning.missesPerReview)
+  readonly #slotPolicy: MemoPolicy
   readonly #partPolicy: MemoPolicy = new MemoPolicy(true, missRateMax)
   /** The entries of level 3: pairs of a leaf and the ID of the list of slots that it depends on. */
   #partEntries: GrowingArray = new GrowingArray(Int32Array, 0)
   readonly #slotLists: Interner<readonly number[]> = new Interner((slots) => slots.join())
 
   /** @param sizeOf returns the number of distinct values that a slot has had so far */
-  constructor(trie: Trie, probes: Probes, sizeOf: (slot: number) => number) {
+  constructor(trie: Trie, probes: Probes, sizeOf: (slot: number) => number, settings: EngineSettings) {
+    this.#partsFrom = settings.partLookupFrom
+    this.#slotPolicy = new MemoPolicy(true, missRateMax, settings.slotReviewMisses)
     this.#trie = trie
     this.#probes = probes
     this.#sizeOf = sizeOf
@@ -101,7 +95,7 @@ export class Lookup {
     this.#recordSlots(slots, state, leaf)
     if (this.goesByParts) this.#recordParts(reads, state, leaf, slots)
     // Level 3 starts with the next leaf, because this one may be valid only for whole slots.
-    if (++this.#leaves === partLookupTuning.leaves) this.#partsRoot = this.#trie.root()
+    if (++this.#leaves === this.#partsFrom) this.#partsRoot = this.#trie.root()
   }
 
   /** Forgets every leaf. The caller must also clear the trie. */

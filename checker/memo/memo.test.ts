@@ -1,4 +1,5 @@
 /** Caching must never change a result. These hand-written cases cover what random models rarely reach. */
+
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
@@ -6,9 +7,8 @@ import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import { anyOf, bag, bags, cell, cells, fifo, fifos, ids, set } from '../language/slots.ts'
 import type { CheckResult } from '../search/result.ts'
+import { withSettings } from '../settings.ts'
 import { referenceExplore } from '../testing/reference.ts'
-import { setForTest } from '../testing/settings.ts'
-import { tierTuning } from './tiers.ts'
 
 type Counts = Pick<CheckResult, 'distinct' | 'generated' | 'depth' | 'levels' | 'terminal' | 'outside' | 'actions'>
 const counts = ({ distinct, generated, depth, levels, terminal, outside, actions }: Counts): Counts => ({
@@ -397,8 +397,7 @@ describe('the transition cache', () => {
       }),
       properties: (on) => ({ p: on.always((s) => s.n[0] < 5) }),
     })
-    setForTest(tierTuning, { force: 'cached' })
-    const result = check(model, { checkPurity: false })
+    const result = check(model, withSettings({ tier: 'cached' }, { checkPurity: false }))
     expect(result.distinct).toBe(5 ** 6)
     // 5 guards and 4 effects for each of 6 processes, and 5 property checks.
     expect(result.modelRuns).toBeLessThanOrEqual(6 * 9 + 5)
@@ -428,8 +427,7 @@ describe('the transition cache', () => {
       }),
       properties: (on) => ({ p: on.always((s) => s.clock[0] <= 5) }),
     })
-    setForTest(tierTuning, { force: 'cached' })
-    const result = check(model, { checkPurity: false })
+    const result = check(model, withSettings({ tier: 'cached' }, { checkPurity: false }))
     expect(result.distinct).toBe(6 * 2 ** 12)
     // `overflow` once per mask; 2 guards and 1 effect per bit; 6 guards and 5 effects of `tick`; 6 property checks.
     expect(result.modelRuns).toBeLessThanOrEqual(2 ** 12 + 12 * 3 + 17)

@@ -173,10 +173,8 @@ export class MemoizedFunction<T> implements ReleasableCache {
     const { tier } = route
     if (!tier.isDirect) return tier.isSampleDue() ? this.#sample(state, route) : this.#lookUp(state)
     if (this.#memo.checkPurity && tier.isCheckDue()) return this.#runBothWays(state, route)
-    const start = tier.beginDirect()
-    const result = this.#runDirect(state, route)
-    tier.endDirect(start)
-    return result
+    tier.countDirect()
+    return this.#runDirect(state, route)
   }
 
   /** Returns the result in a state, and appends its read set to `reads` unless that is `null`. */
@@ -228,9 +226,8 @@ export class MemoizedFunction<T> implements ReleasableCache {
     const entries = this.#entries ?? this.#createEntries()
     let leaf = entries.trie.findBy(entries.root, this.#memo.probes, state)
     if (leaf < 0) {
-      const start = performance.now()
       leaf = this.#addEntry(entries, state)
-      this.#route?.tier.recordMiss(start)
+      this.#route?.tier.countMiss()
     }
     return (entries.results[leaf] as MemoizedResult<T>).result
   }

@@ -1,14 +1,14 @@
 import { types } from 'node:util'
 import { compileFunction } from 'node:vm'
 import fc from 'fast-check'
-import { afterEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { bag, cell, check, defineModel, type Model } from '../index.ts'
 import { copyAcrossStep } from '../language/plain-copies.ts'
+import { withSettings } from '../settings.ts'
 import { StepCopier } from './step-copier.ts'
 import { TermCopier } from './term-copier.ts'
 import { noTerm, TermTable } from './terms.ts'
-import { tierTuning } from './tiers.ts'
 
 // Few names and leaves, so that values often have equal parts.
 const { value: small } = fc.letrec<{ value: Json }>((tie) => ({
@@ -93,10 +93,6 @@ describe('plain values and terms', () => {
 type Untyped = any
 
 describe('a direct call', () => {
-  afterEach(() => {
-    tierTuning.force = null
-  })
-
   const frozen = Object.freeze({ n: 5, list: Object.freeze([1]) })
   /** Compiles the body of a function in sloppy mode. */
   const compile = (body: string): Untyped =>
@@ -113,9 +109,8 @@ describe('a direct call', () => {
   }
 
   function outcomeOf(model: Model, tier: 'cached' | 'direct'): string[] {
-    tierTuning.force = tier
     try {
-      return check(model, { checkPurity: false, maxViolations: 9 }).violations.map(({ message }) => message)
+      return check(model, withSettings({ tier }, { checkPurity: false, maxViolations: 9 })).violations.map(({ message }) => message)
     } catch (error) {
       return [(error as Error).message]
     }

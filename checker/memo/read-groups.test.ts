@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { Machine } from '../engine/machine.ts'
@@ -49,12 +49,6 @@ describe('grouping by read set', () => {
       properties: () => ({}),
     })
     const machine = new Machine(program(model), { checkPurity: false, memoize: true })
-    // Measures costs in calls of model functions instead of time.
-    const { now } = performance
-    performance.now = () => machine.memo.runs
-    onTestFinished(() => {
-      performance.now = now
-    })
     const space = new Space(machine, () => {})
     space.add(ids(machine.slots).map((slot) => machine.values.intern(slot, 0)))
     for (let state = 0; state < space.table.size; state++) {

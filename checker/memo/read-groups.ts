@@ -2,10 +2,8 @@
  * Functions that are cached together depend on the union of their read sets. If that union rarely recurs, they are split into groups with
  * smaller read sets.
  */
+import type { EngineSettings } from '../settings.ts'
 import { MemoPolicy } from './memo.ts'
-
-/** Tests lower this value to exercise splitting with small models. */
-export const splitTuning: { missesPerReview: number } = { missesPerReview: 256 }
 
 /** Groups items so that a group reads no more slots than its largest member. With `inOrder`, an item can join only the latest group. */
 export function groupByReads<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>, inOrder: boolean): T[][] {
@@ -40,8 +38,8 @@ export function groupByEqualReads<T>(items: readonly T[], slotsOf: (item: T) => 
  * Creates the policy that triggers a split at a miss rate of about a third. Below that, looking up several groups can cost more than it
  * saves.
  */
-export function createSplitPolicy(): MemoPolicy {
-  return new MemoPolicy(true, 0.35, splitTuning.missesPerReview)
+export function createSplitPolicy({ splitReviewMisses }: EngineSettings): MemoPolicy {
+  return new MemoPolicy(true, 0.35, splitReviewMisses)
 }
 
 function isSubset(some: ReadonlySet<number>, all: ReadonlySet<number>): boolean {

@@ -3,22 +3,12 @@
  * Properties read few parts, and mostly the same ones, so hundreds of representatives stand for many thousands of values, and verdicts
  * cached by whole slots get far more hits.
  */
+
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
+import type { EngineSettings } from '../settings.ts'
 import type { Probes } from './projections.ts'
 import { Trie } from './trie.ts'
-
-/** Tuning. Tests change these values to exercise representatives with small models. */
-export const representativeTuning: { from: number; foundByParts: number; partsPerRead: number } = {
-  /** The number of states before representatives are first considered. */
-  from: 4096,
-  /** The minimum number of cache hits by parts per state. */
-  foundByParts: 0.1,
-  /**
-   * The maximum ratio of all probes ever read to the probes read per state. Each new value has to be evaluated on all probes of its slot.
-   */
-  partsPerRead: 2,
-}
 
 /** Returns the verdict caches, one per group of properties. */
 type VerdictLookups = () => readonly { readonly foundByParts: number }[]
@@ -33,6 +23,7 @@ interface RepresentedSlot {
 }
 
 export class Representatives {
+  readonly #thresholds: EngineSettings['representatives']
   readonly #probes: Probes
   readonly #lookups: VerdictLookups
   readonly #state: Int32Array
@@ -41,11 +32,13 @@ export class Representatives {
   #reads = 0
   #verdicts = 0
   #states = 0
-  #due: number = representativeTuning.from
+  #due: number
   #trie: Trie = new Trie()
   #slots: readonly RepresentedSlot[] = []
 
-  constructor(probes: Probes, slots: number, lookups: VerdictLookups) {
+  constructor(probes: Probes, slots: number, { representatives }: EngineSettings, lookups: VerdictLookups) {
+    this.#thresholds = representatives
+    this.#due = representatives.from
     this.#lookups = lookups
     this.#probes = probes
     this.#state = new Int32Array(slots)
@@ -93,10 +86,7 @@ export class Representatives {
     const lookups = this.#lookups()
     const foundByParts = lookups.reduce((sum, known) => sum + known.foundByParts, 0)
     const readsPerState = (lookups.length * this.#reads) / Math.max(1, this.#verdicts)
-    if (
-      foundByParts < representativeTuning.foundByParts * this.#states ||
-      this.#read.size > representativeTuning.partsPerRead * readsPerState
-    )
+    if (foundByParts < this.#thresholds.foundByParts * this.#states || this.#read.size > this.#thresholds.partsPerRead * readsPerState)
       return
     const bySlot = new Map<number, number[]>()
     for (const probe of this.#read) getOrMake(bySlot, this.#probes.slotOf(probe), () => []).push(probe)

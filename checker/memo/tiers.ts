@@ -1,27 +1,21 @@
 /**
- * Chooses between a cache and direct evaluation by their measured cost. Both give the same results, so the choice affects only time and
- * memory.
+ * Chooses between a cache and direct evaluation. The choice depends only on counts of lookups, misses and direct evaluations, so every run
+ * of a search makes the same choices.
  *
- * Every miss is timed. A sample of the lookups is also timed, evaluated directly and compared, which checks the cache and estimates the cost
- * of direct evaluation. After leaving the cache, a tier times a sample of its direct evaluations and returns if they are slower. It also
- * tries the cache again at intervals that bound the time lost in such trials.
+ * A sample of the lookups is also evaluated directly and compared, which checks the cache. After every few samples, a tier reviews its miss
+ * rate, and leaves the cache if that is too high. It tries the cache again at intervals that bound the work lost in such trials.
  */
-import { UserError } from '../../core/errors.ts'
-import { Trie } from './trie.ts'
 
-/** Tests change these values to exercise the tiers with small models. `alternate` switches at every sample and every few direct calls. */
-export const tierTuning: { force: 'cached' | 'direct' | 'alternate' | null; intervalMin: number; intervalMax: number } = {
-  force: null,
-  /** The weight of the lookups between two samples. It doubles from the first value to the second. */
-  intervalMin: 4096,
-  intervalMax: 16_384,
-}
+import { UserError } from '../../core/errors.ts'
+import type { EngineSettings } from '../settings.ts'
+import { Trie } from './trie.ts'
 
 /** The scope of a tier: one model function, the successor lists of a group of actions, or the verdicts of a group of properties. */
 export type TierSubject = 'function' | 'actions' | 'properties'
 
 /** The machine that tiers belong to. */
 export interface TierHost {
+  readonly settings: EngineSettings
   /** Counts the calls of model functions. `Tiers.bypass` omits its own. */
   readonly memo: { runs: number }
   readonly successors: { readonly hasDirectGroup: boolean }
@@ -30,27 +24,24 @@ export interface TierHost {
 /** The weights of a lookup and a miss in the sampling interval. Lookups of groups are much cheaper than those of functions. */
 const [groupWeight, functionWeight] = [1, 16]
 const missWeight = 1024
+/** A miss runs the model through proxies and records its reads. In the benchmarks, that costs as much as 4 to 40 direct evaluations. */
+const missCost = 12
+/** The highest miss rate at which a cache is kept. It is well above `1 / missCost`, because a cache that reaches it is usually still warming up. */
+const missRateMax = 0.35
 /**
  * The WebAssembly loop needs the caches of groups, which miss often at first. While it is an option, a group keeps its cache until the model
- * has run this often, and then unless it has this miss rate and is this many times slower than direct evaluation.
+ * has run this often, and then up to this miss rate.
  */
-const investment = { runs: 10_000, missRate: 0.02, tolerance: 4 }
+const investment = { runs: 10_000, missRateMax: 0.6 }
 const samplesPerReview = 16
 /** In a model with many tiers, the first review of each comes early: after `samples`, once all together have taken `total`. */
 const earlyReview = { samples: 4, total: 64 }
-const outlierFactor = 8
-/** An isolated direct evaluation runs unoptimized code on cold data, and takes about this many times as long as one in a series. */
-const coldFactor = 5
-/** The distance between timed direct evaluations. It is prime, so that it does not keep selecting the same instance. */
-const timingInterval = 29
 const [checkedFirst, checkIntervalMax] = [64, 8192]
-/** Above this miss rate the entries are mostly a waste of memory, so misses count double and the entries are freed. */
+/** Above this miss rate the entries are mostly a waste of memory, and are freed. */
 const wastefulMissRate = 0.75
-/** Below this miss rate a cache is usually still warming up, and its cost is expected to fall by this factor. */
-const warming = { missRate: 0.4, gain: 4 }
-/** Samples become up to this many times rarer while a cache is far ahead, so that they stay cheap compared with its lookups. */
+/** Samples become up to this many times rarer while a cache is cheaper than direct evaluation, so that they add little to its cost. */
 const backoffMax = 64
-/** The time in direct evaluation before a trial of the cache, as a multiple of the expected duration of the trial. */
+/** The work in direct evaluation before a trial of the cache, as a multiple of the expected cost of the trial. */
 const [patienceMin, patienceMax] = [16, 64]
 
 /** A cache that a tier may empty. */
@@ -69,7 +60,7 @@ export class Tiers {
   readonly #functionTiers: Tier[] = []
 
   constructor(memoize: boolean, host: TierHost) {
-    this.memoizes = memoize && tierTuning.force !== 'direct'
+    this.memoizes = memoize && host.settings.tier !== 'direct'
     this.host = host
   }
 
@@ -107,6 +98,7 @@ export class Tier {
   /** The number of lookups that WebAssembly has served, unless the constructor's `countLookups` includes them. */
   lookups = 0
   readonly #tiers: Tiers
+  readonly #settings: EngineSettings
   readonly #subject: TierSubject
   readonly #lookupWeight: number
   readonly #countLookups: () => number
@@ -114,28 +106,27 @@ export class Tier {
   #trie: Trie | null = null
   #directRuns = 0
   #checkDue = 0
-  #interval: number = tierTuning.intervalMin
-  #untilSample: number = tierTuning.intervalMin
+  #interval: number
+  #untilSample: number
   #backoff = 1
-  /** The milliseconds of direct evaluation that remain before the next trial of the cache. */
+  /** The direct evaluations that remain before the next trial of the cache. */
   #untilTrial = Number.POSITIVE_INFINITY
   #patience = patienceMin
   #calls = 0
-  #untilTiming = timingInterval
-  /** The milliseconds per lookup at the last review, and per evaluation in the last direct period (0 if there was none). */
-  #cachedCost = Number.POSITIVE_INFINITY
-  #directCost = 0
-  /** The counts at the last review, and the durations in milliseconds since then. */
+  /** The counts at the last review. */
   #callsBefore = 0
   #lookupsBefore: number
-  #missTimes: number[] = []
-  #hitTimes: number[] = []
-  #directTimes: number[] = []
+  /** The counts since then. */
+  #misses = 0
+  #samples = 0
 
   /** @param countLookups returns the number of lookups so far, including those that `isSampleDue` does not see */
   constructor(tiers: Tiers, subject: TierSubject, countLookups?: () => number) {
     this.isDirect = !tiers.memoizes
     this.#tiers = tiers
+    this.#settings = tiers.host.settings
+    this.#interval = this.#settings.sampleInterval.min
+    this.#untilSample = this.#interval
     this.#subject = subject
     this.#lookupWeight = subject === 'function' ? functionWeight : groupWeight
     this.#countLookups = countLookups ?? (() => this.lookups + this.#calls)
@@ -153,41 +144,27 @@ export class Tier {
     return this.#untilSample <= 0
   }
 
-  /** @param start the value of `performance.now()` when the miss was detected */
-  recordMiss(start: number): void {
-    this.#missTimes.push(performance.now() - start)
+  countMiss(): void {
+    this.#misses++
     this.#untilSample -= missWeight
   }
 
-  /** Starts a direct evaluation, and returns the value to pass to `endDirect`. */
-  beginDirect(): number {
-    return --this.#untilTiming > 0 ? -1 : performance.now()
+  /** Counts a direct evaluation, and returns to the cache if a trial is due. */
+  countDirect(): void {
+    if (--this.#untilTrial > 0) return
+    this.isDirect = false
+    this.#startPeriod()
   }
 
-  /** Returns to the cache if it was faster, or if a trial is due. */
-  endDirect(start: number): void {
-    if (start >= 0) this.#recordDirect(performance.now() - start)
-    else if (tierTuning.force === 'alternate' && this.#untilTiming % 3 === 0) this.#returnToCache()
-  }
-
-  /** Times a lookup and the direct evaluation of the same input, passes both results to `compare`, and returns the first. */
+  /** Passes the results of a lookup and of the direct evaluation of the same input to `compare`, and returns the first. */
   sample<C, D>(lookUp: () => C, evaluate: () => D, compare: (cached: C, direct: D) => void): C {
-    const misses = this.#missTimes.length
-    const start = performance.now()
     const cached = lookUp()
-    const end = performance.now()
-    if (this.#missTimes.length === misses) this.#hitTimes.push(end - start)
-    this.#tiers.bypass(() => {
-      const directStart = performance.now()
-      const direct = evaluate()
-      this.#directTimes.push(performance.now() - directStart)
-      compare(cached, direct)
-    })
-    this.#interval = Math.min(2 * this.#interval, tierTuning.intervalMax)
+    this.#tiers.bypass(() => compare(cached, evaluate()))
+    this.#interval = Math.min(2 * this.#interval, this.#settings.sampleInterval.max)
     this.#untilSample = this.#interval * this.#backoff
     const isEarly = ++this.#tiers.samples >= earlyReview.total && this.#callsBefore === 0
-    if (tierTuning.force === 'alternate') this.#leaveCache(0, this.#calls % 2 === 0)
-    else if (this.#directTimes.length >= (isEarly ? earlyReview.samples : samplesPerReview)) this.#review()
+    if (this.#settings.tier === 'alternate') this.#leaveCache(3, this.#calls % 2 === 0)
+    else if (++this.#samples >= (isEarly ? earlyReview.samples : samplesPerReview)) this.#review()
     return cached
   }
 
@@ -212,76 +189,42 @@ export class Tier {
     this.#trie = null
   }
 
-  #recordDirect(time: number): void {
-    this.#untilTiming = timingInterval
-    if (this.#directTimes.push(time) < 2 * samplesPerReview) return
-    this.#directCost = typicalMean(this.#directTimes)
-    this.#untilTrial -= this.#directCost * timingInterval * this.#directTimes.length
-    this.#directTimes = []
-    if (this.#untilTrial <= 0 || this.#directCost > this.#cachedCost) this.#returnToCache()
-  }
-
-  #returnToCache(): void {
-    if (!this.#tiers.memoizes) return
-    this.isDirect = false
-    this.#startPeriod()
-  }
-
   #review(): void {
     const calls = this.#calls - this.#callsBefore
     const lookups = Math.max(calls, this.#countLookups() - this.#lookupsBefore)
-    const misses = this.#missTimes.length
-    const cached = (misses * typicalMean(this.#missTimes) + (calls - misses) * typicalMean(this.#hitTimes)) / lookups
-    const estimate = typicalMean(this.#directTimes) / coldFactor
-    // A measurement loses weight with age, because the code may have been optimized since.
-    if (this.#directCost > estimate) this.#directCost = Math.max(estimate, 0.9 * this.#directCost)
-    const direct = this.#directCost || estimate
-    const isWasteful = misses > wastefulMissRate * lookups
-    this.#cachedCost = isWasteful ? 2 * cached : misses < warming.missRate * lookups ? cached / warming.gain : cached
-    const trialTime = (cached * lookups * samplesPerReview) / this.#directTimes.length
-    this.#backoff = 2 * cached < direct ? Math.min(4 * this.#backoff, backoffMax) : 1
+    const missRate = this.#misses / lookups
+    const trialCost = (missCost * this.#misses * samplesPerReview) / this.#samples
+    this.#backoff = missRate * missCost < 1 ? Math.min(4 * this.#backoff, backoffMax) : 1
     this.#untilSample = this.#interval * this.#backoff
     this.#startPeriod()
-    if (tierTuning.force === 'cached' || this.#cachedCost <= direct || this.#isInvestment(misses / lookups, cached / direct)) {
+    if (this.#settings.tier === 'cached' || missRate <= missRateMax || this.#isInvestment(missRate)) {
       this.#patience = patienceMin
       return
     }
-    this.#leaveCache(this.#patience * trialTime, isWasteful)
+    this.#leaveCache(this.#patience * trialCost, missRate > wastefulMissRate)
     this.#patience = Math.min(2 * this.#patience, patienceMax)
   }
 
   /** Whether a cache that is currently slower is likely to pay off later. */
-  #isInvestment(missRate: number, slowdown: number): boolean {
+  #isInvestment(missRate: number): boolean {
     const { memo, successors } = this.#tiers.host
     if (this.#subject === 'function' || successors.hasDirectGroup) return false
     if (this.#subject === 'actions' && missRate > wastefulMissRate) return false
-    return memo.runs < investment.runs || missRate < investment.missRate || slowdown < investment.tolerance
+    return memo.runs < investment.runs || missRate <= investment.missRateMax
   }
 
   #leaveCache(untilTrial: number, shouldRelease: boolean): void {
     this.isDirect = true
     this.#untilTrial = untilTrial
-    this.#directTimes = []
     if (shouldRelease) this.release()
   }
 
   #startPeriod(): void {
     this.#callsBefore = this.#calls
     this.#lookupsBefore = this.#countLookups()
-    this.#missTimes = []
-    this.#hitTimes = []
-    this.#directTimes = []
+    this.#misses = 0
+    this.#samples = 0
   }
-}
-
-/**
- * Returns the mean of durations, or 0 if there are none. Garbage collection and other processes inflate a few of them, so each is capped at
- * a multiple of the upper quartile.
- */
-function typicalMean(times: readonly number[]): number {
-  if (times.length === 0) return 0
-  const cap = outlierFactor * (Float64Array.from(times).sort()[(3 * (times.length - 1)) >> 2] as number)
-  return times.reduce((sum, time) => sum + Math.min(time, cap), 0) / times.length
 }
 
 /** @param what names the results that differ */

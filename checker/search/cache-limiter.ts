@@ -7,16 +7,6 @@ import { cacheUsage } from '../../core/cache-usage.ts'
 import type { Space } from '../engine/space.ts'
 import type { StatePropertyChecker } from '../engine/state-properties.ts'
 
-/** Sizes in bytes. Tests lower them to force evictions. */
-export const cacheTuning: { bytesMax: number; bytesMin: number; shareMin: number; reviewEvery: number } = {
-  bytesMax: 512 * 2 ** 20,
-  /** Evicting less than this, or than `shareMin` of the memory limit, would cost much time and free little. */
-  bytesMin: 4 * 2 ** 20,
-  shareMin: 1 / 32,
-  /** The growth after which the free memory is measured again. */
-  reviewEvery: 2 ** 20,
-}
-
 interface MemoryLimit {
   readonly memoryMax: number
   freeBytes(): number
@@ -38,26 +28,38 @@ export class CacheLimiter {
     this.#limit = limit
   }
 
-  /** Calls `review` if the caches have grown enough. Cheap enough to call for each state. */
+  /**
+   * Evicts the caches if they have outgrown their maximum or the free memory. It is cheap enough to call for each state. Call it only
+   * between expansions, because eviction invalidates the offsets of successor lists.
+   */
   trim(): void {
-    if (cacheUsage.bytes - this.#reviewedAt > cacheTuning.reviewEvery) this.review()
+    const { cacheReviewBytes, cacheBytesMax } = this.#space.machine.settings
+    if (cacheUsage.bytes - this.#reviewedAt <= cacheReviewBytes) return
+    this.#reviewedAt = cacheUsage.bytes
+    if (this.#bytes > cacheBytesMax) this.#evict()
+    else this.review()
   }
 
   /**
-   * Evicts the caches if they are too large. Call it only between expansions, because it invalidates the offsets of successor lists.
+   * Like `trim`, but has no effect unless memory is short. Calling it from a timer therefore keeps a search repeatable.
    * @param neededBytes an allocation that is about to be made. By default, the visited set may be about to double.
    */
   review(neededBytes: number = this.#space.table.bytes): void {
-    this.#reviewedAt = cacheUsage.bytes
-    const bytes = cacheUsage.bytes - this.#emptyAt
-    const { bytesMax, bytesMin, shareMin } = cacheTuning
-    const isSmall = bytes <= Math.max(bytesMin, shareMin * this.#limit.memoryMax)
-    if (bytes <= bytesMax && (isSmall || bytes <= this.#limit.freeBytes() - neededBytes)) return
+    const { evictionMin } = this.#space.machine.settings
+    const isSmall = this.#bytes <= Math.max(evictionMin.bytes, evictionMin.share * this.#limit.memoryMax)
+    if (!isSmall && this.#bytes > this.#limit.freeBytes() - neededBytes) this.#evict()
+  }
+
+  get #bytes(): number {
+    return cacheUsage.bytes - this.#emptyAt
+  }
+
+  #evict(): void {
+    cacheUsage.evictedBytes += this.#bytes
     this.dropCopy()
     this.#space.dropCaches()
     this.#judge.dropCaches()
     cacheUsage.generation++
-    cacheUsage.evictedBytes += bytes
     this.#emptyAt = cacheUsage.bytes
     this.#reviewedAt = cacheUsage.bytes
   }

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import {
   type CheckOptions,
   cell,
@@ -12,7 +12,7 @@ import {
   type Trace,
   traceOfError,
 } from '../index.ts'
-import { tuning } from '../wasm/tuning.ts'
+import { withSettings } from '../settings.ts'
 
 type Counters = { readonly a: number; readonly b: number; readonly c: number }
 const places = ['when', 'then', 'always', 'step', 'boundary', 'eventually'] as const
@@ -49,9 +49,6 @@ function catchError(model: Model, options: CheckOptions): unknown {
   }
 }
 
-const defaults = { ...tuning }
-afterEach(() => void Object.assign(tuning, defaults))
-
 describe.each(places)('an error in %s', (place) => {
   const expectTrace = (options: CheckOptions): void => {
     const model = modelThatThrowsIn(place)
@@ -74,8 +71,7 @@ describe.each(places)('an error in %s', (place) => {
   )
 
   it('has a trace if WebAssembly expands the states', () => {
-    Object.assign(tuning, { from: 8, statesPerList: 0 })
-    expectTrace({})
+    expectTrace(withSettings({ wasmFrom: 8, statesPerList: 0 }, {}))
   })
 })
 

@@ -107,7 +107,7 @@ function* findPath(search: Search, target: Int32Array, level?: UnfinishedLevel):
   const queue = level === undefined ? createRevisitQueue(search) : createLevelQueue(level)
   if (level !== undefined)
     for (let state = level.from; state < level.to; state++) if (isSameState(space.peek(state), target)) return pathTo(state, queue.parentOf)
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(search.limits.clock)
   for (const state of queue.states) {
     for (const { after } of listSuccessors(space.machine, space.peek(state).slice())) {
       if (isSameState(after, target)) return [...pathTo(state, queue.parentOf), target]

@@ -5,7 +5,7 @@ import { type Canonicalizer, CanonicalSet } from './canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from './disk-set.ts'
 import type { FingerprintIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
-import { StatePageCache } from './page-cache.ts'
+import { type Paging, StatePageCache } from './page-cache.ts'
 import { copyStates, type StateList, type VisitedSet } from './visited-set.ts'
 
 export class DiskCanonicalSet extends CanonicalSet {
@@ -72,7 +72,7 @@ class DiskStateList implements StateList {
 
   constructor(layout: StateLayout, store: ExternalStateLog) {
     this.layout = layout
-    this.pages = new StatePageCache(layout.words, store.size, (from, to) => store.read(from, layout, to))
+    this.pages = new StatePageCache(layout.words, store.size, (from, to) => store.read(from, layout, to), store.paging)
     this.#store = store
   }
 
@@ -107,6 +107,10 @@ class CanonicalFormLog implements ExternalStateLog {
     this.#canonicalizer = canonicalizer
     this.#states = states
     this.#store = store
+  }
+
+  get paging(): Paging {
+    return this.#store.paging
   }
 
   get size(): number {

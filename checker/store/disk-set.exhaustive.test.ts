@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest'
 import { cell, cells, check, defineModel, ids, perId } from '../index.ts'
+import { defaultSettings, withSettings } from '../settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/memory-journal.ts'
-import { setForTest } from '../testing/settings.ts'
-import { tuning } from '../wasm/tuning.ts'
-import { paging } from './page-cache.ts'
 
 /** A model that defeats tree compression, and whose states widen during the search. */
 const mirrored = (copies: number, most: number) =>
@@ -39,19 +37,18 @@ it('a resumed search of wide states returns the same counts and trace', () => {
 })
 
 it('a parallel search spills to disk when it outgrows the shared memory', () => {
-  setForTest(tuning, { threadsMax: 2, sharedBytesMax: 2 ** 23 })
+  const options = withSettings({ threadsMax: 2, sharedBytesMax: 2 ** 23 }, { workers: 2 })
   const model = mirrored(0, 38)
   const alone = comparableResult(check(model))
-  const shared = check(model, { workers: 2, journal: new MemoryJournal(true) })
+  const shared = check(model, { ...options, journal: new MemoryJournal(true) })
   expect(comparableResult(shared)).toEqual({ ...alone, workers: 2 })
   expect(shared.bytesPerState).toBeLessThanOrEqual(8)
   // Interrupt once before the spill and once after it.
-  expect(comparableResult(checkWithResumes(model, { workers: 2 }, [200_000, 900_000], true))).toEqual(alone)
+  expect(comparableResult(checkWithResumes(model, options, [200_000, 900_000], true))).toEqual(alone)
 })
 
 it('uses at most 8 bytes per orbit when there are too many processes for WebAssembly', () => {
-  setForTest(tuning, { windowStates: 2 ** 10 })
-  setForTest(paging, { pages: 64 })
+  const options = withSettings({ windowStates: 2 ** 10, paging: { ...defaultSettings.paging, pages: 64 } }, { symmetry: true })
   const model = defineModel({
     name: 'counters',
     about: 'Six counters that are alike',
@@ -69,7 +66,7 @@ it('uses at most 8 bytes per orbit when there are too many processes for WebAsse
     }),
     properties: (is) => ({ full: is.sometimes((s) => s.sum === 6 * 23) }),
   })
-  const { symmetry, bytesPerState, properties } = checkWithResumes(model, { symmetry: true }, [50_000], true)
+  const { symmetry, bytesPerState, properties } = checkWithResumes(model, options, [50_000], true)
   // 29 choose 6: the multisets of six of 24 values.
   expect(symmetry).toEqual({ orbits: 475_020, states: 24 ** 6 })
   expect(properties['full']?.trace?.steps).toHaveLength(6 * 23)

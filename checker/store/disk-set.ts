@@ -1,10 +1,14 @@
 /** The JavaScript visited set for states on disk: a fingerprint index in memory over an append-only log. */
+
 import { FingerprintIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
+import type { Paging } from './page-cache.ts'
 import { copyStates, type IndexedVisitedSet } from './visited-set.ts'
 
 /** An append-only log of a search's states, in ID order. */
 export interface ExternalStateLog {
+  /** How readers should cache the log. */
+  readonly paging: Paging
   /** The number of states written so far. */
   readonly size: number
   /** Appends all states discovered since the last flush. */
@@ -28,7 +32,7 @@ export class DiskVisitedSet implements IndexedVisitedSet {
     this.layout = layout
     this.#store = store
     this.#reserve = reserve
-    this.index = new FingerprintIndex(layout.words, store.size, (from, to) => store.read(from, layout, to), reserve, recycled)
+    this.index = new FingerprintIndex(layout.words, store.size, (from, to) => store.read(from, layout, to), store.paging, reserve, recycled)
   }
 
   get size(): number {

@@ -1,9 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { hashPair } from '../../core/pair-table.ts'
 import { seeded } from '../../core/random.ts'
-import { setForTest } from '../testing/settings.ts'
 import { FingerprintIndex } from './fingerprint-index.ts'
-import { paging } from './page-cache.ts'
 
 vi.mock('../../core/pair-table.ts', { spy: true })
 afterEach(() => {
@@ -12,7 +10,7 @@ afterEach(() => {
 
 /** Inserts random states into an index and a Map. Returns the index and the number of disagreements. */
 function fillIndex(words: number, values: number, count: number, pages = 4): { index: FingerprintIndex; wrong: number } {
-  setForTest(paging, { states: 8, pages })
+  const paging = { states: 8, words: 2048, pages }
   const random = seeded(words)
   const all: number[] = []
   const numbers = new Map<string, number>()
@@ -24,7 +22,7 @@ function fillIndex(words: number, values: number, count: number, pages = 4): { i
     to.set(all.slice(from * words, (from + readCount) * words))
     return readCount
   }
-  let index = new FingerprintIndex(words, 0, read, () => {}, null)
+  let index = new FingerprintIndex(words, 0, read, paging, () => {}, null)
   let wrong = 0
   const got = new Int32Array(words)
   for (let i = 0; i < count; i++) {
@@ -42,7 +40,7 @@ function fillIndex(words: number, values: number, count: number, pages = 4): { i
     if (random(300) > 0) continue
     stored = numbers.size
     if (random(20) > 0) index.states.dropRecent()
-    else index = new FingerprintIndex(words, stored, read, () => {}, index)
+    else index = new FingerprintIndex(words, stored, read, paging, () => {}, index)
   }
   return { index, wrong }
 }

@@ -5,7 +5,7 @@
  * Few confirmations reach the disk: states that are adjacent in BFS order have adjacent successors, so one cached page serves many lookups.
  */
 import { hashPair } from '../../core/pair-table.ts'
-import { type ReadStates, StatePageCache } from './page-cache.ts'
+import { type Paging, type ReadStates, StatePageCache } from './page-cache.ts'
 
 /** Parent IDs are signed 32-bit integers, which limits every search. */
 export const statesMax: number = 2 ** 31 - 1
@@ -44,8 +44,15 @@ export class FingerprintIndex {
    * @param recycled an index whose memory is taken over. Afterwards only its `states` remain usable. Its capacity suffices for those
    * states, so no headroom is requested and construction cannot run out of memory.
    */
-  constructor(words: number, size: number, read: ReadStates, reserve: (bytes: number) => void, recycled: FingerprintIndex | null) {
-    this.states = new StatePageCache(words, size, read)
+  constructor(
+    words: number,
+    size: number,
+    read: ReadStates,
+    paging: Paging,
+    reserve: (bytes: number) => void,
+    recycled: FingerprintIndex | null,
+  ) {
+    this.states = new StatePageCache(words, size, read, paging)
     this.#words = words
     this.#reserve = reserve
     this.#segments = recycled === null ? [] : recycled.#segments

@@ -5,8 +5,12 @@ import { extended } from '../../core/growing-array.ts'
 /** Reads consecutive states into `to`. Returns their number, which may be less than fits. */
 export type ReadStates = (from: number, to: Int32Array) => number
 
-/** The maximum states and words per page, and the number of cached pages. All are powers of two. Tests override them. */
-export const paging: { states: number; words: number; pages: number } = { states: 256, words: 2048, pages: 1024 }
+/** The maximum states and words per page, and the number of cached pages. All are powers of two. */
+export interface Paging {
+  readonly states: number
+  readonly words: number
+  readonly pages: number
+}
 
 export class StatePageCache {
   size: number
@@ -18,11 +22,12 @@ export class StatePageCache {
   /** log2 of the number of states per page. */
   readonly #stateBits: number
   /** The page in each cache slot, or -1. `#cached` holds their contents. */
-  readonly #pages = new Int32Array(paging.pages).fill(-1)
+  readonly #pages: Int32Array
   readonly #cached: Int32Array
 
   /** @param size the number of states that `read` can supply */
-  constructor(words: number, size: number, read: ReadStates) {
+  constructor(words: number, size: number, read: ReadStates, paging: Paging) {
+    this.#pages = new Int32Array(paging.pages).fill(-1)
     this.size = size
     this.#words = words
     this.#read = read

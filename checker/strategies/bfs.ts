@@ -23,7 +23,7 @@ export function* bfs(search: Search): SearchRun {
   const saved = journal?.saved?.checkpoint ?? null
   const parents = new StateIntArray()
   const recorder = journal && new Checkpointer(search, journal, parents)
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(limits.clock)
   const growth = new GrowthWatch(space)
   const lassoWatch = new LassoWatch(search)
   let lassos: readonly Trace[] = []
@@ -62,6 +62,7 @@ export function* bfs(search: Search): SearchRun {
     for (; head < space.table.size && !findings.enough; head += batchSize) {
       const { size } = space.table
       if (head === levelEnd) {
+        recorder?.encodeFindings()
         if (limit === null && recorder?.isDue) saveCheckpoint()
         levels.push(size - levelEnd)
         levelEnd = size

@@ -37,7 +37,7 @@ export interface CheckOptions extends ProgramOptions {
   readonly symmetry?: boolean
   /** The maximum number of threads; 1 by default. The result does not depend on it. */
   readonly workers?: number
-  /** Whether each function of the model runs twice on a new input, to catch impure ones; true by default. */
+  /** Whether each function of the model runs twice on a sample of its inputs, to catch impure ones; true by default. */
   readonly checkPurity?: boolean
   /** Whether the results of the model's functions may be cached; true by default. If false, they are always evaluated directly. */
   readonly memoize?: boolean

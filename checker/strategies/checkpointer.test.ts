@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { check, type Model } from '../index.ts'
+import { withSettings } from '../settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/memory-journal.ts'
 import { pinnedModels } from '../testing/pinned-models.ts'
-import { setForTest } from '../testing/settings.ts'
-import { tuning } from '../wasm/tuning.ts'
 
 describe('a resumed search', () => {
   it.each(Object.entries(pinnedModels))('returns the same result as an uninterrupted one when the model %s', (_, model) => {
@@ -14,15 +13,15 @@ describe('a resumed search', () => {
   it.each(Object.entries(pinnedModels))('returns the same result with states spilled from WebAssembly when the model %s', (_, model) => {
     const options = { maxViolations: 3 }
     const expected = comparableResult(check(model, options))
-    setForTest(tuning, { from: 1, statesPerList: 0, windowStates: 1, roundStates: 3 })
-    expect(comparableResult(checkWithResumes(model, options, [1, 8], true))).toEqual(expected)
+    const spilling = withSettings({ wasmFrom: 1, statesPerList: 0, windowStates: 1, roundStates: 3 }, options)
+    expect(comparableResult(checkWithResumes(model, spilling, [1, 8], true))).toEqual(expected)
   })
 
   it.each(Object.entries(pinnedModels))('returns the same result with states spilled from JavaScript when the model %s', (_, model) => {
     const options = { maxViolations: 3 }
     const expected = comparableResult(check(model, options))
-    setForTest(tuning, { windowStates: 1 })
-    expect(comparableResult(checkWithResumes(model, options, [1, 8], true))).toEqual(expected)
+    const spilling = withSettings({ windowStates: 1 }, options)
+    expect(comparableResult(checkWithResumes(model, spilling, [1, 8], true))).toEqual(expected)
   })
 
   it('requires the strategy bfs', () => {

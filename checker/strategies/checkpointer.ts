@@ -1,16 +1,13 @@
 /** Saves a breadth-first search to a `Journal` between levels, and restores it, possibly in another process. */
 
 import { isOutOfMemory } from '../../core/budget.ts'
-import { clock } from '../../core/clock.ts'
+import { memoize } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
 import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
 import { BlockStateLog } from './state-blocks.ts'
-
-/** The minimum time between checkpoints. Tests set it to 0 to save every level. */
-export const saving: { everyMs: number } = { everyMs: 2000 }
 
 export class Checkpointer {
   readonly states: BlockStateLog
@@ -26,7 +23,7 @@ export class Checkpointer {
   }
 
   get isDue(): boolean {
-    return clock.now() - this.#lastSavedAt >= saving.everyMs
+    return this.#search.limits.clock.now() - this.#lastSavedAt >= this.#search.space.machine.settings.checkpointIntervalMs
   }
 
   /**
@@ -46,17 +43,27 @@ export class Checkpointer {
       if (!isOutOfMemory(error)) throw error
       throw badOption('the states in the checkpoint exceed the memory limit; raise the limit, or resume on a machine with more memory')
     }
-    this.#lastSavedAt = clock.now()
+    this.#lastSavedAt = this.#search.limits.clock.now()
     restoreCounts(this.#search, checkpoint)
   }
 
+  /**
+   * Call it after every level, even if no checkpoint is due. Encoding a new finding may expand a state, which must not happen at a time
+   * that the clock chooses.
+   */
+  encodeFindings(): Checkpoint['findings'] {
+    const { statesThen, violations, first } = this.#search.findings
+    return { statesThen, violations: violations.map(this.#encodeFinding), first: [...first.values()].map(this.#encodeFinding) }
+  }
+
+  readonly #encodeFinding = memoize((found: SearchFinding): SavedFound => {
+    const { state, instance } = found.place
+    return { ...found, nth: instance === undefined ? null : transitionsOf(this.#search.space, state).indexOf(instance) }
+  })
+
   save(at: Pick<Checkpoint, 'levels' | 'generated' | 'terminal'>): void {
-    const { space, findings, reduction } = this.#search
+    const { space, reduction } = this.#search
     const { machine } = space
-    const saved = (found: SearchFinding): SavedFound => {
-      const { state, instance } = found.place
-      return { ...found, nth: instance === undefined ? null : transitionsOf(space, state).indexOf(instance) }
-    }
     this.#journal.save(this.states.takeNewBlocks(), {
       ...at,
       outside: space.prunedCount,
@@ -68,14 +75,10 @@ export class Checkpointer {
       fairSteps: machine.actions.fairSteps,
       modelRuns: machine.memo.runs,
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
-      findings: {
-        statesThen: findings.statesThen,
-        violations: findings.violations.map(saved),
-        first: [...findings.first.values()].map(saved),
-      },
+      findings: this.encodeFindings(),
     })
     this.states.evictParents()
-    this.#lastSavedAt = clock.now()
+    this.#lastSavedAt = this.#search.limits.clock.now()
   }
 }
 

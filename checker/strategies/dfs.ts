@@ -24,7 +24,7 @@ export function* dfs(search: Search): SearchRun {
   const depths = new StateIntArray()
   const stack = new StateIntArray()
   const crossCheck = new CrossCheck(space, judge, (state) => parents.get(state))
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(limits.clock)
   const bounded = Number.isFinite(limits.maxDepth)
   let height = 0
   let generated = 0

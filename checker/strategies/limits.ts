@@ -4,10 +4,10 @@
 
 import { totalmem } from 'node:os'
 import { constrainedMemory } from 'node:process'
-import { Budget, LimitReached } from '../../core/budget.ts'
-import { clock } from '../../core/clock.ts'
+import { LimitReached } from '../../core/budget.ts'
 import { UserError } from '../../core/errors.ts'
 import type { SearchLimits } from '../search/search.ts'
+import { settingsOf } from '../settings.ts'
 import type { CheckOptions } from './check-options.ts'
 import { MemoryGauge } from './memory-gauge.ts'
 
@@ -16,15 +16,17 @@ import { MemoryGauge } from './memory-gauge.ts'
  * @throws UserError `bad-option` if a limit is invalid
  */
 export function limits(options: CheckOptions): SearchLimits {
+  const { clock, pollIntervalMs, reserveBytesMin } = settingsOf(options)
   const started = clock.now() - (options.walked?.ms ?? 0)
   const maxStates = wholeLimit('maxStates', options.maxStates, 1)
   const maxDepth = wholeLimit('maxDepth', options.maxDepth, 0)
   const maxViolations = wholeLimit('maxViolations', options.maxViolations ?? 1, 1)
   const timeMs = positiveLimit('timeMs', options.timeMs)
   const memoryMax = memoryLimit(options)
-  const budget = new Budget({ seconds: (started + timeMs - clock.now()) / 1000 })
   const gauge = new MemoryGauge(memoryMax)
   return {
+    clock,
+    pollIntervalMs,
     maxStates,
     maxDepth,
     maxViolations,
@@ -35,12 +37,11 @@ export function limits(options: CheckOptions): SearchLimits {
     freeBytes: () => gauge.freeBytes(),
     exceeded: () => {
       if (options.signal?.aborted) return 'interrupted'
-      if (budget.exhausted() !== null) return 'time'
+      if (clock.now() >= started + timeMs) return 'time'
       return gauge.freeBytes() < 0 ? 'memory' : null
     },
     reserve: (bytes) => {
-      // Small allocations are not worth a system call.
-      if (bytes > 1 << 22 && gauge.freeBytes(bytes) < 0) throw new LimitReached('memory')
+      if (bytes >= reserveBytesMin && gauge.freeBytes(bytes) < 0) throw new LimitReached('memory')
     },
   }
 }

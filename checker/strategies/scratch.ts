@@ -1,30 +1,18 @@
 /**
  * Scratch machines keep the memory of random walks bounded. A machine never frees an interned value or an action instance, so the walks
- * evaluate the model on a second machine, and replace it between two walks when the heap has grown. The replacement changes no walk.
+ * evaluate the model on a second machine, and replace it between two walks when it is full. The replacement changes no walk.
  */
 import { getHeapStatistics } from 'node:v8'
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { Machine } from '../engine/machine.ts'
-import type { Search } from '../search/search.ts'
-
-/** When a scratch machine is replaced. Tests lower these. */
-export const scratchLifetime: {
-  /** The growth of the heap, in bytes. */
-  heapGrowth: number
-  /** The number of visited states between two measurements of the heap. */
-  statesPerMeasurement: number
-  /** `simulate` seeks lassos among this many states. It then ignores the heap, because the sample must be the same in every run. */
-  sampleStates: number
-  /** `random` and `pct` start to use scratch machines only if they have interned more values per stored state than this. */
-  valuesPerState: number
-} = { heapGrowth: 64 * 2 ** 20, statesPerMeasurement: 200, sampleStates: 10_000, valuesPerState: 4 }
+import type { Search, SearchLimits } from '../search/search.ts'
 
 /** Creates an empty machine for the program of a search. The initial states of the search are valid in it. */
 export function createScratchMachine({ space, initial }: Search, memoize: boolean): Machine {
-  const { given, memo } = space.machine
-  const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize })
+  const { given, memo, settings } = space.machine
+  const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize, settings })
   // This interns the initial values under the same IDs as in the first machine, so the initial states need no second enumeration.
   machine.initialStates()
   const last = initial.at(initial.length - 1)
@@ -40,23 +28,45 @@ export function releaseModelValues({ space }: Search): void {
   model.spec.releaseValues?.(constants)
 }
 
-/** Measures the growth of the heap from its lowest size, because it still holds a discarded machine until the next garbage collection. */
-export class HeapWatch {
+/** Typical bytes retained by an interned value, an action instance, and the intermediate values of a call that a front end has interned. */
+const retainedBytes = { value: 600, instance: 600, run: 50 }
+
+/**
+ * Decides when a machine is full. It estimates the size from counts, because the size of the heap differs between runs. Very large values
+ * defeat the estimate, so the heap also counts once half of the available memory is in use.
+ */
+export class MachineMeter {
+  readonly #limits: SearchLimits
   readonly #growthMax: number
-  #low: number = Number.POSITIVE_INFINITY
   #measuredAt = 0
+  #firstEstimate: number | null = null
+  /** The heap still holds a discarded machine until the next garbage collection, so its growth counts from its lowest size. */
+  #lowestHeap: number = Number.POSITIVE_INFINITY
 
   /** @param factor multiplies the usual growth, unless the memory limit is too low for that */
-  constructor({ limits }: Search, factor: number = 1) {
-    this.#growthMax = Math.min(factor * scratchLifetime.heapGrowth, limits.memoryMax / 12)
+  constructor({ space, limits }: Search, factor: number = 1) {
+    this.#limits = limits
+    this.#growthMax = Math.min(factor * space.machine.settings.scratchBytes, limits.memoryMax / 12)
   }
 
   /** @param generated the number of states visited so far, which paces the measurements */
-  hasGrown(generated: number): boolean {
-    if (generated - this.#measuredAt < scratchLifetime.statesPerMeasurement) return false
+  isFull(machine: Machine, generated: number): boolean {
+    if (generated - this.#measuredAt < machine.settings.scratchReviewStates) return false
     this.#measuredAt = generated
-    const { used_heap_size: objects, external_memory: buffers } = getHeapStatistics()
-    this.#low = Math.min(this.#low, objects + buffers)
-    return objects + buffers - this.#low >= this.#growthMax
+    const estimate = estimateBytes(machine)
+    this.#firstEstimate ??= estimate
+    return estimate - this.#firstEstimate >= this.#growthMax || this.#isHeapFull()
   }
+
+  #isHeapFull(): boolean {
+    const { used_heap_size: objects, external_memory: buffers, heap_size_limit: objectsMax } = getHeapStatistics()
+    this.#lowestHeap = Math.min(this.#lowestHeap, objects + buffers)
+    if (objects + buffers - this.#lowestHeap < this.#growthMax) return false
+    return objects > objectsMax / 2 || this.#limits.memoryBytes() > this.#limits.memoryMax / 2
+  }
+}
+
+function estimateBytes({ memoBytes, values, actions, memo }: Machine): number {
+  const { value, instance, run } = retainedBytes
+  return memoBytes + value * values.count + instance * actions.instances.length + run * memo.runs
 }

@@ -1,24 +1,16 @@
-/** Tests `simulate` and scratch machines. walks.test.ts and walk-batches.test.ts test what all walks share. */
-import fc from 'fast-check'
-import omit from 'lodash/omit.js'
+/** Tests `simulate` and scratch machines. walks.test.ts and walk-batches.exhaustive.test.ts test what all walks share. */
+
 import { describe, expect, it } from 'vitest'
-import { isUserError } from '../../core/errors.ts'
-import { effort } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { choose } from '../language/choices.ts'
 import type { Model } from '../language/model.ts'
-import { program } from '../language/program.ts'
 import { cell, ids } from '../language/slots.ts'
 import { traceOfError } from '../search/error-trace.ts'
 import type { CheckResult } from '../search/result.ts'
-import { randomModel } from '../testing/random-model.ts'
-import { replay } from '../testing/replay.ts'
-import { setForTest } from '../testing/settings.ts'
+import { withSettings } from '../settings.ts'
+import { machinePerWalk } from '../testing/settings.ts'
 import type { CheckOptions } from './check-options.ts'
-import { scratchLifetime } from './scratch.ts'
-
-const everyWalk = { heapGrowth: 0, statesPerMeasurement: 0, valuesPerState: 0 }
 
 const simulate = (model: Model, options: CheckOptions = {}): CheckResult => check(model, { strategy: 'simulate', walks: 20, ...options })
 
@@ -42,47 +34,14 @@ function counter(next: (n: number) => number, spec: object = {}): Model {
 }
 
 describe.each(['random', 'pct', 'simulate'] as const)('%s on scratch machines', (strategy) => {
-  it('finds only violations that replay, never reports holds, and takes the same walks with a new machine for each', () => {
-    const usual = { ...scratchLifetime }
-    setForTest(scratchLifetime, {})
-    let violations = 0
-    fc.assert(
-      fc.property(randomModel, fc.nat(), ({ model }, seed) => {
-        const run = (): CheckResult | string => {
-          try {
-            return simulate(model, { strategy, seed, walks: 6, maxDepth: 10, maxViolations: 5 })
-          } catch (error) {
-            if (isUserError(error)) return error.message
-            throw error
-          }
-        }
-        Object.assign(scratchLifetime, usual)
-        const result = run()
-        Object.assign(scratchLifetime, everyWalk)
-        const renewed = run()
-        if (typeof result === 'string') return void expect(renewed).toBe(result)
-        const measured = ['seconds', 'statesPerSecond', 'modelRuns', 'memoBytes', 'memoryBytes', 'stateBytes', 'bytesPerState', 'slots']
-        expect(omit(renewed as CheckResult, measured)).toEqual(omit(result, measured))
-        expect(result.verdict).not.toBe('holds')
-        for (const { trace, message } of result.violations.filter(({ trace }) => trace.loop === undefined)) {
-          expect(replay(program(model), trace).findings.map((finding) => finding.message)).toContain(message)
-          violations++
-        }
-      }),
-      { numRuns: effort(15) },
-    )
-    expect(violations).toBeGreaterThan(0)
-  })
-
   it('gives an error in the model the trace of the walk', () => {
-    setForTest(scratchLifetime, everyWalk)
     const failing = counter((n) => {
       if (n === 4) throw new Error('overflow')
       return n + 1
     })
     let thrown: unknown
     try {
-      simulate(failing, { strategy })
+      simulate(failing, withSettings(machinePerWalk, { strategy }))
     } catch (error) {
       thrown = error
     }
@@ -148,7 +107,6 @@ describe('simulate', () => {
   })
 
   it('finds a lasso when each walk is a separate sample', () => {
-    setForTest(scratchLifetime, { sampleStates: 1 })
     const cycling = defineModel({
       name: 'cycling',
       about: '',
@@ -163,15 +121,16 @@ describe('simulate', () => {
       }),
       properties: (on) => ({ ends: on.eventually('n reaches 3', (s) => s.n === 3) }),
     })
-    expect(simulate(cycling).violations).toMatchObject([{ property: 'ends', trace: { strategy: 'simulate', loop: 0 } }])
+    expect(simulate(cycling, withSettings({ lassoSampleStates: 1 }, {})).violations).toMatchObject([
+      { property: 'ends', trace: { strategy: 'simulate', loop: 0 } },
+    ])
   })
 
   it('asks the model to release its values each time it replaces the machine', () => {
-    setForTest(scratchLifetime, everyWalk)
     let releases = 0
     simulate(
       counter((n) => n + 1, { releaseValues: () => releases++ }),
-      { walks: 3 },
+      withSettings(machinePerWalk, { walks: 3 }),
     )
     expect(releases).toBe(3)
   })

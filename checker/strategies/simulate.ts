@@ -17,9 +17,9 @@ import type { SearchFinding } from '../search/findings.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
 import type { SearchProvenance } from '../search/traces.ts'
-import { HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
+import { MachineMeter, releaseModelValues } from './scratch.ts'
 import { PathWalker, type SimulatedPath, type SimulatedStep } from './walker.ts'
-import { batchSize, isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
+import { isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
 export function simulate(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
   return new Simulator(search, options).run()
@@ -30,13 +30,13 @@ class Simulator {
   readonly #options: WalkSearchOptions
   readonly #provenance: SearchProvenance
   readonly #hasLiveness: boolean
-  readonly #timer: ProgressTimer = new ProgressTimer()
+  readonly #timer: ProgressTimer
   readonly #lassos: Trace[] = []
   #random: Random = seeded(0)
   #walker: PathWalker | null = null
   /** The IDs of the initial states in the walker's sample. */
   #sampledInitial: Set<number> = new Set()
-  #heap: HeapWatch
+  #meter: MachineMeter
   #walks: number
   #generated = 0
   #deepest = 0
@@ -46,9 +46,10 @@ class Simulator {
   constructor(search: Search, options: WalkSearchOptions) {
     this.#search = search
     this.#options = options
+    this.#timer = new ProgressTimer(search.limits.clock)
     this.#provenance = { strategy: options.strategy, seed: options.seed }
     this.#hasLiveness = [...search.space.machine.program.properties.values()].some(isLiveness)
-    this.#heap = new HeapWatch(search)
+    this.#meter = new MachineMeter(search)
     this.#walks = options.first ?? 0
   }
 
@@ -107,7 +108,8 @@ class Simulator {
   }
 
   *#runNextWalk(): Generator<Progress, void, void> {
-    if (this.#walks % batchSize.walks === 0) this.#random = seedBatch(this.#options.seed, this.#walks / batchSize.walks)
+    const { walksPerBatch, lassoSampleStates } = this.#search.space.machine.settings
+    if (this.#walks % walksPerBatch === 0) this.#random = seedBatch(this.#options.seed, this.#walks / walksPerBatch)
     this.#walker ??= new PathWalker(this.#search)
     const walker = this.#walker
     const path: SimulatedPath = { initial: this.#random(this.#search.initial.length), steps: [] }
@@ -120,10 +122,10 @@ class Simulator {
     if (this.#limit !== null) return
     this.#walks++
     const sampled = walker.search.space.table.size
-    const isFull = this.#hasLiveness ? sampled >= scratchLifetime.sampleStates : this.#heap.hasGrown(this.#generated)
+    const isFull = this.#hasLiveness ? sampled >= lassoSampleStates : this.#meter.isFull(walker.machine, this.#generated)
     if (this.#hasLiveness && !this.#hasEnough) {
       // The early searches find a common violation before the first sample is full.
-      const isEarly = isPowerOfTwo(this.#walks) && this.#generated < scratchLifetime.sampleStates
+      const isEarly = isPowerOfTwo(this.#walks) && this.#generated < lassoSampleStates
       if (isFull || isEarly || this.#walks === this.#options.walks) yield* this.#findLassos(walker)
     }
     if (!isFull) return
@@ -227,6 +229,6 @@ class Simulator {
     this.#search.space.machine.memo.runs += this.#walker?.machine.memo.runs ?? 0
     this.#walker = null
     this.#sampledInitial = new Set()
-    this.#heap = new HeapWatch(this.#search)
+    this.#meter = new MachineMeter(this.#search)
   }
 }

@@ -7,6 +7,7 @@ import type { JournalStates, JournalStore } from '../search/checkpoint.ts'
 import type { StateIntArray } from '../search/search.ts'
 import type { ExternalStateLog } from '../store/disk-set.ts'
 import type { StateLayout } from '../store/layout.ts'
+import type { Paging } from '../store/page-cache.ts'
 import { Repacker } from '../store/repacking.ts'
 
 /** The maximum number of states per block. */
@@ -36,6 +37,10 @@ export class BlockStateLog implements ExternalStateLog {
     this.#parents = parents
     this.#store = store
     this.#writtenValues = space.machine.values.families.map(() => 0)
+  }
+
+  get paging(): Paging {
+    return this.#space.machine.settings.paging
   }
 
   get size(): number {

@@ -11,6 +11,7 @@ import type { StateEquivalence } from '../language/model.ts'
 import type { CompiledSymmetry, SymmetryReduction } from '../reduction/symmetry/reduction.ts'
 import { ViewCanonicalizer } from '../reduction/view.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
+import type { EngineSettings } from '../settings.ts'
 import { createCanonicalSet, isDiskSet } from '../store/disk-canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
@@ -18,12 +19,11 @@ import type { VisitedSet } from '../store/visited-set.ts'
 import { WasmExpander, type WasmExpanderOptions } from '../wasm/compiled-search.ts'
 import { WasmMemorySet, type WasmSetOptions } from '../wasm/compiled-states.ts'
 import { WasmExternalSet } from '../wasm/external-set.ts'
-import { tuning } from '../wasm/tuning.ts'
 import { limitWorkers } from '../wasm/worker-pool.ts'
 import { MemoryBlockStore } from './memory-block-store.ts'
 import { BlockStateLog } from './state-blocks.ts'
 
-/** The state width, in words, that `tuning.windowStates` assumes. */
+/** The state width, in words, that `settings.windowStates` assumes. */
 const windowWords = 4
 /** An upper bound on the memory per word of a state, including its share of the index and the parent pointer. */
 const bytesPerWord = 12
@@ -34,6 +34,7 @@ export class StoragePolicy {
   /** The WebAssembly expander, from the time it takes over the visited set until `stopCompiled`. */
   compiled: WasmExpander | null = null
   readonly #search: Search
+  readonly #settings: EngineSettings
   readonly #parents: StateIntArray
   readonly #onFinding: WasmExpanderOptions['found']
   readonly #workers: number
@@ -63,9 +64,10 @@ export class StoragePolicy {
   constructor(search: Search, parents: StateIntArray, journalStates: BlockStateLog | null, onFinding: WasmExpanderOptions['found']) {
     const { reduction, alikeBy, journal, limits } = search
     this.#search = search
+    this.#settings = search.space.machine.settings
     this.#parents = parents
     this.#onFinding = onFinding
-    this.#workers = limitWorkers(limits.memoryMax, search.workers ?? 1)
+    this.#workers = limitWorkers(limits.memoryMax, search.workers ?? 1, this.#settings)
     this.#memoryStore = reduction?.orbits && journal === undefined && this.#workers === 1 ? new MemoryBlockStore() : null
     this.#disk = search.canSpill === true ? journalStates : null
     const hasStore = (this.#disk ?? this.#memoryStore) !== null
@@ -93,7 +95,7 @@ export class StoragePolicy {
     const { space } = this.#search
     this.#isOnDisk = this.#shouldSpill(size * space.table.layout.wider().words)
     if (!this.#isOnDisk) return false
-    if (this.#isCompilable && size >= tuning.from) this.compiled = this.#compile()
+    if (this.#isCompilable && size >= this.#settings.wasmFrom) this.compiled = this.#compile()
     this.#hasTriedCompiling = this.compiled !== null
     this.#spillInJavaScript(size)
     return space.table.size > 0
@@ -127,7 +129,7 @@ export class StoragePolicy {
     if (this.#disk === null) return false
     // Workers also store the canonical form of each state.
     const bytes = totalWords * (bytesPerWord + (this.#search.reduction === undefined ? 0 : 4))
-    return this.#workers === 1 || bytes >= Math.min(this.#search.limits.memoryMax / 4, tuning.sharedBytesMax)
+    return this.#workers === 1 || bytes >= Math.min(this.#search.limits.memoryMax / 4, this.#settings.sharedBytesMax)
   }
 
   /** Moves the states into a WebAssembly set and returns its expander, or `null` if WebAssembly cannot handle this search. */
@@ -161,7 +163,7 @@ export class StoragePolicy {
     return WasmMemorySet.of(table, wider.words > table.layout.words ? table.layout : wider, options)
   }
 
-  #createExternalSet(store: ExternalStateLog, { questions, reserve }: WasmSetOptions): VisitedSet | null {
+  #createExternalSet(store: ExternalStateLog, { questions, reserve, settings }: WasmSetOptions): VisitedSet | null {
     const { space, reduction } = this.#search
     const { table } = space
     const orbits = reduction?.orbits ?? null
@@ -169,7 +171,7 @@ export class StoragePolicy {
     store.flush()
     return WasmExternalSet.of(
       layout,
-      { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits },
+      { questions, reserve, settings, store, isOnDisk: this.#isOnDisk, orbits },
       isDiskSet(table) ? table.index : null,
     )
   }
@@ -184,7 +186,7 @@ export class StoragePolicy {
     const { space } = this.#search
     const { table } = space
     const store = this.#disk
-    const fillsWindow = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
+    const fillsWindow = (states: number): boolean => states * table.layout.words >= windowWords * this.#settings.windowStates
     if (isDiskSet(table) && fillsWindow(table.index.states.recent)) table.flush()
     if (table.isExternal || !fillsWindow(size) || store === null) return
     store.flush()

@@ -1,16 +1,16 @@
 /** Conformance tests for the `VisitedSet` contract. They are in this layer because it may import every implementation. */
+
 import { describe, expect, it } from 'vitest'
+import { defaultSettings } from '../settings.ts'
 import { type Canonicalizer, CanonicalSet } from '../store/canonical-set.ts'
 import { DiskCanonicalSet, isDiskSet } from '../store/disk-canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
-import { setForTest } from '../testing/settings.ts'
 import { isCompiledSet, WasmMemorySet } from '../wasm/compiled-states.ts'
 import { WasmExternalSet } from '../wasm/external-set.ts'
 import type { HostCallbacks } from '../wasm/module.ts'
-import { tuning } from '../wasm/tuning.ts'
 
 const slots = 5
 const reserve = (): void => {}
@@ -31,6 +31,7 @@ type CreateSet = (layout: StateLayout, store: ExternalStateLog) => VisitedSet | 
 
 /** Drives a set with unpacked states, and acts as its external store. All slots belong to one family of `valueCount` values. */
 class Harness implements ExternalStateLog {
+  readonly paging = defaultSettings.paging
   valueCount = 8
   set: VisitedSet
   readonly #stored: Int32Array[] = []
@@ -85,10 +86,10 @@ class Harness implements ExternalStateLog {
 
 const identity = (layout: StateLayout): Canonicalizer => ({ layout: layout.wider(), size: 1, canonicalize: (state) => state })
 const external =
-  (isOnDisk: boolean, bucketBytesMax = tuning.bucketBytesMax): CreateSet =>
+  (isOnDisk: boolean, bucketBytesMax = defaultSettings.bucketBytesMax): CreateSet =>
   (layout, store) => {
-    setForTest(tuning, { windowStates: 128, bucketBytesMax })
-    return WasmExternalSet.of(layout, { store, isOnDisk, orbits: null, questions, reserve }, null)
+    const settings = { ...defaultSettings, windowStates: 128, bucketBytesMax }
+    return WasmExternalSet.of(layout, { store, isOnDisk, orbits: null, questions, reserve, settings }, null)
   }
 
 const implementations: Record<string, CreateSet> = {
@@ -103,6 +104,7 @@ const implementations: Record<string, CreateSet> = {
       forget: () => {},
       helpers: () => null,
       places: 0,
+      settings: defaultSettings,
     }),
   'WebAssembly, external, with a compact hash set': external(false),
   'WebAssembly, external, with a fingerprint index': external(true, 0),
@@ -116,10 +118,11 @@ const ids = [...states.keys()]
 describe.each(Object.entries(implementations))('visited set: %s', (_, create) => {
   function filled(): Harness {
     const harness = new Harness(create)
-    for (const [id, state] of states.entries()) {
+    const misnumbered = states.filter((state, id) => {
       if (id % 100 === 0) harness.endBatch()
-      expect([harness.put(state), harness.set.size]).toEqual([id, id + 1])
-    }
+      return harness.put(state) !== id || harness.set.size !== id + 1
+    })
+    expect(misnumbered).toEqual([])
     return harness
   }
 

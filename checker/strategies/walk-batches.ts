@@ -9,8 +9,7 @@ import { Findings } from '../search/findings.ts'
 import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type SearchProvenance, traceOf } from '../search/traces.ts'
-import type { ParallelWalks, WalkBatch } from './walks.ts'
-import { batchSize, type WalkExploration } from './walks.ts'
+import type { ParallelWalks, WalkBatch, WalkExploration } from './walks.ts'
 
 /** Distributes batch numbers among threads. */
 export interface BatchQueue {
@@ -37,7 +36,7 @@ export function* runBatches(
     const batchSearch = { ...search, space, findings }
     let walked: WalkExploration
     try {
-      walked = yield* walk(batchSearch, block * batchSize.walks)
+      walked = yield* walk(batchSearch, block * machine.settings.walksPerBatch)
     } catch {
       // Do not throw here, since an earlier batch may have a counterexample. If none has, the coordinator reruns this batch and gets the
       // error.

@@ -1,9 +1,9 @@
-import { runHaltable } from '../../core/halt.ts'
+import { runUnhaltable } from '../../core/halt.ts'
 import { Space } from '../engine/space.ts'
 import type { RecordedWalk } from '../search/findings.ts'
 import type { Search } from '../search/search.ts'
 import { recordWalk, type WalkPath } from '../search/traces.ts'
-import { createScratchMachine, HeapWatch, releaseModelValues, scratchLifetime } from './scratch.ts'
+import { createScratchMachine, MachineMeter, releaseModelValues } from './scratch.ts'
 
 /** A path in the cursor's space. Most walks never become a trace, so the arguments of their steps need not be computed. */
 export interface CursorPath extends WalkPath {
@@ -13,13 +13,13 @@ export interface CursorPath extends WalkPath {
 
 /**
  * The space in which `random` and `pct` compute successors. At first it is that of the search. Listing the successors of a state interns
- * the values of all of them, although a walk visits only one. If those values fill the heap, the cursor moves to scratch machines, and
+ * the values of all of them, although a walk visits only one. If those values fill the machine, the cursor moves to scratch machines, and
  * copies only the visited states to the search.
  */
 export class WalkCursor {
   space: Space
   readonly #search: Search
-  #heap: HeapWatch
+  #meter: MachineMeter
   /** By family and value ID in the scratch machine, the ID in the machine of the search. */
   #copies: Map<number, number>[] = []
 
@@ -27,7 +27,7 @@ export class WalkCursor {
     this.#search = search
     this.space = search.space
     // The first move waits longer, because the values of unvisited successors are missing from `slots` after it.
-    this.#heap = new HeapWatch(search, 4)
+    this.#meter = new MachineMeter(search, 4)
   }
 
   get isScratch(): boolean {
@@ -65,22 +65,22 @@ export class WalkCursor {
       }
     }
     // A limit must not discard a violation.
-    runHaltable(() => null, nameSteps)
+    runUnhaltable(nameSteps)
     return recordWalk(this, path)
   }
 
   /**
-   * Moves to a new scratch machine if the heap has grown, and returns whether it did. Call it only between walks.
+   * Moves to a new scratch machine if the current one is full, and returns whether it did. Call it only between walks.
    * @param generated the number of states visited so far
    */
   moveIfFull(generated: number): boolean {
-    if (!this.#heap.hasGrown(generated) || !(this.isScratch || this.#isWasteful())) return false
+    if (!this.#meter.isFull(this.space.machine, generated) || !(this.isScratch || this.#isWasteful())) return false
     this.close()
     releaseModelValues(this.#search)
     // Most values are new, so caches would rarely hit.
     this.space = new Space(createScratchMachine(this.#search, false), this.#search.limits.reserve)
     this.#copies = this.space.machine.values.families.map(() => new Map())
-    this.#heap = new HeapWatch(this.#search)
+    this.#meter = new MachineMeter(this.#search)
     return true
   }
 
@@ -100,7 +100,7 @@ export class WalkCursor {
   }
 
   #isWasteful(): boolean {
-    const values = this.space.machine.values.sizes().reduce((sum, size) => sum + size, 0)
-    return values > scratchLifetime.valuesPerState * this.space.table.size
+    const { values, settings } = this.space.machine
+    return values.count > settings.scratchValuesPerState * this.space.table.size
   }
 }

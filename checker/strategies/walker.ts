@@ -5,7 +5,7 @@
  * A walker owns a machine, and with it all interned values, action instances and caches, so discarding the walker frees them. Its choices
  * depend only on the state and the random numbers, never on IDs or on what is cached.
  */
-import { runHaltable, throwIfHalted } from '../../core/halt.ts'
+import { runUnhaltable, throwIfHalted } from '../../core/halt.ts'
 import type { Random } from '../../core/random.ts'
 import { EmittedSuccessors } from '../engine/direct-successors.ts'
 import type { Machine } from '../engine/machine.ts'
@@ -85,7 +85,7 @@ export class PathWalker {
   record({ initial, steps }: SimulatedPath): RecordedWalk {
     // A limit must not discard a violation.
     const findInstances = (): number[] => steps.map((step) => step.findInstance())
-    return recordWalk(this.search, { initial, instances: runHaltable(() => null, findInstances) })
+    return recordWalk(this.search, { initial, instances: runUnhaltable(findInstances) })
   }
 
   /** Returns the step properties that a transition violates, or `null` if it does not change the state. */

@@ -53,12 +53,6 @@ export interface WalkMaxima {
   hasFallen: boolean
 }
 
-/**
- * The number of walks per batch. A batch depends only on the seed and its number, so batches can run on any thread. Smaller batches would
- * finish before another thread had started. Tests lower this.
- */
-export const batchSize: { walks: number } = { walks: 10_000 }
-
 export interface WalkSearchOptions {
   readonly seed: number
   /** The number of the first walk to run; 0 by default. */
@@ -84,6 +78,7 @@ export function* walk(
 ): Generator<Progress, WalkExploration, void> {
   const { space, judge, findings, limits } = search
   const { table } = space
+  const { walksPerBatch } = space.machine.settings
   const reached: WalkMaxima = { chains: 1, steps: 1, passesMessages: false, hasFallen: false }
   let random = seeded(0)
   let scheduler = schedulerOf(random, reached)
@@ -91,7 +86,7 @@ export function* walk(
   let candidatesOf = candidateReader(cursor.space, scheduler)
   const how = { strategy: options.strategy, seed: options.seed }
   const terminal = new Set<number>()
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(limits.clock)
   let generated = 0
   let deepest = 0
   let walks = options.first ?? 0
@@ -118,8 +113,8 @@ export function* walk(
     limit = limits.exceeded() ?? limit
   }
   const runWalk = function* (): Generator<Progress, void, void> {
-    if (walks % batchSize.walks === 0) {
-      random = seedBatch(options.seed, walks / batchSize.walks)
+    if (walks % walksPerBatch === 0) {
+      random = seedBatch(options.seed, walks / walksPerBatch)
       scheduler = schedulerOf(random, reached)
     }
     const path: CursorPath = { initial: random(search.initial.length), instances: [], unnamed: [] }

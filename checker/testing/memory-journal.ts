@@ -1,17 +1,17 @@
 /** Test support for checkpointing and resuming a search without a disk. */
+
 import omit from 'lodash/omit.js'
 import { check } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import type { Checkpoint, Journal, JournalStates, JournalStore } from '../search/checkpoint.ts'
 import type { CheckResult } from '../search/result.ts'
+import { type EngineSettings, withSettings } from '../settings.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import type { CheckOptions } from '../strategies/check-options.ts'
-import { saving } from '../strategies/checkpointer.ts'
 import { MemoryBlockStore } from '../strategies/memory-block-store.ts'
-import type { tuning } from '../wasm/tuning.ts'
 
 /** Settings that force journaled states into the fingerprint index, however narrow they are. */
-export const forceFingerprintIndex: Partial<typeof tuning> = { bucketBytesMax: 0, windowStates: 1 }
+export const forceFingerprintIndex: Partial<EngineSettings> = { bucketBytesMax: 0, windowStates: 1 }
 
 class MemoryQueue implements ByteQueue {
   #pieces: Uint8Array[] = []
@@ -71,14 +71,9 @@ export class MemoryJournal extends MemoryBlockStore implements Journal {
 /** Runs a search that stops at each state count in `ends` and resumes from its checkpoint. Returns the final result. */
 export function checkWithResumes(model: Model, options: CheckOptions, ends: readonly number[], hasStore = false): CheckResult {
   const journal = new MemoryJournal(hasStore)
-  const { everyMs } = saving
-  saving.everyMs = 0
-  try {
-    for (const maxStates of ends) check(model, { ...options, maxStates, journal })
-    return check(model, { ...options, journal })
-  } finally {
-    saving.everyMs = everyMs
-  }
+  const saving = withSettings({ checkpointIntervalMs: 0 }, { ...options, journal })
+  for (const maxStates of ends) check(model, { ...saving, maxStates })
+  return check(model, saving)
 }
 
 /** Omits the fields that may differ between equivalent searches: time, memory and warnings. */

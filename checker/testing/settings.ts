@@ -1,20 +1,30 @@
-/** Temporarily overrides engine settings. Test files share a process, so every change has to be undone. */
-import { afterAll, onTestFinished } from 'vitest'
+/** Engine settings that several tests share. */
+import type { Clock } from '../../core/clock.ts'
+import { check } from '../check.ts'
+import type { Model } from '../language/model.ts'
+import type { CheckResult } from '../search/result.ts'
+import { type EngineSettings, withSettings } from '../settings.ts'
+import type { CheckOptions } from '../strategies/check-options.ts'
 
-/** Overrides settings until the current test file has finished. */
-export function setForFile<Settings extends object>(settings: Settings, values: Partial<Settings>): void {
-  afterAll(override(settings, values))
+export const inJavaScript: Partial<EngineSettings> = { wasmFrom: Number.POSITIVE_INFINITY }
+export const inWebAssembly: Partial<EngineSettings> = { wasmFrom: 1, statesPerList: 0 }
+
+/** Gives small models the cache optimizations that are meant for large ones. */
+export const eagerCaches: Partial<EngineSettings> = {
+  partLookupFrom: 1,
+  representatives: { from: 2, foundByParts: 0, partsPerRead: Number.POSITIVE_INFINITY },
 }
 
-/** Overrides settings until the current test has finished. */
-export function setForTest<Settings extends object>(settings: Settings, values: Partial<Settings>): void {
-  onTestFinished(override(settings, values))
+export const machinePerWalk: Partial<EngineSettings> = { scratchBytes: 0, scratchReviewStates: 0, scratchValuesPerState: 0 }
+
+/** Returns a `check` that applies these settings on top of any in its options. */
+export function createCheck(changes: Partial<EngineSettings>): (model: Model, options?: CheckOptions) => CheckResult {
+  return (model, options = {}) => check(model, withSettings(changes, options))
 }
 
-function override<Settings extends object>(settings: Settings, values: Partial<Settings>): () => void {
-  const before = { ...settings }
-  Object.assign(settings, values)
-  return () => {
-    Object.assign(settings, before)
-  }
+/** Creates a clock that advances by `stepMs` each time it is read. */
+export function createSteppingClock(stepMs: number): Clock {
+  let time = 0
+  const read = (): number => (time += stepMs)
+  return { now: read, wall: read }
 }

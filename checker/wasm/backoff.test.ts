@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest'
+import { defaultSettings } from '../settings.ts'
 import { ParallelBackoff } from './backoff.ts'
 
 const good = { from: 0, reached: 1000, wasInterrupted: false, helped: 0.5, waited: 0.1 }
 
 /** Returns the length of the single-threaded pause, in states, after each run. */
 function pausesAfter(...runs: Partial<typeof good>[]): number[] {
-  const pace = new ParallelBackoff()
+  const pace = new ParallelBackoff(defaultSettings)
   return runs.map((run) => {
     pace.recordPhase({ ...good, ...run })
     return Array.from({ length: 10_000 }).findIndex((_, states) => !pace.isPausedAt(good.reached + states))

@@ -1,4 +1,4 @@
-import { tuning } from './tuning.ts'
+import type { EngineSettings } from '../settings.ts'
 
 /** The longest pause, in states. */
 const pauseMax = 2 ** 21
@@ -22,15 +22,20 @@ export interface PhaseStatistics {
 export class ParallelBackoff {
   #pause = 0
   #until = 0
+  readonly #settings: EngineSettings
+
+  constructor(settings: EngineSettings) {
+    this.#settings = settings
+  }
 
   isPausedAt(state: number): boolean {
     return state < this.#until
   }
 
   recordPhase({ from, reached, wasInterrupted: isBroken, helped, waited }: PhaseStatistics): void {
-    const isSlower = tuning.isPaced && waited > helped
+    const isSlower = this.#settings.isPaced && waited > helped
     const lost = isSlower ? reached - from : 0
-    this.#pause = isBroken || isSlower ? Math.min(2 * this.#pause + tuning.roundStates + lost, pauseMax) : 0
+    this.#pause = isBroken || isSlower ? Math.min(2 * this.#pause + this.#settings.roundStates + lost, pauseMax) : 0
     this.#until = reached + this.#pause
   }
 }

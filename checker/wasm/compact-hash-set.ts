@@ -11,7 +11,6 @@ import {
   type VisitedExports,
   webAssembly,
 } from './module.ts'
-import { tuning } from './tuning.ts'
 
 const bucketBytes = 64
 /** Extra buckets at the end of a shard, so that probing never wraps around. */
@@ -34,6 +33,8 @@ export class CompactHashSet {
   /** The lookup and prefetch functions of all shards, called from `assembly/shards.ts`. */
   readonly table: FunctionTable = functionTable()
   readonly #module: object
+  /** The maximum number of buckets in a shard. */
+  readonly #shardBuckets: number
   readonly #reserve: (bytes: number) => void
   readonly #memories: Memory[]
   readonly #shards: VisitedExports[] = []
@@ -45,9 +46,10 @@ export class CompactHashSet {
    * @param reserve called with the number of additional bytes before the set grows
    * @param previous a set whose memories are reused; it becomes invalid once `begin` is called on this one
    */
-  constructor(layout: StateLayout, reserve: (bytes: number) => void, previous: CompactHashSet | null) {
+  constructor(layout: StateLayout, shardBuckets: number, reserve: (bytes: number) => void, previous: CompactHashSet | null) {
     this.#bits = wordBitsOf(layout)
     this.#module = moduleFor(layout.words, 'visited') as object
+    this.#shardBuckets = shardBuckets
     this.#reserve = reserve
     this.#memories = previous === null ? [] : previous.#memories
     this.#bytes = previous === null ? 0 : previous.#bytes
@@ -58,10 +60,10 @@ export class CompactHashSet {
     return sum(wordBitsOf(layout)) + 32 + entryBits.distance <= entryBits.most
   }
 
-  /** Returns whether the set would stay within `tuning.bucketBytesMax` per state, assuming at least 2^20 states. */
-  static isCompactEnough(layout: StateLayout, states: number): boolean {
+  /** Returns whether the set would stay within `bucketBytesMax` per state, assuming at least 2^20 states. */
+  static isCompactEnough(layout: StateLayout, states: number, bucketBytesMax: number): boolean {
     const least = Math.max(states, 2 ** 20)
-    return CompactHashSet.supports(layout) && bytesFor(least, wordBitsOf(layout)) <= tuning.bucketBytesMax * least
+    return CompactHashSet.supports(layout) && bytesFor(least, wordBitsOf(layout)) <= bucketBytesMax * least
   }
 
   get bytes(): number {
@@ -93,8 +95,8 @@ export class CompactHashSet {
   #resize(states: number): void {
     const bits = this.#bits
     const wanted = bytesFor(states, bits) / bucketBytes
-    const parts = Math.max(minShards, Math.ceil(wanted / tuning.partBuckets))
-    const bucketsPerShard = Math.min(Math.ceil(wanted / minShards), tuning.partBuckets)
+    const parts = Math.max(minShards, Math.ceil(wanted / this.#shardBuckets))
+    const bucketsPerShard = Math.min(Math.ceil(wanted / minShards), this.#shardBuckets)
     const buckets = parts * bucketsPerShard
     this.#reserve(states > statesMax ? Number.POSITIVE_INFINITY : bucketBytes * buckets - this.#bytes)
     this.#shards.splice(parts)
@@ -119,7 +121,7 @@ export class CompactHashSet {
   #addShard(): void {
     const { Memory } = webAssembly as NonNullable<typeof webAssembly>
     const number = this.#shards.length
-    const spilled = bucketBytes * (tuning.partBuckets + tailBuckets)
+    const spilled = bucketBytes * (this.#shardBuckets + tailBuckets)
     const pages = Math.ceil((spilled + scratchBytes) / page)
     // The operating system does not commit pages until they are touched.
     this.#memories[number] ??= new Memory({ initial: pages, maximum: pages, shared: false })

@@ -7,10 +7,12 @@
  * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). docs/internals/transition-cache.md explains why this
  * changes no result.
  */
+
 import { isHalting } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Expander } from '../engine/expander.ts'
 import { outside, type Space } from '../engine/space.ts'
+import type { EngineSettings } from '../settings.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { ParallelBackoff } from './backoff.ts'
@@ -21,7 +23,6 @@ import type { HostCallbacks } from './module.ts'
 import { DiskSleepSets } from './queued-sleep-sets.ts'
 import { MemorySleepSets, type SleepSets } from './sleep-sets.ts'
 import { type StateCheck, WasmTransitionCache } from './transition-cache.ts'
-import { tuning } from './tuning.ts'
 import { placesEach, type RoundsReport, SearchWorkerPool } from './worker-pool.ts'
 
 export interface WasmExpanderOptions extends StateCheck {
@@ -45,27 +46,30 @@ export class WasmExpander implements Expander {
   /** The number of threads that have taken part. */
   workers = 1
   readonly #options: WasmExpanderOptions
+  readonly #settings: EngineSettings
   #states: VisitedSet
   #cache: WasmTransitionCache | null = null
   #pool: SearchWorkerPool | null = null
   #sleep: SleepSets | null = null
   /** Whether the current batch produced a violation or a witness. */
   #hasFound = false
-  readonly #backoff = new ParallelBackoff()
+  readonly #backoff: ParallelBackoff
   /** Whether sleep sets are encoded as bitmasks. */
   #hasBitmasks = false
 
   constructor(check: WasmExpanderOptions) {
     this.#options = check
+    this.#settings = check.space.machine.settings
+    this.#backoff = new ParallelBackoff(this.#settings)
     this.#states = check.space.table
   }
 
   /** Whether the search is large enough, and has enough states per cache entry, for WebAssembly to be faster. */
   static isWorthwhile({ table, machine }: Space): boolean {
-    const { successors } = machine
+    const { successors, settings } = machine
     // The number of lists is a lower bound on the number of combinations, and is cheaper to compute.
-    const isLarge = table.size >= tuning.from && table.size >= tuning.statesPerList * successors.lists.count
-    return isLarge && !successors.hasDirectGroup && table.size >= tuning.statesPerList * successors.combinations
+    const isLarge = table.size >= settings.wasmFrom && table.size >= settings.statesPerList * successors.lists.count
+    return isLarge && !successors.hasDirectGroup && table.size >= settings.statesPerList * successors.combinations
   }
 
   /** Returns the options that connect a WebAssembly visited set to this expander. */
@@ -74,6 +78,7 @@ export class WasmExpander implements Expander {
     return {
       questions: this.#hostCallbacks(),
       reserve,
+      settings: this.#settings,
       forget: () => this.dropCache(),
       helpers: (states) => (this.#pool?.isFor(states) ? this.#pool : null),
       places: workers > 1 ? placesEach(workers) * workers : 0,
@@ -116,7 +121,7 @@ export class WasmExpander implements Expander {
   /** Runs one round on this thread. Returns the number of states completed, or `null` if the first needs JavaScript. */
   #runRound(states: WasmVisitedSet, from: number, to: number, sizeMax: number): number | null {
     const { module, size } = states
-    const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
+    const expanded = module.expand(from, Math.min(states.reach(from, to), from + this.#settings.roundStates))
     const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
     if (done !== null) this.#commitRounds(states, { expanded: done, first: size, parentsAt: module.parents.value })
     states.checkSymmetry(from, done ?? 0)
@@ -198,7 +203,7 @@ export class WasmExpander implements Expander {
 
   /** Returns the worker pool, grown to suit the number of states, or `null` if this state should be expanded by one thread. */
   #poolAt(state: number, states: WasmVisitedSet): SearchWorkerPool | null {
-    const workers = Math.min(this.#options.workers, 1 + Math.floor(states.size / tuning.helpersFrom))
+    const workers = Math.min(this.#options.workers, 1 + Math.floor(states.size / this.#settings.statesPerWorker))
     if (workers === 1 || this.#backoff.isPausedAt(state) || !isInMemory(states)) return null
     if (!this.#pool?.isFor(states)) {
       this.#pool?.end()
@@ -234,7 +239,11 @@ export class WasmExpander implements Expander {
   }
 
   #layOutRoundBuffers({ module, memory }: WasmVisitedSet): void {
-    const first = { scratch: 256, heads: module.HEAD.value * tuning.roundStates, candidates: module.CANDIDATE.value * candidatesMax }
+    const first = {
+      scratch: 256,
+      heads: module.HEAD.value * this.#settings.roundStates,
+      candidates: module.CANDIDATE.value * candidatesMax,
+    }
     const parents = 4 * candidatesMax
     // Steps and lists share the remaining bytes equally.
     const half = (roundBytes - first.scratch - first.heads - first.candidates - parents) / 2

@@ -1,6 +1,8 @@
 /** Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs. */
+
 import { clamp } from '../../core/collections.ts'
 import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'
+import type { EngineSettings } from '../settings.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import { copyStates, type IndexedVisitedSet, type VisitedSet } from '../store/visited-set.ts'
@@ -29,6 +31,7 @@ const growth = { least: 1.25, most: 2 }
 const sleepHeadroom = 1.15
 
 export interface WasmSetOptions {
+  readonly settings: EngineSettings
   readonly questions: HostCallbacks
   readonly reserve: (bytes: number) => void
   /** Called before the transition cache becomes invalid, because the memory grows or states are repacked. */
@@ -46,12 +49,14 @@ export abstract class WasmVisitedSet<P extends MemoryLayout = MemoryLayout, E ex
   layout: StateLayout
   readonly memory: CompiledMemory<P>
   readonly module: E
+  readonly settings: EngineSettings
   readonly isCompiled = true
   /** The peak memory of sleep sets. */
   sleepBytes = 0
   readonly #orbits: CompiledOrbits | null
 
-  constructor(layout: StateLayout, memory: CompiledMemory<P>, module: E, orbits: CompiledOrbits | null) {
+  constructor(layout: StateLayout, memory: CompiledMemory<P>, module: E, orbits: CompiledOrbits | null, settings: EngineSettings) {
+    this.settings = settings
     this.layout = layout
     this.memory = memory
     this.module = module
@@ -140,7 +145,7 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     orbits: CompiledOrbits | null,
     options: WasmSetOptions,
   ) {
-    super(layout, memory, module, orbits)
+    super(layout, memory, module, orbits, options.settings)
     this.#stride = (orbits === null ? 1 : 2) * layout.words
     this.#options = options
     this.#statesAddress = memory.places.index + 4 * memory.places.indexMax
@@ -159,7 +164,14 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     if (webAssembly === undefined || module === null || orbits === null) return null
     let set: WasmMemorySet
     try {
-      const memory = createIndexedMemory(webAssembly, (orbits ? 2 : 1) * layout.words, 2 * states.size, options.places, orbits?.tableBytes)
+      const memory = createIndexedMemory(
+        webAssembly,
+        options.settings,
+        (orbits ? 2 : 1) * layout.words,
+        2 * states.size,
+        options.places,
+        orbits?.tableBytes,
+      )
       const questions = { ...options.questions, ...(orbits?.callbacksFor(memory) ?? withoutSymmetry) }
       set = new WasmMemorySet(layout, memory, instantiate(module, memory.memory, questions), orbits ?? null, options)
     } catch (error) {

@@ -4,6 +4,7 @@
  */
 
 import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'
+import type { EngineSettings } from '../settings.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { FingerprintIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
@@ -15,9 +16,9 @@ import { WasmVisitedSet } from './compiled-states.ts'
 import { CompactKeyBackend, type ExternalInstance, FingerprintKeyBackend, type KeyBackend, type KeySet } from './key-backends.ts'
 import { createExternalMemory, type ExternalMemoryLayout } from './memory.ts'
 import { type ExternalSearchExports, type HostCallbacks, instantiate, moduleFor, webAssembly } from './module.ts'
-import { tuning } from './tuning.ts'
 
 export interface ExternalSetOptions {
+  readonly settings: EngineSettings
   readonly store: ExternalStateLog
   /** Only on disk is the slower fingerprint index worth using for wide states. */
   readonly isOnDisk: boolean
@@ -52,7 +53,7 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
     orbits: CompiledOrbits | null,
     options: ExternalSetOptions,
   ) {
-    super(layout, memory, module, orbits)
+    super(layout, memory, module, orbits, options.settings)
     this.#options = options
     this.#keys = keys
     module.scratch.value = memory.places.round
@@ -67,9 +68,10 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
    * too wide, or the permutation tables too large.
    */
   static of(template: StateLayout, options: ExternalSetOptions, recycled: KeySet | null): WasmExternalSet | null {
-    const { store, isOnDisk, orbits, reserve } = options
+    const { store, isOnDisk, orbits, reserve, settings } = options
     const tight = template.tight()
-    const usesFingerprints = isOnDisk && (recycled instanceof FingerprintIndex || !CompactHashSet.isCompactEnough(tight, store.size))
+    const usesFingerprints =
+      isOnDisk && (recycled instanceof FingerprintIndex || !CompactHashSet.isCompactEnough(tight, store.size, settings.bucketBytesMax))
     // Spare bits cost nothing in a fingerprint index, but they enlarge the permutation tables.
     const layout = usesFingerprints && orbits === null ? template.wider() : tight
     const code = moduleFor(layout.words, 'kept')
@@ -77,9 +79,9 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
     if (webAssembly === undefined || code === null || compiled === null) return null
     if (!usesFingerprints && !CompactHashSet.supports(layout)) return null
     try {
-      const memory = createExternalMemory(webAssembly, layout.words, compiled?.tableBytes ?? 0)
+      const memory = createExternalMemory(webAssembly, settings, layout.words, compiled?.tableBytes ?? 0)
       const keys = new (usesFingerprints ? FingerprintKeyBackend : CompactKeyBackend)(
-        { layout, store, isBySymmetry: orbits !== null, reserve },
+        { layout, store, shardBuckets: settings.shardBuckets, isBySymmetry: orbits !== null, reserve },
         recycled,
       )
       const questions = { ...options.questions, ...keys.questions, ...(compiled?.callbacksFor(memory) ?? withoutSymmetry) }
@@ -135,7 +137,7 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
 
   /** Evicts the recent states once they fill a window. Every state must have its parent by then. */
   makeRoom(): boolean {
-    if (this.size - this.#firstRecent >= tuning.windowStates) {
+    if (this.size - this.#firstRecent >= this.settings.windowStates) {
       this.#options.store.flush()
       this.#resetBuffers()
       this.#keys.flushed()
@@ -181,7 +183,7 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
   /** Loads up to `count` states into the frontier window, and returns their number. */
   #loadWindow(from: number, count: number): number {
     const at = this.memory.places.states >>> 2
-    const window = this.memory.words.subarray(at, at + Math.min(tuning.windowStates, count) * this.layout.words)
+    const window = this.memory.words.subarray(at, at + Math.min(this.settings.windowStates, count) * this.layout.words)
     return this.#options.store.read(from, this.layout, window)
   }
 }

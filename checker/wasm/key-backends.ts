@@ -19,6 +19,7 @@ export interface ExternalInstance {
 export interface KeyBackendOptions {
   readonly layout: StateLayout
   readonly store: ExternalStateLog
+  readonly shardBuckets: number
   readonly isBySymmetry: boolean
   readonly reserve: (bytes: number) => void
 }
@@ -50,7 +51,12 @@ export class CompactKeyBackend implements KeyBackend {
 
   constructor(options: KeyBackendOptions, recycled: KeySet | null) {
     this.#options = options
-    this.set = new CompactHashSet(options.layout, options.reserve, recycled instanceof CompactHashSet ? recycled : null)
+    this.set = new CompactHashSet(
+      options.layout,
+      options.shardBuckets,
+      options.reserve,
+      recycled instanceof CompactHashSet ? recycled : null,
+    )
   }
 
   get table(): FunctionTable {
@@ -118,7 +124,7 @@ export class FingerprintKeyBackend implements KeyBackend {
       to.set(memory.words.subarray(at, at + count * layout.words))
       return count
     }
-    this.#index = new FingerprintIndex(layout.words, store.size, read, reserve, this.#recycled)
+    this.#index = new FingerprintIndex(layout.words, store.size, read, store.paging, reserve, this.#recycled)
     this.#recycled = null
     this.#words = memory.words
     module.isIndexed.value = 1

@@ -1,6 +1,6 @@
 /** Layout and allocation of the WebAssembly search's linear memory: states and their index, the transition cache, and sleep sets. */
+import type { EngineSettings } from '../settings.ts'
 import type { Memory, WebAssemblyApi } from './module.ts'
-import { tuning } from './tuning.ts'
 
 const page = 2 ** 16
 /** The 32-bit address space, less one page. */
@@ -146,13 +146,14 @@ export class CompiledMemory<P extends MemoryLayout = MemoryLayout> {
  */
 export function createIndexedMemory(
   api: WebAssemblyApi,
+  settings: EngineSettings,
   wordsPerState: number,
   states: number,
   workspaces: number,
   imageBytes: number = 0,
 ): CompiledMemory<IndexedMemoryLayout> {
   const fixedBytes = workspaces * workspaceBytes + page * Math.ceil(imageBytes / page)
-  const sizes = tuning.memory.map((size) => Math.min(size + fixedBytes, maxMemoryBytes))
+  const sizes = settings.memorySizes.map((size) => Math.min(size + fixedBytes, maxMemoryBytes))
   const rounds = round + roundBytes
   const images = rounds + workspaces * workspaceBytes
   const index = rounds + fixedBytes
@@ -172,12 +173,17 @@ export function createIndexedMemory(
 const slackStates = 2 ** 17
 
 /** Creates the memory for a search whose states are in external storage. */
-export function createExternalMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<ExternalMemoryLayout> {
+export function createExternalMemory(
+  api: WebAssemblyApi,
+  settings: EngineSettings,
+  wordsPerState: number,
+  imageBytes: number,
+): CompiledMemory<ExternalMemoryLayout> {
   const bytesPerState = 4 * wordsPerState
   const layoutFor = (bytes: number): ExternalMemoryLayout => {
     const states = round + roundBytes
-    const found = states + tuning.windowStates * bytesPerState
-    const foundMax = tuning.windowStates + slackStates
+    const found = states + settings.windowStates * bytesPerState
+    const foundMax = settings.windowStates + slackStates
     const images = found + foundMax * bytesPerState
     const keys = images + imageBytes
     const read = keys + roundBytes
@@ -185,7 +191,7 @@ export function createExternalMemory(api: WebAssemblyApi, wordsPerState: number,
     const sleep = known + Math.floor((bytes - known) / 16) * 8
     return { round, states, found, foundMax, images, keys, read, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
-  return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], layoutFor: layoutFor, isShared: false })
+  return new CompiledMemory(api, { sizes: [settings.memorySizes.at(-1) as number], layoutFor: layoutFor, isShared: false })
 }
 
 /** Maximum load factor of the index. Probe sequences get long above it. */

@@ -2,7 +2,6 @@ import { invariant } from '../../core/invariant.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import type { WasmVisitedSet } from './compiled-states.ts'
 import { SleepSets } from './sleep-sets.ts'
-import { tuning } from './tuning.ts'
 
 /**
  * A sleep-set queue that spills to disk along with the frontier. In a fast-growing level, the sets would otherwise take half as much memory
@@ -43,7 +42,7 @@ export class DiskSleepSets extends SleepSets {
     invariant(head <= this.#readEnd, 'a sleep set must be loaded before its state is expanded')
     if (head === this.#readEnd) this.#readNext()
     const unqueued = this.#unqueued()
-    if (unqueued.length >= tuning.queuedBytesMin) {
+    if (unqueued.length >= this.states.settings.queuedBytesMin) {
       this.#queue.push(unqueued)
       this.#ends.push(size)
       module.asleepNext.value = this.#writeStart

@@ -1,7 +1,6 @@
 import type { WasmVisitedSet } from './compiled-states.ts'
 import type { MemoryLayout } from './memory.ts'
 import type { IndexOperations } from './module.ts'
-import { tuning } from './tuning.ts'
 
 /** The queue is compacted each time this share of all states has been expanded, but at least `least` states. */
 const compactionInterval = { share: 1 / 24, least: 2 ** 14 }
@@ -45,7 +44,7 @@ export abstract class SleepSets {
 
   protected begin(): void {
     const { module, size } = this.states
-    module.sleepFrom.value = tuning.hasSleepSets ? size : none
+    module.sleepFrom.value = this.states.settings.hasSleepSets ? size : none
     module.asleep.value = this.places.sleep
     module.asleepNext.value = this.places.sleep
   }
@@ -58,7 +57,7 @@ export class MemorySleepSets extends SleepSets {
   updateLimit(): void {
     const { module, sleepBytesMax } = this.states
     const { sleep, sleepEnd } = this.places
-    module.asleepEnd.value = Math.min(sleepEnd, sleep + Math.max(tuning.sleepBytesMin, sleepBytesMax))
+    module.asleepEnd.value = Math.min(sleepEnd, sleep + Math.max(this.states.settings.sleepBytesMin, sleepBytesMax))
   }
 
   measure(): void {

@@ -87,7 +87,7 @@ export class WasmTransitionCache implements HostCallbacks {
     const operations = memory.allocate(1)
     this.#operations = new HashTable(memory, operations, 2, new Int32Array(0))
     const newMap = (): PartsMap => new PartsMap(memory, layout, machine.memo.probes)
-    this.#verdicts = new WasmVerdictCache(check.judge, memory, newMap)
+    this.#verdicts = new WasmVerdictCache(check.judge, memory, newMap, machine.settings.verdictMissesMin)
     this.#boundaryCache = boundary && newMap()
     const actionWords = Math.ceil(enabled.length / 32)
     const enabledWords = setWords + 32 * actionWords + paddingWords

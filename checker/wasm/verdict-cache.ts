@@ -2,7 +2,6 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { PropertyGroup, StateFinding, StatePropertyChecker } from '../engine/state-properties.ts'
 import type { CompiledMemory } from './memory.ts'
 import type { PartsMap } from './parts-map.ts'
-import { tuning } from './tuning.ts'
 
 /** The only value stored: the state has no findings. */
 const clean = 1
@@ -23,9 +22,9 @@ class VerdictMap {
   }
 
   /** Records a miss in state `id`. Returns the miss rate, or 0 while there are too few misses to estimate it. */
-  recordMiss(id: number): number {
+  recordMiss(id: number, missesMin: number): number {
     this.#first ??= id
-    return ++this.#misses > tuning.judgementsMin ? this.#misses / (id - this.#first + 1) : 0
+    return ++this.#misses > missesMin ? this.#misses / (id - this.#first + 1) : 0
   }
 }
 
@@ -39,12 +38,14 @@ export class WasmVerdictCache {
   readonly #checker: StatePropertyChecker
   readonly #memory: CompiledMemory
   readonly #newMap: () => PartsMap
+  readonly #missesMin: number
   readonly #byGroup: Map<PropertyGroup, VerdictMap> = new Map()
   #maps: readonly VerdictMap[] = []
   /** The group of each map, or `null` while one map covers all properties. */
   #groups: readonly PropertyGroup[] | null = null
 
-  constructor(judge: StatePropertyChecker, memory: CompiledMemory, newMap: () => PartsMap) {
+  constructor(judge: StatePropertyChecker, memory: CompiledMemory, newMap: () => PartsMap, missesMin: number) {
+    this.#missesMin = missesMin
     this.#checker = judge
     this.#memory = memory
     this.#newMap = newMap
@@ -56,7 +57,7 @@ export class WasmVerdictCache {
   evaluate(mapIndex: number, state: Int32Array, id: number, guardedWrite: GuardedWrite): readonly StateFinding[] {
     const judge = this.#checker
     const verdictMap = this.#maps[mapIndex] as VerdictMap
-    const missRate = this.#groups?.[mapIndex]?.tier.isDirect ? 0 : verdictMap.recordMiss(id)
+    const missRate = this.#groups?.[mapIndex]?.tier.isDirect ? 0 : verdictMap.recordMiss(id, this.#missesMin)
     if (this.#groups === null ? missRate > splitMissRate && judge.groups.length > 1 : this.#groups !== judge.groups) {
       guardedWrite(() => this.#splitByGroup())
       return judge.check(state)

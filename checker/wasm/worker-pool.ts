@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
-import { clock } from '../../core/clock.ts'
 import { clamp } from '../../core/collections.ts'
 import { inlineAsUsual } from '../../core/inlining.ts'
 import { invariant } from '../../core/invariant.ts'
+import type { EngineSettings } from '../settings.ts'
 import type { PhaseStatistics } from './backoff.ts'
 import type { WasmMemorySet } from './compiled-states.ts'
 import { candidatesMax, workspaceBytes } from './memory.ts'
@@ -15,7 +15,6 @@ import {
   type ParallelSearchExports,
   type SymmetryCallbacks,
 } from './module.ts'
-import { tuning } from './tuning.ts'
 
 const workersMax = 64
 /** Memory budget required per thread. A thread uses about 20 MB, so this leaves most of the budget for states. */
@@ -33,8 +32,8 @@ const spinMs = 20
 const movesMax = 16
 
 /** Limits the requested number of threads by the memory budget and the number of cores. */
-export function limitWorkers(bytes: number, requested: number): number {
-  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(requested, tuning.threadsMax, workersMax))
+export function limitWorkers(bytes: number, requested: number, { threadsMax }: EngineSettings): number {
+  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(requested, threadsMax, workersMax))
 }
 
 /** Returns the workspaces per thread. They add up to at most `IN_FLIGHT_MAX`, enough to keep working while one thread is descheduled. */
@@ -115,7 +114,8 @@ export class SearchWorkerPool implements IndexOperations {
   readonly #threads: Worker[] = []
   readonly #start: (thread: number) => Worker
   #canStart = true
-  #roundStates = tuning.roundStates
+  readonly #settings: EngineSettings
+  #roundStates: number
   readonly #spinMs: number
   /** Milliseconds that the coordinator has been idle in this phase. */
   #waited = 0
@@ -126,6 +126,8 @@ export class SearchWorkerPool implements IndexOperations {
     const module = moduleFor(states.layout.words, 'shared') as object
     const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++poolCount }
     this.#states = states
+    this.#settings = states.settings
+    this.#roundStates = states.settings.roundStates
     // Do not spin if there are more threads than cores, as in tests.
     this.#spinMs = workers <= availableParallelism() ? spinMs : 0
     this.#layout = places
@@ -165,7 +167,7 @@ export class SearchWorkerPool implements IndexOperations {
 
   isWorthwhile(states: number): boolean {
     const { partsEnd, parts } = this.#module
-    return states >= tuning.roundsMin * tuning.roundStates && partsEnd.value - parts.value <= maxDescriptorBytes
+    return states >= this.#settings.roundsMin * this.#settings.roundStates && partsEnd.value - parts.value <= maxDescriptorBytes
   }
 
   /**
@@ -178,7 +180,7 @@ export class SearchWorkerPool implements IndexOperations {
     let reached = from
     let unreported = states.size
     let isBroken: boolean
-    const started = clock.wall()
+    const started = this.#settings.clock.wall()
     this.#waited = 0
     this.#localWorker.expanded.value = 0
     const report = (): void => {
@@ -189,7 +191,7 @@ export class SearchWorkerPool implements IndexOperations {
     }
     const step = (): boolean => {
       if (module.numberNext() !== 0) return true
-      if (module.acceptNext(unreported) === 0) return tuning.isFirstAtWork && this.#localWorker.work() !== 0
+      if (module.acceptNext(unreported) === 0) return this.#settings.coordinatorExpands && this.#localWorker.work() !== 0
       if (module.isReportDue() !== 0) report()
       return true
     }
@@ -203,10 +205,10 @@ export class SearchWorkerPool implements IndexOperations {
       report()
     }
     // Halve the round size when a workspace overflows, as it does if states have many successors, and grow it back gradually.
-    if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), tuning.roundStates)
+    if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), this.#settings.roundStates)
     else if (module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
     const helped = 1 - Math.min(1, this.#localWorker.expanded.value / Math.max(1, reached - from))
-    return { from, reached, wasInterrupted: isBroken, helped, waited: this.#waited / (clock.wall() - started) }
+    return { from, reached, wasInterrupted: isBroken, helped, waited: this.#waited / (this.#settings.clock.wall() - started) }
   }
 
   move(to: number, from: number, bytes: number): void {
@@ -225,7 +227,8 @@ export class SearchWorkerPool implements IndexOperations {
   indexStates(): void {
     const module = this.#module
     const { size } = this.#states
-    const batch = (this.#threads.length + 1) * Math.min(tuning.partitionsEach, module.placesEach.value) * module.PARTITION_STATES.value
+    const batch =
+      (this.#threads.length + 1) * Math.min(this.#settings.partitionsEach, module.placesEach.value) * module.PARTITION_STATES.value
     for (let from = 0; from < size; from += batch) {
       const to = Math.min(from + batch, size)
       module.openSorting(from, to)
@@ -258,8 +261,8 @@ export class SearchWorkerPool implements IndexOperations {
 
   /** Spins on `tryProgress` for up to `#spinMs`, then sleeps until a worker wakes the coordinator. */
   #waitFor(tryProgress: () => boolean): void {
-    const started = clock.wall()
-    for (let now = started; now - started < this.#spinMs; now = clock.wall()) {
+    const started = this.#settings.clock.wall()
+    for (let now = started; now - started < this.#spinMs; now = this.#settings.clock.wall()) {
       if (!tryProgress()) continue
       this.#waited += now - started
       return
@@ -276,6 +279,6 @@ export class SearchWorkerPool implements IndexOperations {
     } finally {
       Atomics.sub(words, futex + 1, 1)
     }
-    this.#waited += clock.wall() - started
+    this.#waited += this.#settings.clock.wall() - started
   }
 }

@@ -19,7 +19,7 @@ beforeAll(() => {
   const href = (path: string): string => JSON.stringify(pathToFileURL(path).href)
   writeFileSync(
     join(folder, 'eager.mjs'),
-    `import { saving } from ${href(join(root, 'dist/checker/strategies/checkpointer.js'))}\nsaving.everyMs = 0\nawait import(${href(binary)})\n`,
+    `import { Checkpointer } from ${href(join(root, 'dist/checker/strategies/checkpointer.js'))}\nObject.defineProperty(Checkpointer.prototype, 'isDue', { value: true })\nawait import(${href(binary)})\n`,
   )
   writeFileSync(join(folder, 'Queue.cfg'), 'CONSTANT a = a INIT Init NEXT Next INVARIANT Short CHECK_DEADLOCK FALSE')
   writeFileSync(

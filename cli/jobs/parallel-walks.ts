@@ -10,8 +10,8 @@ import { runWalkBatches } from '../../checker/check.ts'
 import type { Model } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import type { Progress } from '../../checker/search/result.ts'
+import { defaultSettings } from '../../checker/settings.ts'
 import type { ParallelWalks, WalkBatch } from '../../checker/strategies/walks.ts'
-import { batchSize } from '../../checker/strategies/walks.ts'
 import { pick } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { runInSlices } from '../interrupt.ts'
@@ -45,13 +45,13 @@ export async function runParallelWalks(
 ): Promise<ParallelWalks> {
   const began = now()
   const { workers = 1, walks = 10_000 } = request
-  const count = Math.ceil(walks / batchSize.walks)
+  const count = Math.ceil(walks / defaultSettings.walksPerBatch)
   const turns = new Int32Array(new SharedArrayBuffer(8))
   turns[end] = count
   const stop = (): void => cancelFrom(turns, 0)
   signal.addEventListener('abort', stop)
   const progressTimer = setInterval(() => {
-    const begun = Math.min(walks, batchSize.walks * Atomics.load(turns, next))
+    const begun = Math.min(walks, defaultSettings.walksPerBatch * Atomics.load(turns, next))
     progress.show(`${formatCount(begun)} of ${plural(walks, 'walk')} started`)
   }, 100)
   // An interrupt must not terminate the threads: they stop through the `end` counter, and return their partial results.

@@ -35,7 +35,7 @@ export function* findNearest(program: Program, { from, accepts, limits }: Neares
   const machine = new Machine({ ...program, properties: new Map(), done: null }, { checkPurity: false, memoize: true })
   const space = new Space(machine, limits.reserve)
   const parents = new StateIntArray()
-  const timer = new ProgressTimer()
+  const timer = new ProgressTimer(machine.settings.clock)
   const { table } = space
   assertIndexed(table)
   let tested = 0

@@ -87,7 +87,7 @@ export class ImageComparison {
           evaluation = this.#evaluate(other, whole)
           if (evaluation === null) return 'again'
           evaluations.push(evaluation)
-          requireSmallOrbit(evaluations.length)
+          requireSmallOrbit(evaluations.length, this.#transpositions.orbitSizeMax)
         }
         if (evaluation.answer.text !== current.answer.after(transposition)) return transposition
       }

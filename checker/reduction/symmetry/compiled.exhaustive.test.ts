@@ -3,47 +3,40 @@
  *
  * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/reduction/symmetry/compiled.exhaustive.test.ts
  */
+
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
+import { withSettings } from '../../settings.ts'
 import { DiskCanonicalSet } from '../../store/disk-canonical-set.ts'
 import { checkWithResumes, comparableResult, forceFingerprintIndex } from '../../testing/memory-journal.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
+import { inJavaScript, inWebAssembly } from '../../testing/settings.ts'
 import { WasmExternalSet } from '../../wasm/external-set.ts'
-import { tuning } from '../../wasm/tuning.ts'
 
-const defaults = { ...tuning }
 afterEach(() => {
-  Object.assign(tuning, defaults)
   vi.restoreAllMocks()
 })
 
-const inJavaScript = { from: Number.POSITIVE_INFINITY }
-const always = { from: 1, statesPerList: 0 }
 const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
 
 /** Omits the counts of slot values, which include permuted images that occur in no state. */
 const comparable = (result: CheckResult): object => omit(comparableResult(result), 'slots', 'growing')
 
-function withTuning<T>(setting: Partial<typeof tuning>, run: () => T): T {
-  Object.assign(tuning, defaults, setting)
-  return run()
-}
-
 it.each([
-  { ...always, roundStates: 1 },
-  { ...always, roundStates: 3, windowStates: 1 },
-  { ...always, roundStates: 256, hasSleepSets: false },
-  { ...always, from: 10, roundStates: 7 },
-])('matches JavaScript on random models: from $from states, $roundStates per round', (setting) => {
+  { ...inWebAssembly, roundStates: 1 },
+  { ...inWebAssembly, roundStates: 3, windowStates: 1 },
+  { ...inWebAssembly, roundStates: 256, hasSleepSets: false },
+  { ...inWebAssembly, wasmFrom: 10, roundStates: 7 },
+])('matches JavaScript on random models: from $wasmFrom states, $roundStates per round', (setting) => {
   const expanded = vi.spyOn(WasmExternalSet.prototype, 'reach')
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
-      const found = withTuning(setting, () => check(model, options))
-      expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, options))))
+      const found = check(model, withSettings(setting, options))
+      expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, options))))
     }),
     { numRuns: effort(15) },
   )
@@ -51,17 +44,17 @@ it.each([
 })
 
 it.each([
-  ['in the compiled loop', { ...always, from: 5, windowStates: 2 }, true],
-  ['with forms that are known by an index', { ...always, ...forceFingerprintIndex, from: 5 }, true],
+  ['in the compiled loop', { ...inWebAssembly, wasmFrom: 5, windowStates: 2 }, true],
+  ['with forms that are known by an index', { ...inWebAssembly, ...forceFingerprintIndex, wasmFrom: 5 }, true],
   ['in JavaScript', inJavaScript, true],
   ['in JavaScript, with states that stay in the journal', { ...inJavaScript, windowStates: 1 }, true],
-  ['with states that are there before the loop takes over', { ...always, from: 20, windowStates: 1 }, true],
-  ['from a journal that cannot be read again', { ...always, from: 5, windowStates: 2 }, false],
+  ['with states that are there before the loop takes over', { ...inWebAssembly, wasmFrom: 20, windowStates: 1 }, true],
+  ['from a journal that cannot be read again', { ...inWebAssembly, wasmFrom: 5, windowStates: 2 }, false],
 ])('a resumed symmetric search matches an uninterrupted one: %s', (_, setting, hasStore) => {
   fc.assert(
     fc.property(randomSymmetricModel(false), fc.array(fc.integer({ min: 1, max: 100 }), { maxLength: 3 }), ({ model }, ends) => {
-      const found = withTuning(setting, () => checkWithResumes(model, options, ends, hasStore))
-      expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, options))))
+      const found = checkWithResumes(model, withSettings(setting, options), ends, hasStore)
+      expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, options))))
     }),
     { numRuns: effort(15) },
   )
@@ -89,17 +82,17 @@ const clocks = defineModel({
 
 it('moves the orbits back to JavaScript when the states become too wide for WebAssembly', () => {
   const handedBack = vi.spyOn(WasmExternalSet.prototype, 'plain')
-  const found = withTuning(always, () => check(clocks, { symmetry: true }))
+  const found = check(clocks, withSettings(inWebAssembly, { symmetry: true }))
   expect(handedBack).toHaveBeenCalledOnce()
   expect(found.symmetry?.states).toBe(check(clocks).distinct)
-  expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(clocks, { symmetry: true }))))
+  expect(comparable(found)).toEqual(comparable(check(clocks, withSettings(inJavaScript, { symmetry: true }))))
 })
 
 it('keeps the orbits in the journal after the states become too wide for WebAssembly', () => {
   const flushed = vi.spyOn(DiskCanonicalSet.prototype, 'flush')
-  const found = withTuning({ ...always, windowStates: 1 }, () => checkWithResumes(clocks, { symmetry: true }, [], true))
+  const found = checkWithResumes(clocks, withSettings({ ...inWebAssembly, windowStates: 1 }, { symmetry: true }), [], true)
   expect(flushed).toHaveBeenCalled()
-  expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(clocks, { symmetry: true }))))
+  expect(comparable(found)).toEqual(comparable(check(clocks, withSettings(inJavaScript, { symmetry: true }))))
 })
 
 it.each(['action take', 'boundary'])('detects that %s is asymmetric when that shows only after WebAssembly has taken over', (what) => {
@@ -127,6 +120,8 @@ it.each(['action take', 'boundary'])('detects that %s is asymmetric when that sh
     properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
   })
   const checked = vi.spyOn(WasmExternalSet.prototype, 'checkSymmetry')
-  expect(() => withTuning(always, () => check(model, { symmetry: true }))).toThrow(`${what} behaves differently when 0 and 1 are swapped`)
+  expect(() => check(model, withSettings(inWebAssembly, { symmetry: true }))).toThrow(
+    `${what} behaves differently when 0 and 1 are swapped`,
+  )
   expect(checked.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -1,5 +1,8 @@
 import type { SlotValues } from '../../engine/slot-values.ts'
-import { type Transposition, type Transpositions, tuning } from './transpositions.ts'
+import type { Transposition, Transpositions } from './transpositions.ts'
+
+/** The maximum number of permutations for the WebAssembly search, which tries each one on every state. */
+export const imagesMax = 144
 
 /** A slot and the ID of its value. */
 export type SlotImage = readonly [slot: number, value: number]
@@ -25,10 +28,10 @@ export class PermutationImages {
     this.#closedFamilies = values.families.map((_, family) => ({ slot: values.familyOf.indexOf(family), count: 0 }))
   }
 
-  /** Returns `null` if there are more than `tuning.imagesMax` permutations. */
+  /** Returns `null` if there are more than `imagesMax` permutations. */
   static of(transpositions: Transpositions, values: SlotValues): PermutationImages | null {
     const count = transpositions.symmetry.ids.flatMap((ids) => [...ids.keys()]).reduce((product, at) => product * (at + 1), 1)
-    return count <= tuning.imagesMax ? new PermutationImages(transpositions, values, count) : null
+    return count <= imagesMax ? new PermutationImages(transpositions, values, count) : null
   }
 
   /** Returns the image of a slot's value under each permutation. The order is the same for all values, and starts with the identity. */

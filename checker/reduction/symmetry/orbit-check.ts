@@ -122,7 +122,7 @@ export class OrbitCheck implements SymmetryVerifier {
   /** Runs a comparison. The images of a state may be unreachable, so an evaluation error in one refutes the symmetry, not the model. */
   #onImages(state: Int32Array, compare: (orbit: () => readonly OrbitEdge[]) => void): void {
     try {
-      compare(memoize(() => spanOrbit(state, this.#inputs.generators)))
+      compare(memoize(() => spanOrbit(state, this.#inputs.generators, this.#machine.settings.orbitSizeMax)))
     } catch (error) {
       if (!isUserError(error) || error instanceof SymmetryError) throw error
       throw this.#refute(`a permutation of a reachable state cannot be evaluated (${messageWithoutFix(error)})`)

@@ -115,7 +115,7 @@ export class OrbitCanonicalizer implements Canonicalizer {
   }
 
   #considerCandidate(state: Int32Array, ways: number): void {
-    requireSmallOrbit(++this.#tried)
+    requireSmallOrbit(++this.#tried, this.#exchanges.orbitSizeMax)
     const order = this.#leastCount === 0 ? -1 : compareStates(state, this.#least)
     if (order > 0) return
     if (order < 0) {

@@ -18,7 +18,7 @@ import { OrbitCanonicalizer } from './orbits.ts'
 import { permuteBySlots, permuteByValues, type StatePermutation } from './state-images.ts'
 import { SymmetryCheck, type SymmetryVerifier } from './symmetry-check.ts'
 import { blameSymmetry } from './symmetry-error.ts'
-import { Transpositions, tuning } from './transpositions.ts'
+import { Transpositions } from './transpositions.ts'
 import { ValueCanonicalizer } from './value-canonicalizer.ts'
 
 /** See `CheckResult.symmetry`. */
@@ -165,12 +165,15 @@ const trustWarning =
 function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositions | null {
   if (symmetry.ofValues?.isProduct === false) return null
   try {
-    return new Transpositions(symmetry, machine.values)
+    return new Transpositions(symmetry, machine.values, machine.settings.orbitSizeMax)
   } catch (error) {
     if (symmetry.ofValues !== undefined && isUserError(error)) return null
     throw error
   }
 }
+
+/** The maximum number of permutations that are all tried on a state of values. From six processes on, sorting them is faster. */
+const hashedMax = 719
 
 /**
  * Returns `null` if sorting the processes is the better method, or the only one.
@@ -179,12 +182,13 @@ function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositi
 function canonicalizeByValues({ machine, boundary }: Space, symmetry: Symmetry, isBySlots: boolean): ValueCanonicalizer | null {
   const { ofValues } = symmetry
   const name = machine.program.alikeBy?.name ?? 'the state'
-  const group = ofValues?.listGroup(isBySlots ? tuning.hashedMax : tuning.othersMax) ?? null
+  const { orbitSizeMax } = machine.settings
+  const group = ofValues?.listGroup(isBySlots ? hashedMax : orbitSizeMax) ?? null
   if (group === null && isBySlots) return null
   if (ofValues === undefined) throw badOption(`symmetry cannot be combined with ${name}; check without symmetry`)
   if (group === null)
     throw badOption(
-      `symmetry: there are more than ${tuning.othersMax.toLocaleString('en')} permutations, too many to apply to ${name}; check fewer processes, or check without symmetry`,
+      `symmetry: there are more than ${orbitSizeMax.toLocaleString('en')} permutations, too many to apply to ${name}; check fewer processes, or check without symmetry`,
     )
   const terms = new ImageTerms(group)
   const encode = ofValues.createEncoder(terms)

@@ -56,7 +56,7 @@ export function collectSuccessors(member: DirectMember, state: Int32Array): Int3
 }
 
 /** Returns a spanning tree of the orbit of a state, in breadth-first order: one edge for each other state of the orbit. */
-export function spanOrbit(state: Int32Array, generators: readonly StatePermutation[]): OrbitEdge[] {
+export function spanOrbit(state: Int32Array, generators: readonly StatePermutation[], orbitSizeMax: number): OrbitEdge[] {
   const states = [state]
   const seen = new Set([state.join()])
   const edges: OrbitEdge[] = []
@@ -64,7 +64,7 @@ export function spanOrbit(state: Int32Array, generators: readonly StatePermutati
     for (const [generator, { apply }] of generators.entries()) {
       const image = apply(from)
       if (seen.size === seen.add(image.join()).size) continue
-      requireSmallOrbit(states.push(image))
+      requireSmallOrbit(states.push(image), orbitSizeMax)
       edges.push({ from, state: image, generator })
     }
   return edges

@@ -8,7 +8,7 @@ import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
 import { ComparedPart, ImageComparison, type PartResult } from './comparison.ts'
 import { ActionSymmetry } from './steps.ts'
 import { SymmetryError } from './symmetry-error.ts'
-import { type Transposition, type Transpositions, tuning } from './transpositions.ts'
+import type { Transposition, Transpositions } from './transpositions.ts'
 
 /** Verifies a symmetry during the search. Both methods throw a `SymmetryError` that names the asymmetric property or action. */
 export interface SymmetryVerifier {
@@ -28,7 +28,7 @@ export interface SymmetryVerifier {
  *
  * Given symmetric initial states, it follows by induction that exploring one state per orbit misses nothing.
  *
- * Parts of the model are first checked one by one. After `tuning.statesAlone` states, those with the same read set are merged to save
+ * Parts of the model are first checked one by one. After `mergePartsFrom` states, those with the same read set are merged to save
  * lookups. If a merged check fails, the parts are checked one by one again, to name the asymmetric one.
  */
 export class SymmetryCheck implements SymmetryVerifier {
@@ -67,7 +67,7 @@ export class SymmetryCheck implements SymmetryVerifier {
     for (const predicate of this.#predicates) this.#requireSymmetric(predicate.name, comparison.findAsymmetry(predicate, state))
     for (const [i, steps] of this.#steps.entries())
       this.#requireSymmetric(`action ${this.#machine.program.actions[i]?.name}`, steps.findAsymmetry(comparison, state))
-    if (++this.#unmergedStates < tuning.statesAlone) return
+    if (++this.#unmergedStates < this.#machine.settings.mergePartsFrom) return
     const all = [...this.#predicates, ...this.#steps.flatMap(({ fixed }) => fixed)]
     const registry: MergedPart[] = []
     this.#merged = Object.values(groupBy(all, ({ process, slots }) => `${process} ${slots.toSorted().join()}`)).map((parts) =>

@@ -1,40 +1,37 @@
 /** Compares symmetry reduction with the reference explorer, which visits every state. */
+
 import fc from 'fast-check'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { program } from '../../language/program.ts'
 import type { CheckResult } from '../../search/result.ts'
+import { withSettings } from '../../settings.ts'
+import type { CheckOptions } from '../../strategies/check-options.ts'
 import { orbitOf, permutationsOf, type RandomSymmetricModel, randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { type ReferenceResult, referenceExplore } from '../../testing/reference.ts'
 import { replay } from '../../testing/replay.ts'
-import { setForFile, setForTest } from '../../testing/settings.ts'
-import { tuning as loop } from '../../wasm/tuning.ts'
-import { tuning } from './transpositions.ts'
+import { inWebAssembly } from '../../testing/settings.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1)
 const statesMax = 200
 
-// Merge the compared parts even in small models.
-setForFile(tuning, { statesAlone: 3 })
-
 describe.each([
   ['in JavaScript', {}],
-  ['in the compiled loop', { from: 1, statesPerList: 0 }],
+  ['in the compiled loop', inWebAssembly],
 ])('symmetry reduction %s', (_, setting) => {
-  beforeEach(() => setForTest(loop, setting))
+  // Merge the compared parts even in small models.
+  const options = withSettings({ ...setting, mergePartsFrom: 3 }, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })
 
   it('finds the brute-force orbits and the verdicts of the reference explorer', () => {
-    forRandomModels(false, (drawn, reference) =>
-      expectMatchesReference(drawn, reference, check(drawn.model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })),
-    )
+    forRandomModels(false, (drawn, reference) => expectMatchesReference(drawn, reference, check(drawn.model, options)))
   })
 
   it('either rejects a model that singles out a process, or gives the correct result', () => {
     const seen = { refused: 0, right: 0 }
     forRandomModels(true, (drawn, reference) => {
-      const result = checkIfSymmetric(drawn)
+      const result = checkIfSymmetric(drawn, options)
       if (result === null) seen.refused++
       else {
         expectMatchesReference(drawn, reference, result)
@@ -57,9 +54,9 @@ function forRandomModels(slips: boolean, test: (drawn: RandomSymmetricModel, ref
 }
 
 /** Returns `null` if the model is rejected as asymmetric. */
-function checkIfSymmetric({ model }: RandomSymmetricModel): CheckResult | null {
+function checkIfSymmetric({ model }: RandomSymmetricModel, options: CheckOptions): CheckResult | null {
   try {
-    return check(model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })
+    return check(model, options)
   } catch (error) {
     if (isUserError(error) && error.message.startsWith('symmetry')) return null
     throw error

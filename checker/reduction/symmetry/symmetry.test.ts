@@ -1,4 +1,5 @@
 /** Tests the reduction from a declared symmetry, and the rejection of asymmetric models. */
+
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
 import { check } from '../../check.ts'
@@ -8,10 +9,9 @@ import { monitor } from '../../language/monitors.ts'
 import { program } from '../../language/program.ts'
 import { anyOf, cell, cells, type Id, ids, set } from '../../language/slots.ts'
 import { type Names, perId } from '../../language/symmetry.ts'
+import { withSettings } from '../../settings.ts'
 import type { CheckOptions } from '../../strategies/check-options.ts'
 import { replay } from '../../testing/replay.ts'
-import { setForTest } from '../../testing/settings.ts'
-import { tuning } from './transpositions.ts'
 
 interface Changes {
   readonly ids?: unknown
@@ -191,8 +191,9 @@ describe('symmetry', () => {
   })
 
   it('is rejected when an orbit is too large to verify', () => {
-    setForTest(tuning, { othersMax: 10 })
-    expect(errorMessageOf(() => symmetric(lock()))).toMatch(/^symmetry: a state has more than 10 distinct permutations[^\n]*$/)
+    expect(errorMessageOf(() => symmetric(lock(), withSettings({ orbitSizeMax: 10 }, {})))).toMatch(
+      /^symmetry: a state has more than 10 distinct permutations[^\n]*$/,
+    )
   })
 
   it('is rejected with liveness properties, with strategies other than bfs, and when undeclared', () => {

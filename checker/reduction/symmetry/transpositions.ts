@@ -45,13 +45,15 @@ export class ValueIdMap {
 /** Applies transpositions of processes to states, caching the image of each value. */
 export class Transpositions {
   readonly symmetry: Symmetry
+  readonly orbitSizeMax: number
   /** The transpositions of adjacent processes in each list. They generate all permutations. */
   readonly neighbours: readonly Transposition[]
   readonly #values: SlotValues
   readonly #cache: Map<string, Transposition> = new Map()
 
-  constructor(symmetry: Symmetry, values: SlotValues) {
+  constructor(symmetry: Symmetry, values: SlotValues, orbitSizeMax: number) {
     this.symmetry = symmetry
+    this.orbitSizeMax = orbitSizeMax
     this.#values = values
     this.neighbours = symmetry.ids.flatMap((ids) => ids.slice(1).map((id, i) => this.of(ids[i] as number, id)))
   }
@@ -149,24 +151,12 @@ export class Transpositions {
   }
 }
 
-/** Limits of symmetry reduction. Tests lower them. */
-export const tuning: { othersMax: number; statesAlone: number; imagesMax: number; hashedMax: number } = {
-  /** The maximum number of images examined for one state. This many take seconds, during which the search cannot be interrupted. */
-  othersMax: 100_000,
-  /** The number of states after which read sets are considered stable, and parts with equal ones are merged. */
-  statesAlone: 200,
-  /** The maximum number of permutations for the WebAssembly search, which tries each one on every state. */
-  imagesMax: 144,
-  /** The maximum number of permutations that are all tried on a state of values. From six processes on, sorting them is faster. */
-  hashedMax: 719,
-}
-
-/** @throws SymmetryError if `imageCount` exceeds `tuning.othersMax` */
-export function requireSmallOrbit(imageCount: number): void {
-  if (imageCount <= tuning.othersMax) return
+/** @throws SymmetryError if `imageCount` exceeds `orbitSizeMax` */
+export function requireSmallOrbit(imageCount: number, orbitSizeMax: number): void {
+  if (imageCount <= orbitSizeMax) return
   throw new SymmetryError(
     badOption(
-      `symmetry: a state has more than ${tuning.othersMax.toLocaleString('en')} distinct permutations, too many to compare; check fewer processes, or check without symmetry`,
+      `symmetry: a state has more than ${orbitSizeMax.toLocaleString('en')} distinct permutations, too many to compare; check fewer processes, or check without symmetry`,
     ),
   )
 }

@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
 import { StateLayout } from '../store/layout.ts'
-import { setForTest } from '../testing/settings.ts'
 import { CompactHashSet } from './compact-hash-set.ts'
-import { tuning } from './tuning.ts'
 
 type Probe = (place: number, second: number, third: number, fourth: number, insert: number) => number
 
@@ -13,9 +11,9 @@ function probe(
   [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[],
   insert: boolean,
 ): boolean {
-  const place = BigInt(hash) * BigInt(parts)
-  const part = (table as unknown as { get(index: number): Probe }).get(2 * Number(place >> 32n))
-  return part(Number(BigInt.asIntN(32, place)), second, third, fourth, Number(insert)) !== 0
+  const place = hash * parts
+  const part = (table as unknown as { get(index: number): Probe }).get(2 * Math.floor(place / 2 ** 32))
+  return part(place | 0, second, third, fourth, Number(insert)) !== 0
 }
 
 it.each([
@@ -25,12 +23,11 @@ it.each([
   [4, [32, 32, 32, 25]],
   [4, [30, 20, 32, 3]],
 ])('membership stays exact for states of %i words with %j bits while the set grows and adds shards', (words, bits) => {
-  setForTest(tuning, { partBuckets: 2 ** 10 })
   const layout = new StateLayout({ familyOf: bits.map((_, slot) => slot), sizes: () => bits.map(() => 2) }, bits)
   expect(layout.words).toBe(words)
   const random = seeded(words)
   const word = (slot: number): number => random(2 ** (bits[slot] as number))
-  const set = new CompactHashSet(layout, () => {}, null)
+  const set = new CompactHashSet(layout, 2 ** 10, () => {}, null)
   set.begin(10_000)
   const states = new Map<string, readonly number[]>()
   const parts = new Set<number>()

@@ -1,31 +1,25 @@
 /** Compares symmetry reduction on several workers with that in JavaScript, which sorts processes on one thread. */
+
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
+import { withSettings } from '../../settings.ts'
 import { checkWithResumes, comparableResult } from '../../testing/memory-journal.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
-import { tuning } from '../../wasm/tuning.ts'
+import { inJavaScript } from '../../testing/settings.ts'
 import { SearchWorkerPool } from '../../wasm/worker-pool.ts'
 
-const defaults = { ...tuning }
 afterEach(() => {
-  Object.assign(tuning, defaults)
   vi.restoreAllMocks()
 })
 
-const inJavaScript = { from: Number.POSITIVE_INFINITY }
-const inParallel = { from: 1, statesPerList: 0, helpersFrom: 1, roundsMin: 0, roundStates: 3, threadsMax: 2, isPaced: false }
+const inParallel = { wasmFrom: 1, statesPerList: 0, statesPerWorker: 1, roundsMin: 0, roundStates: 3, threadsMax: 2, isPaced: false }
 
 /** Omits the thread count, and the counts of slot values, which include permuted images that occur in no state. */
 const comparable = (result: CheckResult): object => omit(comparableResult(result), 'slots', 'growing', 'workers')
-
-function withTuning<T>(setting: Partial<typeof tuning>, run: () => T): T {
-  Object.assign(tuning, defaults, setting)
-  return run()
-}
 
 /** Four counters, of which the last to be raised is remembered. A flaw makes the model asymmetric once the counters add up to 12. */
 function counters(flaw: 'action raise' | 'boundary' | null) {
@@ -55,8 +49,8 @@ it('gives the counts and traces of one thread on random models', () => {
   const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
-      const found = withTuning(inParallel, () => check(model, { ...options, workers: 2 }))
-      expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, options))))
+      const found = check(model, withSettings(inParallel, { ...options, workers: 2 }))
+      expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, options))))
     }),
     { numRuns: effort(10) },
   )
@@ -65,16 +59,17 @@ it('gives the counts and traces of one thread on random models', () => {
 
 it('covers the unreduced search when a worker expands every round', () => {
   const model = counters(null)
-  const found = withTuning({ ...inParallel, from: 100, isFirstAtWork: false }, () => check(model, { symmetry: true, workers: 2 }))
+  const found = check(model, withSettings({ ...inParallel, wasmFrom: 100, coordinatorExpands: false }, { symmetry: true, workers: 2 }))
   expect(found.workers).toBe(2)
-  expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, { symmetry: true }))))
+  expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, { symmetry: true }))))
   expect(found.symmetry?.states).toBe(check(model).distinct)
 })
 
 it.each(['action raise', 'boundary'] as const)('detects that %s is asymmetric in a state that a worker expanded', (flaw) => {
   const explored = vi.spyOn(SearchWorkerPool.prototype, 'explore')
-  const run = () => check(counters(flaw), { symmetry: true, workers: 2 })
-  expect(() => withTuning({ ...inParallel, from: 80, isFirstAtWork: false }, run)).toThrow(`${flaw} behaves differently`)
+  const run = () =>
+    check(counters(flaw), withSettings({ ...inParallel, wasmFrom: 80, coordinatorExpands: false }, { symmetry: true, workers: 2 }))
+  expect(run).toThrow(`${flaw} behaves differently`)
   expect(explored).toHaveBeenCalled()
 })
 
@@ -83,7 +78,11 @@ it.each([
   ['spill to the journal', { sharedBytesMax: 8000 }],
 ])('resumes with the same result if the orbits %s', (_, setting) => {
   const model = counters(null)
-  const run = () => checkWithResumes(model, { symmetry: true, workers: 2 }, [150], true)
-  const found = withTuning({ ...inParallel, from: 100, ...setting }, run)
-  expect(comparable(found)).toEqual(comparable(withTuning(inJavaScript, () => check(model, { symmetry: true }))))
+  const found = checkWithResumes(
+    model,
+    withSettings({ ...inParallel, wasmFrom: 100, ...setting }, { symmetry: true, workers: 2 }),
+    [150],
+    true,
+  )
+  expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, { symmetry: true }))))
 })

@@ -1,21 +1,19 @@
 /** A search may run out of memory at any allocation. It must still report its findings so far, with their traces. */
-import { afterEach, expect, it, vi } from 'vitest'
-import { LimitReached } from '../../core/budget.ts'
-import { check } from '../check.ts'
-import { cell, cells, defineModel, ids } from '../index.ts'
-import { forceFingerprintIndex, MemoryJournal } from '../testing/memory-journal.ts'
-import { setForTest } from '../testing/settings.ts'
-import { tuning } from '../wasm/tuning.ts'
-import * as limiting from './limits.ts'
 
-const { limits } = limiting
+import { afterEach, expect, it, vi } from 'vitest'
+import { cell, cells, defineModel, ids } from '../index.ts'
+import { withSettings } from '../settings.ts'
+import { forceFingerprintIndex, MemoryJournal } from '../testing/memory-journal.ts'
+import { createCheck } from '../testing/settings.ts'
+import { MemoryGauge } from './memory-gauge.ts'
+
+const check = createCheck({ reserveBytesMin: Number.NEGATIVE_INFINITY })
 
 function refuseAfter(allocations: number): void {
   let left = allocations
-  const reserve = (): void => {
-    if (left-- <= 0) throw new LimitReached('memory')
-  }
-  vi.spyOn(limiting, 'limits').mockImplementation((options) => ({ ...limits(options), reserve }))
+  vi.spyOn(MemoryGauge.prototype, 'freeBytes').mockImplementation((pendingBytes) =>
+    pendingBytes !== undefined && left-- <= 0 ? -1 : Number.POSITIVE_INFINITY,
+  )
 }
 
 afterEach(() => {
@@ -40,29 +38,28 @@ const words = defineModel({
   properties: (is) => ({ begins: is.sometimes((s) => s.length === 1) }),
 })
 
-const compiled = { from: 100, statesPerList: 0 }
+const compiled = { wasmFrom: 100, statesPerList: 0 }
 
 it.each([
-  ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
+  ['in JavaScript', { wasmFrom: Number.POSITIVE_INFINITY }, () => ({})],
   ['by the compiled loop', compiled, () => ({})],
   ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new MemoryJournal(true) })],
   ['that knows them by an index', { ...compiled, ...forceFingerprintIndex }, () => ({ journal: new MemoryJournal(true) })],
   [
     'that does so in JavaScript',
-    { ...forceFingerprintIndex, from: Number.POSITIVE_INFINITY },
+    { ...forceFingerprintIndex, wasmFrom: Number.POSITIVE_INFINITY },
     () => ({ journal: new MemoryJournal(true) }),
   ],
   [
     'by threads',
-    { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },
+    { ...compiled, statesPerWorker: 1, threadsMax: 4, roundsMin: 0, isPaced: false, coordinatorExpands: false },
     () => ({ workers: 4 }),
   ],
 ])('a search %s reports its findings whichever allocation fails', (_, setting, options) => {
-  setForTest(tuning, setting)
   const results = []
   while (results.at(-1)?.limit !== 'states') {
     refuseAfter(results.length)
-    results.push(check(words, { workers: 1, maxStates: 130_000, ...options() }))
+    results.push(check(words, withSettings(setting, { workers: 1, maxStates: 130_000, ...options() })))
   }
   const cutShort = results.filter(({ limit, distinct }) => limit === 'memory' && distinct > 100)
   expect(cutShort.length).toBeGreaterThan(3)
@@ -71,7 +68,7 @@ it.each([
 
 it('rejects a resume if the saved states exceed the memory limit', () => {
   const journal = new MemoryJournal(true)
-  check(words, { journal })
+  check(words, withSettings({ checkpointIntervalMs: 0 }, { journal }))
   refuseAfter(0)
   expect(() => check(words, { journal })).toThrow('the states in the checkpoint exceed the memory limit')
 })

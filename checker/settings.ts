@@ -1,0 +1,170 @@
+/**
+ * The thresholds, sizes and clock of one search. They are internal: users always get the defaults, and tests pass lower thresholds to
+ * exercise every mechanism on small models.
+ */
+import { availableParallelism } from 'node:os'
+import { type Clock, clock } from '../core/clock.ts'
+
+export interface EngineSettings {
+  // Time
+
+  /** Serves limits, progress reports, checkpoints and the pacing of threads. Nothing else may depend on time. */
+  readonly clock: Clock
+  /** The time between limit checks inside one step. It exceeds a time slice, so a search with cheap steps stops between two of them. */
+  readonly pollIntervalMs: number
+  /** The minimum time between checkpoints. */
+  readonly checkpointIntervalMs: number
+
+  // Caches
+
+  /** `alternate` switches at every sample and every few direct calls. */
+  readonly tier: 'adaptive' | 'cached' | 'direct' | 'alternate'
+  /** The weight of the lookups between two samples of a tier. It doubles from `min` to `max`. */
+  readonly sampleInterval: { readonly min: number; readonly max: number }
+  /** The distance between cross-checked states is a fraction of the number expanded so far, within these bounds. */
+  readonly crossCheckInterval: { readonly min: number; readonly max: number }
+  /** The misses of a group of actions or properties between two decisions on whether to split it. */
+  readonly splitReviewMisses: number
+  /**
+   * The number of leaves at which lookups by parts start. More slows down the start of a search, while other threads wait; fewer costs
+   * `raft-membership` time and memory.
+   */
+  readonly partLookupFrom: number
+  /** The misses between two reviews of lookups by whole slots. It is large because early on, even combinations that will recur are new. */
+  readonly slotReviewMisses: number
+  readonly representatives: {
+    /** The number of states before representatives are first considered. */
+    readonly from: number
+    /** The minimum number of cache hits by parts per state. */
+    readonly foundByParts: number
+    /** The maximum ratio of all probes ever read to the probes read per state. Each new value is evaluated on all probes of its slot. */
+    readonly partsPerRead: number
+  }
+  /** Caches are evicted at this size, however much memory is free. */
+  readonly cacheBytesMax: number
+  /** Evicting fewer bytes, or a smaller share of the memory limit, would cost much time and free little. */
+  readonly evictionMin: { readonly bytes: number; readonly share: number }
+  /** The growth of the caches between two decisions on eviction. */
+  readonly cacheReviewBytes: number
+
+  // Symmetry
+
+  /** The maximum number of images examined for one state. The default takes seconds, during which the search cannot be interrupted. */
+  readonly orbitSizeMax: number
+  /** The number of states after which the symmetry check considers read sets stable, and merges parts with equal ones. */
+  readonly mergePartsFrom: number
+
+  // Random walks
+
+  /** A batch depends only on the seed and its number, so it can run on any thread. A smaller one would end before a thread had started. */
+  readonly walksPerBatch: number
+  /** The estimated growth at which a scratch machine is replaced. */
+  readonly scratchBytes: number
+  /** The number of visited states between two such estimates. */
+  readonly scratchReviewStates: number
+  /** `random` and `pct` start to use scratch machines only if they have interned more values per stored state than this. */
+  readonly scratchValuesPerState: number
+  /** `simulate` seeks lassos among this many states, and then replaces its machine. */
+  readonly lassoSampleStates: number
+
+  // WebAssembly, threads and storage
+
+  /** State count at which WebAssembly takes over. A smaller search would not recoup the start-up cost. */
+  readonly wasmFrom: number
+  /** States required per cached successor list before it takes over, since every list has to be encoded again. */
+  readonly statesPerList: number
+  /** One more worker starts for each this many states, up to the limit. Workers also have a start-up cost. */
+  readonly statesPerWorker: number
+  /** More threads than cores would block each other. */
+  readonly threadsMax: number
+  /** A range of fewer rounds is expanded by one thread. */
+  readonly roundsMin: number
+  /** States per round. It is small so that the workspace stays in the CPU cache. */
+  readonly roundStates: number
+  /** Number of verdict cache misses before the miss rate is estimated. */
+  readonly verdictMissesMin: number
+  readonly hasSleepSets: boolean
+  /** Bytes always allowed for sleep sets, however few states there are. */
+  readonly sleepBytesMin: number
+  /** In a disk-backed search, sleep sets spill in chunks of at least this many bytes. */
+  readonly queuedBytesMin: number
+  /** Whether to back off to one thread when the workers are too slow. */
+  readonly isPaced: boolean
+  /** Whether the coordinator also expands rounds. Turning it off forces the workers to take part even in a short search. */
+  readonly coordinatorExpands: boolean
+  /** Partitions per thread in each batch of an index rebuild (4.5 MB in total); see `assembly/indexing.ts`. */
+  readonly partitionsEach: number
+  /** Successive sizes of the linear memory, in bytes. The last is the WebAssembly limit. Untouched pages use no physical memory. */
+  readonly memorySizes: readonly number[]
+  /** With external storage, the number of frontier states held in memory, and of new states buffered before a flush. */
+  readonly windowStates: number
+  /** Maximum number of 64-byte buckets in a shard of the compact visited set. */
+  readonly shardBuckets: number
+  /** A disk-backed search uses the fingerprint index if the compact set would need more bytes per state than this. */
+  readonly bucketBytesMax: number
+  /** Maximum bytes of states in a parallel search that could spill to disk instead. Linear memory cannot hold much more. */
+  readonly sharedBytesMax: number
+  /** Smaller allocations are not checked against the memory limit, because they are not worth a system call. */
+  readonly reserveBytesMin: number
+  /** The cache of states that were read from external storage. */
+  readonly paging: { readonly states: number; readonly words: number; readonly pages: number }
+}
+
+export const defaultSettings: EngineSettings = Object.freeze({
+  clock,
+  pollIntervalMs: 200,
+  checkpointIntervalMs: 2000,
+
+  tier: 'adaptive',
+  sampleInterval: { min: 4096, max: 16_384 },
+  crossCheckInterval: { min: 256, max: 2 ** 17 },
+  splitReviewMisses: 256,
+  partLookupFrom: 128,
+  slotReviewMisses: 2 ** 14,
+  representatives: { from: 4096, foundByParts: 0.1, partsPerRead: 2 },
+  cacheBytesMax: 512 * 2 ** 20,
+  evictionMin: { bytes: 4 * 2 ** 20, share: 1 / 32 },
+  cacheReviewBytes: 2 ** 20,
+
+  orbitSizeMax: 100_000,
+  mergePartsFrom: 200,
+
+  walksPerBatch: 10_000,
+  scratchBytes: 64 * 2 ** 20,
+  scratchReviewStates: 200,
+  scratchValuesPerState: 4,
+  lassoSampleStates: 10_000,
+
+  wasmFrom: 20_000,
+  statesPerList: 5,
+  statesPerWorker: 50_000,
+  threadsMax: availableParallelism(),
+  roundsMin: 4,
+  roundStates: 256,
+  verdictMissesMin: 4096,
+  hasSleepSets: true,
+  sleepBytesMin: 2 ** 20,
+  queuedBytesMin: 2 ** 17,
+  isPaced: true,
+  coordinatorExpands: true,
+  partitionsEach: 16,
+  memorySizes: [2 ** 29, 2 ** 32 - 2 ** 16],
+  windowStates: 2 ** 17,
+  shardBuckets: 2 ** 21,
+  bucketBytesMax: 8,
+  sharedBytesMax: 3 * 2 ** 30,
+  reserveBytesMin: 2 ** 22,
+  paging: { states: 256, words: 2048, pages: 1024 },
+})
+
+/** A symbol keeps the settings out of the public options, their validation and their JSON, but survives spreading. */
+const settingsKey = Symbol('settings')
+
+/** Returns the options of a check with some settings changed. */
+export function withSettings<const Options extends object>(changes: Partial<EngineSettings>, options: Options): Options {
+  return { ...options, [settingsKey]: Object.freeze({ ...settingsOf(options), ...changes }) }
+}
+
+export function settingsOf(options: object): EngineSettings {
+  return (options as { readonly [settingsKey]?: EngineSettings })[settingsKey] ?? defaultSettings
+}
