@@ -1,12 +1,6 @@
-import { afterEach, expect, it, vi } from 'vitest'
-import { hashPair } from '../../core/pair-table.ts'
+import { expect, it, onTestFinished } from 'vitest'
 import { seeded } from '../../core/random.ts'
 import { FingerprintIndex } from './fingerprint-index.ts'
-
-vi.mock('../../core/pair-table.ts', { spy: true })
-afterEach(() => {
-  vi.mocked(hashPair).mockReset()
-})
 
 /** Inserts random states into an index and a Map. Returns the index and the number of disagreements. */
 function fillIndex(words: number, values: number, count: number, pages = 4): { index: FingerprintIndex; wrong: number } {
@@ -55,7 +49,12 @@ it.each([
 })
 
 it('distinguishes states whose hashes collide', () => {
-  vi.mocked(hashPair).mockImplementation((left) => -1 - (left & 3))
+  // Every hash ends in a multiplication. This one leaves four hashes, all at the end of the table, so that probing wraps around too.
+  const { imul } = Math
+  Math.imul = (factor) => (-1 << 16) | (factor & 3)
+  onTestFinished(() => {
+    Math.imul = imul
+  })
   const { index, wrong } = fillIndex(3, 8, 2000)
   expect(wrong).toBe(0)
   expect(index.size).toBeGreaterThan(400)
