@@ -3,13 +3,13 @@
  * exercise every mechanism on small models.
  */
 import { availableParallelism } from 'node:os'
-import { type Clock, clock } from '../core/clock.ts'
+import { clock, type TimeSource } from '../core/clock.ts'
 
 export interface EngineSettings {
   // Time
 
   /** Serves limits, progress reports, checkpoints and the pacing of threads. Nothing else may depend on time. */
-  readonly clock: Clock
+  readonly clock: TimeSource
   /** The time between limit checks inside one step. It exceeds a time slice, so a search with cheap steps stops between two of them. */
   readonly pollIntervalMs: number
   /** The minimum time between checkpoints. */

@@ -6,7 +6,7 @@
  * cannot cancel it: the next `poll` or `throwIfHalted` throws again.
  */
 import { isOutOfMemory } from './budget.ts'
-import type { Clock } from './clock.ts'
+import type { TimeSource } from './clock.ts'
 
 export type HaltReason = 'time' | 'memory' | 'interrupted'
 
@@ -16,7 +16,7 @@ type HaltCheck = () => HaltReason | null
 /** The limits that `poll` enforces. */
 export interface PolledLimits {
   readonly exceeded: HaltCheck
-  readonly clock: Clock
+  readonly clock: TimeSource
   /** The minimum wall time between two calls of `exceeded`. */
   readonly pollIntervalMs: number
 }

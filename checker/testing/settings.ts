@@ -1,5 +1,5 @@
 /** Engine settings that several tests share. */
-import type { Clock } from '../../core/clock.ts'
+import type { TimeSource } from '../../core/clock.ts'
 import { check } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import type { CheckResult } from '../search/result.ts'
@@ -23,7 +23,7 @@ export function createCheck(changes: Partial<EngineSettings>): (model: Model, op
 }
 
 /** Creates a clock that advances by `stepMs` each time it is read. */
-export function createSteppingClock(stepMs: number): Clock {
+export function createSteppingClock(stepMs: number): TimeSource {
   let time = 0
   const read = (): number => (time += stepMs)
   return { now: read, wall: read }
