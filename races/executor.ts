@@ -18,8 +18,8 @@ export interface ExecutionSettings {
   readonly startsTogether?: boolean
   /** See `RunSettings`. */
   readonly isSerial?: boolean
-  /** See `AdapterSession.beginRun`. */
-  readonly variesIds?: boolean
+  /** See `IdTracking`. */
+  readonly avoidedIds?: readonly number[] | undefined
   /** Whether to record source locations, which is slow. */
   readonly locates?: boolean
   /** Keys with this time to live or more never expire early. */
@@ -45,6 +45,8 @@ const maxSteps = 5000
 const idleTimeoutMs = 500
 
 export class RaceExecutor {
+  /** Whether runs record their generated IDs, which costs further queries. */
+  tracksIds: boolean
   readonly #options: AnyRaceOptions
   readonly #patches: Patches = new Patches()
   readonly #modules: ProjectModules
@@ -53,6 +55,7 @@ export class RaceExecutor {
   /** @param origins files from which to resolve the project's packages */
   constructor(options: AnyRaceOptions, origins: readonly string[]) {
     this.#options = options
+    this.tracksIds = options.check === undefined
     this.#modules = new ProjectModules(origins)
   }
 
@@ -78,13 +81,7 @@ export class RaceExecutor {
   /** @throws whatever `setup`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
     const { setup, calls, teardown, latency = raceDefaults.latency, separate = false } = this.#options
-    const {
-      isSerial = false,
-      startsTogether = false,
-      variesIds = false,
-      locates = false,
-      expiryLimitMs = Number.POSITIVE_INFINITY,
-    } = settings
+    const { isSerial = false, startsTogether = false, avoidedIds, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
     const locator = locates ? new SourceLocator() : null
     const run = new Run({
       latencyMs: latency,
@@ -106,7 +103,7 @@ export class RaceExecutor {
       try {
         this.#modules.refresh()
         try {
-          await this.#forEachSession((session) => session.beginRun?.(run, variesIds))
+          await this.#forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
           setAdoptingRun(run)
           const bodies = Object.entries(calls).map(([name, call]) => [name, () => call(app)] as const)
           await executeRun(run, bodies, limited, startsTogether)

@@ -14,13 +14,16 @@ export interface AdapterEnvironment {
   readonly maxPauseMs: number
 }
 
+/** Asks an adapter to fill in `Run.idRanges`. */
+export interface IdTracking {
+  /** If present, the run repeats the previous one, and its IDs should differ from that run's and from these numbers. */
+  readonly avoided: readonly number[] | undefined
+}
+
 /** The state of an adapter during one search. Its methods are called outside any call, one at a time. */
 export interface AdapterSession {
-  /**
-   * Called after `setup` and before the calls start.
-   * @param variesIds whether to advance ID generators, such as sequences, by an extra amount. The oracle recognizes generated IDs by that.
-   */
-  beginRun?(run: Run, variesIds: boolean): Promise<void>
+  /** Called after `setup` and before the calls start. */
+  beginRun?(run: Run, ids: IdTracking | undefined): Promise<void>
   /** Called when the calls have ended, however they did, and before `check`. It must end their open transactions and blocked statements. */
   endRun?(run: Run): Promise<void>
   /**

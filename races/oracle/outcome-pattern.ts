@@ -5,6 +5,7 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { expiredValue } from '../adapters/adapter.ts'
+import { isIssued } from './id-origin.ts'
 import { findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
 import { elementsOf, isJsonObject, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
 import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
@@ -28,7 +29,7 @@ export interface OutcomeDifference {
 const measuredField = /^(elapsed|took|latency|waited|duration_?ms|response_?time|retry_?after|ms_?before_?next)/i
 /** Fields that hold a duration if they differ between serial runs. */
 const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
-/** Shorter IDs often coincide, so they count as references only within their field. */
+/** Shorter IDs often coincide, so they count as references only within their field, unless their generator is known. */
 const minUniqueIdLength = 6
 
 export class RaceOutcomePattern {
@@ -185,11 +186,15 @@ export class RaceOutcomePattern {
       match: (other, clock, { pairs }) => {
         const found = typeof other === typeof value ? expression.exec(String(other)) : null
         if (found === null) return false
-        return holes.every(({ kind, text }, i) => {
+        return holes.every(({ kind, text, generators }, i) => {
           const actual = found[i + 1] as string
           if (kind !== 'id') return kind === 'noise' || isSameOffset(text, this.outcome.clock, actual, clock)
-          // Different sequences can yield the same number, unless they have been advanced as in the pattern's run.
+          // Different sequences can yield the same number, unless they have skipped IDs as in the pattern's run.
           const qualify = (id: string): string => `${scope} ${i} ${id}`
+          if (generators !== undefined) {
+            pairs.push([`${generators} ${Number(text)}`, Number(actual), qualify(`${generators} ${actual}`)])
+            return !stable.has(actual) || generators.some((name) => isIssued(Number(actual), clock.idRanges?.get(name)))
+          }
           const isShort = text.length < minUniqueIdLength
           pairs.push([isShort ? qualify(text) : text, actual, isShort || /^\d+$/.test(actual) ? qualify(actual) : actual])
           return !stable.has(actual)

@@ -21,6 +21,8 @@ export interface RunClock {
   readonly lastMs: number
   /** The virtual time that the calls took. */
   readonly virtualMs: number
+  /** The positions of the ID generators, which act as logical clocks. */
+  readonly idRanges?: Run['idRanges']
 }
 
 /** The only keys of the objects that stand for an unordered collection, and for the error of a call. */
@@ -44,7 +46,7 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   ])
   const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
-  const clock = { firstMs, lastMs: Math.max(realDateNow(), run.epochMs + run.nowMs), virtualMs: run.nowMs }
+  const clock = { firstMs, lastMs: Math.max(realDateNow(), run.epochMs + run.nowMs), virtualMs: run.nowMs, idRanges: run.idRanges }
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
 }
 

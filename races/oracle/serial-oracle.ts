@@ -13,7 +13,7 @@ import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import { formatDifference } from './format-outcome.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
-import { containsWholeSeconds } from './text-pattern.ts'
+import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
 
 export interface SerialOutcome {
   /** The names of the calls, in the order in which they ran. */
@@ -26,7 +26,7 @@ interface SerialSamples {
   readonly order: readonly string[]
   readonly hasExpiry: boolean
   readonly outcomes: RaceOutcome[]
-  /** The outcomes of the runs with advanced sequences. Their IDs do not coincide by chance, so they become the patterns. */
+  /** The outcomes of the runs that skipped some IDs. Their IDs do not coincide by chance, so they become the patterns. */
   readonly varied: RaceOutcome[]
   patterns: readonly RaceOutcomePattern[]
 }
@@ -159,14 +159,20 @@ export class SerialOracle {
     const create = (): SerialSamples => ({ order, hasExpiry: answers.length > 0, outcomes: [], varied: [], patterns: [] })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
     const hasCheck = this.#options.check !== undefined
+    const isCompared = !hasCheck || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
+    if (isCompared && !this.#executor.tracksIds) {
+      this.#executor.tracksIds = true
+      return this.#learn(order, answers, (await this.#runInOrder(order, answers)).execution.outcome)
+    }
     samples.outcomes.push(outcome)
-    if (hasCheck && Object.values(outcome.results).every((result) => errorOf(result) === undefined)) {
+    if (!isCompared) {
       samples.patterns = [...samples.patterns, new RaceOutcomePattern(outcome, [outcome])]
       return
     }
     for (let repetition = 1, previous = outcome; ; repetition++) {
       await waitForNext(1)
-      const repeated = (await this.#runInOrder(order, answers, true)).execution.outcome
+      const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
+      const repeated = (await this.#runInOrder(order, answers, avoidedIds)).execution.outcome
       samples.outcomes.push(repeated)
       samples.varied.push(repeated)
       samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, samples.outcomes))
@@ -202,14 +208,14 @@ export class SerialOracle {
   }
 
   /** @param answers whether each key expires that could have expired since the previous call; no by default */
-  async #runInOrder(order: readonly string[], answers: readonly boolean[], variesIds = false): Promise<SerialRun> {
+  async #runInOrder(order: readonly string[], answers: readonly boolean[], avoidedIds?: readonly number[]): Promise<SerialRun> {
     const ttls: number[] = []
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
     const strategy: SchedulingStrategy = {
       choose: (steps) => chooseSerially(steps, positions),
       decide: ({ ttlMs, isWithinCall }) => !isWithinCall && answers[ttls.push(ttlMs) - 1] === true,
     }
-    return { execution: await this.#executor.execute(strategy, { variesIds, isSerial: true }), ttls }
+    return { execution: await this.#executor.execute(strategy, { avoidedIds, isSerial: true }), ttls }
   }
 }
 

@@ -3,6 +3,7 @@
  * of the same serial order. Its shape alone proves nothing, since a fixed UUID or date is data in which a race can show.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
+import { findGenerators, type IntegerSample } from './id-origin.ts'
 import type { RunClock } from './outcome.ts'
 
 /** A generated part of a text. `source` is a regular expression without capturing groups. */
@@ -11,6 +12,8 @@ export interface TextHole {
   readonly kind: 'id' | 'time' | 'noise'
   readonly text: string
   readonly source: string
+  /** The sequences or counters that can have issued an ID, if any are known. */
+  readonly generators?: readonly string[]
 }
 
 const uuid = '[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}'
@@ -31,7 +34,7 @@ const wholeStreamId = new RegExp(`^${streamId}$`)
 
 /** A shorter value that differs between runs is more likely a counter that `setup` does not reset. */
 const minGeneratedLength = 6
-/** So is a number that differs by less than this. Adapters advance sequences by more. */
+/** So is a number that differs by less than this. */
 const minIdDistance = 1000
 /** The number of characters by which the lengths of two tokens from one generator may differ. */
 const lengthSlack = 3
@@ -43,6 +46,8 @@ export class TextSamples {
   /** The other tokens, with the clocks of their runs. */
   readonly #varying: readonly { readonly token: string; readonly clock: RunClock }[]
   readonly #isIdField: boolean
+  readonly #listIntegers: () => IntegerSample[]
+  #integers: readonly IntegerSample[] | undefined
   readonly #sourcesByLength: Map<number, string | null> = new Map()
 
   /** @param field the name of the nearest enclosing member */
@@ -53,6 +58,8 @@ export class TextSamples {
       [...set].flatMap((token) => (this.stable.has(token) ? [] : [{ token, clock: clocks[i] as RunClock }])),
     )
     this.#isIdField = isIdField(field)
+    this.#listIntegers = () =>
+      runs.map((values, i) => ({ clock: clocks[i] as RunClock, integers: new Set(listIntegers(values.join(' '))) }))
   }
 
   /**
@@ -69,7 +76,7 @@ export class TextSamples {
       const letters = word.split(pieces).filter((piece, i) => i % 2 === 1 && !this.stable.has(piece))
       if (word.length >= minGeneratedLength && /[a-z].*[A-Z]|[A-Z].*[A-Z].*[a-z]|[A-Z](?=.*\d).*[a-z]/.test(letters.join('')))
         return [{ kind: 'id', text: word, source: `${wordCharacters}${repeatAbout(word.length)}` }]
-      return splitAt(word, pieces, (piece) => [this.#classifyPiece(piece, ids)])
+      return splitAt(word, pieces, (piece) => this.#splitIssuedId(piece, clock) ?? [this.#classifyPiece(piece, ids)])
     }
     return splitAt(
       text,
@@ -89,6 +96,15 @@ export class TextSamples {
     return /^\d+$/.test(text) && this.#isIdField
       ? { kind: 'id', text, source: String.raw`\d+` }
       : { kind: 'noise', text, source: `${timeSource}|\\d+` }
+  }
+
+  /** Splits a piece such as `7` or `INV007`, if a known generator has issued its number. */
+  #splitIssuedId(piece: string, clock: RunClock): (string | TextHole)[] | undefined {
+    const [, prefix = '', text] = /^([a-zA-Z]*)(\d+)$/.exec(piece) ?? []
+    if (text === undefined || this.stable.has(piece)) return undefined
+    this.#integers ??= this.#listIntegers()
+    const generators = findGenerators(Number(text), clock, this.#integers)
+    return generators.length === 0 ? undefined : [prefix, { kind: 'id', text, source: String.raw`(?!0\b)\d+`, generators }]
   }
 
   #classifyPiece(text: string, ids: ReadonlySet<string>): string | TextHole {
@@ -112,6 +128,11 @@ export class TextSamples {
     if (this.#isIdField ? kin.every((token) => /^\d+$/.test(token)) : length < minGeneratedLength || kin.every(isPlain)) return null
     return `${length >= 8 && kin.every((token) => /^[\da-f]+$/.test(token)) ? '[\\da-f]' : '[a-zA-Z\\d]'}${repeatAbout(length)}`
   }
+}
+
+/** Returns the integers at the ends of the words of a text, except within times and UUIDs. */
+export function listIntegers(text: string): number[] {
+  return text.split(atoms).flatMap((part, i) => (i % 2 === 1 ? [] : (part.match(/(?<!\d)\d+(?![a-zA-Z\d])/g) ?? []).map(Number)))
 }
 
 export function isIdField(name: string): boolean {

@@ -8,7 +8,7 @@
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from './real-time.ts'
-import type { DelegatingStrategy, ExpiryQuestion, RaceLogEntry, RaceStepKind, StepChoice } from './types.ts'
+import type { DelegatingStrategy, ExpiryQuestion, IdRange, RaceLogEntry, RaceStepKind, StepChoice } from './types.ts'
 
 export interface RunSettings {
   /** The virtual milliseconds by which a step may be late, and so the furthest that a timer can overtake it. */
@@ -103,6 +103,8 @@ export class Run {
   readonly notes: Set<string> = new Set()
   /** The real I/O whose order the run did not control, as noun phrases. */
   readonly uncontrolled: Set<string> = new Set()
+  /** By generator, the IDs that it issued. */
+  readonly idRanges: Map<string, IdRange> = new Map()
   /** The operations at servers. Between steps, all of them are blocked. */
   readonly inFlight: Set<ServerOperation> = new Set()
   /** The connections that an operation occupies. */
@@ -217,17 +219,22 @@ export class Run {
     }
   }
 
-  /** Ends the run and discards its pending steps. May be called repeatedly, and before `execute`. */
+  /** Ends the run and discards its pending steps. May be called repeatedly, and before or during `execute`. */
   end(): void {
     if (this.phase === 'finished' || this.phase === 'aborted') return
     this.phase = this.calls.every(({ outcome }) => outcome !== undefined) ? 'finished' : 'aborted'
     this.#pending = []
     for (const listener of this.#listeners.end) listener()
+    this.wake()
   }
 
   /** Returns the footprint of running a call's own code. */
   memoryOf({ index }: RunCall): Footprint {
     return this.settings.areCallsSeparate ? { reads: [], writes: [`call/${index}/`] } : sharedMemory
+  }
+
+  #isOver(): boolean {
+    return this.phase !== 'running' || this.settings.isOver?.() === true
   }
 
   #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
@@ -245,7 +252,7 @@ export class Run {
     let [idleSince, finishedAtMs]: (number | undefined)[] = []
     for (;;) {
       await this.#settle()
-      if (this.settings.isOver?.()) return
+      if (this.#isOver()) return
       const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
       if (reply !== undefined) {
         this.removeStep(reply)
@@ -349,7 +356,7 @@ export class Run {
     for (let delayMs = pollMs.first; elapsedMs() - began < ioTimeoutMs; ) {
       await nextTurn()
       for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
-      if (this.settings.isOver?.()) return
+      if (this.#isOver()) return
       for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
       const operations = [...this.inFlight]
       if (this.#holds.size === 0 && operations.length === 0) return

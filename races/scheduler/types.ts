@@ -46,6 +46,15 @@ export interface DelegatingStrategy extends Omit<SchedulingStrategy, 'choose'> {
   hasOwnTasks?(): boolean
 }
 
+/** The IDs that a sequence or a counter issued during a run: to `setup`, unless that restarted it, and to the calls. Ends are exclusive. */
+export interface IdRange {
+  readonly setupStart: number
+  readonly setupEnd: number
+  /** Above `setupEnd` if IDs were skipped. */
+  readonly callStart: number
+  readonly callEnd: number
+}
+
 /** One line of a run's report. */
 export interface RaceLogEntry {
   /** The name of the call. */

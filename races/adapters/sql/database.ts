@@ -1,10 +1,14 @@
 /** The interface that each SQL client adapter implements for the shared SQL scheduler. */
-import type { SqlCatalog, SqlRelation } from './catalog.ts'
+import type { IdGenerator, SqlCatalog, SqlRelation } from './catalog.ts'
 
 /** The state of one of the application's connections, as its server reports it. */
 export interface SqlSessionSettings {
   /** The server's ID of the connection. */
   readonly id: number
+  /** The ID from the handshake. A pooler makes up its own. */
+  readonly announcedId: number
+  /** Tells servers behind one address apart. */
+  readonly server: string
   readonly searchPath: readonly string[]
   /** The default isolation level, in the server's spelling. */
   readonly isolation: string
@@ -22,7 +26,11 @@ export interface SqlClient {
   isClosed(): boolean
   /** Whether an autocommit write can run in an explicit transaction without a visible difference. */
   canDeferCommit(): boolean
-  control(action: 'begin' | 'commit' | 'rollback' | 'unlock'): Promise<unknown>
+  control(action: 'begin' | 'commit' | 'rollback'): Promise<unknown>
+  /** Finds out which session locks the connection already holds. Call it before a statement that can take one. */
+  noteLocks(text: string): Promise<void>
+  /** Releases the session locks that those statements have provably added. */
+  releaseLocks(): Promise<void>
   /** Removes what the adapter has attached to the connection. */
   dispose?(): void
 }
@@ -39,20 +47,19 @@ export interface RunningStatement {
   translateError?: (error: unknown) => unknown
 }
 
-export interface IdAdvance {
-  readonly generator: string
-  readonly amount: number
-}
-
-/** No generator is advanced beyond this, which is half the range of a 32-bit integer. */
-export const maxAdvancedId: number = 2 ** 30
-
 /** The adapter's own connection to a database. */
 export interface SqlMonitor {
+  /** Returns the `server` of its own session. */
+  identifyServer(): Promise<string>
   readCatalog(): Promise<SqlCatalog>
   /** Returns the rows of each table. */
   readTables(tables: readonly SqlRelation[]): Promise<object[][]>
-  advanceIds(advances: readonly IdAdvance[]): Promise<void>
+  /** Returns the next ID of each generator, without consuming it. */
+  readNextIds(generators: readonly IdGenerator[]): Promise<number[]>
+  /** Returns the values in a column from `min` to `max`. */
+  readStoredIds(table: SqlRelation, column: string, min: number, max: number): Promise<number[]>
+  /** Discards the IDs from `next`, the generator's position, up to but excluding `target`. */
+  skipIds(generator: IdGenerator, next: number, target: number): Promise<void>
   /**
    * See `LockMonitor`.
    * @param statements in the order in which they were sent

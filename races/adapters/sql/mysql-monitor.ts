@@ -1,6 +1,6 @@
 /** The adapter's own queries to MariaDB and MySQL. */
-import { SqlCatalog, type SqlRelation } from './catalog.ts'
-import { type IdAdvance, maxAdvancedId, type RunningStatement, type SqlMonitor } from './database.ts'
+import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
+import type { RunningStatement, SqlMonitor } from './database.ts'
 
 type Row = Readonly<Record<string, string | number | null>>
 
@@ -13,17 +13,23 @@ const catalogQueries = {
   triggers: selectFrom('triggers', '1', 'event_object_schema', 'event_object_table'),
   links: selectFrom(
     'referential_constraints',
-    "referenced_table_name as parent, concat(update_rule, delete_rule) rlike 'CASCADE|SET' as cascades",
+    "unique_constraint_schema as home, referenced_table_name as parent, concat(update_rule, delete_rule) rlike 'CASCADE|SET' as cascades",
     'constraint_schema',
   ),
   keys: `${selectFrom('statistics', 'min(column_name) as name')} and non_unique = 0 group by 1, 2, index_name having count(*) = 1`,
-  counters: `${selectFrom('columns', '1')} and extra like '%auto_increment%' and data_type in ('int', 'bigint')`,
+  counters: `${selectFrom('columns', 'column_name as name, data_type as type')} and extra like '%auto_increment%'`,
+  settings: 'select @@lower_case_table_names as folds',
   functions: selectFrom('routines', '1', 'routine_schema', 'routine_name'),
 }
 
 /** MySQL's status text omits read-only transactions, so this table is needed there. MariaDB does not have it. */
 const lockWaitsQuery = `select processlist_id as id from performance_schema.data_lock_waits
   join performance_schema.threads on thread_id = requesting_thread_id`
+
+export const mysqlIdentity = "concat_ws(' ', hex(@@hostname), @@port, hex(@@datadir))"
+
+/** The value bits of the signed types narrower than `bigint`. */
+const integerBits: Readonly<Record<string, number>> = { tinyint: 7, smallint: 15, mediumint: 23, int: 31 }
 
 const errorCodes = { noSuchThread: 1094, accessDenied: 1227 }
 
@@ -37,9 +43,16 @@ export class MysqlMonitor implements SqlMonitor {
     this.close = close
   }
 
+  async identifyServer(): Promise<string> {
+    return String((await this.#query(`select ${mysqlIdentity} as server`))[0]?.server)
+  }
+
   async readCatalog(): Promise<SqlCatalog> {
     const results = await Promise.all(Object.entries(catalogQueries).map(async ([name, sql]) => [name, await this.#query(sql)]))
-    const { tables, triggers, links, keys, counters, functions } = Object.fromEntries(results) as Record<keyof typeof catalogQueries, Row[]>
+    const { tables, triggers, links, keys, counters, functions, settings } = Object.fromEntries(results) as Record<
+      keyof typeof catalogQueries,
+      Row[]
+    >
     const relations = tables.map(({ s, t, type }): SqlRelation => {
       const own = (rows: readonly Row[]): Row[] => rows.filter((row) => row.s === s && row.t === t)
       const isStored = type !== 'VIEW' && type !== 'SEQUENCE'
@@ -49,30 +62,46 @@ export class MysqlMonitor implements SqlMonitor {
         isStored,
         isIndirect: !isStored,
         hasTriggers: own(triggers).length > 0,
-        parents: own(links).map(({ parent }) => String(parent)),
-        cascadingParents: own(links).flatMap(({ parent, cascades }) => (Number(cascades) === 1 ? [String(parent)] : [])),
+        parents: own(links).map(({ home, parent, cascades }) => ({
+          schema: String(home),
+          name: String(parent),
+          cascades: Number(cascades) === 1,
+        })),
         keys: own(keys).map(({ name }) => String(name)),
-        generators: own(counters).map(() => quoteTable(String(s), String(t))),
+        generators: own(isStored ? counters : []).map((column) => ({
+          schema: String(s),
+          name: String(t),
+          column: String(column.name),
+          maxId: 2 ** (integerBits[String(column.type)] ?? 63) - 1,
+        })),
       }
     })
     return new SqlCatalog(
       relations,
       functions.map(({ t }) => String(t)),
+      Number(settings[0]?.folds) > 0,
     )
   }
 
   readTables(tables: readonly SqlRelation[]): Promise<object[][]> {
-    return Promise.all(tables.map(({ schema, name }) => this.#query(`select * from ${quoteTable(schema, name)}`)))
+    return Promise.all(tables.map((table) => this.#query(`select * from ${quoteTable(table)}`)))
   }
 
-  async advanceIds(advances: readonly IdAdvance[]): Promise<void> {
-    for (const { generator, amount } of advances) {
-      // MySQL caches the counter in `information_schema`, but not here.
-      const [definition] = await this.#query(`show create table ${generator}`)
-      const next = Number(/^\).* AUTO_INCREMENT=(\d+)/m.exec(String(definition?.['Create Table']))?.[1] ?? 1) + amount
-      // Without the ALTER privilege, or while `setup` holds a transaction open, the IDs stay as they are, and the oracle reports any doubt.
-      if (next < maxAdvancedId) await this.#query(`alter table ${generator} auto_increment = ${next}`).catch(() => {})
-    }
+  async readNextIds(generators: readonly IdGenerator[]): Promise<number[]> {
+    // MySQL caches the counter in `information_schema`, but not here.
+    const definitions = await Promise.all(generators.map((generator) => this.#query(`show create table ${quoteTable(generator)}`)))
+    return definitions.map(([row]) => Number(/^\)[^'\n]* AUTO_INCREMENT=(\d+)/m.exec(String(row?.['Create Table']))?.[1] ?? 1))
+  }
+
+  async readStoredIds(table: SqlRelation, column: string, min: number, max: number): Promise<number[]> {
+    const name = quoteIdentifier(column)
+    return (await this.#query(`select ${name} as id from ${quoteTable(table)} where ${name} between ${min} and ${max}`)).map(({ id }) =>
+      Number(id),
+    )
+  }
+
+  async skipIds(generator: IdGenerator, _next: number, target: number): Promise<void> {
+    await this.#query(`alter table ${quoteTable(generator)} auto_increment = ${target}`)
   }
 
   async areAllBlocked(statements: readonly RunningStatement[], holders: ReadonlySet<number>): Promise<boolean> {
@@ -101,7 +130,7 @@ export class MysqlMonitor implements SqlMonitor {
       if (!/^(User lock|Waiting for .*lock)$/.test(state)) return false
       if (state !== 'User lock') continue
       // A thread keeps this state until it wakes up, although it already owns the lock or has a timeout of 0.
-      const [, name, timeout] = /get_lock\s*\(((?:'(?:[^'\\]|\\.)*'|\([^()]*\)|[^'(),])+),\s*([^)]*)\)/i.exec(text()) ?? []
+      const { name, timeout } = listLockRequests(text())[0] ?? {}
       if (name === undefined) continue
       if (/^'?0'?\s*$/.test(timeout ?? '')) return false
       const [lock] = await this.#query(`select is_used_lock(${name}) as owner`).catch(() => [])
@@ -129,6 +158,21 @@ export class MysqlMonitor implements SqlMonitor {
   }
 }
 
-function quoteTable(schema: string, name: string): string {
-  return [schema, name].map((part) => `\`${part.replaceAll('`', '``')}\``).join('.')
+/** Returns the arguments of each `GET_LOCK` in a statement, as SQL. It omits names whose evaluation could have an effect. */
+export function listLockRequests(text: string): { readonly name: string; readonly timeout: string }[] {
+  const literals = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g
+  const masked = text.replace(literals, (literal) => '?'.repeat(literal.length))
+  return [...masked.matchAll(/\bget_lock\s*\(((?:\((?:[^()]|\([^()]*\))*\)|[^(),])+),\s*([^)]*)\)/dgi)].flatMap((match) => {
+    const hasEffect = /:=|`|\b(?!(concat|concat_ws|database|schema|md5|sha[12]?|crc32|left|lower|upper)\b)\w+\s*\(/i.test(match[1] ?? '')
+    const [, name = '', timeout = ''] = (match.indices ?? []).map((range) => text.slice(...(range ?? [])))
+    return hasEffect ? [] : [{ name, timeout }]
+  })
+}
+
+function quoteIdentifier(name: string): string {
+  return `\`${name.replaceAll('`', '``')}\``
+}
+
+function quoteTable({ schema, name }: QualifiedName): string {
+  return `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`
 }

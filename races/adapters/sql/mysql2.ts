@@ -10,8 +10,9 @@ import type { Patches } from '../../scheduler/patches.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'
-import { MysqlMonitor } from './mysql-monitor.ts'
+import { listLockRequests, MysqlMonitor, mysqlIdentity } from './mysql-monitor.ts'
 import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
+import { parseSql } from './statement.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -26,6 +27,7 @@ interface MysqlCommand extends EventEmitter {
 interface MysqlConnection extends EventEmitter {
   readonly config: Readonly<Record<'host' | 'port' | 'socketPath', unknown>>
   readonly stream: net.Socket
+  readonly threadId: number
   readonly _closing?: boolean
   readonly _fatalError?: unknown
   readonly _protocolError?: unknown
@@ -202,19 +204,22 @@ function patchPool(pool: MysqlPool, patches: Patches, scheduler: SqlScheduler): 
 const statusFlags = { inTransaction: 1, autocommit: 2 }
 /** The suffix overrides `completion_type`. */
 const controlStatements = {
-  begin: ['start transaction'],
-  commit: ['commit and no chain no release'],
-  rollback: ['rollback and no chain no release'],
-  unlock: ['do release_all_locks()', 'unlock tables'],
+  begin: 'start transaction',
+  commit: 'commit and no chain no release',
+  rollback: 'rollback and no chain no release',
 }
 /** Overrides the options with which the application may have changed the form of rows. */
 const plainRows = { rowsAsArray: false, nestTables: false, typeCast: (_: unknown, next: () => unknown) => next() }
 /** MariaDB before 11.1 has only the first variable, and MySQL 8 only the second. */
-const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */ 1`
+const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */
+  ${mysqlIdentity} as server`
 
 function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Connection']): MysqlClient {
   const { host, port, socketPath } = connection.config
   let status = statusFlags.autocommit
+  /** By the name of a lock, in hexadecimal, whether the connection held it before a call asked for it. */
+  const locks = new Map<string, boolean>()
+  let hasLockedTables = false
   const noteResult = (result: unknown): void => {
     const header = [result].flat().findLast((one) => one?.constructor?.name === 'ResultSetHeader') as { serverStatus: number } | undefined
     // A result set has no status. Without autocommit, its statement has begun a transaction.
@@ -227,12 +232,39 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
     isClosed: () => Boolean(connection._closing || connection._fatalError || connection._protocolError),
     canDeferCommit: () => (status & (statusFlags.inTransaction | statusFlags.autocommit)) === statusFlags.autocommit,
     async control(action) {
-      for (const sql of controlStatements[action]) noteResult(await ask(connection, sql))
+      noteResult(await ask(connection, controlStatements[action]))
+    },
+    async noteLocks(text) {
+      hasLockedTables ||= parseSql(text, 'mysql').verbs.includes('lock')
+      for (const { name } of listLockRequests(text)) {
+        const sql = `select hex(convert(${name} using utf8mb4)) as name, is_used_lock(${name}) = connection_id() as held`
+        const [lock] = (await ask(connection, sql)) as [{ name: string | null; held: unknown }]
+        if (lock.name) getOrMake(locks, lock.name, () => Number(lock.held) === 1)
+      }
+    },
+    async releaseLocks() {
+      const added = [...locks].filter(([, wasHeld]) => !wasHeld)
+      locks.clear()
+      for (const [name] of added) {
+        // A lock that was taken several times must be released as often.
+        const sql = `select 1 from dual where release_lock(_utf8mb4 x'${name}')`
+        for (let isHeld = true; isHeld; ) isHeld = ((await ask(connection, sql)) as unknown[]).length > 0
+      }
+      if (hasLockedTables) noteResult(await ask(connection, 'unlock tables'))
+      hasLockedTables = false
     },
     async readSettings() {
       noteResult(await ask(connection, 'do 0'))
-      const [row] = (await ask(connection, settingsQuery)) as [{ id: unknown; name: string | null; old?: string; new?: string }]
-      return { id: Number(row.id), searchPath: row.name === null ? [] : [row.name], isolation: String(row.old ?? row.new) }
+      const [row] = (await ask(connection, settingsQuery)) as [
+        { id: unknown; server: string; name: string | null; old?: string; new?: string },
+      ]
+      return {
+        id: Number(row.id),
+        announcedId: connection.threadId,
+        server: String(row.server),
+        searchPath: row.name === null ? [] : [row.name],
+        isolation: String(row.old ?? row.new),
+      }
     },
     async openMonitor() {
       // The application may drop its default database.

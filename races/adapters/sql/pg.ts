@@ -8,7 +8,7 @@ import type { Patches } from '../../scheduler/patches.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient, SqlSessionSettings } from './database.ts'
-import { PostgresMonitor } from './postgres-monitor.ts'
+import { PostgresMonitor, postgresIdentity } from './postgres-monitor.ts'
 import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
@@ -32,6 +32,7 @@ interface PgQueryConfig {
 interface PgClient extends EventEmitter {
   readonly connectionParameters: Readonly<Record<'host' | 'port' | 'database' | 'password', unknown>>
   readonly password: unknown
+  readonly processID: number
   readonly connection: EventEmitter & { readonly parsedStatements?: Readonly<Record<string, string>>; readonly stream: { destroy(): void } }
   readonly _ending: boolean
   readonly _queryable: boolean
@@ -63,9 +64,9 @@ export function adaptPg({ patches, onModule }: AdapterEnvironment): AdapterSessi
     patched.add(pool)
   })
   return {
-    beginRun(run, variesIds) {
+    beginRun(run, ids) {
       if ([...listeners].some((client) => !client.isClosed())) reportUncontrolled(run, notifications)
-      return scheduler.beginRun(run, variesIds)
+      return scheduler.beginRun(run, ids)
     },
     endRun: (run) => scheduler.endRun(run),
     snapshot: () => scheduler.snapshot(),
@@ -204,9 +205,12 @@ async function awaitReady(client: PgClient, query: PgClient['query']): Promise<v
   await (query.call(client, ';') as Promise<unknown>).catch(() => {})
 }
 
-const controlStatements = { begin: 'begin', commit: 'commit', rollback: 'rollback', unlock: 'select pg_advisory_unlock_all()' }
+/** Returns, for each advisory lock of the session, the expression that releases it once. */
+const unlocksQuery = `select format('pg_advisory_unlock%s(%s)', case mode when 'ShareLock' then '_shared' end,
+    case objsubid when 1 then (classid::int8 << 32 | objid::int8)::text else classid::int4 || ', ' || objid::int4 end) as value
+  from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()`
 const settingsQuery = `select json_build_object('id', pg_backend_pid(), 'searchPath', current_schemas(false),
-  'isolation', current_setting('default_transaction_isolation'))::text as settings`
+  'server', ${postgresIdentity}, 'isolation', current_setting('default_transaction_isolation'))::text as value`
 
 /** The application may have replaced the parsers of `pg`. These cover booleans, integers and JSON, and arrays of simple values. */
 const monitorTypes = {
@@ -229,6 +233,12 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
     status = message.status
   }
   let isListening = false
+  /** The result of `unlocksQuery` before the calls took their first lock. */
+  let earlierLocks: readonly string[] | undefined
+  const readValues = async (text: string): Promise<string[]> => {
+    const { rows } = (await query.call(client, { text, types: monitorTypes } as PgQueryConfig)) as PgResult
+    return (rows as { value: string }[]).map(({ value }) => value)
+  }
   return {
     databaseKey: `${parameters.host === 'localhost' ? '127.0.0.1' : parameters.host}:${parameters.port}/${parameters.database}`,
     isInTransaction: () => status !== 'I',
@@ -236,28 +246,41 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
     canDeferCommit: () => status === 'I',
     async control(action) {
       try {
-        return await query.call(client, controlStatements[action])
+        return await query.call(client, action)
       } catch (error) {
         await awaitReady(client, query)
         throw error
       }
     },
+    async noteLocks() {
+      earlierLocks ??= await readValues(unlocksQuery)
+    },
+    async releaseLocks() {
+      const kept = earlierLocks
+      earlierLocks = undefined
+      // A lock that was taken several times must be released as often.
+      for (let hasReleased = kept !== undefined; hasReleased; ) {
+        const unlocks = (await readValues(unlocksQuery)).filter((unlock) => !kept?.includes(unlock))
+        hasReleased = unlocks.length > 0 && (await readValues(`select unnest(array[${unlocks}])::text as value`)).includes('true')
+      }
+    },
     async readSettings() {
       if (!isListening) client.connection.prependListener('readyForQuery', onReady)
       isListening = true
-      const { rows } = (await query.call(client, { text: settingsQuery, types: monitorTypes } as PgQueryConfig)) as PgResult
-      return JSON.parse((rows[0] as { settings: string }).settings) as SqlSessionSettings
+      const [settings = ''] = await readValues(settingsQuery)
+      return { ...(JSON.parse(settings) as SqlSessionSettings), announcedId: client.processID }
     },
     dispose: () => client.connection.removeListener('readyForQuery', onReady),
     async openMonitor() {
       // The password is not enumerable.
       const password = client.password ?? parameters.password
-      const limits = { statement_timeout: false, query_timeout: false, lock_timeout: 10_000, binary: false }
+      const limits = { statement_timeout: false, query_timeout: false, lock_timeout: false, binary: false }
       const own = new Client({ ...parameters, ...limits, password, types: monitorTypes })
       // The next query reports a lost connection.
       own.on('error', () => {})
       try {
         await connect.call(own)
+        await query.call(own, "set lock_timeout = '10s'")
       } catch (error) {
         own.connection.stream.destroy()
         throw error

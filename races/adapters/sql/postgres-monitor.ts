@@ -1,9 +1,15 @@
 /** The adapter's own queries to PostgreSQL. */
-import { SqlCatalog, type SqlRelation } from './catalog.ts'
-import { type IdAdvance, maxAdvancedId, type RunningStatement, type SqlMonitor } from './database.ts'
+import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
+import type { RunningStatement, SqlMonitor } from './database.ts'
 
 /** Resolves to the rows of each statement in the text. */
 type QueryFunction = (text: string) => Promise<object[][]>
+
+interface PostgresSequence extends IdGenerator {
+  readonly start: number
+  readonly increment: number
+  readonly canSelect: boolean
+}
 
 interface LockWaits {
   readonly id: number
@@ -16,19 +22,21 @@ const isUserSchema = "nspname !~ '^pg_' and nspname <> 'information_schema'"
 const userFunctions = `select p.oid, proname from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
   where ${isUserSchema} and provolatile <> 'i' and lanname not in ('c', 'internal')`
 
-const parents = `select p.relname::text from pg_constraint join pg_class p on p.oid = confrelid where conrelid = c.oid`
+/** An expression that does not depend on the session's settings. */
+export const postgresIdentity = 'floor(extract(epoch from pg_postmaster_start_time()) * 1000)::int8::text'
 
 const catalogQuery = `
   with functions as (${userFunctions}),
   defaults as (select adrelid, adnum, refclassid, refobjid from pg_attrdef a join pg_depend on classid = 'pg_attrdef'::regclass and objid = a.oid),
   sequences as (
-    select owner, format('%I.%I', nspname, relname) as name
+    select owner, nspname as schema, relname as name, attname as column, seqstart as start, seqincrement as increment,
+      least(seqmax, case atttypid when 'int2'::regtype then 32767 when 'int4'::regtype then 2147483647 end) as "maxId",
+      has_sequence_privilege(seqrelid, 'select') as "canSelect"
     from (select adrelid, adnum, refobjid from defaults where refclassid = 'pg_class'::regclass
       union select refobjid, refobjsubid, objid from pg_depend where classid = 'pg_class'::regclass and deptype = 'i') u(owner, number, id)
     join pg_sequence on seqrelid = id join pg_class s on s.oid = id join pg_namespace n on n.oid = relnamespace
     join pg_attribute on attrelid = owner and attnum = number
-    where seqincrement > 0 and seqmax >= 2147483647 and atttypid in ('int4'::regtype, 'int8'::regtype)
-      and has_sequence_privilege(seqrelid, 'update'))
+    where seqincrement > 0 and has_sequence_privilege(seqrelid, 'select, usage') and has_schema_privilege(n.oid, 'usage'))
   select nspname::text as schema, relname::text as name,
     relkind in ('r', 'p') and not relispartition and has_table_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage') as "isStored",
     relkind <> 'r' or relhasrules or relrowsecurity or relhassubclass or exists (select from pg_inherits where inhrelid = c.oid) as "isIndirect",
@@ -36,11 +44,13 @@ const catalogQuery = `
       or exists (select from defaults join functions f on f.oid = refobjid where adrelid = c.oid and refclassid = 'pg_proc'::regclass)
       or exists (select from pg_constraint k join pg_depend on classid = 'pg_constraint'::regclass and objid = k.oid
         join functions f on f.oid = refobjid where conrelid = c.oid and refclassid = 'pg_proc'::regclass) as "hasTriggers",
-    array(${parents}) as parents,
-    array(${parents} and (confdeltype not in ('a', 'r') or confupdtype not in ('a', 'r'))) as "cascadingParents",
+    to_json(array(select json_build_object('schema', pn.nspname, 'name', p.relname,
+        'cascades', confdeltype not in ('a', 'r') or confupdtype not in ('a', 'r'))
+      from pg_constraint join pg_class p on p.oid = confrelid join pg_namespace pn on pn.oid = p.relnamespace
+      where conrelid = c.oid)) as parents,
     array(select attname::text from pg_index join pg_attribute on attrelid = indrelid and attnum = indkey[0]
       where indrelid = c.oid and indisunique and indnatts = 1 and indpred is null) as keys,
-    array(select name from sequences where owner = c.oid order by 1) as generators
+    to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
   ${userFunctions}`
@@ -62,6 +72,11 @@ export class PostgresMonitor implements SqlMonitor {
     this.close = close
   }
 
+  async identifyServer(): Promise<string> {
+    const [[row]] = (await this.#query(`select ${postgresIdentity} as server`)) as [[{ server: string }]]
+    return row.server
+  }
+
   async readCatalog(): Promise<SqlCatalog> {
     const [relations, functions] = (await this.#query(catalogQuery)) as [SqlRelation[], { proname: string }[]]
     return new SqlCatalog(
@@ -71,17 +86,27 @@ export class PostgresMonitor implements SqlMonitor {
   }
 
   readTables(tables: readonly SqlRelation[]): Promise<object[][]> {
-    const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`
-    return this.#query(tables.map(({ schema, name }) => `select * from ${quote(schema)}.${quote(name)}`).join(';'))
+    return this.#query(tables.map((table) => `select * from ${quoteRelation(table)}`).join(';'))
   }
 
-  async advanceIds(advances: readonly IdAdvance[]): Promise<void> {
-    const statements = advances.map(({ generator, amount }) => {
-      const name = `E'${generator.replace(/['\\]/g, '\\$&')}'`
-      // `nextval` also gives the position of a sequence that was just restarted.
-      return `select setval(${name}, n + ${amount}) from nextval(${name}) n where n + ${amount} < ${maxAdvancedId}`
-    })
-    await this.#query(statements.join(';'))
+  readNextIds(sequences: readonly PostgresSequence[]): Promise<number[]> {
+    const statements = sequences.map((sequence) =>
+      sequence.canSelect
+        ? `select last_value + is_called::int * ${sequence.increment} as id from ${quoteRelation(sequence)}`
+        : `select coalesce(pg_sequence_last_value(${toRegclass(sequence)}) + ${sequence.increment}, ${sequence.start}) as id`,
+    )
+    return this.#queryIds(statements.join(';'))
+  }
+
+  readStoredIds(table: SqlRelation, column: string, min: number, max: number): Promise<number[]> {
+    return this.#queryIds(
+      `select ${quoteName(column)} as id from ${quoteRelation(table)} where ${quoteName(column)} between ${min} and ${max}`,
+    )
+  }
+
+  /** `setval` could move the sequence backwards if another client used it meanwhile. */
+  async skipIds(sequence: PostgresSequence, next: number, target: number): Promise<void> {
+    await this.#query(`select count(nextval(${toRegclass(sequence)})) from generate_series(${next}, ${target - 1}, ${sequence.increment})`)
   }
 
   async areAllBlocked(statements: readonly RunningStatement[], holders: ReadonlySet<number>): Promise<boolean> {
@@ -106,6 +131,22 @@ export class PostgresMonitor implements SqlMonitor {
   async cancel(id: number): Promise<void> {
     await this.#query(`select pg_cancel_backend(${id})`)
   }
+
+  async #queryIds(text: string): Promise<number[]> {
+    return ((await this.#query(text)) as { id: unknown }[][]).flat().map(({ id }) => Number(id))
+  }
+}
+
+function quoteName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}
+
+function quoteRelation({ schema, name }: QualifiedName): string {
+  return `${quoteName(schema)}.${quoteName(name)}`
+}
+
+function toRegclass(relation: QualifiedName): string {
+  return `E'${quoteRelation(relation).replace(/['\\]/g, '$&$&')}'`
 }
 
 function isOnCycle(start: number, waits: readonly LockWaits[]): boolean {

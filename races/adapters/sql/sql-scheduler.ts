@@ -5,11 +5,12 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import { nextTurn } from '../../scheduler/real-time.ts'
+import { elapsedMs, nextTurn, startTimer } from '../../scheduler/real-time.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
-import type { AdapterSession } from '../adapter.ts'
+import type { AdapterSession, IdTracking } from '../adapter.ts'
 import type { SqlAccess } from './catalog.ts'
-import { type RunningStatement, type SqlClient, SqlDatabase } from './database.ts'
+import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSessionSettings } from './database.ts'
+import { GeneratedIds } from './generated-ids.ts'
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
 import { StoredTables } from './stored-tables.ts'
 
@@ -28,7 +29,9 @@ interface ConnectionState {
   readonly client: SqlClient
   readonly database: SqlDatabase
   /** `undefined` if the settings must be read before the next statement. */
-  settings: { readonly id: number; readonly searchPath: Set<string> } | undefined
+  settings: SqlSessionSettings | undefined
+  /** Whether the search path can have changed since it was read. One that was read in a transaction can revert at any time. */
+  isPathStale: boolean
   /** The end of the latest request that is not a step. */
   tail: Promise<unknown>
   /** The number of scheduled requests whose replies the application has not received. */
@@ -45,10 +48,13 @@ interface ConnectionState {
 
 /** The number of requests of an aborted run that are answered. Further ones never settle, which stops a loop that retries forever. */
 const maxLateRequests = 100
+/** The real time for which `endRun` tries to cancel a statement. */
+const cancelTimeoutMs = 10_000
 
 export class SqlScheduler implements AdapterSession {
   readonly #dialect: SqlDialectName
   readonly #tables: StoredTables = new StoredTables()
+  readonly #ids: GeneratedIds = new GeneratedIds()
   readonly #databases: Map<string, SqlDatabase> = new Map()
   readonly #connections: Map<SqlClient, ConnectionState> = new Map()
   readonly #lockMonitors: Map<SqlDatabase, LockMonitor> = new Map()
@@ -65,7 +71,7 @@ export class SqlScheduler implements AdapterSession {
   /** The requests that calls have made since their run was aborted. */
   #lateRequests: Promise<unknown>[] = []
   /** The first error of our own queries. It must fail the search, and not the application's statement. */
-  #failure: unknown
+  #failure: Error | undefined
 
   constructor(dialect: SqlDialectName) {
     this.#dialect = dialect
@@ -98,6 +104,7 @@ export class SqlScheduler implements AdapterSession {
     const parsed = sql === null ? null : parseSql(sql, this.#dialect)
     const connection = this.#connections.get(client)
     if (connection !== undefined && (parsed?.changesSession ?? true)) connection.settings = undefined
+    if (connection !== undefined && this.#dialect === 'postgres') connection.isPathStale = true
     if (!parsed?.changesSchema) return
     for (const database of this.#databases.values()) {
       database.catalog = undefined
@@ -126,34 +133,35 @@ export class SqlScheduler implements AdapterSession {
       return enqueue(request.send)
     }
     if (connection.database.catalog === undefined || (isIdle && connection.settings === undefined))
-      void enqueue(() => this.#inspect(connection, isIdle))
-    if (request.isStream && isIdle) return enqueue(() => this.#prepareTables(connection, sql).then(request.send))
+      void enqueue(() => this.#inspect(run, connection, isIdle))
+    if (request.isStream && isIdle)
+      return enqueue(() =>
+        this.#prepareTables(run, connection, sql, request.text).then(() =>
+          run.phase === 'running' ? request.send() : Promise.reject(createEndedError()),
+        ),
+      )
     return this.#schedule(call, connection, request, sql)
   }
 
-  async beginRun(run: Run, variesIds: boolean): Promise<void> {
+  async beginRun(run: Run, ids: IdTracking | undefined): Promise<void> {
     this.#run = run
     this.#lateRequests = []
-    this.#tables.beginRun(variesIds)
+    this.#tables.beginRun()
+    this.#ids.beginRun(ids)
   }
 
   async endRun(run: Run): Promise<void> {
     this.#run = undefined
     try {
-      // A statement can start to wait for another lock, or be cancelled too early, so repeat until all have ended.
-      while (this.#running.size > 0) {
-        const running = [...this.#running.values()]
-        for (const { connection, id } of running) await connection.database.use((monitor) => monitor.cancel(id))
-        await Promise.race([Promise.all(running.map(({ done }) => done)), new Promise((resolve) => setTimeout(resolve, 20))])
-      }
+      await this.#cancelStatements()
       for (const connection of this.#connections.values()) await this.#reset(connection, run)
+      await this.#ids.endRun(run)
     } finally {
       await this.#unwindCalls(run)
     }
     const failure = this.#failure
     this.#failure = undefined
-    if (failure !== undefined)
-      throw new Error(`checkRaces: its own connection to the database failed: ${thrownText(failure)}`, { cause: failure })
+    if (failure !== undefined) throw failure
   }
 
   async snapshot(): Promise<Record<string, unknown>> {
@@ -170,6 +178,7 @@ export class SqlScheduler implements AdapterSession {
       client,
       database: getOrMake(this.#databases, client.databaseKey, () => new SqlDatabase(client)),
       settings: undefined,
+      isPathStale: false,
       tail: Promise.resolve(),
       outstanding: 0,
       held: new Set<string>(),
@@ -181,14 +190,26 @@ export class SqlScheduler implements AdapterSession {
   }
 
   /** Reads what footprints depend on. If the application's connection is broken, its own statement reports that. */
-  async #inspect(connection: ConnectionState, isIdle: boolean): Promise<void> {
+  async #inspect(run: Run, connection: ConnectionState, isIdle: boolean): Promise<void> {
     if (isIdle && connection.settings === undefined) {
       const settings = await connection.client.readSettings().catch(() => undefined)
       if (settings === undefined) return
-      connection.settings = { id: settings.id, searchPath: new Set(settings.searchPath.map((schema) => schema.toLowerCase())) }
+      if (!(await this.#isDirect(connection.database, settings))) {
+        this.#failure ??= new Error(
+          `checkRaces: ${connection.database.key} is a connection pooler or proxy, such as PgBouncer, behind which the sessions of the calls cannot be told from those of other clients; connect this test directly to the database server`,
+        )
+        return run.end()
+      }
+      connection.settings = settings
+      connection.isPathStale = false
       this.#noteIsolation(settings.isolation, /./)
     }
     await this.#guard(connection.database.loadCatalog())
+  }
+
+  /** Whether a session's ID names that connection and no other, also for the monitor. Only then is it safe to cancel its statements. */
+  async #isDirect(database: SqlDatabase, { id, announcedId, server }: SqlSessionSettings): Promise<boolean> {
+    return id === announcedId && server === (await this.#guard(database.use((monitor) => monitor.identifyServer())))
   }
 
   #noteIsolation(text: string, condition: RegExp): void {
@@ -196,19 +217,27 @@ export class SqlScheduler implements AdapterSession {
     this.#isStrict ||= condition.test(text) && strict.test(text)
   }
 
-  async #guard(work: Promise<unknown>): Promise<void> {
-    await work.catch((error: unknown) => {
-      this.#failure ??= error
+  async #guard<T>(work: Promise<T>): Promise<T | undefined> {
+    return work.catch((error: unknown): undefined => {
+      this.#failure ??= new Error(`checkRaces: its own connection to the database failed: ${thrownText(error)}`, { cause: error })
     })
   }
 
-  #analyze({ database, settings }: ConnectionState, sql: ParsedSql | null): SqlAccess | undefined {
-    return sql === null || settings === undefined ? undefined : database.catalog?.analyze(sql, settings.searchPath)
-  }
-
-  async #prepareTables(connection: ConnectionState, sql: ParsedSql | null): Promise<SqlAccess | undefined> {
-    const access = this.#analyze(connection, sql)
-    if (access !== undefined) await this.#guard(this.#tables.prepare(connection.database, access))
+  async #prepareTables(run: Run, connection: ConnectionState, sql: ParsedSql | null, text: () => string): Promise<SqlAccess | undefined> {
+    const { client, database } = connection
+    if (sql === null || connection.settings === undefined) return undefined
+    // A query fixes the snapshot and the isolation level of a transaction, so ours may only precede one that does so too.
+    if (connection.isPathStale && !sql.isControl && sql.verbs[0] !== 'set') {
+      connection.settings = await client.readSettings().catch(() => connection.settings)
+      connection.isPathStale = this.#dialect === 'postgres' && client.isInTransaction()
+    }
+    const assignments = sql.changesSearchPath && !sql.isControl ? text().match(/\b(search_path|use|schema)\b[^;)]*/gi) : null
+    const newSchemas = (assignments?.join().match(/[\p{L}\w$-]+/gu) ?? []).flatMap((word) => [word, word.toLowerCase()])
+    const access = database.catalog?.analyze(sql, connection.settings?.searchPath ?? [], newSchemas)
+    connection.isPathStale ||= sql.changesSearchPath || (this.#dialect === 'postgres' && access?.runsCode === true)
+    if (access === undefined || run.phase !== 'running') return undefined
+    await this.#ids.prepare(run, database, access.used)
+    await this.#guard(this.#tables.prepare(database, access))
     return access
   }
 
@@ -218,7 +247,7 @@ export class SqlScheduler implements AdapterSession {
     let cached: { readonly catalog: unknown; readonly own: Footprint } | undefined
     const findOwnFootprint = (): Footprint => {
       if (cached !== undefined && cached.catalog === database.catalog) return cached.own
-      const names = this.#analyze(connection, sql)?.names?.map((name) => `${all}${name}/`)
+      const names = (sql && database.catalog?.listConflicts(sql))?.map((name) => `${all}${name}/`)
       const own = names !== undefined && !sql?.locksRows ? { reads: names, writes: [] } : { reads: [], writes: names ?? [all] }
       cached = { catalog: database.catalog, own }
       return own
@@ -235,7 +264,7 @@ export class SqlScheduler implements AdapterSession {
     let isDescribed = false
 
     const send = async (control: OperationControl): Promise<T> => {
-      const access = await this.#prepareTables(connection, sql)
+      const access = await this.#prepareTables(call.run, connection, sql, request.text)
       const execute = <R>(body: () => Promise<R>): Promise<R> => this.#execute(control.operation, connection, request.text, body)
       const wasInTransaction = client.isInTransaction()
       const defersCommit =
@@ -243,14 +272,9 @@ export class SqlScheduler implements AdapterSession {
       for (const name of findOwnFootprint().writes) held.add(name)
       connection.ownsTransaction ||= !wasInTransaction
       connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
-      connection.mayHaveSessionLocks ||= !access?.names
+      connection.mayHaveSessionLocks ||= findOwnFootprint().writes.includes(all)
       connection.hasUncommittedSchema ||= sql?.changesSchema ?? false
-      if (sql?.changesSession && /search_path|^\s*(use|set\s+(local\s+)?schema)\b/i.test(request.text()))
-        for (const word of request
-          .text()
-          .toLowerCase()
-          .match(/[\p{L}\w$-]+/gu) ?? [])
-          connection.settings?.searchPath.add(word)
+      if (sql?.takesSessionLock && connection.settings !== undefined) await client.noteLocks(request.text()).catch(() => {})
       try {
         if (!defersCommit) return await execute(request.send)
         // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
@@ -340,6 +364,20 @@ export class SqlScheduler implements AdapterSession {
     return areBlocked && operations.every((operation, i) => this.#running.get(operation) === statements[i])
   }
 
+  /** A statement can start to wait for another lock, or be cancelled too early, so this repeats until all have ended. */
+  async #cancelStatements(): Promise<void> {
+    const deadline = elapsedMs() + cancelTimeoutMs
+    while (this.#running.size > 0) {
+      const running = [...this.#running]
+      if (elapsedMs() > deadline)
+        throw new Error(`checkRaces: could not cancel ${running.map(([, { text }]) => text()).join('; ')}; end it on the server`)
+      // Once a statement has ended, its connection may be running someone else's.
+      for (const [operation, { connection, id }] of running)
+        await connection.database.use(async (monitor) => this.#running.has(operation) && monitor.cancel(id))
+      await Promise.race([Promise.all(running.map(([, { done }]) => done)), new Promise<void>((resolve) => startTimer(20, resolve))])
+    }
+  }
+
   /** Ends the transaction and releases the locks that calls left on a connection. */
   async #reset(connection: ConnectionState, run: Run): Promise<void> {
     const { client } = connection
@@ -348,7 +386,7 @@ export class SqlScheduler implements AdapterSession {
       run.notes.add('A call left a transaction open, which was rolled back.')
       await client.control('rollback').catch(() => {})
     }
-    if (connection.hasSessionLocks) await client.control('unlock').catch(() => {})
+    if (connection.hasSessionLocks) await client.releaseLocks().catch(() => {})
     connection.hasSessionLocks = connection.mayHaveSessionLocks = false
     await this.#endTransaction(connection)
   }

@@ -3,22 +3,26 @@ import { SqlCatalog, type SqlRelation } from './catalog.ts'
 import { parseSql } from './statement.ts'
 
 function table(name: string, properties: Partial<SqlRelation> = {}): SqlRelation {
-  const plain = { isStored: true, isIndirect: false, hasTriggers: false, parents: [], cascadingParents: [], keys: ['id'], generators: [] }
+  const plain = { isStored: true, isIndirect: false, hasTriggers: false, parents: [], keys: ['id'], generators: [] }
   return { schema: 'app', name, ...plain, ...properties }
 }
 
 const catalog = new SqlCatalog(
   [
     table('users'),
-    table('posts', { parents: ['users'], cascadingParents: ['users'] }),
+    table('posts', { parents: [{ schema: 'app', name: 'users', cascades: true }] }),
     table('Stock'),
     table('audited', { hasTriggers: true }),
     table('totals', { isStored: false, isIndirect: true }),
     table('users', { schema: 'other' }),
+    table('posts', { schema: 'other', parents: [{ schema: 'other', name: 'users', cascades: true }] }),
+    table('Users', { schema: 'other' }),
+    table('users', { schema: 'App' }),
+    table('moves', { schema: 'other', parents: [{ schema: 'app', name: 'Stock', cascades: true }] }),
   ],
   ['transfer'],
 )
-const analyze = (sql: string) => catalog.analyze(parseSql(sql, 'postgres'), new Set(['app']))
+const analyze = (sql: string) => catalog.analyze(parseSql(sql, 'postgres'), ['app'])
 
 describe('the analysis of a statement', () => {
   it.each([
@@ -35,13 +39,19 @@ describe('the analysis of a statement', () => {
     ['select * from temporary_rows', null],
     ['select 1; call anything()', null],
   ])('finds the tables of %s', (sql, names) => {
-    expect(analyze(sql).names).toEqual(names)
+    expect(catalog.listConflicts(parseSql(sql, 'postgres'))).toEqual(names)
   })
 
   it.each([
     ['select * from users for no key update', []],
     ['insert into users values (1)', ['app.users']],
     ['delete from users', ['app.users', 'app.posts']],
+    ['delete from OTHER.Users', ['other.users', 'other.posts']],
+    ['delete from other."Users"', ['other.Users']],
+    ['delete from "App".users', ['App.users']],
+    ['delete from "Stock"', ['app.Stock', 'other.moves']],
+    ['update posts set other = moves', ['app.posts']],
+    ['delete from moves', []],
     ['with gone as (delete from posts returning id) select * from gone', ['app.posts']],
     ['update audited set n = 1', ['app.audited', 'app.users', 'app.posts', 'app.Stock']],
   ])('finds the tables that %s can change', (sql, names) => {
@@ -62,6 +72,6 @@ describe('the analysis of a statement', () => {
 
   it("follows each dialect's rules for quotes and comments", () => {
     expect(parseSql("select $a$ ' $a$, E'\\'', '\\' from t", 'postgres').tokens.join(' ')).toBe('select ? , ? , ? from t')
-    expect(parseSql("select '\\'' from `a b` # c", 'mysql').tokens).toEqual(['select', '?', 'from', 'a b'])
+    expect(parseSql("select '\\'' from `a`` b` # c", 'mysql').tokens).toEqual(['select', '?', 'from', 'a` b'])
   })
 })

@@ -5,6 +5,8 @@ export type SqlDialectName = 'postgres' | 'mysql'
 export interface ParsedSql {
   /** Lowercase words, identifiers without their quotes, and punctuation. Every literal and parameter is `?`. */
   readonly tokens: readonly string[]
+  /** The same tokens in the case in which the server looks up identifiers. */
+  readonly spellings: readonly string[]
   /** The first word of each statement in the text. */
   readonly verbs: readonly string[]
   readonly changesRows: boolean
@@ -19,16 +21,20 @@ export interface ParsedSql {
   readonly changesSchema: boolean
   /** Whether it can change the settings or the transaction status of its connection. */
   readonly changesSession: boolean
+  /** Whether it can change the schemas in which its connection finds unqualified names. */
+  readonly changesSearchPath: boolean
+  /** Whether it only controls its session or transaction, or takes locks. */
+  readonly isControl: boolean
   /** Whether it only sets or reads settings, as libraries do on a new connection. */
   readonly isSessionOnly: boolean
 }
 
-/** The groups are: a comment, a literal or parameter, and a quoted identifier. MySQL executes comments that start with `!`. */
+/** The groups are: a comment, a literal or parameter, a delimiter, and a quoted identifier. MySQL executes comments that start with `!`. */
 const tokenPatterns: Readonly<Record<SqlDialectName, RegExp>> = {
   postgres:
-    /(--.*|\/\*[\s\S]*?\*\/)|(e'(?:[^'\\]|\\[\s\S]|'')*'|'(?:[^']|'')*'|\$(?<tag>[a-z_]\w*|)\$[\s\S]*?\$\k<tag>\$|\$?\d+\b)|"(?<name>(?:[^"]|"")*)"|[\p{L}\w$]+|\S/gu,
+    /(--.*|\/\*[\s\S]*?\*\/)|(e'(?:[^'\\]|\\[\s\S]|'')*'|'(?:[^']|'')*'|\$(?<tag>[a-z_]\w*|)\$[\s\S]*?\$\k<tag>\$|\$?\d+\b)|"(?<name>(?:[^"]|"")*)"|[\p{L}\w$]+|\S/giu,
   mysql:
-    /(--\s.*|#.*|\/\*(?!m?!)[\s\S]*?\*\/)|('(?:[^'\\]|\\[\s\S]|'')*'|\d+\b)|(?<quote>["`])(?<name>(?:\\"|(?!\k<quote>)[\s\S])*)\k<quote>|[\p{L}\w$]+|\S/gu,
+    /(--\s.*|#.*|\/\*(?!m?!)[\s\S]*?\*\/)|('(?:[^'\\]|\\[\s\S]|'')*'|\d+\b)|(?<quote>["`])(?<name>(?:\\"|\k<quote>{2}|(?!\k<quote>)[\s\S])*)\k<quote>|[\p{L}\w$]+|\S/giu,
 }
 
 const dataVerb = /^(select|insert|update|delete|replace|merge|with|values|table)$/
@@ -38,9 +44,13 @@ const serverVerb = /^(lock|unlock|listen|unlisten|notify|show|discard)$/
 const serverWord = /^(pg_\w+|nextval|setval|get_lock|release_(all_)?locks?|is_(free|used)_lock|information_schema|global)$/
 
 export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
-  const tokens = [...sql.toLowerCase().matchAll(tokenPatterns[dialect])].flatMap((match) =>
-    match[1] !== undefined ? [] : match[2] !== undefined ? '?' : (match.groups?.name?.replaceAll('""', '"') ?? match[0]),
-  )
+  const spellings = [...sql.matchAll(tokenPatterns[dialect])].flatMap(([text, comment, literal, , name]) => {
+    if (comment !== undefined) return []
+    if (literal !== undefined) return '?'
+    if (name !== undefined) return name.replaceAll(text.charAt(0).repeat(2), text.charAt(0))
+    return dialect === 'postgres' ? text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : text
+  })
+  const tokens = spellings.map((token) => token.toLowerCase())
   const words = tokens.filter((token) => token !== '(')
   const verbs = words.filter((word, i) => word !== ';' && (i === 0 || words[i - 1] === ';'))
   const has = (pattern: RegExp): boolean => tokens.some((token) => pattern.test(token))
@@ -50,6 +60,7 @@ export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
     tokens.some((token, i) => /^(insert|update|delete|merge)$/.test(token) && !/^(for|key)$/.test(tokens[i - 1] ?? ''))
   return {
     tokens,
+    spellings,
     verbs,
     changesRows,
     locksRows: changesRows || has(/^(update|share|into)$/),
@@ -58,6 +69,8 @@ export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
     takesSessionLock: has(/^(pg_(try_)?advisory_lock(_shared)?|get_lock)$/) || (dialect === 'mysql' && hasVerb(/^lock$/)),
     changesSchema: hasVerb(/^(create|alter|drop|rename|do)$/),
     changesSession: hasVerb(sessionVerb) || has(/^set_config$/),
+    changesSearchPath: dialect === 'mysql' ? hasVerb(/^use$/) : hasVerb(/^(set|reset|discard)$/) || has(/^set_config$/),
+    isControl: verbs.every((verb) => sessionVerb.test(verb) || serverVerb.test(verb)),
     isSessionOnly:
       (verbs.every((verb) => /^(set|show|use)$/.test(verb)) && !has(/^(\(|global)$/)) ||
       /^select (version \( \)|set_config \([ ?,]*(false )?\))( as \S+)?( ;)?$/.test(tokens.join(' ')),

@@ -1,5 +1,5 @@
 /**
- * Provides the tables' part of a run's outcome, and makes the IDs in it recognizable.
+ * Provides the tables' part of a run's outcome.
  *
  * The tables that the first run changes are in every snapshot. Any other table is in a snapshot only if that run has changed its rows.
  * So equal databases give equal snapshots, whichever schedules ran before, and tables that the calls never change are never read.
@@ -14,9 +14,6 @@ interface StoredTable {
   readonly relation: SqlRelation
 }
 
-/** The oracle recognizes IDs by a large step, and tells their generators apart by different multiples of it. */
-const idStep = 100_000
-
 export class StoredTables {
   /** By label, the tables in every snapshot; `undefined` until the first one. */
   #regular: Map<string, StoredTable> | undefined
@@ -25,19 +22,14 @@ export class StoredTables {
   /** The tables that this run has used and changed, by `identify`. */
   readonly #used: Map<string, StoredTable> = new Map()
   readonly #changed: Map<string, StoredTable & { initialRows?: string }> = new Map()
-  /** By generator, the amount by which it advances. */
-  readonly #amounts: Map<string, number> = new Map()
-  #variesIds = false
 
-  beginRun(variesIds: boolean): void {
-    this.#variesIds = variesIds
+  beginRun(): void {
     this.#used.clear()
     this.#changed.clear()
   }
 
-  /** Must finish before the statement is sent. No call can then hold a lock on a table that this reads or alters. */
+  /** Must finish before the statement is sent. No call can then hold a lock on a table that this reads. */
   async prepare(database: SqlDatabase, { used, changed }: SqlAccess): Promise<void> {
-    const generators = new Set<string>()
     for (const relation of used) {
       const table = { database, relation }
       if (this.#used.has(identify(table))) continue
@@ -46,14 +38,6 @@ export class StoredTables {
       this.#used.set(identify(table), table)
       // `setup` may create a new schema or database for every run.
       if (this.#regular?.has(this.#label(table))) this.#regular.set(this.#label(table), table)
-      for (const generator of relation.generators) generators.add(generator)
-    }
-    if (this.#variesIds && generators.size > 0) {
-      const advances = [...generators].map((generator) => ({
-        generator,
-        amount: getOrMake(this.#amounts, `${database.key}/${generator}`, () => idStep * (1 + this.#amounts.size)),
-      }))
-      await database.use((monitor) => monitor.advanceIds(advances))
     }
     const fresh = changed.map((relation) => ({ database, relation })).filter((table) => !this.#changed.has(identify(table)))
     for (const table of fresh) this.#changed.set(identify(table), table)

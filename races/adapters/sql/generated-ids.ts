@@ -1,0 +1,98 @@
+/**
+ * Records which IDs each generator issues in a run, so that the oracle can tell them from other numbers.
+ *
+ * An ID of 1 in a result could also be a count, or the ID of another table. So when a serial order is repeated, each generator from which
+ * its calls drew IDs first skips to the nearest unambiguous range. That leaves a gap like that of a few rolled-back inserts, until `setup`
+ * restarts the generator. No generator is ever set back, since it could then issue an ID that is stored somewhere.
+ */
+import { getOrMake } from '../../../core/get-or-make.ts'
+import type { Run } from '../../scheduler/run.ts'
+import type { IdRange } from '../../scheduler/types.ts'
+import type { IdTracking } from '../adapter.ts'
+import type { IdGenerator, SqlRelation } from './catalog.ts'
+import type { SqlDatabase, SqlMonitor } from './database.ts'
+
+interface UsedGenerator {
+  /** Its name in `Run.idRanges`. It omits the schema if possible, because `setup` may create a new one for every run. */
+  readonly label: string
+  readonly generator: IdGenerator
+  readonly table: SqlRelation
+}
+
+/** The number of positions at which an unambiguous range is sought. */
+const maxOffset = 200
+
+export class GeneratedIds {
+  /** By label, the range from the latest finished run that used the generator. */
+  readonly #previous: Map<string, IdRange> = new Map()
+  /** The generators that this run has used. */
+  readonly #used: Map<SqlDatabase, UsedGenerator[]> = new Map()
+  #isTracking = false
+  /** The numbers that new IDs should avoid, or `undefined` if this run skips none. */
+  #taken: Set<number> | undefined
+
+  beginRun(tracking: IdTracking | undefined): void {
+    this.#used.clear()
+    this.#isTracking = tracking !== undefined
+    this.#taken = tracking?.avoided && new Set(tracking.avoided)
+  }
+
+  /** Must finish before a statement that uses the tables is sent. No call can then hold a lock on one that this alters. */
+  async prepare(run: Run, database: SqlDatabase, tables: readonly SqlRelation[]): Promise<void> {
+    if (!this.#isTracking) return
+    const fresh = tables.flatMap((table) => table.generators.flatMap((generator) => this.#add(database, table, generator) ?? []))
+    for (const [used, next] of await readPositions(database, fresh)) {
+      const { callStart: start = next, callEnd: end = next } = this.#previous.get(used.label) ?? {}
+      // Without the privilege, or while `setup` holds a lock, the IDs stay as they are, and the oracle reports any doubt.
+      const first = await database.use((monitor) => this.#skip(run, monitor, used, next, end - start)).catch(() => next)
+      run.idRanges.set(used.label, { setupStart: Math.min(end, next), setupEnd: next, callStart: first, callEnd: first })
+    }
+  }
+
+  /** Completes the run's ranges. Call it after the transactions of the calls have ended. */
+  async endRun({ idRanges }: Run): Promise<void> {
+    for (const [database, used] of this.#used)
+      for (const [{ label }, callEnd] of await readPositions(database, used)) {
+        const range = idRanges.get(label)
+        if (range !== undefined) for (const ranges of [idRanges, this.#previous]) ranges.set(label, { ...range, callEnd })
+      }
+  }
+
+  /** Returns `undefined` if the run has already used the generator, which tables can share. */
+  #add(database: SqlDatabase, table: SqlRelation, generator: IdGenerator): UsedGenerator | undefined {
+    const { schema, name } = generator
+    const known = getOrMake(this.#used, database, () => [])
+    if (known.some((other) => other.generator.name === name && other.generator.schema === schema)) return undefined
+    const isAmbiguous = [...this.#used.values()].flat().some(({ label }) => label === name)
+    known.push({ label: isAmbiguous ? JSON.stringify([database.key, schema, name]) : name, generator, table })
+    return known.at(-1)
+  }
+
+  /** Makes room for `count` unambiguous IDs if this run varies them, and returns the generator's position. */
+  async #skip(run: Run, monitor: SqlMonitor, { generator, table }: UsedGenerator, next: number, count: number): Promise<number> {
+    const taken = this.#taken
+    if (taken === undefined || count <= 0) return next
+    const nearest = next + count
+    // Fixtures with explicit IDs can lie ahead of a sequence.
+    const stored = await monitor.readStoredIds(table, generator.column, nearest, nearest + maxOffset + count).catch(() => [])
+    const findRoom = (numbers: readonly number[]): number | undefined => {
+      let start = nearest
+      for (const number of numbers.toSorted((a, b) => a - b)) if (number >= start && number < start + count) start = number + 1
+      // The upper half of a generator's range is left to the application.
+      return start <= nearest + maxOffset && start + count <= generator.maxId / 2 ? start : undefined
+    }
+    const target = findRoom([...stored, ...taken]) ?? findRoom(stored)
+    if (target === undefined || run.phase !== 'running') return next
+    await monitor.skipIds(generator, next, target)
+    const [first = target] = await monitor.readNextIds([generator])
+    for (let i = 0; i < Math.min(count, maxOffset); i++) taken.add(first + i)
+    return first
+  }
+}
+
+/** Omits positions that are not exact as numbers, and all if one cannot be read, for example because a call has dropped its table. */
+async function readPositions(database: SqlDatabase, used: readonly UsedGenerator[]): Promise<[UsedGenerator, number][]> {
+  if (used.length === 0) return []
+  const positions = await database.use((monitor) => monitor.readNextIds(used.map(({ generator }) => generator))).catch(() => [])
+  return positions.flatMap((next, i) => (Number.isSafeInteger(next) ? [[used[i] as UsedGenerator, next]] : []))
+}
