@@ -15,6 +15,7 @@ export { RaceError } from '../races/report.ts'
  * @throws RaceError with the failing schedule and its `replay` string
  * @example
  * await checkRaces({
+ *   signal: testContext.signal,
  *   setup: async () => { await resetTables(); return createApp() },
  *   calls: { restock: (app) => app.adjust('mug', 5), sell: (app) => app.adjust('mug', -1) },
  * })

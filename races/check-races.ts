@@ -2,13 +2,13 @@
 import { join } from 'node:path'
 import { badOption, thrownText } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
-import { type ExecutionSettings, type RaceExecution, RaceExecutor, raceDefaults } from './executor.ts'
+import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from './executor.ts'
 import { type AnyRaceOptions, type RaceSearchResult, validateRaceOptions } from './options.ts'
 import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
 import { RaceError, type RaceReport } from './report.ts'
 import { rawContext } from './scheduler/context.ts'
 import { elapsedMs } from './scheduler/real-time.ts'
-import { withSchedulerRuntime } from './scheduler/runtime.ts'
+import { withExecutor } from './search-queue.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
@@ -18,9 +18,6 @@ import { searchSchedules } from './search/search.ts'
 const maxSimplifyingSchedules = 100
 /** The budget for random schedules, if runs do not repeat. */
 const maxRandomSchedules = 100
-
-/** The end of the latest search. Searches run one at a time, since they patch the same clients. */
-let queue: Promise<unknown> = Promise.resolve()
 
 /**
  * @param callerFiles the files of the calling frames, from which the project's packages are resolved
@@ -36,19 +33,7 @@ export async function searchForRaces(
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
   const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
-  const search = queue.then(() =>
-    withSchedulerRuntime(async () => {
-      const executor = new RaceExecutor(options, origins)
-      try {
-        executor.open()
-        return await new RaceSearch(options, executor).run()
-      } finally {
-        await executor.close()
-      }
-    }),
-  )
-  queue = search.catch(() => {})
-  const found = await search
+  const found = await withExecutor(options, origins, (executor) => new RaceSearch(options, executor).run())
   if (!('problem' in found)) return found
   if (options.html === undefined) throw new RaceError(found)
   // A file that cannot be written must not hide the race.

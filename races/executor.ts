@@ -6,6 +6,7 @@ import { ProjectModules } from './adapters/project-modules.ts'
 import type { AnyRaceOptions } from './options.ts'
 import { captureOutcome, type RaceOutcome } from './oracle/outcome.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
+import { SearchCancellation, settlesWithin } from './scheduler/cancellation.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
 import { Patches } from './scheduler/patches.ts'
 import { realDateNow } from './scheduler/real-time.ts'
@@ -43,26 +44,37 @@ export interface RaceExecution {
 export const raceDefaults = { schedules: 1000, latency: 1000, maxPause: 30_000 } as const
 const maxSteps = 5000
 const idleTimeoutMs = 500
+/** The real time for which an aborted search waits for the user's code, both before and after it waits for the servers. */
+const unwindTimeoutMs = 250
 
 export class RaceExecutor {
   /** Whether runs record their generated IDs, which costs further queries. */
   tracksIds: boolean
+  /** Set by `close` if the user's code has outlived an abort. It resolves when that code has ended. */
+  straggler: Promise<unknown> | undefined
   readonly #options: AnyRaceOptions
   readonly #patches: Patches = new Patches()
   readonly #modules: ProjectModules
   readonly #sessions: AdapterSession[] = []
+  readonly #cancellation: SearchCancellation
+  /** The latest execution and its calls. */
+  #userCode: Promise<unknown>[] = []
+  /** The latest call of a method of the sessions. */
+  #sessionWork: Promise<unknown> = Promise.resolve()
 
   /** @param origins files from which to resolve the project's packages */
   constructor(options: AnyRaceOptions, origins: readonly string[]) {
     this.#options = options
     this.tracksIds = options.check === undefined
     this.#modules = new ProjectModules(origins)
+    this.#cancellation = new SearchCancellation(options.signal)
   }
 
   /** Installs the adapters. `close` must follow, even if this throws. */
   open(): void {
     const environment = {
       patches: this.#patches,
+      cancellation: this.#cancellation,
       onModule: this.#modules.add.bind(this.#modules),
       maxPauseMs: this.#options.maxPause ?? raceDefaults.maxPause,
     }
@@ -72,14 +84,49 @@ export class RaceExecutor {
 
   async close(): Promise<void> {
     try {
+      if (this.#cancellation.signal.aborted) {
+        const ended = Promise.allSettled(this.#userCode)
+        await settlesWithin(ended, unwindTimeoutMs)
+        await this.#sessionWork
+        await this.#cancellation.drain()
+        if (!(await settlesWithin(ended, unwindTimeoutMs))) this.straggler = ended
+      }
       await this.#forEachSession((session) => session.close?.())
     } finally {
       this.#patches.restore()
+      this.#cancellation.close()
     }
   }
 
-  /** @throws whatever `setup`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end */
+  /**
+   * @throws whatever `setup`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end; the signal's reason as
+   * soon as it is aborted
+   */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
+    const { signal } = this.#cancellation
+    await this.#forEachSession((session) => session.restore?.())
+    signal.throwIfAborted()
+    return new Promise((resolve, reject) => {
+      const runs: Run[] = []
+      const fence = (): void => {
+        for (const run of runs) {
+          run.isFenced = true
+          // The end of work that no call awaits, such as an HTTP handler, cannot be observed.
+          if (run.phase === 'running' && run.mayAwaitRealIo()) this.#userCode.push(new Promise(() => {}))
+          // A run in `setup` goes on, because `setup` may need its timers to reach `teardown`.
+          if (run.phase === 'running') run.end()
+        }
+        reject(signal.reason)
+      }
+      signal.addEventListener('abort', fence)
+      const execution = this.#execute(strategy, settings, runs).finally(() => signal.removeEventListener('abort', fence))
+      this.#userCode = [execution.then(resolve, reject)]
+    })
+  }
+
+  /** @param runs receives the runs in whose contexts the user's code executes */
+  async #execute(strategy: SchedulingStrategy, settings: ExecutionSettings, runs: Run[]): Promise<RaceExecution> {
+    const { signal } = this.#cancellation
     const { setup, calls, teardown, latency = raceDefaults.latency, separate = false } = this.#options
     const { isSerial = false, startsTogether = false, avoidedIds, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
     const locator = locates ? new SourceLocator() : null
@@ -91,6 +138,10 @@ export class RaceExecutor {
       idleTimeoutMs,
       ...(locator && { locate: () => locator.locate() }),
     })
+    // The context of a finished run has real timers and no steps, but can be fenced.
+    const epilogue = new Run(run.settings)
+    epilogue.end()
+    runs.push(run, epilogue)
     const tokens = startsTogether ? ['+'] : []
     const recording = recordChoices(strategy, tokens)
     const limited: SchedulingStrategy = {
@@ -101,25 +152,36 @@ export class RaceExecutor {
     try {
       const app = await runInContext({ call: run.background }, async () => setup())
       try {
+        signal.throwIfAborted()
         this.#modules.refresh()
         try {
           await this.#forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
+          signal.throwIfAborted()
           setAdoptingRun(run)
-          const bodies = Object.entries(calls).map(([name, call]) => [name, () => call(app)] as const)
+          const bodies = Object.entries(calls).map(([name, call]) => [name, () => this.#watch(call(app))] as const)
           await executeRun(run, bodies, limited, startsTogether)
         } finally {
           setAdoptingRun(null)
           run.end()
           await this.#forEachSession((session) => session.endRun?.(run))
         }
-        return { run, replay: tokens.join(''), ...(await this.#evaluate(run, app, firstMs)) }
+        signal.throwIfAborted()
+        const evaluation = await runInContext({ call: epilogue.background }, () => this.#evaluate(run, app, firstMs))
+        return { run, replay: tokens.join(''), ...evaluation }
       } finally {
-        await teardown?.(app)
+        await runInContext({ call: epilogue.background }, async () => teardown?.(app))
       }
     } finally {
       run.end()
       locator?.close()
     }
+  }
+
+  /** Converts the result to a promise once, since a query builder sends its query whenever it is awaited. */
+  #watch(result: unknown): Promise<unknown> {
+    const promise = Promise.resolve(result)
+    this.#userCode.push(promise)
+    return promise
   }
 
   async #evaluate(run: Run, app: unknown, firstMs: number): Promise<Omit<RaceExecution, 'run' | 'replay'>> {
@@ -155,7 +217,10 @@ export class RaceExecutor {
   /** Calls `use` for every session, even if it throws for one, and then throws the first error. */
   async #forEachSession(use: (session: AdapterSession) => unknown): Promise<void> {
     const errors: unknown[] = []
-    for (const session of this.#sessions) await runOutside(async () => use(session)).catch((error: unknown) => errors.push(error))
+    this.#sessionWork = runOutside(async () => {
+      for (const session of this.#sessions) await (async () => use(session))().catch((error: unknown) => errors.push(error))
+    })
+    await this.#sessionWork
     if (errors.length > 0) throw errors[0]
   }
 }

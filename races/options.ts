@@ -22,6 +22,11 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   readonly observe?: (app: App) => unknown
   /** Releases what `setup` created. It runs after every schedule. */
   readonly teardown?: (app: App) => unknown
+  /**
+   * Stops the search, which then rejects with the signal's reason. Pass the test's signal, or a search that outlives the test's timeout
+   * goes on to overwrite the data of later tests.
+   */
+  readonly signal?: AbortSignal | undefined
   /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. */
   readonly replay?: string
   /** The maximum number of schedules; 1,000 by default. */
@@ -64,6 +69,7 @@ const optionNames: OptionNames<AnyRaceOptions> = {
   check: true,
   observe: true,
   teardown: true,
+  signal: true,
   replay: true,
   schedules: true,
   timeMs: true,
@@ -85,6 +91,8 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
   if (typeof setup !== 'function') fail('setup must be a function that resets all state and returns the application')
   for (const name of ['check', 'observe', 'teardown'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function') fail(`${name} must be a function`)
+  if (options.signal !== undefined && typeof options.signal?.throwIfAborted !== 'function')
+    fail("signal must be an AbortSignal, as in test('name', ({ signal }) => checkRaces({ signal, ... }))")
   const entries = Object.entries(calls ?? {})
   if (entries.length === 0) fail('calls is empty; name the functions that run concurrently, as in { a: (app) => app.sell(), b: ... }')
   for (const [name, call] of entries) if (typeof call !== 'function') fail(`calls.${name} must be a function, as in (app) => app.sell()`)

@@ -30,7 +30,7 @@ describe.skipIf(reason !== '')(`${withVersion('rate-limiter-flexible')} on one M
   const consume = () => isAdmitted(limiter.consume('ann'))
 
   it('refuses both of two overlapping requests if the limit is one', async (context) => {
-    const search = checkRaces({ setup: reset, calls: { first: consume, second: consume } })
+    const search = checkRaces({ signal: context.signal, setup: reset, calls: { first: consume, second: consume } })
     expect(await reportRace(search, context)).toMatch(/this schedule:.*first = false, second = false/)
   })
 

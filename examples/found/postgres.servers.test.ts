@@ -69,7 +69,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
     const cancel = (id: string) => boss.cancel('mail', id)
 
     it('loses a cancel that overlaps a fail', async (context) => {
-      const search = checkRaces({ setup: startJob, calls: { fail, cancel }, observe: readState })
+      const search = checkRaces({ signal: context.signal, setup: startJob, calls: { fail, cancel }, observe: readState })
       expect(await reportRace(search, context)).toMatch(/this schedule:.*'retry'/)
     })
 
@@ -108,6 +108,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
 
     it('drops a job that is added while a worker takes the job with the same key', async (context) => {
       const search = checkRaces({
+        signal: context.signal,
         setup: queueOldJob,
         calls: { work, add: () => add('new') },
         async check(done) {
@@ -164,7 +165,12 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
     const decrement = () => store.decrement('ann')
 
     it('loses one of two overlapping decrements', async (context) => {
-      const search = checkRaces({ setup: countTwoHits, calls: { first: decrement, second: decrement }, observe: readHits })
+      const search = checkRaces({
+        signal: context.signal,
+        setup: countTwoHits,
+        calls: { first: decrement, second: decrement },
+        observe: readHits,
+      })
       expect(await reportRace(search, context)).toMatch(/this schedule:.*observed = 1/)
     })
 
@@ -187,7 +193,11 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
     }
 
     it('fails if two stores create the missing table', async (context) => {
-      const search = checkRaces({ setup: startTwoStores, calls: { first: ([read]) => read(), second: ([, read]) => read() } })
+      const search = checkRaces({
+        signal: context.signal,
+        setup: startTwoStores,
+        calls: { first: ([read]) => read(), second: ([, read]) => read() },
+      })
       expect(await reportRace(search, context)).toMatch(/already exists|duplicate key/)
     })
 
@@ -233,7 +243,12 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
     }
 
     it('undoes a logout that overlaps a request that changes the session', async (context) => {
-      const search = checkRaces({ setup: logIn, calls: { visit: get('/visit'), logout: get('/logout') }, observe: get('/user') })
+      const search = checkRaces({
+        signal: context.signal,
+        setup: logIn,
+        calls: { visit: get('/visit'), logout: get('/logout') },
+        observe: get('/user'),
+      })
       expect(await reportRace(search, context)).toMatch(/this schedule:.*'ann'/)
     })
 

@@ -122,7 +122,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     const reset = (limiter: Limiter) => limiter.delete('ann')
 
     it('undoes a delete that overlaps the request that exceeds the limit', async (context) => {
-      const search = checkRaces({ setup: reachLimit, calls: { consume, reset } })
+      const search = checkRaces({ signal: context.signal, setup: reachLimit, calls: { consume, reset } })
       expect(await reportRace(search, context)).toMatch(/DEL rlflx:ann.*SET rlflx:ann 2 EX 3600/s)
     })
 

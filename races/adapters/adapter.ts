@@ -1,10 +1,12 @@
 /** The interface between a race search and a client library. */
+import type { SearchCancellation } from '../scheduler/cancellation.ts'
 import type { Patches } from '../scheduler/patches.ts'
 import type { Run } from '../scheduler/run.ts'
 
 export interface AdapterEnvironment {
   /** The search restores these when it ends. */
   readonly patches: Patches
+  readonly cancellation: SearchCancellation
   /**
    * Calls `patch` once for each copy of a CommonJS module that the project uses, now or when it is first seen after a `setup`.
    * @param entry the module's file within its package, such as `lib/client.js`, if it is not the main one
@@ -31,7 +33,9 @@ export interface AdapterSession {
    * unordered rows or members, and `expiredValue` for a key that is absent because it expired early.
    */
   snapshot?(run: Run): Promise<Readonly<Record<string, unknown>>>
-  /** Closes the adapter's own connections. */
+  /** Called before `setup`, to undo what the previous run has left on the servers. */
+  restore?(): Promise<void>
+  /** Undoes what the last run has left, and closes the adapter's own connections. */
   close?(): Promise<void>
 }
 

@@ -1,5 +1,6 @@
 import { formatValue } from '../format-value.ts'
 import { currentCall } from '../scheduler/context.ts'
+import { refuseIfFenced } from '../scheduler/fence.ts'
 import { everything } from '../scheduler/footprint.ts'
 import { scheduleOperation } from '../scheduler/operation.ts'
 
@@ -18,7 +19,7 @@ export function controlled<This, Args extends unknown[], Result>(
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {
     const send = async (): Promise<Awaited<Result>> => await operation.apply(this, args)
     const call = currentCall()
-    if (call === undefined) return send()
+    if (call === undefined) return refuseIfFenced() ?? send()
     const text = (): string => `${name}(${args.map(formatValue).join(', ')})`
     const describe = (result: unknown): string => (result === undefined ? '' : formatValue(result))
     return scheduleOperation(call, { text, describe, send, footprint: () => everything, isInProcess: true })

@@ -8,13 +8,12 @@ describe.skipIf(postgresSkipNote !== '')(`the serial oracle on PostgreSQL${postg
   let pool: pg.Pool
 
   beforeAll(async () => {
-    server = await startTestPostgres()
-    pool = new pg.Pool({ connectionString: server.url })
-    await pool.query(`
+    server = await startTestPostgres(`
       create table plans (id serial primary key, ends_at timestamptz default now());
       create table payments (
         id serial primary key, plan int, receipt uuid default gen_random_uuid(), paid_at timestamp(0) default now()
       )`)
+    pool = new pg.Pool({ connectionString: server.url })
   })
 
   afterAll(async () => {

@@ -1,6 +1,7 @@
 /** Turns an asynchronous request into steps of a run. This is the interface on which all adapters are built. */
 import { thrownText } from '../../core/errors.ts'
 import { runInContext, runOutside } from './context.ts'
+import { createEndedError } from './fence.ts'
 import type { Footprint } from './footprint.ts'
 import type { LockMonitor, RunCall, ServerOperation } from './run.ts'
 import type { RaceLogEntry } from './types.ts'
@@ -47,6 +48,8 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
   return new Promise((resolve, reject) => {
     const step = run.addStep(call, { kind: 'send', connection, label, footprint: spec.footprint, fire: () => void perform() })
     const { id } = step
+    // The call must unwind, or it would keep the application's mutexes from later tests.
+    run.on('end', () => run.isFenced && reject(createEndedError()))
     if (spec.isSent) {
       run.removeStep(step)
       step.fire()

@@ -93,6 +93,8 @@ export class Run {
   readonly settings: RunSettings
   /** `aborted` means that some call never finished. */
   phase: 'setup' | 'running' | 'finished' | 'aborted' = 'setup'
+  /** Whether the search was aborted during this run. Another test may own the data now, so adapters refuse the run's requests. */
+  isFenced = false
   readonly calls: RunCall[] = []
   /** The owner of work that `setup` started, or that has lost its context. */
   readonly background: RunCall = { run: this, name: 'background', index: -1, stepCount: 0 }
@@ -121,7 +123,7 @@ export class Run {
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
-  readonly #holds: Map<{ readonly isPending: () => boolean }, string> = new Map()
+  readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
   readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
   readonly #listeners: { start: (() => void)[]; end: (() => void)[] } = { start: [], end: [] }
   #wake: () => void = () => {}
@@ -151,6 +153,11 @@ export class Run {
     return this.#pending.length > 0
   }
 
+  /** Whether the application may be waiting for I/O that is not a step, and so continue after the run has ended. */
+  mayAwaitRealIo(): boolean {
+    return this.mayAwaitUnknownIo || [...this.#holds.keys()].some(({ isRealIo, isPending }) => isRealIo && isPending())
+  }
+
   record(call: RunCall, text: string, location?: string): RaceLogEntry {
     const entry = { call: call.name, text, ...(location !== undefined && { location }) }
     this.log.push(entry)
@@ -168,7 +175,7 @@ export class Run {
    */
   holdUntil<T>(promise: Promise<T>, what: string): Promise<T> {
     let isPending = true
-    this.holdWhile(() => isPending, what)
+    this.#holds.set({ isPending: () => isPending }, what)
     const release = (): void => {
       isPending = false
       this.wake()
@@ -179,7 +186,7 @@ export class Run {
 
   /** Delays the next step until `isPending` first returns false. It is polled. */
   holdWhile(isPending: () => boolean, what: string): void {
-    this.#holds.set({ isPending }, what)
+    this.#holds.set({ isPending, isRealIo: true }, what)
   }
 
   /** Delays every step before which `isPending` returns true, for I/O that starts and stops without notice. It is polled. */

@@ -1,4 +1,20 @@
-/** Returns a request as reports show it. The query and the user part of a URL are left out, because they may hold credentials. */
+/** Returns the method and path of a request. The query and the user part of a URL are left out, because they may hold credentials. */
 export function describeRequest(method: string, target: string): string {
   return `${method.toUpperCase()} ${target.replace(/^\w+:\/\/[^/?#]*|[?#].*$/g, '') || '/'}`
+}
+
+/** A word, a short number, or a name such as `v2` or `sendMessage`. */
+const plainWord = /^(\d{0,9}|[A-Z]{1,4}|[a-z]{1,6}\d{1,2}|[A-Za-z][a-z]{0,14}([A-Z][a-z]{2,14}|By|Id)*)$/
+const credentialWord = /token|secret|password|api.?key/i
+const minTokenLength = 8
+
+/** Replaces the segments of a path that may be credentials, as in the URL of a webhook or of a password reset. */
+export function redactTokens(request: string): string {
+  const mayBeToken = (segment: string, previous: string): boolean =>
+    segment.length >= minTokenLength &&
+    (credentialWord.test(`${previous}/${segment}`) || !segment.split(/[-_.]/).every((word) => plainWord.test(word)))
+  return request
+    .split('/')
+    .map((segment, i, all) => (i > 0 && mayBeToken(segment, all[i - 1] as string) ? '***' : segment))
+    .join('/')
 }

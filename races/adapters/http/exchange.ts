@@ -14,7 +14,7 @@ import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { PendingStep } from '../../scheduler/run.ts'
 import type { RaceLogEntry } from '../../scheduler/types.ts'
-import { describeRequest } from './describe-request.ts'
+import { describeRequest, redactTokens } from './describe-request.ts'
 import type { LocalServers } from './local-servers.ts'
 import { MessageScanner } from './message-scanner.ts'
 import type { StepMerger } from './step-merger.ts'
@@ -84,6 +84,10 @@ export class HttpExchange {
   }
 
   get text(): string {
+    return redactTokens(this.#endpoint)
+  }
+
+  get #endpoint(): string {
     const [method = 'HTTP', target = ''] = this.#request.startLine ?? []
     return describeRequest(method, target)
   }
@@ -94,6 +98,11 @@ export class HttpExchange {
     this.context.call.run.wake()
     // A socket without a handle is a mock, which transfers nothing.
     if (socket === undefined || this.#socket !== undefined || this.#isReleased || !internalsOf(socket)._handle) return
+    if (this.context.call.run.isFenced) {
+      this.onCancel()
+      socket.destroy()
+      return
+    }
     this.#socket = socket
     owners.get(socket)?.release()
     owners.set(socket, this)
@@ -168,8 +177,8 @@ export class HttpExchange {
   #scheduleSend(): void {
     const { call } = this.context
     const { run } = call
-    const footprint = this.#merger?.reachesApplication(call, this.text) ? run.memoryOf(call) : everything
-    if (this.#merger?.canSendAtOnce(call, this.text)) this.#send()
+    const footprint = this.#merger?.reachesApplication(call, this.#endpoint) ? run.memoryOf(call) : everything
+    if (this.#merger?.canSendAtOnce(call, this.#endpoint)) this.#send()
     else this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })
   }
 
@@ -208,7 +217,7 @@ export class HttpExchange {
     entry.result = status ?? 'no response'
     const steps = run.trace.slice(sent.position)
     if (this.#merger !== undefined && this.peer !== undefined && steps.some((step) => step.kind === 'send' && step.call === call.index)) {
-      this.#merger.learn(call, this.text)
+      this.#merger.learn(call, this.#endpoint)
       this.#deliver()
       return
     }

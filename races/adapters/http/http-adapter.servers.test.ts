@@ -11,7 +11,7 @@ type Handler = (req: { body: { amount: number } }, res: { json(body: unknown): v
 
 describe.skipIf(postgresSkipNote !== '')(`an Express handler on PostgreSQL${postgresSkipNote}`, () => {
   it('has its queries attributed to the call that sent the request, and is told from its fix', async () => {
-    const postgres = await startTestPostgres()
+    const postgres = await startTestPostgres('create table stock (quantity int); insert into stock values (7)')
     const pool = new pg.Pool({ connectionString: postgres.url })
     const racy: Handler = async (req, res) => {
       const quantity = (await pool.query('select quantity from stock')).rows[0].quantity + req.body.amount
@@ -27,7 +27,6 @@ describe.skipIf(postgresSkipNote !== '')(`an Express handler on PostgreSQL${post
       await postgres.stop()
     })
     await once(server, 'listening')
-    await pool.query('create table stock (quantity int)')
     const search = (path: string) => {
       const url = `http://127.0.0.1:${server.address().port}${path}`
       const adjust = (amount: number) => () =>

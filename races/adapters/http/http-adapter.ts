@@ -24,6 +24,8 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
     return context
   })
   watchHttpClients(patches, () => {
+    const origin = rawContext()
+    if (origin?.call.run.isFenced) return new HttpExchange(origin, servers, undefined)
     const call = currentCall()
     if (call === undefined) {
       // A pool of undici creates a queued request only when a connection is free, and then in the context of that connection.

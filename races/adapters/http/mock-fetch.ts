@@ -1,8 +1,9 @@
 /** Makes a function that the test has put in place of `fetch` a scheduling point. */
 import { currentCall } from '../../scheduler/context.ts'
+import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
 import { scheduleOperation } from '../../scheduler/operation.ts'
-import { describeRequest } from './describe-request.ts'
+import { describeRequest, redactTokens } from './describe-request.ts'
 
 /** By wrapper, the mock that it wraps. */
 const mocks = new WeakMap<object, typeof fetch>()
@@ -24,11 +25,11 @@ export function unwrapMockFetch(): void {
 
 function callMock(mock: typeof fetch, receiver: unknown, args: Parameters<typeof fetch>): Promise<Response> {
   const call = currentCall()
-  if (call === undefined) return mock.apply(receiver, args)
+  if (call === undefined) return refuseIfFenced() ?? mock.apply(receiver, args)
   const [input, init] = args
   const request = input instanceof Request ? input : { method: 'GET', url: String(input) }
   return scheduleOperation(call, {
-    text: () => describeRequest(init?.method ?? request.method, request.url),
+    text: () => redactTokens(describeRequest(init?.method ?? request.method, request.url)),
     describe: (response) => String(response?.status ?? ''),
     send: async () => mock.apply(receiver, args),
     footprint: () => everything,

@@ -2,7 +2,8 @@
 import { formatValue } from '../../format-value.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import { realDateNow } from '../../scheduler/real-time.ts'
+import type { SearchCancellation } from '../../scheduler/cancellation.ts'
+import { createEndedError } from '../../scheduler/fence.ts'
 import type { RunCall, ServerOperation } from '../../scheduler/run.ts'
 import {
   canAccessAnyKey,
@@ -25,12 +26,14 @@ export const pubSubIo = 'Redis pub/sub messages'
 export class ScheduledRedisConnection {
   readonly #raw: RawRedisConnection
   readonly #findDatabase: () => RedisDatabase
+  readonly #cancellation: SearchCancellation
   /** The commands since MULTI, or `null` outside a transaction. */
-  #queued: { readonly request: RedisRequest; readonly isWrapped: boolean }[] | null = null
+  #queued: { readonly request: RedisRequest; readonly readReply: (reply: unknown) => unknown }[] | null = null
   #watched: RedisRequest[] = []
 
   /** @param findDatabase returns the database that the connection has selected */
-  constructor(raw: RawRedisConnection, findDatabase: () => RedisDatabase) {
+  constructor(raw: RawRedisConnection, findDatabase: () => RedisDatabase, cancellation: SearchCancellation) {
+    this.#cancellation = cancellation
     this.#raw = raw
     this.#findDatabase = findDatabase
   }
@@ -53,7 +56,7 @@ export class ScheduledRedisConnection {
           operation.entry.result = describe(replies)
           await pause(format(step), () => this.#computeFootprint(keyspace, step))
         }
-        replies.push(...(await this.#performStep(operation, keyspace, step)))
+        replies.push(...(await this.#cancellation.track(this.#performStep(operation, keyspace, step))))
       }
       return replies
     }
@@ -74,26 +77,32 @@ export class ScheduledRedisConnection {
    */
   async send(request: RedisRequest, keyspace: RunKeyspace, source: 'setup' | 'call' | 'other'): Promise<unknown> {
     const { name } = request
-    const { epochMs, nowMs } = keyspace.run
+    const { nowMs } = keyspace.run
     const database = this.#findDatabase()
-    const wrapped = wrapInClock(request, { epochMs: epochMs || realDateNow(), nowMs, parksKeys: source !== 'other' })
+    const wrapped = wrapInClock(request, () => keyspace.readClock(database, request.keys, source !== 'other'))
+    const canPark = /^(copy|rename(nx)?)$/.test(name) || (wrapped !== null && source !== 'other' && !isReadOnlyCommand(request))
+    const confirm = canPark ? keyspace.expectParking(database, request.keys) : undefined
+    const readReply = (value: unknown): unknown => {
+      confirm?.()
+      if (wrapped === null) return value
+      const { reply, accesses } = unwrapReply(value)
+      if (source !== 'other') keyspace.recordAccesses(database, accesses, source === 'setup', nowMs)
+      return reply
+    }
     const queued = this.#queued
     if (name === 'exec' || name === 'discard') [this.#queued, this.#watched] = [null, []]
     else if (name === 'multi') this.#queued ??= []
     else if (name === 'watch') this.#watched.push(request)
-    else if (queued !== null) queued.push({ request, isWrapped: wrapped !== null })
+    else if (queued !== null) queued.push({ request, readReply })
     else if (name === 'unwatch') this.#watched = []
 
     // The application may follow EVAL with EVALSHA after the search, and the server has seen only the wrapped script.
     if (source !== 'other' && wrapped !== null && isScript(request)) database.loadScript(String(request.args[0]))
     const reply = await this.#raw.send((wrapped ?? request).name, (wrapped ?? request).args)
-    const unwrap = (value: unknown): unknown => {
-      const unwrapped = unwrapReply(value)
-      if (source !== 'other') keyspace.recordAccesses(database, unwrapped.accesses, source === 'setup')
-      return unwrapped.reply
-    }
-    if (name === 'exec' && Array.isArray(reply)) return reply.map((value, i) => (queued?.[i]?.isWrapped ? unwrap(value) : value))
-    return wrapped === null ? reply : unwrap(reply)
+    if (queued === null) return readReply(reply)
+    if (name !== 'exec' && name !== 'discard') return reply
+    const replies = queued.map((command, i) => command.readReply(Array.isArray(reply) ? reply[i] : null))
+    return Array.isArray(reply) ? [...replies, ...reply.slice(replies.length)] : reply
   }
 
   /** Discards the transaction and the watches that the calls have left open. */
@@ -151,6 +160,7 @@ export class ScheduledRedisConnection {
     }
     await Promise.all([...keys].map(([key, isWritten]) => isWritten && keyspace.saveInitialValue(key)))
 
+    if (run.isFenced) throw createEndedError()
     const [first] = step as [RedisRequest]
     const timeout = this.#queued === null ? findTimeout(first) : null
     if (timeout !== null) return [await this.#sendBlocking(operation, first, timeout)]
@@ -179,6 +189,7 @@ export class ScheduledRedisConnection {
     const database = this.#findDatabase()
     const reply = await this.#raw.send('client', ['id'])
     if (reply instanceof Error) return reply
+    if (run.isFenced) throw createEndedError()
     const id = String(reply)
     const timer =
       timeout.ms > 0 &&

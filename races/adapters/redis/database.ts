@@ -1,8 +1,10 @@
 /** The adapter's own connection to one database of a Redis server. */
 import { thrownText } from '../../../core/errors.ts'
+import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
+import { elapsedMs } from '../../scheduler/real-time.ts'
 import type { LockMonitor, ServerOperation } from '../../scheduler/run.ts'
 import { keyBytes, type RedisArgument } from './commands.ts'
-import { parkedEpochMs, readKeyScript } from './scripts.ts'
+import { readKeyScript } from './scripts.ts'
 
 /** A connection that no search schedules. Replies have buffers, and error replies are values. */
 export interface RawRedisConnection {
@@ -39,6 +41,11 @@ export class RedisDatabase implements LockMonitor {
     throw new Error(`checkRaces: Redis failed to run ${name.toUpperCase()} (${thrownText(reply)}); ${remedy}`, { cause: reply })
   }
 
+  /** Starts to connect, so that a later command is written within its tick. */
+  open(): void {
+    if (this.#connection === undefined) this.send('ping').catch(() => {})
+  }
+
   /** Adds a script to the server's cache. A script that does not compile is reported when the application runs it. */
   loadScript(source: string): void {
     if (!this.#scripts.has(source)) this.send('script', 'load', source).catch(() => {})
@@ -47,18 +54,6 @@ export class RedisDatabase implements LockMonitor {
 
   readKey(key: string): Promise<unknown> {
     return this.send('eval', readKeyScript, '1', keyBytes(key))
-  }
-
-  /** Returns the virtual time at which a key expires, or `null` if it is not parked. */
-  async readDeadline(key: string): Promise<number | null> {
-    const expiryMs = Number(await this.send('pexpiretime', keyBytes(key)))
-    return expiryMs > parkedEpochMs ? expiryMs - parkedEpochMs : null
-  }
-
-  /** Turns the rest of a key's virtual time to live, if it has one, into a real one. */
-  async unpark(key: string, nowMs: number): Promise<void> {
-    const deadlineMs = await this.readDeadline(key)
-    if (deadlineMs !== null) await this.send('pexpire', keyBytes(key), String(deadlineMs - nowMs))
   }
 
   async hasSubscribers(): Promise<boolean> {
@@ -73,7 +68,9 @@ export class RedisDatabase implements LockMonitor {
 
   /** Ends the blocked commands, with an error or as if they had timed out. */
   async unblockAll(reason: 'error' | 'timeout'): Promise<void> {
-    for (const id of [...this.waiters.values()]) await this.send('client', 'unblock', id, reason)
+    // A command that has just been sent may not be blocked yet.
+    for (const deadline = elapsedMs() + cleanupTimeoutMs; this.waiters.size > 0 && elapsedMs() < deadline; )
+      for (const id of [...this.waiters.values()]) await this.send('client', 'unblock', id, reason)
   }
 
   close(): void {

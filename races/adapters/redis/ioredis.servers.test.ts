@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis, type RedisOptions } from 'ioredis'
@@ -12,10 +14,10 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
   let other: Redis
   const clients: Redis[] = []
   const connect = (options: RedisOptions = {}): Redis => clients[clients.push(new Redis(server.url, options as object)) - 1] as Redis
-  const flush = (): Promise<unknown> => redis.flushall()
+  const flush = (): Promise<unknown> => redis.eval("for db = 0, 2 do redis.call('select', db) redis.call('flushdb') end", 0)
 
   beforeAll(async () => {
-    server = await startTestRedis()
+    server = await startTestRedis(['n', 'm', 'k', 'rate', 'lock:1', 'session', 'jobs', 'old', 'foreign'])
     redis = connect()
     other = connect()
   })
@@ -218,7 +220,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       await redis.incr('active')
       if ((await redis.decr('active')) > 0) await redis.set('mode', 'on')
     }
-    const setup = () => redis.multi().flushall().set('mode', 'on').exec()
+    const setup = () => redis.multi().flushdb().set('mode', 'on').exec()
     expect(await checkRaces({ setup, calls: { a: logIn, b: logIn } })).toMatchObject({ exhausted: true })
   })
 
@@ -270,21 +272,80 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect(notes.join()).toContain('load it in setup')
   })
 
+  it.each([
+    ['GT', 1000, 0],
+    ['LT', 1000, 1],
+    ['GT', 85_000, 0],
+    ['GT', 90_000, 1],
+    ['LT', 90_000, 0],
+  ])('compares EXPIRE %s %i with a real or virtual day to live', async (flag, seconds, reply) => {
+    const expire = (key: string) => redis.call('expire', key, seconds, flag)
+    const reset = () => redis.set('real', 1, 'EX', 86_400)
+    await reset()
+    await checkRaces({
+      setup: () => redis.multi().setex('k', 86_400, 1).setex('m', 86_400, 1).exec(),
+      calls: { a: async () => [await expire('real'), await expire('k')] },
+      check: async (_, { a }) => expect([a, await expire('m')]).toEqual([[reply, reply], reply]),
+      teardown: reset,
+      maxPause: 0,
+    })
+  })
+
+  it('reads virtual and real times to live within one transaction', async () => {
+    await redis.set('real', 1, 'PXAT', 4e12)
+    const a = () => redis.multi().set('é', 1, 'PX', 5000).pttl('é').expire('real', 5, 'NX').pexpiretime('real').exec()
+    const expected = ['OK', 5000, 0, 4e12].map((reply) => [null, reply])
+    await checkRaces({ setup: () => redis.del('é'), calls: { a }, check: (_, results) => expect(results.a).toEqual(expected) })
+    expect(await redis.pexpiretime('real')).toBe(4e12)
+  })
+
+  it("leaves the next test's keys alone after an abort", async () => {
+    const controller = new AbortController()
+    async function hold(): Promise<void> {
+      await redis.set('k', 'search', 'EX', 100)
+      await redis.multi({ pipeline: false })
+      controller.abort(new Error('timed out'))
+      await redis.del('k')
+    }
+    const next = once(controller.signal, 'abort').then(() => redis.pipeline().set('k', 'next', 'PXAT', 4e12).rpush('jobs', 1).exec())
+    const calls = { take: () => other.blpop('jobs', 0), hold }
+    await expect(checkRaces({ setup: flush, calls, teardown: flush, signal: controller.signal })).rejects.toThrow('timed out')
+    await next
+    expect([await redis.get('k'), await redis.pexpiretime('k'), await other.llen('jobs')]).toEqual(['next', 4e12, 1])
+  })
+
+  it.each([
+    ['SIGINT', '', [null, 'SIGINT'], 3000],
+    ['SIGTERM', "process.on('SIGTERM', () => process.exit(3))", [3, null], 3000],
+    ['SIGKILL', '', [null, 'SIGKILL'], 11_000],
+  ])('leaves a realistic time to live after %s', async (signal, listener, ending, maxSeconds) => {
+    const script = `import { Redis } from 'ioredis'
+      import { checkRaces } from 'counterpoint/races'
+      const redis = new Redis('${server.url}')
+      ${listener}
+      const check = () => new Promise(() => process.kill(process.pid, '${signal}'))
+      await checkRaces({ setup() {}, calls: { lock: () => redis.set('k', 1, 'EX', 3000) }, check })`
+    const child = spawn(process.execPath, ['--input-type=module', '-e', script], { cwd: import.meta.dirname, stdio: 'inherit' })
+    expect(await once(child, 'exit')).toEqual(ending)
+    await expect.poll(() => redis.client('LIST')).not.toContain('name=counterpoint')
+    expect(await redis.ttl('k')).toSatisfy((seconds: number) => seconds > 0 && seconds <= maxSeconds)
+  })
+
   it('leaves real times to live, other keys untouched, and no patch or connection after a failure', async () => {
     const { sendCommand } = Redis.prototype
-    await redis.set('foreign', 1, 'EX', 500)
+    await redis.set('foreign', 1, 'EX', 500_000)
     const expiry = await redis.pexpiretime('foreign')
     async function add(): Promise<void> {
       assert.equal(await redis.get('foreign'), '1')
-      await redis.set('n', Number(await redis.get('n')) + 1, 'EX', 200)
+      await redis.set('n', Number(await redis.get('n')) + 1, 'EX', 2000)
     }
-    const setup = () => redis.multi().del('n').set('old', 1, 'EX', 300).exec()
+    const setup = () => redis.multi().del('n').set('old', 1, 'EX', 3000).exec()
     await expect(checkRaces({ setup, calls: { a: add, b: add } })).rejects.toThrow('key n')
     const { notes } = await checkRaces({ setup, calls: { add } })
     expect(notes).toContain('Key foreign expires by real time, because setup did not set its time to live.')
     expect(Redis.prototype.sendCommand).toBe(sendCommand)
     expect(await redis.pexpiretime('foreign')).toBe(expiry)
-    expect([Math.ceil((await redis.ttl('n')) / 100), Math.ceil((await redis.ttl('old')) / 100)]).toEqual([2, 3])
-    await expect.poll(() => redis.client('LIST'), { timeout: 30_000 }).not.toContain('name=counterpoint')
+    expect([Math.ceil((await redis.ttl('n')) / 1000), Math.ceil((await redis.ttl('old')) / 1000)]).toEqual([2, 3])
+    await expect.poll(() => redis.client('LIST')).not.toContain('name=counterpoint')
   })
 })

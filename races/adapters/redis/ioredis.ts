@@ -1,6 +1,7 @@
 /** The adapter for ioredis 5 and 6. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { currentCall, currentContext, rawContext, runOutside } from '../../scheduler/context.ts'
+import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
 import { scheduleOperation } from '../../scheduler/operation.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
@@ -66,11 +67,8 @@ class IoredisSession implements AdapterSession {
   readonly #pipelines: WeakMap<object, { commands: IoredisCommand[]; requests: RedisRequest[] }> = new WeakMap()
   /** The clients that the current run's calls have used, each with its number of unanswered operations. */
   readonly #pending: Map<IoredisClient, number> = new Map()
-  /**
-   * The runs whose keys are parked, the latest last. Keys stay parked until the next run begins, so that they cannot expire while `check`
-   * or the snapshot reads them.
-   */
-  readonly #keyspaces: Map<Run, RunKeyspace> = new Map()
+  /** The keys of the latest run. They stay parked until the next one, so that they cannot expire while `check` or the snapshot reads them. */
+  #keyspace: RunKeyspace | undefined
 
   constructor(environment: AdapterEnvironment) {
     this.#environment = environment
@@ -87,7 +85,7 @@ class IoredisSession implements AdapterSession {
   }
 
   async beginRun(run: Run): Promise<void> {
-    await this.#releaseKeys(this.#keyspaceOf(run))
+    this.#keyspaceOf(run)
   }
 
   async endRun(run: Run): Promise<void> {
@@ -103,9 +101,13 @@ class IoredisSession implements AdapterSession {
     return this.#keyspaceOf(run).snapshot()
   }
 
+  async restore(): Promise<void> {
+    await this.#keyspace?.release()
+  }
+
   async close(): Promise<void> {
     try {
-      await this.#releaseKeys()
+      await this.restore()
     } finally {
       for (const database of this.#listDatabases()) database.close()
     }
@@ -119,12 +121,13 @@ class IoredisSession implements AdapterSession {
         const isHandshake = this.status === 'connect' && rawContext() === undefined
         const sendDirectly = (): unknown => original.call(this, command, pipeline)
         if (isHandshake || session.#unscheduled.has(command)) return sendDirectly()
-        session.#intercept(ioredis, this, command, pipeline)
+        if (!session.#divertAfterAbort(command, sendDirectly)) session.#intercept(ioredis, this, command, pipeline)
         return command.promise
       }
     })
     patches.replace(ioredis.Cluster.prototype, 'sendCommand', (original) => {
       return function sendCommand(this: IoredisClient, ...args) {
+        if (session.#divertAfterAbort(args[0], () => original.apply(this, args))) return args[0].promise
         return session.#sendUncontrolled(args[0], 'Redis Cluster commands', () => original.apply(this, args))
       }
     })
@@ -160,6 +163,18 @@ class IoredisSession implements AdapterSession {
     })
   }
 
+  /** Refuses a command of an aborted search, or delays another until that search has ended. Returns false if neither applies. */
+  #divertAfterAbort(command: IoredisCommand, send: () => unknown): boolean {
+    const { barrier } = this.#environment.cancellation
+    const isFenced = rawContext()?.call.run.isFenced
+    if (!isFenced && barrier === undefined) return false
+    this.#unscheduled.add(command)
+    if (!isFenced) void barrier?.then(() => void send())
+    else if (/^(quit|discard|unwatch|[ps]?unsubscribe)$/i.test(command.name)) runOutside(send)
+    else refuseIfFenced()?.catch((error: Error) => command.reject(error))
+    return true
+  }
+
   #intercept(ioredis: IoredisModule, client: IoredisClient, command: IoredisCommand, pipeline: object | undefined): void {
     const request = toRequest(command)
     if (isSubscription(request)) {
@@ -174,7 +189,7 @@ class IoredisSession implements AdapterSession {
     }
     const run = rawContext()?.call.run
     const isSetup = run?.phase === 'setup'
-    const keyspace = isSetup ? this.#keyspaceOf(run) : [...this.#keyspaces.values()].at(-1)
+    const keyspace = isSetup ? this.#keyspaceOf(run) : this.#keyspace
     if (keyspace?.run.phase === 'running' && run === undefined) keyspace.run.uncontrolled.add('Redis commands from event listeners')
     const reply = runOutside(() =>
       keyspace === undefined
@@ -186,6 +201,7 @@ class IoredisSession implements AdapterSession {
       isAnswered = true
       settle(client, command, value)
     })
+    if (run !== undefined && findTimeout(request) === null) void this.#environment.cancellation.track(reply)
     if (!isSetup) return
     if (findTimeout(request) === null) void run.holdUntil(reply, 'a Redis command from setup')
     else run.on('start', () => isAnswered || reportUncontrolled(run, 'a blocking Redis command from setup'))
@@ -217,7 +233,12 @@ class IoredisSession implements AdapterSession {
     return getOrMake(
       this.#connections,
       client,
-      () => new ScheduledRedisConnection(this.#createRawConnection(ioredis, client), () => this.#findDatabase(ioredis, client)),
+      () =>
+        new ScheduledRedisConnection(
+          this.#createRawConnection(ioredis, client),
+          () => this.#findDatabase(ioredis, client),
+          this.#environment.cancellation,
+        ),
     )
   }
 
@@ -237,6 +258,7 @@ class IoredisSession implements AdapterSession {
   #findDatabase(ioredis: IoredisModule, client: IoredisClient): RedisDatabase {
     const { host = '', port = 0, path, name, db } = client.options
     const address = path || name || `${/^(localhost|::1)$/.test(host) ? '127.0.0.1' : host}:${port}`
+    if (this.#servers.size === 0) this.#environment.cancellation.delayTermination(() => void this.restore().catch(() => {}))
     const databases = getOrMake(this.#servers, address, () => new Map<number, RedisDatabase>())
     const index = client.condition?.select ?? db ?? 0
     return getOrMake(databases, index, () => {
@@ -256,15 +278,8 @@ class IoredisSession implements AdapterSession {
   }
 
   #keyspaceOf(run: Run): RunKeyspace {
-    return getOrMake(this.#keyspaces, run, () => new RunKeyspace(run, this.#environment.maxPauseMs))
-  }
-
-  async #releaseKeys(current?: RunKeyspace): Promise<void> {
-    for (const [run, keyspace] of [...this.#keyspaces].reverse()) {
-      if (keyspace === current) continue
-      await keyspace.release(current)
-      this.#keyspaces.delete(run)
-    }
+    if (this.#keyspace?.run !== run) this.#keyspace = new RunKeyspace(run, this.#environment.maxPauseMs, this.#keyspace)
+    return this.#keyspace
   }
 }
 

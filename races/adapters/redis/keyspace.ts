@@ -2,12 +2,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { realDateNow } from '../../scheduler/real-time.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
 import { keyBytes } from './commands.ts'
 import type { RedisDatabase } from './database.ts'
 import { parseKeyContent } from './key-values.ts'
-import { type KeyAccess, parkedEpochMs } from './scripts.ts'
+import { type KeyAccess, type RedisClock, unparkScript } from './scripts.ts'
 
 export interface TrackedKey {
   readonly database: RedisDatabase
@@ -20,19 +21,31 @@ export interface TrackedKey {
   initial?: { readonly value: unknown }
   /** Whether the key has expired since it was last given a time to live. */
   hasExpired?: boolean
+  /** The number of unanswered commands that can park the key; `undefined` if none was ever sent. */
+  parkingCommands?: number
+  /** Whether it had a real time to live when a call first accessed it. */
+  hasRealTtl?: boolean
 }
 
 /** A real time to live has run down a little when it is read, so it is rounded up to a multiple of this. */
 const adoptedTtlStepMs = 100
+/** How much longer a parked key lives: about two hours. It is not round, so that real expiry times do not coincide with parked ones. */
+const parkingDelayMs = 7_654_321
 
 export class RunKeyspace {
   readonly run: Run
   readonly #maxPauseMs: number
   readonly #keys: Map<RedisDatabase, Map<string, TrackedKey>> = new Map()
+  readonly #parkedEpochMs: number = realDateNow() + parkingDelayMs
+  /** The virtual expiry times that this run has set. */
+  readonly #deadlines: Set<number> = new Set()
+  /** Those of the previous run. They stand in for replies that never arrive because the process exits. */
+  readonly #expectedDeadlines: Iterable<number>
   /** The virtual time up to which due keys have been deleted. */
   #sweptMs = 0
 
-  constructor(run: Run, maxPauseMs: number) {
+  constructor(run: Run, maxPauseMs: number, previous: RunKeyspace | undefined) {
+    this.#expectedDeadlines = previous === undefined ? [] : previous.#deadlines
     this.run = run
     this.#maxPauseMs = maxPauseMs
   }
@@ -50,11 +63,40 @@ export class RunKeyspace {
     return ttl !== undefined && this.#maxPauseMs > 0 && (ttl.isFromSetup || ttl.ms <= this.#maxPauseMs)
   }
 
-  recordAccesses(database: RedisDatabase, accesses: readonly KeyAccess[], isFromSetup: boolean): void {
+  /** Returns the clock for a command with these keys. */
+  readClock(database: RedisDatabase, names: readonly string[], parksKeys: boolean): RedisClock {
+    const { epochMs, nowMs } = this.run
+    const unconfirmedKeys = names.filter((name) => {
+      const { parkingCommands = 0, hasRealTtl } = this.track(database, name)
+      return parkingCommands > 0 && !hasRealTtl
+    })
+    return {
+      epochMs: epochMs || realDateNow(),
+      nowMs,
+      parksKeys,
+      parkedEpochMs: this.#parkedEpochMs,
+      deadlines: [...this.#deadlines],
+      unconfirmedKeys,
+    }
+  }
+
+  /** Notes a command that can park its keys. Call the returned function when its reply has arrived. */
+  expectParking(database: RedisDatabase, names: readonly string[]): () => void {
+    const count = (change: number): void => {
+      for (const key of names.map((name) => this.track(database, name))) key.parkingCommands = (key.parkingCommands ?? 0) + change
+    }
+    database.open()
+    count(1)
+    return () => count(-1)
+  }
+
+  /** @param sentMs the virtual time at which the command was sent */
+  recordAccesses(database: RedisDatabase, accesses: readonly KeyAccess[], isFromSetup: boolean, sentMs: number): void {
     for (const { key: name, before, ttlMs } of accesses) {
       const key = this.track(database, name)
       if (!isFromSetup) key.initial ??= { value: parseKeyContent(before) }
       if (ttlMs === 0) continue
+      this.#deadlines.add(sentMs + ttlMs)
       key.ttl = { ms: ttlMs, isFromSetup }
       key.hasExpired = false
     }
@@ -71,7 +113,7 @@ export class RunKeyspace {
     if (nowMs === this.#sweptMs) return
     this.#sweptMs = nowMs
     for (const key of this.#listKeys()) {
-      const deadlineMs = key.ttl === undefined ? null : await key.database.readDeadline(key.name)
+      const deadlineMs = key.ttl === undefined ? null : await this.#readDeadline(key)
       if (deadlineMs !== null && deadlineMs <= nowMs) await this.#expire(key)
     }
   }
@@ -81,7 +123,7 @@ export class RunKeyspace {
     const isWithinCall = key.users.has(call)
     if (key.users.size === 0 && key.ttl === undefined) await this.#noteRealTtl(key)
     key.users.add(call)
-    if (key.ttl === undefined || this.#maxPauseMs === 0 || (await key.database.readDeadline(key.name)) === null) return null
+    if (key.ttl === undefined || this.#maxPauseMs === 0 || (await this.#readDeadline(key)) === null) return null
     if (!this.canExpireEarly(key)) {
       const limit = formatTtl(this.#maxPauseMs)
       this.run.notes.add(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
@@ -98,8 +140,8 @@ export class RunKeyspace {
     const states = []
     for (const key of keys) {
       const { database, name } = key
-      const deadlineMs = await database.readDeadline(name)
-      await database.unpark(name, nowMs)
+      const deadlineMs = await this.#readDeadline(key)
+      await this.#unpark(database, [key])
       states.push({ key, deadlineMs, expiry: await database.send('pexpiretime', keyBytes(name)) })
     }
     const result = await send()
@@ -109,7 +151,9 @@ export class RunKeyspace {
       const ttlMs = Math.ceil(Number(await database.send('pttl', name)) / adoptedTtlStepMs) * adoptedTtlStepMs
       if (ttlMs <= 0 || (!hasChanged && deadlineMs === null)) continue
       if (hasChanged) key.ttl = { ms: ttlMs, isFromSetup: false }
-      await database.send('pexpireat', name, String(parkedEpochMs + (hasChanged ? nowMs + ttlMs : (deadlineMs as number))))
+      const dueMs = hasChanged ? nowMs + ttlMs : (deadlineMs as number)
+      this.#deadlines.add(dueMs)
+      await database.send('pexpireat', name, String(this.#parkedEpochMs + dueMs))
     }
     return result
   }
@@ -128,19 +172,33 @@ export class RunKeyspace {
     return Object.fromEntries(sortBy(changed, ([name]) => name))
   }
 
-  /** Gives the run's keys real times to live, except for those that the next run's `setup` has parked again. */
-  async release(next?: RunKeyspace): Promise<void> {
-    const keys = this.#listKeys().filter(({ database, name, ttl }) => ttl !== undefined && !next?.hasTtl(database, name))
-    await Promise.all(keys.map(({ database, name }) => database.unpark(name, this.run.nowMs)))
+  /** Gives the run's keys real times to live. It sends all of its commands in this tick, and may be repeated. */
+  async release(): Promise<void> {
+    const mayBeParked = ({ ttl, parkingCommands }: TrackedKey): boolean => ttl !== undefined || parkingCommands !== undefined
+    await Promise.all([...this.#keys].map(([database, keys]) => this.#unpark(database, [...keys.values()].filter(mayBeParked))))
   }
 
-  async #noteRealTtl({ database, name }: TrackedKey): Promise<void> {
+  async #unpark(database: RedisDatabase, keys: readonly TrackedKey[]): Promise<void> {
+    const clock = [this.#parkedEpochMs, this.run.nowMs, JSON.stringify([...this.#deadlines, ...this.#expectedDeadlines])].map(String)
+    if (keys.length > 0) await database.send('eval', unparkScript, String(keys.length), ...keys.map(({ name }) => keyBytes(name)), ...clock)
+  }
+
+  /** Returns the virtual time at which a key expires, or `null` if it is not parked. */
+  async #readDeadline({ database, name }: TrackedKey): Promise<number | null> {
+    const deadlineMs = Number(await database.send('pexpiretime', keyBytes(name))) - this.#parkedEpochMs
+    return this.#deadlines.has(deadlineMs) ? deadlineMs : null
+  }
+
+  async #noteRealTtl(key: TrackedKey): Promise<void> {
+    const { database, name } = key
     if (Number(await database.send('pttl', keyBytes(name))) < 0) return
+    key.hasRealTtl = true
     this.run.notes.add(`Key ${keyBytes(name)}${database.suffix} expires by real time, because setup did not set its time to live.`)
   }
 
   async #expire(key: TrackedKey): Promise<void> {
     await this.saveInitialValue(key)
+    if (this.run.isFenced) return
     await key.database.send('del', keyBytes(key.name))
     key.hasExpired = true
     this.run.hasExpiredKey = true

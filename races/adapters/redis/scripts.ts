@@ -1,7 +1,7 @@
 /**
  * Gives Redis a virtual clock. A key that expires `t` virtual milliseconds after the start of the calls is parked: it gets the real expiry
- * time `parkedEpochMs + t`, which is thousands of years away. The server thus never expires it, but still applies its own rules for NX,
- * GT, KEEPTTL, PERSIST and overwriting.
+ * time `parkedEpochMs + t`, which is hours later. The server thus does not expire it during the run, but still applies its own rules for NX,
+ * KEEPTTL, PERSIST and overwriting. Other keys can live as long, so a key counts as parked only if its `t` is one that the search has set.
  *
  * Scripts can set and read times to live too, so the translation is written in Lua, as a replacement for `redis.call`. Plain commands
  * that use the clock are sent as scripts, and share it.
@@ -9,14 +9,17 @@
 import { createHash } from 'node:crypto'
 import { encodeKey, type RedisRequest, usesClock } from './commands.ts'
 
-export const parkedEpochMs = 1e14
-
 export interface RedisClock {
   /** The Unix time that corresponds to virtual time 0. */
   readonly epochMs: number
   readonly nowMs: number
   /** Whether new times to live are virtual. If not, commands only see the existing virtual ones. */
   readonly parksKeys: boolean
+  readonly parkedEpochMs: number
+  /** The virtual times at which parked keys can expire. */
+  readonly deadlines: readonly number[]
+  /** The command's keys that an earlier command may have parked, with a deadline that is unknown until its reply arrives. */
+  readonly unconfirmedKeys: readonly string[]
 }
 
 /** The effect of a script on a key. */
@@ -39,25 +42,50 @@ end`
 
 export const readKeyScript: string = `${readFunction} return read(KEYS[1])`
 
+/** Gives keys real times to live if they are still parked. The arguments are `parkedEpochMs`, the virtual time and the deadlines in JSON. */
+export const unparkScript: string = `
+local known = {}
+for _, deadline in ipairs(cjson.decode(ARGV[3])) do known[deadline] = true end
+for _, key in ipairs(KEYS) do
+  local deadline = redis.call('pexpiretime', key) - ARGV[1]
+  if known[deadline] then redis.call('pexpire', key, string.format('%.0f', deadline - ARGV[2])) end
+end`
+
 /** It is joined into one line, so that errors have the line numbers of the application's script. It therefore has no comments. */
 const prelude = `
 if not redis.REDIS_VERSION then return {err = 'ERR checkRaces needs Redis 7 or newer for scripts and times to live'} end
 ${readFunction}
-local real, parked = redis, ${parkedEpochMs}
-local parks, now, epoch = table.remove(ARGV) == 'true', tonumber(table.remove(ARGV)), tonumber(table.remove(ARGV))
+local real, clock, known, unconfirmed = redis, cjson.decode(table.remove(ARGV)), {}, {}
+local parks, now, epoch, parked = clock.parksKeys, clock.nowMs, clock.epochMs, clock.parkedEpochMs
+for _, deadline in ipairs(clock.deadlines) do known[deadline] = true end
+for _, key in ipairs(clock.unconfirmedKeys) do unconfirmed[key] = true end
 local accesses, byKey = {}, {}
 local units = { ex = 1000, px = 1, exat = 1000, pxat = 1, setex = 1000, psetex = 1, expire = 1000, pexpire = 1, expireat = 1000,
   pexpireat = 1, ttl = 1000, pttl = 1, expiretime = 1000, pexpiretime = 1 }
 local function format(number) return string.format('%.0f', number) end
 local function deadlineOf(key)
   local at = real.call('pexpiretime', key)
-  return at > parked and at - parked or nil
+  return at > parked and (known[at - parked] or unconfirmed[key]) and at - parked or nil
+end
+local function toDeadline(unit, amount)
+  amount = tonumber(amount)
+  return amount and amount > 0 and amount % 1 == 0 and amount * units[unit] + (unit:sub(-2) == 'at' and -epoch or now)
 end
 local function park(unit, amount)
-  amount = tonumber(amount)
-  if not parks or not amount or amount <= 0 or amount % 1 ~= 0 then return nil end
-  local deadline = amount * units[unit] + (unit:sub(-2) == 'at' and -epoch or now)
+  local deadline = parks and toDeadline(unit, amount)
+  if not deadline then return nil end
+  known[deadline] = true
   return deadline > now and format(parked + deadline) or '1'
+end
+local function resolveComparison(name, args)
+  local flags = {}
+  for i = 4, #args do table.insert(flags, tostring(args[i]):lower()) end
+  local flag, wanted = table.concat(flags):gsub('xx', ''), toDeadline(name, args[3])
+  if not wanted or (flag ~= 'gt' and flag ~= 'lt') or real.call('pttl', args[2]) < 0 then return args end
+  local current = deadlineOf(args[2]) or (name:sub(-2) == 'at' and real.call('pexpiretime', args[2]) - epoch)
+    or now + real.call('pttl', args[2])
+  local holds = flag == 'gt' and wanted > current or flag == 'lt' and wanted < current
+  return {args[1], args[2], args[3], holds and 'xx' or 'nx'}
 end
 local function translate(name, args)
   if name == 'set' or name == 'getex' then
@@ -67,6 +95,7 @@ local function translate(name, args)
       if at then args[i], args[i + 1] = 'pxat', at return args, at end
     end
   elseif units[name] and args[3] then
+    if name:match('expire') then args = resolveComparison(name, args) end
     local at = park(name, args[3])
     if at and name:match('setex') then return {'set', args[2], args[4], 'pxat', at}, at end
     if at then args[1], args[3] = 'pexpireat', at return args, at end
@@ -120,14 +149,15 @@ export function resolveScript(request: RedisRequest): RedisRequest {
 }
 
 /** Returns a script that performs a command with the virtual clock, or `null` if it needs none. Pass its reply to `unwrapReply`. */
-export function wrapInClock(request: RedisRequest, { epochMs, nowMs, parksKeys }: RedisClock): RedisRequest | null {
+export function wrapInClock(request: RedisRequest, readClock: () => RedisClock): RedisRequest | null {
   const { name, args, keys } = request
   const isEval = (name === 'eval' || name === 'eval_ro') && args.length >= 2
   if (!isEval && !usesClock(request)) return null
   const [source, ...rest] = isEval ? args : ['return redis.pcall(unpack(ARGV))', '0', name, ...args]
   const [, shebang = '', body] = /^(#![^\n]*\n)?(.*)$/s.exec(String(source)) as RegExpExecArray
-  const clock = [epochMs, nowMs, parksKeys].map(String)
-  return { name: isEval ? name : 'eval', args: [shebang + prelude + body + epilogue, ...rest, ...clock], keys }
+  // This encoding restores the bytes of the keys.
+  const clock = Buffer.from(JSON.stringify(readClock()), 'latin1')
+  return { name: isEval ? name : 'eval', args: [shebang + prelude + body + epilogue, ...rest, clock], keys }
 }
 
 /** Splits the reply of a wrapped command. The command's own reply is an `Error` if it failed. */

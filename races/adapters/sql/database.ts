@@ -74,6 +74,8 @@ export interface SqlMonitor {
 export class SqlDatabase {
   /** `undefined` until `loadCatalog` has finished, and after a change of the schema. */
   catalog: SqlCatalog | undefined
+  /** Whether the monitor must not be opened again. */
+  isDisposed = false
   readonly key: string
   readonly #open: () => Promise<SqlMonitor>
   #monitor: Promise<SqlMonitor> | undefined
@@ -87,6 +89,7 @@ export class SqlDatabase {
   /** Calls `body` with the monitor, which it opens if necessary, after all earlier uses have finished. */
   use<T>(body: (monitor: SqlMonitor) => Promise<T>): Promise<T> {
     const result = this.#queue.then(async () => {
+      if (this.isDisposed) throw new Error('the search has ended')
       this.#monitor ??= this.#open()
       return body(await this.#monitor)
     })

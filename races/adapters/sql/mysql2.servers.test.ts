@@ -40,10 +40,11 @@ describe.skipIf(mariadbSkipNote !== '')(`the mysql2 adapter${mariadbSkipNote}`, 
     })
 
   beforeAll(async () => {
-    server = await startTestMariadb()
+    server = await startTestMariadb(`create table counters (id int primary key, n int);
+      create table names (id int auto_increment primary key, name varchar(20));
+      create table visits (id int auto_increment primary key, counter int, foreign key (counter) references counters (id) on delete cascade);
+      insert into counters values (7, 7); insert into visits (counter) values (7)`)
     const admin = await mysql.createConnection(server.url)
-    await admin.query('create table counters (id int primary key, n int)')
-    await admin.query('create table names (id int auto_increment primary key, name varchar(20))')
     await admin.query("create user app@127.0.0.1 identified by 'secret'")
     await admin.query('grant all on *.* to app@127.0.0.1')
     await admin.end()

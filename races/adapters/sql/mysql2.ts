@@ -5,7 +5,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import { listCallerFiles } from '../../scheduler/call-sites.ts'
-import { rawContext, runOutside } from '../../scheduler/context.ts'
+import { runOutside } from '../../scheduler/context.ts'
 import type { Patches } from '../../scheduler/patches.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
@@ -55,8 +55,8 @@ interface MysqlClient extends SqlClient {
   noteResult(result: unknown): void
 }
 
-export function adaptMysql2({ patches, onModule }: AdapterEnvironment): AdapterSession {
-  const scheduler = new SqlScheduler('mysql')
+export function adaptMysql2({ patches, onModule, cancellation }: AdapterEnvironment): AdapterSession {
+  const scheduler = new SqlScheduler('mysql', cancellation)
   onModule<MysqlModule>('mysql2', (mysql) => {
     patchConnection(mysql, patches, scheduler)
     patchPool(findOwner(mysql.Pool.prototype, 'getConnection'), patches, scheduler)
@@ -153,7 +153,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
 
   patches.replace(prototype, 'addCommand', () => {
     return function scheduleCommand(this: MysqlConnection, command) {
-      if (isAsking) return addCommand.call(this, command)
+      if (isBypassing) return addCommand.call(this, command)
       const kind = command.constructor.name
       const call = scheduler.findCaller()
       if (kind === 'ClientHandshake') {
@@ -161,12 +161,16 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
         command.once('end', release).once('error', release)
         this.stream.once('close', release)
         command.emit = bindToCaller(command.emit.bind(command))
+      } else if (call === undefined && scheduler.cancellation.barrier !== undefined) {
+        void scheduler.cancellation.barrier.then(() => void addCommand.call(this, command))
+        return command
       } else if (call === undefined) {
         if (kind !== 'Prepare') scheduler.observe(wrap(this), command.sql ?? command.statement?.query ?? null)
         if (command.onResult !== undefined) {
           const onResult = bindToCaller(command.onResult)
-          // A statement that `setup` does not await must end before the calls start.
-          const release = kind === 'Query' && rawContext()?.call.run.phase === 'setup' ? scheduler.hold(String(command.sql)) : undefined
+          const release = kind === 'Query' || kind === 'Execute' ? scheduler.trackDirect(command.sql ?? kind) : undefined
+          // If its statement cannot be prepared, a command ends without a result.
+          if (release !== undefined) command.once('end', release)
           command.onResult = (...results) => {
             release?.()
             onResult(...results)
@@ -274,7 +278,8 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
       const own = new Connection({ config })
       // The next query reports a lost connection.
       own.on('error', () => {})
-      const close = (): Promise<void> => new Promise<void>((resolve) => own.end(() => resolve())).then(() => void own.stream.end())
+      const close = (): Promise<void> =>
+        new Promise<void>((resolve) => bypassPatch(() => own.end(() => resolve()))).then(() => void own.stream.end())
       await ask(own, 'set autocommit = 1, lock_wait_timeout = 2').catch((error: unknown) => {
         own.stream.destroy()
         throw error
@@ -284,18 +289,23 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
   }
 }
 
-/** Whether `ask` is queuing a command, which the patch must leave alone. */
-let isAsking = false
+/** Whether the adapter is queuing a command of its own, which the patch must leave alone. */
+let isBypassing = false
+
+function bypassPatch(enqueue: () => unknown): void {
+  isBypassing = true
+  try {
+    enqueue()
+  } finally {
+    isBypassing = false
+  }
+}
 
 function ask(connection: MysqlConnection, sql: string): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    isAsking = true
-    try {
-      connection.query({ sql, ...plainRows, namedPlaceholders: false }, (error, result) => (error ? reject(error) : resolve(result)))
-    } finally {
-      isAsking = false
-    }
-  })
+  const options = { sql, ...plainRows, namedPlaceholders: false }
+  return new Promise((resolve, reject) =>
+    bypassPatch(() => connection.query(options, (error, result) => (error ? reject(error) : resolve(result)))),
+  )
 }
 
 function describe([result]: unknown[]): string {

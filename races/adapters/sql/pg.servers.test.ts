@@ -31,14 +31,16 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
   const bump = (id: number): string => `update counters set n = n + 1 where id = ${id}`
 
   beforeAll(async () => {
-    server = await startTestPostgres()
-    const admin = new pg.Client(server.url)
-    await admin.connect()
-    await admin.query(`create table counters (id int primary key, n int); create table names (id serial primary key, name text);
+    server =
+      await startTestPostgres(`create table counters (id int primary key, n int); create table names (id serial primary key, name text);
       create table audit (note text); create table tiny (id smallserial); create table unrelated (id serial);
       create table deferred (id int unique deferrable initially deferred);
       create function add_name() returns void language sql as $$ insert into names (name) select 'ann' where not exists (select from names) $$;
-      create schema tenant; create table tenant.counters (id int primary key, n int)`)
+      create table visits (id serial, counter int references counters on delete cascade);
+      insert into counters values (7, 7); insert into visits (counter) values (7)`)
+    const admin = new pg.Client(server.url)
+    await admin.connect()
+    await admin.query('create schema tenant; create table tenant.counters (id int primary key, n int)')
     await admin.end()
   })
   beforeEach(() => {
@@ -179,7 +181,7 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     await checkRaces({ ...twice(visit(true)), ...exhaustively })
   })
 
-  it('advances only the large sequences of the tables that the calls use', async () => {
+  it('leaves no gap in restarted sequences, and does not touch unused ones', async () => {
     const readUnrelated = () => rows('select last_value, is_called from unrelated_id_seq')
     const before = await readUnrelated()
     const add = (name: string) => () => rows(`insert into names (name) values ('${name}') returning id`)

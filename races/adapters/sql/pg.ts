@@ -3,7 +3,7 @@ import type { EventEmitter } from 'node:events'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
-import { rawContext, runOutside } from '../../scheduler/context.ts'
+import { runOutside } from '../../scheduler/context.ts'
 import type { Patches } from '../../scheduler/patches.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
@@ -52,8 +52,8 @@ interface PgModule {
   readonly Pool: { readonly prototype: PgPool }
 }
 
-export function adaptPg({ patches, onModule }: AdapterEnvironment): AdapterSession {
-  const scheduler = new SqlScheduler('postgres')
+export function adaptPg({ patches, onModule, cancellation }: AdapterEnvironment): AdapterSession {
+  const scheduler = new SqlScheduler('postgres', cancellation)
   const listeners = new Set<SqlClient>()
   const patched = new Set<object>()
   onModule<PgModule>('pg', (pg) => {
@@ -97,12 +97,13 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       const text = (): string => fillParameters(sql, parameters ?? options.values)
       const client = wrap(this)
       const call = scheduler.findCaller()
+      const { barrier } = scheduler.cancellation
       if (/(^|;)\s*listen\b/i.test(sql)) listeners.add(client)
       if (call !== undefined && /(^|;)\s*(listen|notify)\b|\bpg_notify\b/i.test(sql)) reportUncontrolled(call.run, notifications)
 
       if (typeof options.submit === 'function') {
         const send = async (): Promise<void> => void query.call(this, config, values, callback)
-        if (call === undefined) return query.call(this, config, values, callback)
+        if (call === undefined) return barrier?.then(send) === undefined ? query.call(this, config, values, callback) : config
         reportUncontrolled(call.run, /^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
         scheduler.submit(call, client, { sql: sql || 'fetch', text, send, describe: () => '', isStream: true }).catch(() => {})
         return config
@@ -111,11 +112,14 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       const copy = Object.assign(Object.create(options), { ...options, callback: undefined, values: parameters ?? options.values })
       if (Array.isArray(copy.values)) copy.values = [...copy.values]
       if (call === undefined) {
+        if (barrier !== undefined)
+          return deliver(
+            barrier.then(() => query.call(this, copy)),
+            done,
+          )
         scheduler.observe(client, sql)
         const result = query.call(this, copy) as Promise<unknown>
-        // A statement that `setup` does not await must end before the calls start.
-        if (rawContext()?.call.run.phase !== 'setup') return deliver(result, done)
-        return deliver(result.finally(scheduler.hold(sql)), done)
+        return deliver(result.finally(scheduler.trackDirect(sql)), done)
       }
       const send = async (): Promise<PgResult | PgResult[]> => {
         try {
@@ -140,7 +144,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
     return function scheduleEnd(this: PgClient, callback) {
       const call = scheduler.findCaller()
       const send = async (): Promise<void> => void (await end.call(this))
-      if (call === undefined) return deliver(runOutside(send), callback)
+      if (call === undefined) return deliver(scheduler.cancellation.barrier?.then(send) ?? runOutside(send), callback)
       const ended = scheduler.submit(call, wrap(this), { sql: null, text: () => 'disconnects', send, describe: () => '' })
       return deliver(ended.catch(send), callback)
     }

@@ -3,9 +3,11 @@ import { AsyncResource } from 'node:async_hooks'
 import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
+import { cleanupTimeoutMs, type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
+import { createEndedError, maxLateRequests } from '../../scheduler/fence.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import { elapsedMs, nextTurn, startTimer } from '../../scheduler/real-time.ts'
+import { elapsedMs, nextTurn } from '../../scheduler/real-time.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterSession, IdTracking } from '../adapter.ts'
 import type { SqlAccess } from './catalog.ts'
@@ -46,12 +48,8 @@ interface ConnectionState {
   hasUncommittedSchema: boolean
 }
 
-/** The number of requests of an aborted run that are answered. Further ones never settle, which stops a loop that retries forever. */
-const maxLateRequests = 100
-/** The real time for which `endRun` tries to cancel a statement. */
-const cancelTimeoutMs = 10_000
-
 export class SqlScheduler implements AdapterSession {
+  readonly cancellation: SearchCancellation
   readonly #dialect: SqlDialectName
   readonly #tables: StoredTables = new StoredTables()
   readonly #ids: GeneratedIds = new GeneratedIds()
@@ -63,6 +61,8 @@ export class SqlScheduler implements AdapterSession {
   readonly #undelivered: Set<(error: Error) => void> = new Set()
   /** Functions that return the connections that calls have taken to their pools. */
   readonly #checkouts: Map<object, () => void> = new Map()
+  /** The connections on which `setup`, `check`, `observe` or `teardown` has an open transaction. */
+  readonly #hookTransactions: Set<SqlClient> = new Set()
   /** Whether any connection has used an isolation level at which a plain read affects other transactions. */
   #isStrict = false
   /** Whether any statement has asked about the previous one, which an added `COMMIT` would replace. */
@@ -73,14 +73,15 @@ export class SqlScheduler implements AdapterSession {
   /** The first error of our own queries. It must fail the search, and not the application's statement. */
   #failure: Error | undefined
 
-  constructor(dialect: SqlDialectName) {
+  constructor(dialect: SqlDialectName, cancellation: SearchCancellation) {
+    this.cancellation = cancellation
     this.#dialect = dialect
   }
 
   /** Returns the call whose request this is, or `undefined` if the request must be sent directly. */
   findCaller(): RunCall | undefined {
     const call = rawContext()?.call
-    return call?.run.phase === 'aborted' && call.index >= 0 ? call : currentCall()
+    return call?.run.isFenced || (call?.run.phase === 'aborted' && call.index >= 0) ? call : currentCall()
   }
 
   /** Delays the run's next step until the returned function is called. */
@@ -88,6 +89,17 @@ export class SqlScheduler implements AdapterSession {
     const run = this.#run ?? rawContext()?.call.run
     let release = (): void => {}
     if (run?.phase === 'setup' || run?.phase === 'running') void run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
+    return release
+  }
+
+  /** Registers a statement that is sent directly. Call the returned function when it has ended. */
+  trackDirect(sql: string): () => void {
+    const run = rawContext()?.call.run
+    let release = (): void => {}
+    if (run === undefined) return release
+    const ended = this.cancellation.track(new Promise<void>((resolve) => (release = resolve)))
+    // A statement that `setup` does not await must end before the calls start.
+    if (run.phase === 'setup') void run.holdUntil(ended, sql)
     return release
   }
 
@@ -102,6 +114,10 @@ export class SqlScheduler implements AdapterSession {
     // Avoid tokenizing large fixtures.
     if (sql !== null && /^\s*(insert|delete|update)\b[^;]*;?\s*$/i.test(sql)) return
     const parsed = sql === null ? null : parseSql(sql, this.#dialect)
+    for (const verb of parsed?.verbs ?? []) {
+      if (/^(begin|start)$/.test(verb) && rawContext() !== undefined) this.#hookTransactions.add(client)
+      if (/^(commit|end|rollback|abort)$/.test(verb) && !parsed?.tokens.includes('to')) this.#hookTransactions.delete(client)
+    }
     const connection = this.#connections.get(client)
     if (connection !== undefined && (parsed?.changesSession ?? true)) connection.settings = undefined
     if (connection !== undefined && this.#dialect === 'postgres') connection.isPathStale = true
@@ -116,7 +132,7 @@ export class SqlScheduler implements AdapterSession {
   submit<T>(call: RunCall, client: SqlClient, request: ScheduledSql<T>): Promise<T> {
     const { run } = call
     const sql = request.sql === null ? null : parseSql(request.sql, this.#dialect)
-    if (run.phase === 'aborted') return runOutside(() => this.#refuse(request, sql))
+    if (run.phase === 'aborted' || run.isFenced) return runOutside(() => this.#refuse(run, request, sql))
     const connection = this.#findConnection(client)
     const enqueue = <R>(body: () => Promise<R>): Promise<R> => {
       const result = runOutside(() => connection.tail.then(body))
@@ -155,7 +171,7 @@ export class SqlScheduler implements AdapterSession {
     try {
       await this.#cancelStatements()
       for (const connection of this.#connections.values()) await this.#reset(connection, run)
-      await this.#ids.endRun(run)
+      if (!run.isFenced) await this.#ids.endRun(run)
     } finally {
       await this.#unwindCalls(run)
     }
@@ -169,6 +185,9 @@ export class SqlScheduler implements AdapterSession {
   }
 
   async close(): Promise<void> {
+    if (this.cancellation.signal.aborted)
+      await settlesWithin(Promise.allSettled([...this.#hookTransactions].map((client) => client.control('rollback'))), cleanupTimeoutMs)
+    for (const database of this.#databases.values()) database.isDisposed = true
     for (const client of this.#connections.keys()) client.dispose?.()
     await Promise.all([...this.#databases.values()].map((database) => database.close()))
   }
@@ -366,7 +385,7 @@ export class SqlScheduler implements AdapterSession {
 
   /** A statement can start to wait for another lock, or be cancelled too early, so this repeats until all have ended. */
   async #cancelStatements(): Promise<void> {
-    const deadline = elapsedMs() + cancelTimeoutMs
+    const deadline = elapsedMs() + cleanupTimeoutMs
     while (this.#running.size > 0) {
       const running = [...this.#running]
       if (elapsedMs() > deadline)
@@ -374,7 +393,7 @@ export class SqlScheduler implements AdapterSession {
       // Once a statement has ended, its connection may be running someone else's.
       for (const [operation, { connection, id }] of running)
         await connection.database.use(async (monitor) => this.#running.has(operation) && monitor.cancel(id))
-      await Promise.race([Promise.all(running.map(([, { done }]) => done)), new Promise<void>((resolve) => startTimer(20, resolve))])
+      await settlesWithin(Promise.all(running.map(([, { done }]) => done)), 20)
     }
   }
 
@@ -407,17 +426,15 @@ export class SqlScheduler implements AdapterSession {
   }
 
   /** Answers a request of an aborted run, which must not change the data of the next run. */
-  #refuse<T>(request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
+  #refuse<T>(run: Run, request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
     if (this.#lateRequests.length === maxLateRequests) return new Promise(() => {})
-    const isCleanup = sql === null || sql.verbs.every((verb) => verb === 'rollback')
+    // Once the barrier is gone, the connection's transaction and locks may be those of another test.
+    const ownsConnection = !run.isFenced || this.cancellation.barrier !== undefined
+    const isCleanup = sql === null || (ownsConnection && sql.onlyReleases)
     const result = isCleanup ? request.send() : Promise.reject(createEndedError())
     this.#lateRequests.push(result)
     return result
   }
-}
-
-function createEndedError(): Error {
-  return new Error('checkRaces has ended this schedule')
 }
 
 /** Returns a function that calls `callback` in the current context. A pool or a socket would call it in that of another call. */

@@ -18,6 +18,8 @@ export interface ParsedSql {
   readonly usesServerState: boolean
   /** Whether it can take a lock that outlasts the transaction. */
   readonly takesSessionLock: boolean
+  /** Whether it only rolls back or releases a lock. */
+  readonly onlyReleases: boolean
   readonly changesSchema: boolean
   /** Whether it can change the settings or the transaction status of its connection. */
   readonly changesSession: boolean
@@ -67,6 +69,9 @@ export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
     isOpaque: verbs.some((verb) => ![dataVerb, sessionVerb, serverVerb].some((pattern) => pattern.test(verb))),
     usesServerState: hasVerb(serverVerb) || has(serverWord),
     takesSessionLock: has(/^(pg_(try_)?advisory_lock(_shared)?|get_lock)$/) || (dialect === 'mysql' && hasVerb(/^lock$/)),
+    onlyReleases:
+      verbs.every((verb) => /^(rollback|unlock)$/.test(verb)) ||
+      (verbs.length === 1 && /^(select|do) (pg_advisory_unlock(_shared)?|release_lock)$/.test(tokens.slice(0, 2).join(' '))),
     changesSchema: hasVerb(/^(create|alter|drop|rename|do)$/),
     changesSession: hasVerb(sessionVerb) || has(/^set_config$/),
     changesSearchPath: dialect === 'mysql' ? hasVerb(/^use$/) : hasVerb(/^(set|reset|discard)$/) || has(/^set_config$/),

@@ -1,0 +1,21 @@
+/** Refuses the requests of code that outlives its run. */
+import { rawContext } from './context.ts'
+import type { Run } from './run.ts'
+
+/** The number of late requests of a run that are answered. Further ones never settle, which stops a loop that retries forever. */
+export const maxLateRequests = 100
+
+const refusalCounts = new WeakMap<Run, number>()
+
+/** Returns the answer to a request of the running code if its run is fenced, and otherwise `undefined`. */
+export function refuseIfFenced(): Promise<never> | undefined {
+  const run = rawContext()?.call.run
+  if (!run?.isFenced) return undefined
+  const count = refusalCounts.get(run) ?? 0
+  refusalCounts.set(run, count + 1)
+  return count < maxLateRequests ? Promise.reject(createEndedError()) : new Promise(() => {})
+}
+
+export function createEndedError(): Error {
+  return new Error('checkRaces has ended this schedule')
+}

@@ -1,0 +1,59 @@
+/**
+ * Runs searches one at a time, since they patch the same clients. While code of an aborted search is still running, the clients also stay
+ * patched between searches, so that its requests are refused.
+ */
+import { RaceExecutor } from './executor.ts'
+import type { AnyRaceOptions } from './options.ts'
+import { runOutside } from './scheduler/context.ts'
+import { realTimers } from './scheduler/real-time.ts'
+import { withSchedulerRuntime } from './scheduler/runtime.ts'
+
+/** Code that has not ended this long after an abort is assumed to wait forever. */
+const fenceTimeoutMs = 60_000
+
+/** The end of the latest task. */
+let queue: Promise<unknown> = Promise.resolve()
+/** For each aborted search whose code is still running, the files from which its packages are resolved. */
+const stragglers = new Map<Promise<unknown>, readonly string[]>()
+/** Keeps the adapters installed between searches. */
+let idleExecutor: RaceExecutor | undefined
+
+/** Calls `search` with an open executor, after all earlier searches have ended. */
+export function withExecutor<T>(
+  options: AnyRaceOptions,
+  origins: readonly string[],
+  search: (executor: RaceExecutor) => Promise<T>,
+): Promise<T> {
+  return enqueue(async () => {
+    options.signal?.throwIfAborted()
+    const executor = new RaceExecutor(options, origins)
+    try {
+      executor.open()
+      return await search(executor)
+    } finally {
+      await executor.close().finally(() => executor.straggler && addStraggler(executor.straggler, origins))
+    }
+  })
+}
+
+function addStraggler(straggler: Promise<unknown>, origins: readonly string[]): void {
+  const remove = (): unknown => stragglers.delete(straggler) && enqueue(async () => {})
+  stragglers.set(straggler, origins)
+  realTimers.setTimeout(remove, fenceTimeoutMs).unref()
+  void straggler.then(remove)
+}
+
+function enqueue<T>(task: () => Promise<T>): Promise<T> {
+  const result = queue.then(async () => {
+    await idleExecutor?.close()
+    try {
+      return await withSchedulerRuntime(task)
+    } finally {
+      idleExecutor = stragglers.size === 0 ? undefined : new RaceExecutor({ setup: () => {}, calls: {} }, [...stragglers.values()].flat())
+      // Entering a context also resumes the tracking of contexts, which the runtime has stopped.
+      if (idleExecutor !== undefined) runOutside(() => idleExecutor?.open())
+    }
+  })
+  queue = result.catch(() => {})
+  return result
+}
