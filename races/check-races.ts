@@ -8,11 +8,11 @@ import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-
 import { RaceError, type RaceReport } from './report.ts'
 import { rawContext } from './scheduler/context.ts'
 import { elapsedMs } from './scheduler/real-time.ts'
-import { withExecutor } from './search-queue.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
 import { searchSchedules } from './search/search.ts'
+import { withExecutor } from './search-queue.ts'
 
 /** The budget for finding a schedule with fewer preemptions than the first failing one. */
 const maxSimplifyingSchedules = 100

@@ -81,7 +81,7 @@ export class TextSamples {
     return splitAt(
       text,
       atoms,
-      (atom) => [this.#classifyAtom(atom, clock)],
+      (atom) => this.#splitIssuedId(atom, clock) ?? [this.#classifyAtom(atom, clock)],
       (rest) => splitAt(rest, words, splitWord),
     )
   }
@@ -130,9 +130,11 @@ export class TextSamples {
   }
 }
 
-/** Returns the integers at the ends of the words of a text, except within times and UUIDs. */
+/** Returns the integers at the ends of the words of a text, except within dates and UUIDs. */
 export function listIntegers(text: string): number[] {
-  return text.split(atoms).flatMap((part, i) => (i % 2 === 1 ? [] : (part.match(/(?<!\d)\d+(?![a-zA-Z\d])/g) ?? []).map(Number)))
+  return text
+    .split(atoms)
+    .flatMap((part, i) => (i % 2 === 1 && /\D/.test(part) ? [] : (part.match(/(?<!\d)\d+(?![a-zA-Z\d])/g) ?? []).map(Number)))
 }
 
 export function isIdField(name: string): boolean {

@@ -1,9 +1,10 @@
 /** A private PostgreSQL server for the tests of race searches. */
+
+import pg from 'pg'
 import { postgresPrograms, postgresRemedy, startPostgres } from '../../traces/replay/postgres/postgres-server.ts'
 import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
 import { requireInstalled } from '../../traces/replay/target.ts'
 import { guardTwin, type TestServer } from './twin.ts'
-import pg from 'pg'
 
 const programs = postgresPrograms()
 

@@ -1,9 +1,10 @@
 /** A private Redis server for the tests of race searches. */
+
+import { Redis } from 'ioredis'
 import { RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
 import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
 import { requireInstalled } from '../../traces/replay/target.ts'
 import { guardTwin, type TestServer } from './twin.ts'
-import { Redis } from 'ioredis'
 
 const program = redisProgram()
 

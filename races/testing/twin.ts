@@ -8,7 +8,7 @@ export interface TestServer {
 }
 
 /** Records the twin now, and compares it when the server stops. */
-export async function guardTwin(url: string, readTwin: () => Promise<unknown>, close: () => Promise<void>): Promise<TestServer> {
+export async function guardTwin(url: string, readTwin: () => Promise<unknown>, close: () => unknown): Promise<TestServer> {
   const before = await readTwin()
   return { url, stop: async () => deepStrictEqual(await readTwin().finally(close), before) }
 }

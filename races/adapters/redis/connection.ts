@@ -1,9 +1,9 @@
 /** Performs the commands of one of the application's connections, as operations of a run or directly. */
 import { formatValue } from '../../format-value.ts'
-import { everything, type Footprint } from '../../scheduler/footprint.ts'
-import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
+import { everything, type Footprint } from '../../scheduler/footprint.ts'
+import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { RunCall, ServerOperation } from '../../scheduler/run.ts'
 import {
   canAccessAnyKey,

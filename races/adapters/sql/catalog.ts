@@ -36,6 +36,8 @@ export interface SqlAccess {
   /** The tables whose IDs the statement can see. */
   readonly used: readonly SqlRelation[]
   readonly changed: readonly SqlRelation[]
+  /** The tables to which it can add rows. */
+  readonly filled: readonly SqlRelation[]
   /** Whether it is a single write that decides by rows which it may not lock, so that it can race with another while both execute. */
   readonly isCheckThenWrite: boolean
 }
@@ -78,8 +80,9 @@ export class SqlCatalog {
    * @param newSchemas the schemas that the text itself may put on the search path
    */
   analyze(sql: ParsedSql, searchPath: readonly string[], newSchemas: readonly string[] = []): SqlAccess {
-    const { spellings, verbs, changesRows } = sql
+    const { tokens, spellings, verbs, changesRows } = sql
     const named = new Set<SqlRelation>()
+    const targets: SqlRelation[] = []
     // Code is assumed to stay within the search path and its own schema.
     const codeSchemas = new Set([...searchPath, ...newSchemas])
     for (const [i, name] of spellings.entries()) {
@@ -87,6 +90,7 @@ export class SqlCatalog {
       const paths = qualifier === undefined ? [searchPath, ...newSchemas.map((schema) => [schema])] : [[qualifier]]
       const tables = paths.flatMap((path) => this.#resolve(name, path) ?? [])
       for (const table of tables) named.add(table)
+      if (/^(into|insert|replace|ignore)$/.test(tokens[i - (qualifier === undefined ? 1 : 3)] ?? '')) targets.push(...tables)
       for (const table of tables.filter(hasCode)) codeSchemas.add(table.schema)
       if (qualifier !== undefined && this.#functions.has(name.toLowerCase())) codeSchemas.add(qualifier)
     }
@@ -98,6 +102,7 @@ export class SqlCatalog {
       runsCode,
       used: closeOver([...named, ...changed], (table) => this.#findParents(table)),
       changed,
+      filled: runsCode ? changed : targets,
       isCheckThenWrite: isSingleWrite && (runsCode || !readsOnlyOwnRows(sql, [...named])),
     }
   }

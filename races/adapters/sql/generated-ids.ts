@@ -9,7 +9,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { IdRange } from '../../scheduler/types.ts'
 import type { IdTracking } from '../adapter.ts'
-import type { IdGenerator, SqlRelation } from './catalog.ts'
+import type { IdGenerator, SqlAccess, SqlRelation } from './catalog.ts'
 import type { SqlDatabase, SqlMonitor } from './database.ts'
 
 interface UsedGenerator {
@@ -27,6 +27,8 @@ export class GeneratedIds {
   readonly #previous: Map<string, IdRange> = new Map()
   /** The generators that this run has used. */
   readonly #used: Map<SqlDatabase, UsedGenerator[]> = new Map()
+  /** The labels of the generators into whose tables a call has inserted. Any other moves only because of other clients. */
+  readonly #drawn: Set<string> = new Set()
   #isTracking = false
   /** The numbers that new IDs should avoid, or `undefined` if this run skips none. */
   #taken: Set<number> | undefined
@@ -37,11 +39,20 @@ export class GeneratedIds {
     this.#taken = tracking?.avoided && new Set(tracking.avoided)
   }
 
-  /** Must finish before a statement that uses the tables is sent. No call can then hold a lock on one that this alters. */
-  async prepare(run: Run, database: SqlDatabase, tables: readonly SqlRelation[]): Promise<void> {
+  /** Must finish before the statement is sent. No call can then hold a lock on a table that this alters. */
+  async prepare(run: Run, database: SqlDatabase, access: SqlAccess): Promise<void> {
     if (!this.#isTracking) return
-    const fresh = tables.flatMap((table) => table.generators.flatMap((generator) => this.#add(database, table, generator) ?? []))
-    for (const [used, next] of await readPositions(database, fresh)) {
+    const known = getOrMake(this.#used, database, () => [])
+    const knownCount = known.length
+    for (const table of access.used)
+      for (const generator of table.generators) {
+        // Tables can share a sequence.
+        const found = known.find(({ generator: { schema, name } }) => name === generator.name && schema === generator.schema)
+        const label = found?.label ?? this.#chooseLabel(database, generator)
+        if (found === undefined) known.push({ label, generator, table })
+        if (access.filled.includes(table)) this.#drawn.add(label)
+      }
+    for (const [used, next] of await readPositions(database, known.slice(knownCount))) {
       const { callStart: start = next, callEnd: end = next } = this.#previous.get(used.label) ?? {}
       // Without the privilege, or while `setup` holds a lock, the IDs stay as they are, and the oracle reports any doubt.
       const first = await database.use((monitor) => this.#skip(run, monitor, used, next, end - start)).catch(() => next)
@@ -58,28 +69,23 @@ export class GeneratedIds {
       }
   }
 
-  /** Returns `undefined` if the run has already used the generator, which tables can share. */
-  #add(database: SqlDatabase, table: SqlRelation, generator: IdGenerator): UsedGenerator | undefined {
-    const { schema, name } = generator
-    const known = getOrMake(this.#used, database, () => [])
-    if (known.some((other) => other.generator.name === name && other.generator.schema === schema)) return undefined
+  #chooseLabel(database: SqlDatabase, { schema, name }: IdGenerator): string {
     const isAmbiguous = [...this.#used.values()].flat().some(({ label }) => label === name)
-    known.push({ label: isAmbiguous ? JSON.stringify([database.key, schema, name]) : name, generator, table })
-    return known.at(-1)
+    return isAmbiguous ? JSON.stringify([database.key, schema, name]) : name
   }
 
   /** Makes room for `count` unambiguous IDs if this run varies them, and returns the generator's position. */
-  async #skip(run: Run, monitor: SqlMonitor, { generator, table }: UsedGenerator, next: number, count: number): Promise<number> {
+  async #skip(run: Run, monitor: SqlMonitor, { label, generator, table }: UsedGenerator, next: number, count: number): Promise<number> {
     const taken = this.#taken
-    if (taken === undefined || count <= 0) return next
+    if (taken === undefined || count <= 0 || !this.#drawn.has(label)) return next
     const nearest = next + count
     // Fixtures with explicit IDs can lie ahead of a sequence.
     const stored = await monitor.readStoredIds(table, generator.column, nearest, nearest + maxOffset + count).catch(() => [])
     const findRoom = (numbers: readonly number[]): number | undefined => {
       let start = nearest
       for (const number of numbers.toSorted((a, b) => a - b)) if (number >= start && number < start + count) start = number + 1
-      // The upper half of a generator's range is left to the application.
-      return start <= nearest + maxOffset && start + count <= generator.maxId / 2 ? start : undefined
+      // A generator that is nearly exhausted needs its remaining IDs.
+      return start <= nearest + maxOffset && start + count <= (next + generator.maxId) / 2 ? start : undefined
     }
     const target = findRoom([...stored, ...taken]) ?? findRoom(stored)
     if (target === undefined || run.phase !== 'running') return next

@@ -2,8 +2,8 @@
 import { AsyncResource } from 'node:async_hooks'
 import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { cleanupTimeoutMs, type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
+import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { createEndedError, maxLateRequests } from '../../scheduler/fence.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
@@ -255,7 +255,7 @@ export class SqlScheduler implements AdapterSession {
     const access = database.catalog?.analyze(sql, connection.settings?.searchPath ?? [], newSchemas)
     connection.isPathStale ||= sql.changesSearchPath || (this.#dialect === 'postgres' && access?.runsCode === true)
     if (access === undefined || run.phase !== 'running') return undefined
-    await this.#ids.prepare(run, database, access.used)
+    await this.#ids.prepare(run, database, access)
     await this.#guard(this.#tables.prepare(database, access))
     return access
   }
@@ -430,8 +430,9 @@ export class SqlScheduler implements AdapterSession {
     if (this.#lateRequests.length === maxLateRequests) return new Promise(() => {})
     // Once the barrier is gone, the connection's transaction and locks may be those of another test.
     const ownsConnection = !run.isFenced || this.cancellation.barrier !== undefined
-    const isCleanup = sql === null || (ownsConnection && sql.onlyReleases)
-    const result = isCleanup ? request.send() : Promise.reject(createEndedError())
+    // A pool may be initializing a connection, which the next test will get.
+    const isHarmless = sql === null || (ownsConnection && (sql.onlyReleases || (run.isFenced && sql.isSessionOnly)))
+    const result = isHarmless ? request.send() : Promise.reject(createEndedError())
     this.#lateRequests.push(result)
     return result
   }

@@ -70,6 +70,10 @@ describe('the analysis of a statement', () => {
     expect(analyze(sql).isCheckThenWrite).toBe(expected)
   })
 
+  it('tells the table that an insert fills from those that it reads', () => {
+    expect(analyze('insert into other.users select * from users').filled).toMatchObject([{ schema: 'other', name: 'users' }])
+  })
+
   it("follows each dialect's rules for quotes and comments", () => {
     expect(parseSql("select $a$ ' $a$, E'\\'', '\\' from t", 'postgres').tokens.join(' ')).toBe('select ? , ? , ? from t')
     expect(parseSql("select '\\'' from `a`` b` # c", 'mysql').tokens).toEqual(['select', '?', 'from', 'a` b'])

@@ -197,6 +197,15 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
 
     if (name !== 'PostgreSQL') return
 
+    it('recognizes IDs that look like times, from a sequence in the upper half of its range', async () => {
+      await admin.run('create table large (id int generated always as identity (start 1500000000), n int)')
+      const calls = twice(async ({ run }, n) => [
+        await run(`insert into large (n) values (${n})`),
+        await run('insert into large default values'),
+      ])
+      expect((await checkRaces({ setup: () => admin.run('truncate large restart identity'), calls, separate: true })).exhausted).toBe(true)
+    })
+
     it('stays within a partition and clear of fixtures, with a shared and quoted sequence', async () => {
       const column = `id int primary key default nextval('"It''s"')`
       await admin.run(`create schema parts; create sequence "It's"; create table parts."A ""b" (${column}, n int);
