@@ -77,9 +77,11 @@ export class SearchCancellation {
   }
 
   #abort(reason: unknown): void {
-    // One unresponsive server must not block the clients of all others.
-    this.barrier ??= new Promise((resolve) => this.#finalizers.push(startTimer(3 * cleanupTimeoutMs, resolve), resolve))
-    runOutside(() => this.#controller.abort(reason))
+    runOutside(() => {
+      // One unresponsive server must not block the clients of all others.
+      this.barrier ??= new Promise((resolve) => this.#finalizers.push(startTimer(3 * cleanupTimeoutMs, resolve), resolve))
+      this.#controller.abort(reason)
+    })
   }
 }
 
