@@ -1,15 +1,16 @@
 /**
  * Installs the package from its tarball into an empty project outside this repository, and tests it as a user would: the binary, the
  * library from JavaScript, the type declarations, a custom model and the examples. Further projects test CommonJS, Jest,
- * node:test, pnpm and fast-check 5. Deletes its temporary files.
+ * node:test, pnpm, fast-check 5 and newer versions of Node. Deletes its temporary files.
  *
  * Usage: tsx .ci/tarball-check.ts [FILE.tgz]. Without an argument it runs `npm pack` first.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join, resolve } from 'node:path'
+import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
+import { addedProgram, addedRemedy } from '../traces/replay/servers/testing/added-servers.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const work = mkdtempSync(join(tmpdir(), 'counterpoint-tarball-'))
@@ -18,6 +19,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => pr
 
 const project = join(work, 'project')
 const installed = join(project, 'node_modules/counterpoint')
+const localBinary = 'node_modules/.bin/counterpoint'
 cpSync(join(root, '.ci/consumer'), project, { recursive: true })
 writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n')
 
@@ -72,7 +74,7 @@ step('the installation takes at most 60 MiB', () => {
 
 step('the binary prints its version', () => {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
-  expectEqual('version', counterpoint(['--version']).trim(), version)
+  expectEqual('version', run('npx', ['--no-install', 'counterpoint', '--version']).trim(), version)
 })
 
 step('the binary checks a bundled model', () => {
@@ -187,17 +189,38 @@ step('the binary runs the example Maelstrom nodes and detects the faulty one', (
   counterpoint(node('lin-kv-cached'), 1)
 })
 
-const racesClaim = 'the example races passes its tests with its own copy of pg, and without fast-check'
-if (postgresSkipNote === '') {
-  const postgres = await startTestPostgres()
-  step(racesClaim, () => {
-    const cwd = join(project, 'examples/races')
-    expectEqual('fast-check is installed', existsSync(join(project, 'node_modules/fast-check')), false)
-    cpSync(join(project, 'node_modules/pg'), join(cwd, 'node_modules/pg'), { recursive: true })
-    run('env', [`DATABASE_URL=${postgres.url}`, 'npm', 'test'], 0, cwd)
+if (postgresSkipNote !== '') throw new Error('the example races needs PostgreSQL; run .ci/install-servers')
+const postgres = await startTestPostgres()
+const races = join(project, 'examples/races')
+
+step('the example races passes its tests with its own copy of pg, and without fast-check', () => {
+  expectEqual('fast-check is installed', existsSync(join(project, 'node_modules/fast-check')), false)
+  cpSync(join(project, 'node_modules/pg'), join(races, 'node_modules/pg'), { recursive: true })
+  run('env', [`DATABASE_URL=${postgres.url}`, 'npm', 'test'], 0, races)
+})
+
+for (const major of [22, 24]) {
+  step(`the binary and the library work on Node ${major}`, () => {
+    const node = addedProgram(`node${major}`, 'node')
+    if (node === null) throw new Error(`it is not installed; ${addedRemedy}`)
+    const environment = [`PATH=${dirname(node)}${delimiter}${process.env['PATH']}`, `DATABASE_URL=${postgres.url}`]
+    const expectOutput = (command: string, expected: string, status = 0, cwd = project): void => {
+      const printed = run('env', [...environment, ...command.split(' ')], status, cwd)
+      if (!printed.includes(expected)) throw new Error(`${command}: expected "${expected}" in\n${printed}`)
+    }
+    expectOutput('node --version', `v${major}.`)
+    expectOutput(`${localBinary} check my-model.ts --bug no-test --out ${major}.json --html ${major}.html`, 'violated', 1)
+    expectOutput(`${localBinary} replay ${major}.json`, 'violat', 1)
+    expectOutput(`${localBinary} check commonjs/main.ts --sweep clients=1,2`, 'holds')
+    expectOutput(`${localBinary} check two-phase-commit --set resourceManagers=7 --workers 2`, '296,448')
+    expectOutput(`${localBinary} check Clock.tla --disk states-${major}`, 'distinct states', 0, commonJs)
+    expectOutput(`${localBinary} verify examples/stale-read.edn`, 'not linearizable', 1)
+    expectOutput('node --test require.test.cjs', 'fail 0', 0, commonJs)
+    expectOutput('npm test', 'fail 0', 0, races)
+    run(node, ['use.js'])
   })
-  await postgres.stop()
-} else console.log(`${racesClaim}${postgresSkipNote}`)
+}
+await postgres.stop()
 
 // Install the optional peers last, so that the steps above prove that the package works without them.
 step('the dependencies of the examples install', () => {
@@ -210,7 +233,7 @@ step('the dependencies of the examples install', () => {
 
 for (const { name } of examples) {
   const cwd = join(project, 'examples', name)
-  step(`the example ${name} type-checks`, () => run('npx', ['--no-install', 'tsc', '--project', '.'], 0, cwd))
+  step(`the example ${name} type-checks`, () => run(join(project, 'node_modules/.bin/tsc'), ['--project', '.'], 0, cwd))
   if (name !== 'races') step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=60000'], 0, cwd))
 }
 
@@ -235,7 +258,7 @@ function checkJson(args: readonly string[], status = 0): { readonly verdict: str
 }
 
 function counterpoint(args: readonly string[], status = 0): string {
-  return run('npx', ['--no-install', 'counterpoint', ...args], status)
+  return run(localBinary, args, status)
 }
 
 function tsc(args: readonly string[]): void {

@@ -1,0 +1,45 @@
+/**
+ * Prints the totals of a test run, and fails if it skipped a test that is not listed here, such as one whose server is missing.
+ *
+ * Usage: tsx .ci/check-skips.ts REPORT.json, where the report comes from Vitest's JSON reporter.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { relative, resolve } from 'node:path'
+import type { JsonTestResults } from 'vitest/node'
+
+const root = resolve(import.meta.dirname, '..')
+const ifMissing = (folder: string, patterns: RegExp[]): RegExp[] => (existsSync(resolve(root, folder)) ? [] : patterns)
+
+/** Patterns for `FILE: FULL TITLE`. */
+const allowedSkips = [
+  // The largest inputs, which `npm run test:nightly` runs.
+  /^reports\/html\/history-page\.browser\.test\.ts: .* of 20,000 operations/,
+  /^reports\/html\/pictures\.browser\.test\.ts: .* of (8,000 operations|1,500 steps)/,
+  /^reports\/html\/print\.browser\.test\.ts: .* contain 2,000 (rows|operations)/,
+  // .ci/install-servers does not install TLC.
+  /^tla\/oracle\/oracle\.exhaustive\.test\.ts: .*set TLC_JAR/,
+  // Containers may forbid new namespaces.
+  /^cli\/checkpoint\/checkpoint-dir\.servers\.test\.ts: .* another PID namespace/,
+  // Other projects' histories and specifications are not part of the repository.
+  ...ifMissing('../shared/data', [
+    /^histories\/[\w.-]+: (inference from )?published histories/,
+    /^cli\/commands\/verify\/verify-workload\.test\.ts: .*checks the published/,
+  ]),
+  ...ifMissing('../shared/tla/examples', [/^tla\/examples\.exhaustive\.test\.ts: .*set TLA_EXAMPLES/]),
+]
+
+const [, , reportFile] = process.argv
+if (reportFile === undefined) throw new Error('usage: tsx .ci/check-skips.ts REPORT.json')
+const { testResults, numPassedTests, numFailedTests } = JSON.parse(readFileSync(reportFile, 'utf8')) as JsonTestResults
+const skipped = testResults.flatMap(({ name, assertionResults }) =>
+  assertionResults
+    .filter(({ status }) => status !== 'passed' && status !== 'failed')
+    .map(({ fullName }) => `${relative(root, name)}: ${fullName}`),
+)
+console.log(`tests: ${numPassedTests} passed, ${numFailedTests} failed, ${skipped.length} skipped`)
+
+const unexpected = skipped.filter((test) => !allowedSkips.some((pattern) => pattern.test(test)))
+if (unexpected.length > 0) {
+  console.error(`unexpected skips; run .ci/run tools install, or list them in .ci/check-skips.ts:\n${unexpected.join('\n')}`)
+  process.exitCode = 1
+}
