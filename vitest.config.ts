@@ -1,7 +1,8 @@
 import { existsSync, statfsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { parse } from 'es-module-lexer/js'
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config'
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
@@ -13,6 +14,18 @@ function hasRoom(folder: string): boolean {
   const { bavail, bsize } = statfsSync(folder)
   return bavail * bsize > 4 * 2 ** 30
 }
+
+// Node 20 parses all certificates at start-up if this is set, which triples the cost of a child process. Tests connect only to loopback.
+delete process.env['NODE_EXTRA_CA_CERTS']
+
+/** Most code in a test is hot only briefly, so optimizing it later and collecting garbage less often saves processor time. */
+const v8Flags = [
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--single-threaded-gc',
+  // Later versions have a cheaper optimizing tier, and reject the first flag.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=300'] : []),
+]
 
 const folders = [
   'core',
@@ -44,7 +57,28 @@ function project(
   return { extends: true, test: { name, include: [...include], ...more } }
 }
 
+/**
+ * Binds named imports of our sources to constants. Vitest otherwise calls a getter on every use of an import, even in hot loops.
+ * This is safe because the sources have no import cycles and never reassign an export. To spy on an export, use `vi.mock`.
+ */
+const bindImports: Plugin = {
+  name: 'bind-imports',
+  transform(code, id) {
+    if (!id.endsWith('.ts')) return null
+    let bound = code
+    for (const { ss: start, se: end } of parse(code)[0].toReversed()) {
+      const [, names, specifier] = /^import (\{.*\}) from ("\..*")$/.exec(code.slice(start, end)) ?? []
+      if (names === undefined) continue
+      const binding = `import * as __at${start} from ${specifier}; const ${names.replaceAll(' as ', ': ')} = __at${start}`
+      bound = bound.slice(0, start) + binding + bound.slice(end)
+    }
+    // No line moves, so the existing source map stays valid.
+    return { code: bound, map: null }
+  },
+}
+
 export default defineConfig({
+  plugins: [bindImports],
   // Resolve the package name to the sources, so that models and examples that import it do not test a stale build.
   resolve: {
     alias: [
@@ -55,6 +89,7 @@ export default defineConfig({
   },
   test: {
     setupFiles: ['vitest.setup.ts'],
+    execArgv: v8Flags,
     clearMocks: true,
     // Load the sources once per worker instead of once per test file.
     isolate: false,
