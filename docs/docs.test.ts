@@ -63,14 +63,14 @@ const witnesses = pages.flatMap((page) =>
 const isWriting = process.env['TRANSCRIPTS'] === 'write'
 
 /**
- * Returns whether to run a transcript's command. Output that depends on a server version, on timing or on memory use is regenerated but
+ * Returns whether to run a transcript's command. Output that depends on a server version or on timing is regenerated but
  * never compared.
  */
 function isRun({ command }: Transcript): boolean {
   const [, on] = /^(?:replay|fuzz) .*--on ([\w-]+)(?: |$)/.exec(command) ?? []
   const target = targets.find(({ name }) => name === on)
   if (target !== undefined) return target.missing() === null && (isWriting || target.isInProcess === true)
-  return isWriting || command.includes(' --table') || !/^(?:check|maelstrom) /.test(command)
+  return isWriting || !command.startsWith('maelstrom ')
 }
 
 describe('the manual', () => {

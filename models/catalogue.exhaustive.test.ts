@@ -4,11 +4,14 @@ import sortBy from 'lodash/sortBy.js'
 import { afterAll, describe, expect, it } from 'vitest'
 import { check, type Instance, judgeTable, program, requireTables, simulation } from '../checker/index.ts'
 import { deadlockProperty } from '../checker/language/program.ts'
+import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 import { auditTable } from './testing/table-audit.ts'
 
 const isFull = process.env['CATALOGUE'] === 'full'
-const shouldRun = ({ isSlow = false }: { readonly isSlow?: boolean }): boolean => isFull || !isSlow
+const statesMax = isThorough ? Number.POSITIVE_INFINITY : 25_000
+const shouldRun = ({ isSlow = false, distinct = 0 }: Pick<Instance, 'isSlow' | 'distinct'>): boolean =>
+  isFull || (!isSlow && distinct <= statesMax)
 const skipped = models.flatMap(({ instances, tables }) => [...instances, ...Object.values(tables)].filter((one) => !shouldRun(one)))
 
 const timings: { readonly what: string; readonly seconds: number }[] = []

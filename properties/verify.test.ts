@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { HistoryError } from '../core/history-error.ts'
 import type { Reading } from '../core/history-options.ts'
+import { useSteppingClock } from '../core/testing/clock.ts'
 import type { Value } from '../core/value.ts'
 import type { HistoryEvent } from './history.ts'
 import { type LevelName, levelNames } from './levels/names.ts'
@@ -205,6 +206,7 @@ describe('limits', () => {
       ...hard(0).map((event) => ({ ...event, key: 'hard' })),
       ...events([90, 'invoke', 'dequeue'], [90, 'ok', 'dequeue', 77]).map((event) => ({ ...event, key: 'easy' })),
     ].map((event, index) => ({ ...event, index }))
+    useSteppingClock(50)
     expect(verify(keyed, queue, { limits: { seconds: 2 }, algorithm: 'general' })).toMatchObject({ verdict: 'violated', key: 'easy' })
   })
 })

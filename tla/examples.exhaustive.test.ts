@@ -1,12 +1,12 @@
 /**
  * Compares our results with those published for github.com/tlaplus/Examples. The examples are not in this repository, so the tests run only
- * if the folder named by `TLA_EXAMPLES` exists. EFFORT=10 adds those that take over ten seconds.
+ * if the folder named by `TLA_EXAMPLES` exists. `npm run test:nightly` adds the large ones.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
-import { effort } from '../core/testing/effort.ts'
+import { isThorough } from '../core/testing/effort.ts'
 import { loadTla } from './index.ts'
 
 interface Published {
@@ -63,7 +63,8 @@ const untried: Readonly<Record<string, string>> = {
 }
 
 const nameOf = ({ config }: Published): string => config.replace('.cfg', '')
-const isTried = (one: Published): boolean => !(nameOf(one) in untried) && (effort(1) >= 10 || !(nameOf(one) in long))
+const isLarge = (one: Published): boolean => nameOf(one) in long || (one.distinct ?? 0) > 25_000
+const isTried = (one: Published): boolean => !(nameOf(one) in untried) && (isThorough || !isLarge(one))
 
 describe('published results of', () => {
   // The examples are not part of the repository.

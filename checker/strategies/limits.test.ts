@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { check, explore } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
@@ -57,6 +58,7 @@ describe.each(['bfs', 'dfs'] as const)('limits of %s', (strategy) => {
     ['memory', { memoryBytes: 1 }],
     ['interrupted', { signal: aborted() }],
   ])('reports the limit on %s as inconclusive', (limit, options) => {
+    useSteppingClock(10)
     expectInconclusive(check(large(), { strategy, ...options }), limit)
   })
 
@@ -94,6 +96,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy)
     ['memory', { memoryBytes: 1, walks: 1e9 }],
     ['interrupted', { signal: aborted(), walks: 1e9 }],
   ])('reports the limit on %s as inconclusive', (limit, options) => {
+    useSteppingClock(10)
     expectInconclusive(check(large(), { strategy, ...options }), limit)
   })
 
@@ -106,6 +109,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy)
   })
 
   it('applies the time limit in the middle of a long walk', () => {
+    useSteppingClock(10)
     const result = check(large(), { strategy, walks: 1, maxDepth: 150_000, timeMs: 60 })
     expect(result).toMatchObject({ limit: 'time' })
     expect(result.depth).toBeLessThan(150_000)

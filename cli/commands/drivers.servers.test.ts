@@ -27,6 +27,6 @@ describe.skipIf(!hasProcessList)('a command with a driver that has a child proce
     expect(running).toContain('sleep 1000')
     // The first output precedes the Ctrl-C handler by an instant, so the signal itself may end the command.
     expect([status, signal]).toContain(ended.status ?? ended.signal)
-    await expect.poll(() => processesOf(cwd), { timeout: 20_000 }).toEqual([])
+    await expect.poll(() => processesOf(cwd)).toEqual([])
   })
 })

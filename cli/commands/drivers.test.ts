@@ -154,7 +154,7 @@ describe('explore --driver', () => {
       }
     })
     expect([status, stderr.match(/^error: driver .* exited with status 7/gm)?.length]).toEqual([2, 1])
-    if (hasProcessList) await expect.poll(() => processesOf(cwd), { timeout: 20_000 }).toEqual([])
+    if (hasProcessList) await expect.poll(() => processesOf(cwd)).toEqual([])
   })
 
   it('refuses to save a trace that a fresh process does not repeat', async () => {

@@ -161,29 +161,25 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
   })
 })
 
-const libraries = ['yjs', 'liferaft', 'coaty-raft'] as const
-const missing = libraries.flatMap((name) => [targetNamed(name).missing() ?? []].flat())
-
-describe.skipIf(missing.length > 0)(
-  `counterpoint fuzz --on libraries${missing.length > 0 ? ` (skipped: ${missing.join('; ')})` : ''}`,
-  () => {
-    it.each<readonly [string, readonly string[], number, readonly string[]]>([
-      ['counters of yjs that keep an entry for each replica', ['grow-only-counter', '--on', 'yjs'], 0, []],
-      [
-        'counters of yjs with one entry',
-        ['grow-only-counter', '--on', 'yjs', '--level', 'one entry'],
-        1,
-        ['increment', 'increment', 'gossip', 'receive'],
-      ],
-      ['registers of two replicas in yjs', ['last-writer-wins-register', '--on', 'yjs', '--set', 'replicas=2'], 0, []],
-      ['elections of liferaft', ['raft', '--on', 'liferaft', '--set', 'maxLog=0', '--set', 'crashes=0'], 0, []],
-      ['liferaft, which forgets its vote', ['raft', '--on', 'liferaft', '--set', 'maxLog=0'], 1, ['timeout', 'restart']],
-      ['elections of coaty in one term', ['raft', '--on', 'coaty-raft', '--set', 'maxLog=0', '--set', 'maxTerm=1'], 0, []],
-    ])('%s', async (_, args, status, smallest) => {
-      const ran = await runCli(['fuzz', ...args, '--runs', '15', '--json'])
-      expect(ran.status).toBe(status)
-      const { divergence } = JSON.parse(ran.stdout) as { divergence: { trace: { steps: { action: string }[] } } | null }
-      expect(divergence?.trace.steps.map(({ action }) => action) ?? []).toEqual(smallest)
-    })
-  },
-)
+describe('counterpoint fuzz --on libraries', () => {
+  it.for<readonly [string, readonly string[], number, readonly string[]]>([
+    ['counters of yjs that keep an entry for each replica', ['grow-only-counter', '--on', 'yjs'], 0, []],
+    [
+      'counters of yjs with one entry',
+      ['grow-only-counter', '--on', 'yjs', '--level', 'one entry'],
+      1,
+      ['increment', 'increment', 'gossip', 'receive'],
+    ],
+    ['registers of two replicas in yjs', ['last-writer-wins-register', '--on', 'yjs', '--set', 'replicas=2'], 0, []],
+    ['elections of liferaft', ['raft', '--on', 'liferaft', '--set', 'maxLog=0', '--set', 'crashes=0'], 0, []],
+    ['liferaft, which forgets its vote', ['raft', '--on', 'liferaft', '--set', 'maxLog=0'], 1, ['timeout', 'restart']],
+    ['elections of coaty in one term', ['raft', '--on', 'coaty-raft', '--set', 'maxLog=0', '--set', 'maxTerm=1'], 0, []],
+  ])('%s', async ([, args, status, smallest], { skip }) => {
+    const missing = targetNamed(args[2] as string).missing()
+    if (missing !== null) skip(missing)
+    const ran = await runCli(['fuzz', ...args, '--runs', '15', '--json'])
+    expect(ran.status).toBe(status)
+    const { divergence } = JSON.parse(ran.stdout) as { divergence: { trace: { steps: { action: string }[] } } | null }
+    expect(divergence?.trace.steps.map(({ action }) => action) ?? []).toEqual(smallest)
+  })
+})

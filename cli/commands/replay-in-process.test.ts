@@ -6,9 +6,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { readTrace, targets } from '../../api/traces.ts'
 import { runCli } from '../testing/io.ts'
 
-const missing = targets.flatMap((target) => (target.isInProcess ? [target.missing() ?? []].flat() : []))
+/** The other libraries are devDependencies. */
+const missing = targets.find(({ name }) => name === 'coaty-raft')?.missing() ?? null
+const skipNote = missing === null ? '' : ` (skipped: ${missing})`
 
-describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 0 ? ` (skipped: ${missing.join('; ')})` : ''}`, () => {
+describe('counterpoint replay --on', () => {
   let folder = ''
   const replay = (file: string, ...args: readonly string[]) => runCli(['replay', file, ...args], { cwd: folder })
   beforeAll(async () => {
@@ -19,10 +21,13 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
   })
   afterAll(() => rmSync(folder, { recursive: true }))
 
-  it('exits with 1 if the trace is reproduced, 0 if it is prevented, and 3 if it diverges', async () => {
+  it('exits with 1 if the trace is reproduced, and 3 if it diverges', async () => {
     expect(await replay('votes-counted-not-voters.json', '--on', 'liferaft')).toMatchObject({ status: 1, stderr: '' })
-    expect(await replay('votes-counted-not-voters.json', '--on', 'coaty-raft')).toMatchObject({ status: 0, stderr: '' })
     expect(await replay('truncate-committed.json', '--on', 'liferaft')).toMatchObject({ status: 3, stderr: '' })
+  })
+
+  it.skipIf(missing !== null)(`exits with 0 if the trace is prevented${skipNote}`, async () => {
+    expect(await replay('votes-counted-not-voters.json', '--on', 'coaty-raft')).toMatchObject({ status: 0, stderr: '' })
   })
 
   it('exits with 1 if a violation follows a harmless difference', async () => {
@@ -42,7 +47,7 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
     expect(readFileSync(join(folder, 'seen.edn'), 'utf8')).toContain('{:process "replica 1", :type :ok, :f :read, :value 1, :index 11}')
   })
 
-  it('records the run as a trace that show and replay accept, and as an HTML report', async () => {
+  it.skipIf(missing !== null)(`records the run as a trace that show and replay accept, and as an HTML report${skipNote}`, async () => {
     const args = ['--on', 'coaty-raft', '--record', 'real.json', '--html', 'real.html']
     const { stdout } = await replay('votes-counted-not-voters.json', ...args)
     const { real } = readTrace(readFileSync(join(folder, 'real.json'), 'utf8'), 'real.json')

@@ -15,8 +15,8 @@ it('is not linearizable when reads go to a lagging replica, and the matcher show
 
 /** Records three concurrent clients that alternate writes and reads. */
 async function clientsOf(readsFrom: 'primary' | 'replica'): Promise<Recorder> {
-  const server = await startRegisterServer({ readsFrom, lagMs: 50 })
-  const record = recorder({ timeoutMs: 5000 })
+  const server = await startRegisterServer({ readsFrom, lagMs: 60_000 })
+  const record = recorder({ timeoutMs: 60_000 })
   const clients = [1, 2, 3].map(async (id) => {
     const client = record.client()
     for (let round = 0; round < 5; round++) {

@@ -23,7 +23,7 @@ export async function startRegisterServer({ readsFrom, lagMs }: Options): Promis
       value.primary = written
       setTimeout(() => {
         value.replica = written
-      }, lagMs)
+      }, lagMs).unref()
       response.end()
     } else response.end(value[readsFrom])
   })

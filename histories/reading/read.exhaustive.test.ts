@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../../core/testing/effort.ts'
+import { measureLiveMemory } from '../../core/testing/memory.ts'
 import type { HistoryEvent } from '../../properties/index.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
@@ -291,7 +293,7 @@ describe('a large file', () => {
   it.each(Object.keys(lines))('of %s is read in bounded memory', (kind) => {
     const line = lines[kind] as (i: number) => string
     const chunkEvents = 10_000
-    const chunksMax = 36
+    const chunksMax = isThorough ? 36 : 16
     let produced = 0
     function* chunks(): Generator<Uint8Array> {
       for (; produced < chunksMax; produced++) {
@@ -303,16 +305,17 @@ describe('a large file', () => {
     const { events } = openHistory(chunks(), { file: 'h' })
     // Format detection reads only the first chunks.
     expect(produced).toBeLessThan(5)
-    const before = process.memoryUsage().heapUsed
+    const before = measureLiveMemory().heapUsed
     let count = 0
-    let heapMax = 0
+    let retained = Number.NaN
     for (const event of events) {
       if (count % 2 === 0 && (event.value as number) !== count / 2) throw new Error(`event ${count} has value ${event.value}`)
-      if (++count % 20_000 === 0) heapMax = Math.max(heapMax, process.memoryUsage().heapUsed)
+      if (++count === chunkEvents * (chunksMax - 1)) retained = measureLiveMemory().heapUsed - before
       if (count % chunkEvents === 1) expect(produced - count / chunkEvents).toBeLessThan(5)
     }
     expect(count).toBe(chunkEvents * chunksMax)
-    expect(heapMax - before).toBeLessThan(90e6)
+    // Keeping the events would take more than this many bytes for each.
+    expect(retained / count).toBeLessThan(40)
   })
 })
 

@@ -49,12 +49,13 @@ describe('recorded calls', () => {
   })
 
   it('have monotonic times in nanoseconds', async () => {
+    const started = process.hrtime.bigint()
     const record = recorder()
     await record.client().call('sleep', null, () => new Promise((resolve) => setTimeout(resolve, 20)))
     const [called = 0, returned = 0] = record.history.map(({ time }) => time)
     expect(called).toBeGreaterThanOrEqual(0)
     expect(returned - called).toBeGreaterThan(10e6)
-    expect(returned - called).toBeLessThan(20e9)
+    expect(returned - called).toBeLessThan(2 * Number(process.hrtime.bigint() - started))
   })
 
   it('are unaffected by later mutations of their values', async () => {

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { simulateRegister } from '../../properties/testing/busy-register.ts'
 import { verifyFile } from './verify-file.ts'
 
@@ -26,6 +27,7 @@ describe('a streamed check that stalls', () => {
   })
 
   it('keeps streaming if the history exceeds the memory limit', () => {
+    useSteppingClock(10)
     const { judgements, operations } = verifyFile(writeHistory(false), { stream: true, limits: { seconds: 0.5, megabytes: 1 } })
     expect(judgements).toMatchObject([{ verdict: 'unknown' }])
     expect(operations).toBeNull()

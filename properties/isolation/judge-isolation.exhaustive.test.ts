@@ -1,6 +1,6 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
-import { clock } from '../../core/clock.ts'
+import { describe, expect, it } from 'vitest'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { effort } from '../../core/testing/effort.ts'
 import type { Value } from '../../core/value.ts'
 import { storyOfLevel } from './evidence/story-of-level.ts'
@@ -272,11 +272,8 @@ describe('limits', () => {
     const hard = tableOf(
       [...generateTransactions({ kind: 'register', count: 8000, isolation: 'snapshot', keys: 10, stepsMax: 6 })].map(blind),
     )
-    // Each clock read advances time by 8 ms, so the result does not depend on machine load.
-    let now = 0
-    const ticking = vi.spyOn(clock, 'now').mockImplementation(() => (now += 8))
+    useSteppingClock(8)
     const { levels } = judgeIsolation(hard, { levels: ['read-uncommitted', 'strong-session-snapshot-isolation'], limits: { seconds: 0.5 } })
-    ticking.mockRestore()
     expect(levels.map(({ verdict }) => verdict)).toEqual(['holds', 'unknown'])
   })
 

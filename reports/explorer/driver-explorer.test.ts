@@ -31,6 +31,6 @@ describe('exploreDriver', () => {
   it.skipIf(!hasProcessList)('stops the driver when it is closed, or if it cannot start', async () => {
     await (await exploreDriver('raft', options)).close()
     await expect(exploreDriver('raft', { ...options, constants: { none: 1 } })).rejects.toThrow(/unknown constant "none"/)
-    await expect.poll(() => processesOf(cwd), { timeout: 20_000 }).toEqual([])
+    await expect.poll(() => processesOf(cwd)).toEqual([])
   })
 })

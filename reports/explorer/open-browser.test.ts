@@ -18,7 +18,7 @@ describe('openBrowser', () => {
     writeFileSync(join(place, name), `#!/bin/sh\necho "$1" > '${seen}.part'\n/bin/mv '${seen}.part' '${seen}'\n`)
     chmodSync(join(place, name), 0o755)
     expect(await openBrowser('http://127.0.0.1:1/?token=a&b', platform)).toBe(true)
-    await vi.waitFor(() => expect(existsSync(seen)).toBe(true), 10_000)
+    await expect.poll(() => existsSync(seen)).toBe(true)
     expect(readFileSync(seen, 'utf8')).toBe('http://127.0.0.1:1/?token=a&b\n')
     rmSync(place, { recursive: true })
   })

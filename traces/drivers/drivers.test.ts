@@ -171,6 +171,6 @@ describe('a faulty driver', () => {
   it.skipIf(!hasProcessList)('leaves no process behind, including its own children', async () => {
     await failureOf(electionDriver('spawns-child', 'exits'))
     await checkDriver('raft', { driver: electionDriver('spawns-child'), cwd, constants: small })
-    await expect.poll(() => processesOf(cwd), { timeout: 20_000 }).toEqual([])
+    await expect.poll(() => processesOf(cwd)).toEqual([])
   })
 })

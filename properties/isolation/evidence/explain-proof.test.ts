@@ -154,7 +154,7 @@ describe('the explanation of an order proof', () => {
       fc.assert(
         fc.property(transactionsArb({ kind: 'register' }), (transactions) => {
           const { facts: known } = infer(tableOf(transactions))
-          const proof = prove(known, shapeOf(base), 'session', new Budget({ seconds: 2 }))
+          const proof = prove(known, shapeOf(base), 'session', new Budget())
           if (proof === null) return
           if (proof.kind === 'either') cases++
           const { edges, explanation } = storyOfProof(base, proof, known)

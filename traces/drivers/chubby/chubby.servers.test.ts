@@ -19,7 +19,7 @@ function idleDriver(requests: readonly string[], state: object): string {
   return `echo '${greeting}'; while read line; do echo '${JSON.stringify({ state, key: 0 })}'; done`
 }
 
-describe.skipIf(missing !== null)(`the example lock service${missing === null ? '' : ` (needs ${missing})`}`, { timeout: 300_000 }, () => {
+describe.skipIf(missing !== null)(`the example lock service${missing === null ? '' : ` (needs ${missing})`}`, () => {
   it.each(cases)('reproduces $bug of $model only if its switch is on', async ({ model, bug, switches, expect: expected }) => {
     const trace = counterexample(model, { bugs: [bug] })
     const planted = await replayOnDriver(trace, { driver: `${driver} ${switches.join(' ')}` })

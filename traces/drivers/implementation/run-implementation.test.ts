@@ -186,6 +186,6 @@ describe('a faulty implementation driver', () => {
   it.skipIf(!hasProcessList)('leaves no process behind when it hangs', async () => {
     const hangs = service('Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)')
     await expect(fuzzPayments(`sleep 600 & ${hangs}`, { driverTimeoutMs: 3000 })).rejects.toThrow('did not reply within 3 s')
-    await expect.poll(() => processesOf(cwd), { timeout: 20_000 }).toEqual([])
+    await expect.poll(() => processesOf(cwd)).toEqual([])
   })
 })

@@ -167,13 +167,15 @@ describe('Link', () => {
   })
 
   it('discards both new and held data in drop mode', async () => {
-    const { link, socket, received } = await pair()
+    const { link, socket, received, heard, answer } = await pair()
     link.set('there', 'hold')
     socket.write('a')
     await until(() => link.held.there === 1)
     link.set('there', 'drop')
     socket.write('b')
-    await sleep(30)
+    // The link has read `b` by the time it has passed on a later answer.
+    answer('x')
+    await until(() => heard.length > 0)
     link.set('there', 'pass')
     socket.write('c')
     await until(() => received.join('') === 'c')
@@ -198,15 +200,15 @@ describe('Link', () => {
   })
 
   it('resets connections when cut and refuses new ones until healed', async () => {
-    const { link, port, isReset } = await pair()
+    const { link, port, received, isReset } = await pair()
     link.cut()
     await until(isReset)
-    const connected = () =>
-      new Promise<boolean>((resolve) => {
-        const socket = connect(port, '127.0.0.1')
-        socket.on('error', () => resolve(false))
-        socket.on('connect', () => setTimeout(() => resolve(!socket.destroyed), 50))
-      })
+    const connected = async (): Promise<boolean> => {
+      const socket = connect(port, '127.0.0.1').on('error', () => {})
+      socket.write('a')
+      await until(() => socket.destroyed || received.length > 0)
+      return received.length > 0
+    }
     expect(await connected()).toBe(false)
     link.heal()
     expect(await connected()).toBe(true)
