@@ -62,7 +62,7 @@ const sources = files.filter((file) => /\.tsx?$/.test(file))
 const entryPoints = sources.filter((file) => /^(\w+\/index|api\/[\w-]+)\.ts$/.test(file))
 
 describe('imports', () => {
-  it('follow the layer table', () => {
+  it('follow the layer table', { tags: 'slow' }, () => {
     expect(sources.flatMap((file) => misplacedImports(file, read(file)))).toEqual([])
   })
 

@@ -49,6 +49,15 @@ const folders = [
 const every = ['*.test.ts', `{${folders.join(',')}}/**/*.test.ts`]
 /** File name suffixes of slow tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
 const slow = ['exhaustive', 'servers', 'browser'] as const
+/** These files mock or reload modules, so they cannot share loaded modules with other files. */
+const isolated = ['checker/fake-timers.test.ts', 'checker/store/fingerprint-index.test.ts']
+
+/** Run half of each generative test's cases by default, since the fixed seed repeats the same cases in every run. */
+const effort = process.env['EFFORT'] ?? '0.5'
+/** A quick test takes under a second. The margin is for loading modules on a busy machine. */
+const quickTimeoutMs = 60_000 * Math.max(1, Number(effort))
+const slowTimeoutMs = 10 * quickTimeoutMs
+
 function project(
   name: string,
   include: readonly string[],
@@ -98,25 +107,25 @@ export default defineConfig({
     // Use at least two workers. On two cores, Vitest would reserve one for its mostly idle main process.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     env: {
-      // Run half of each generative test's cases by default, since the fixed seed repeats the same cases in every run.
-      EFFORT: process.env['EFFORT'] ?? '0.5',
+      EFFORT: effort,
       ...(process.env['TMPDIR'] === undefined && hasRoom(memory) && { TMPDIR: memory }),
     },
-    // These timeouts only catch hangs. They are generous because tests run many times slower on a busy machine.
-    testTimeout: 1_800_000,
-    hookTimeout: 1_800_000,
-    expect: { poll: { timeout: 600_000 } },
+    testTimeout: quickTimeoutMs,
+    hookTimeout: quickTimeoutMs,
+    tags: [{ name: 'slow', description: 'Takes more than about half a second, so `npm test` leaves it out', timeout: slowTimeoutMs }],
+    expect: { poll: { timeout: slowTimeoutMs / 2 } },
     projects: [
       project('unit', every, {
-        exclude: ['**/node_modules/**', ...slow.map((name) => `**/*.${name}.test.ts`)],
+        exclude: ['**/node_modules/**', ...isolated, ...slow.map((name) => `**/*.${name}.test.ts`)],
       }),
+      project('isolated', isolated, { isolate: true }),
       ...slow.map((name) => {
         // Use more workers than cores, because these tests spend time waiting for browsers and, above all, for servers.
         const waiting =
           name === 'servers'
             ? { maxWorkers: 3 * availableParallelism(), sequence: { groupOrder: 2 }, globalSetup: ['cli/testing/build.ts'] }
             : { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } }
-        return project(name, [`**/*.${name}.test.ts`], waiting)
+        return project(name, [`**/*.${name}.test.ts`], { ...waiting, testTimeout: slowTimeoutMs, hookTimeout: slowTimeoutMs })
       }),
     ],
   },

@@ -1,7 +1,8 @@
 /**
  * Prints the totals of a test run, and fails if it skipped a test that is not listed here, such as one whose server is missing.
  *
- * Usage: tsx .ci/check-skips.ts REPORT.json, where the report comes from Vitest's JSON reporter.
+ * Usage: tsx .ci/check-skips.ts REPORT.json [all|quick|slow]. The report comes from Vitest's JSON reporter. The second argument says
+ * whether the run selected the tests without or with the tag `slow`, because Vitest reports the others as skipped.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
@@ -28,12 +29,14 @@ const allowedSkips = [
   ...ifMissing('../shared/tla/examples', [/^tla\/examples\.exhaustive\.test\.ts: .*set TLA_EXAMPLES/]),
 ]
 
-const [, , reportFile] = process.argv
-if (reportFile === undefined) throw new Error('usage: tsx .ci/check-skips.ts REPORT.json')
+const [, , reportFile, selection = 'all'] = process.argv
+if (reportFile === undefined || !['all', 'quick', 'slow'].includes(selection))
+  throw new Error('usage: tsx .ci/check-skips.ts REPORT.json [all|quick|slow]')
 const { testResults, numPassedTests, numFailedTests } = JSON.parse(readFileSync(reportFile, 'utf8')) as JsonTestResults
 const skipped = testResults.flatMap(({ name, assertionResults }) =>
   assertionResults
     .filter(({ status }) => status !== 'passed' && status !== 'failed')
+    .filter(({ tags }) => selection === 'all' || tags.includes('slow') === (selection === 'slow'))
     .map(({ fullName }) => `${relative(root, name)}: ${fullName}`),
 )
 console.log(`tests: ${numPassedTests} passed, ${numFailedTests} failed, ${skipped.length} skipped`)

@@ -112,7 +112,7 @@ describe('a generated property', () => {
     await expect(fc.assert(property)).rejects.toMatchObject({ cause: { message: expect.stringContaining('not linearizable') } })
   })
 
-  it('fails if no read ever succeeds', async () => {
+  it('fails if no read ever succeeds', { tags: 'slow' }, async () => {
     const commands = { read: fc.constant(null), write: fc.nat() }
     const property = linearizable(register, { commands, system: () => ({ read: throwing, write: () => {} }), errors: () => 'info' })
     await expect(fc.assert(property)).rejects.toMatchObject({ cause: { message: expect.stringContaining('no read succeeded') } })

@@ -52,7 +52,7 @@ describe('evicting the caches', () => {
     ['dfs', { strategy: 'dfs' }],
     ['random', { strategy: 'random', walks: 30 }],
     ['pct', { strategy: 'pct', walks: 30 }],
-  ])('changes no count, verdict or trace in %s', (_, given) => {
+  ])('changes no count, verdict or trace in %s', { tags: 'slow' }, (_, given) => {
     const options = withSettings({ tier: 'cached', partLookupFrom: 4 }, { ...given, maxViolations: 1000 })
     const expected = check(relay, options)
     expect(expected.violations.length).toBeGreaterThan(0)

@@ -62,6 +62,7 @@ function* interruptThroughout(options: CheckOptions, sumMax?: number): Generator
 describe('an interruption inside a model function', () => {
   it.each<CheckOptions>([{ strategy: 'bfs' }, { strategy: 'dfs' }, { strategy: 'random', walks: 4 }, { strategy: 'pct', walks: 4 }])(
     'gives an inconclusive result with consistent counts under $strategy, even if the model catches the error',
+    { tags: 'slow' },
     (options) => {
       const results = [...interruptThroughout(options)]
       expect(results.length).toBeGreaterThan(10)
@@ -74,7 +75,7 @@ describe('an interruption inside a model function', () => {
     },
   )
 
-  it('keeps the violations and traces that WebAssembly has found', () => {
+  it('keeps the violations and traces that WebAssembly has found', { tags: 'slow' }, () => {
     const options = withSettings(inWebAssembly, { maxViolations: 20, properties: ['bounded'] })
     const whole = check(
       counters(() => {}, 4),

@@ -196,7 +196,7 @@ describe('counterpoint check', () => {
     expect(stdout).toContain('✓ holds: every checked property holds; all 288')
   })
 
-  it('stops at the witness of --witness, and shows and saves it', async () => {
+  it('stops at the witness of --witness, and shows and saves it', { tags: 'slow' }, async () => {
     const asked = ['check', ...small, '--witness', 'allAbort']
     const { status, stdout } = await runCli([...asked, '--out', 'asked.json', '--html', 'asked.html'], { cwd: folder })
     expect(status).toBe(0)

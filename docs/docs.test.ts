@@ -106,7 +106,7 @@ describe('the manual', () => {
     expect(lines.join('')).toContain(' is witnessed')
   })
 
-  it.each(transcripts.filter(isRun))('$page: $command prints the documented output', async (transcript) => {
+  it.each(transcripts.filter(isRun))('$page: $command prints the documented output', { tags: 'slow' }, async (transcript) => {
     const { page, command, output, before } = transcript
     const lines: string[] = []
     if (before !== undefined) await run(words(before), io(folder, []))

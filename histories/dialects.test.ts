@@ -117,7 +117,7 @@ function choice<T>(values: readonly T[]): fc.Arbitrary<T> {
 }
 
 describe('a run of a map', () => {
-  it("gets the right verdict or a rejection in every dialect of Jepsen's events", () => {
+  it("gets the right verdict or a rejection in every dialect of Jepsen's events", { tags: 'slow' }, () => {
     const tally = new Tally()
     const dialects = fc.record({
       missing: choice<Fields>(eventDialects.missing),
@@ -151,7 +151,7 @@ describe('a run of a map', () => {
     tally.requireBothVerdicts()
   })
 
-  it('gets the right verdict or a rejection in every dialect of Porcupine', () => {
+  it('gets the right verdict or a rejection in every dialect of Porcupine', { tags: 'slow' }, () => {
     const tally = new Tally()
     const numberings = [
       { get: 'get', put: 'put', delete: 'delete' },
@@ -199,7 +199,7 @@ describe('a run of a map', () => {
     tally.requireBothVerdicts()
   })
 
-  it('is strictly serializable as single-step transactions if and only if it is linearizable', () => {
+  it('is strictly serializable as single-step transactions if and only if it is linearizable', { tags: 'slow' }, () => {
     const tally = new Tally()
     const withoutDeletes = runs.filter((run: Run) => run.every(({ f }) => f !== 'delete'))
     const dialects = fc.record({ timeout: choice<Fields>(eventDialects.timeout), time: choice(eventDialects.time), extra: irrelevant })

@@ -63,7 +63,7 @@ describe.each(strategies)('schedules of the %s strategy', (strategy) => {
     expect([...seen].sort()).toEqual(['advance', 'deliver', 'drop', 'duplicate', 'heal', 'partition'])
   })
 
-  it('partition all nodes into two non-empty groups', () => {
+  it('partition all nodes into two non-empty groups', { tags: 'slow' }, () => {
     const parted = Array.from({ length: 20 }, (_, i) => generateSchedule(strategy, i))
       .flat()
       .filter((step) => step.do === 'partition')

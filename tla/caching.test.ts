@@ -78,7 +78,7 @@ it('runs a loop once for each value of its inputs', () => {
   expect(countIterations() - cached).toBeGreaterThan(70 * 1000)
 })
 
-it('finds the states of the reference interpreter if every loop is cached', () => {
+it('finds the states of the reference interpreter if every loop is cached', { tags: 'slow' }, () => {
   cacheEveryLoop()
   for (let seed = 0; seed < 8; seed++) {
     const { text } = randomSpecification(seeded(seed))

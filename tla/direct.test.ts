@@ -84,7 +84,7 @@ describe('direct evaluation', () => {
     })
   })
 
-  it.each([1, 2, 3])('agrees with the cache on the generated specification %i', (seed) => {
+  it.each([1, 2, 3])('agrees with the cache on the generated specification %i', { tags: 'slow' }, (seed) => {
     const { text } = randomSpecification(seeded(seed))
     for (const asked of ['INVARIANT Typed PROPERTY Again', 'PROPERTIES Always Stepwise'])
       checkInEveryTier(() => specification(text, `SPECIFICATION Spec CHECK_DEADLOCK FALSE ${asked}`))

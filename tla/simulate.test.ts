@@ -33,25 +33,29 @@ it('holds released values only weakly, and keeps the identity of those that surv
   }
 })
 
-it.each(['random', 'simulate'] as const)('%s takes the same walks with caches, without them, and if values are released', (strategy) => {
-  const journal = String.raw`VARIABLES log, seen
+it.each(['random', 'simulate'] as const)(
+  '%s takes the same walks with caches, without them, and if values are released',
+  { tags: 'slow' },
+  (strategy) => {
+    const journal = String.raw`VARIABLES log, seen
 Entries == [key : 1..3, value : {"a", "b"}]
 Init == log = <<>> /\ seen = {}
 Write == \E entry \in Entries : log' = Append(log, entry) /\ seen' = seen \cup {entry}
 Drop == log # <<>> /\ log' = Tail(log) /\ seen' = seen \ {Head(log)}
 Next == Write \/ Drop
 Partial == seen # Entries`
-  const run = (settings: Partial<EngineSettings>): unknown => {
-    const model = specification(journal, 'INIT Init NEXT Next INVARIANT Partial')
-    const { generated, actions, violations } = check(
-      model,
-      withSettings(settings, { strategy, walks: 6, maxDepth: 30, maxViolations: 100 }),
-    )
-    expect(violations.length).toBeGreaterThan(0)
-    for (const { trace } of violations) expect(replay(program(model), trace).findings).toHaveLength(1)
-    return { generated, actions, violations }
-  }
-  const usual = run({ tier: 'cached' })
-  expect(run({ tier: 'direct' })).toEqual(usual)
-  expect(run({ tier: 'direct', ...machinePerWalk })).toEqual(usual)
-})
+    const run = (settings: Partial<EngineSettings>): unknown => {
+      const model = specification(journal, 'INIT Init NEXT Next INVARIANT Partial')
+      const { generated, actions, violations } = check(
+        model,
+        withSettings(settings, { strategy, walks: 6, maxDepth: 30, maxViolations: 100 }),
+      )
+      expect(violations.length).toBeGreaterThan(0)
+      for (const { trace } of violations) expect(replay(program(model), trace).findings).toHaveLength(1)
+      return { generated, actions, violations }
+    }
+    const usual = run({ tier: 'cached' })
+    expect(run({ tier: 'direct' })).toEqual(usual)
+    expect(run({ tier: 'direct', ...machinePerWalk })).toEqual(usual)
+  },
+)

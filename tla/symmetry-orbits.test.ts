@@ -106,7 +106,7 @@ describe.each([false, true])('SYMMETRY with checkpoints (states on disk: %s)', (
   })
 })
 
-it('gives the verdict and counterexample length of the unreduced search on generated specifications', () => {
+it('gives the verdict and counterexample length of the unreduced search on generated specifications', { tags: 'slow' }, () => {
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
   const pick = (options: readonly string[]): string => options[random(options.length)] as string
   const node = (): string => pick(['n', 'n', 'n', 'Largest', 'Largest', 'Smallest', 'Smallest', 'a', String.raw`(CHOOSE o \in N : o # n)`])

@@ -60,7 +60,7 @@ describe('SYMMETRY', () => {
     ['p1, p2, p3', ''],
     ['p1, p2, p3', 'INVARIANT Known'],
     ['p1, p2, p3', 'INVARIANT Counted'],
-  ])('over {%s} represents every state, with the configuration %s', (names, invariant) => {
+  ])('over {%s} represents every state, with the configuration %s', { tags: 'slow' }, (names, invariant) => {
     const model = asked(`SYMMETRY All ${invariant}`, names)
     const [whole, reduced] = [check(model, { symmetry: false }), check(model)]
     expect(whole).toMatchObject({ symmetry: null, unreduced: null })

@@ -105,7 +105,7 @@ describe('VIEW', () => {
     },
   )
 
-  it('gives the same states for a tuple of variables and an equivalent record', () => {
+  it('gives the same states for a tuple of variables and an equivalent record', { tags: 'slow' }, () => {
     const body = String.raw`VARIABLES f, s, n
 Init == f = <<0, 0>> /\ s = {} /\ n = 0
 Next == /\ n' = n + 1

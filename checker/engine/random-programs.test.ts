@@ -417,7 +417,7 @@ const programs = (statement: fc.Arbitrary<Program<Writer>>): fc.Arbitrary<Progra
   }))
 
 describe('a random writer has the same effect with and without memoization', () => {
-  it('on one cell', () => {
+  it('on one cell', { tags: 'slow' }, () => {
     forRandomPrograms(programs(fc.oneof({ weight: 4, arbitrary: writes }, { weight: 1, arbitrary: alias })), (all, { run }) => {
       const holders = all.map((each) => ({ value: each }))
       const model = defineModel({
@@ -439,7 +439,7 @@ describe('a random writer has the same effect with and without memoization', () 
     })
   })
 
-  it('on two cells of a family, when two processes alternate', () => {
+  it('on two cells of a family, when two processes alternate', { tags: 'slow' }, () => {
     forRandomPrograms(
       programs(writes),
       (all, { run }) => {

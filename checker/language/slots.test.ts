@@ -46,7 +46,7 @@ function observationsOf(model: Model): string[] {
 }
 
 describe('a bag', () => {
-  it('behaves like a multiset under random operations', () => {
+  it('behaves like a multiset under random operations', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(runs, ({ initial, operations, question }) => {
         const tell = (s: { readonly b: Iterable<Json> & { size: number; has(x: Json): boolean; count(x: Json): number } }): string =>
@@ -82,7 +82,7 @@ describe('a bag', () => {
 })
 
 describe('a fifo', () => {
-  it('behaves like a queue under random operations', () => {
+  it('behaves like a queue under random operations', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(runs, ({ initial, operations }) => {
         const tell = (s: { readonly q: Iterable<Json> & { length: number; first: Json | undefined; front: Iterable<Json> } }): string =>
@@ -119,7 +119,7 @@ describe('a fifo', () => {
 })
 
 describe('a set', () => {
-  it('behaves like a set under random operations, including deletions of absent elements', () => {
+  it('behaves like a set under random operations, including deletions of absent elements', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(runs, ({ initial, operations, question }) => {
         const tell = (s: { readonly t: Iterable<Json> & { size: number; has(x: Json): boolean } }): string =>

@@ -338,7 +338,7 @@ describe('each kind of property', () => {
 })
 
 describe('a limit reached during liveness checking', () => {
-  it('leaves liveness inconclusive and preserves the safety verdicts', () => {
+  it('leaves liveness inconclusive and preserves the safety verdicts', { tags: 'slow' }, () => {
     // Liveness predicates are first evaluated while the graph is built, so the abort happens after the search.
     const controller = new AbortController()
     const model = defineModel({

@@ -38,10 +38,10 @@ it.each([{ maxStates: 20 }, { maxDepth: 20 }, { maxStates: 20, strategy: 'dfs' a
   },
 )
 
-it('a search of an infinite state space ends without a limit if liveness is violated', () => {
+it('a search of an infinite state space ends without a limit if liveness is violated', { tags: 'slow' }, () => {
   expect(check(counter(5))).toMatchObject({ verdict: 'violated', limit: null, properties: { natural: { verdict: 'inconclusive' } } })
 })
 
-it('periodic checks do not change the counts of a search that finds no loop', () => {
+it('periodic checks do not change the counts of a search that finds no loop', { tags: 'slow' }, () => {
   expect(check(counter(null, 70_000))).toMatchObject({ verdict: 'holds', distinct: 70_001, generated: 70_001, terminal: 1 })
 })

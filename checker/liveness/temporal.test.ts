@@ -127,7 +127,7 @@ function formulas(depth: number): fc.Arbitrary<TemporalFormula> {
 }
 
 describe('on random graphs', () => {
-  it('finds a counterexample if and only if a fair lasso falsifies the formula', () => {
+  it('finds a counterexample if and only if a fair lasso falsifies the formula', { tags: 'slow' }, () => {
     const verdicts = new Set<string>()
     fc.assert(
       fc.property(graphs, formulas(3), fc.option(formulas(2), { freq: 2 }), (graph, formula, premise) => {
@@ -164,7 +164,7 @@ describe('on random graphs', () => {
     )
   })
 
-  it('gives the verdicts of the fast paths, with and without a boundary', () => {
+  it('gives the verdicts of the fast paths, with and without a boundary', { tags: 'slow' }, () => {
     const on = propertyBuilder
     const properties = fc
       .tuple(stateTests, stateTests, fc.option(stepTests, { nil: undefined, freq: 2 }))

@@ -95,7 +95,7 @@ describe('the transition cache', () => {
     expect(Object.keys(result.actions)).toEqual(['tick', 'own', 'crash'])
   })
 
-  it('is correct when over returns a bag, set or fifo itself, also one chosen by the state', () => {
+  it('is correct when over returns a bag, set or fifo itself, also one chosen by the state', { tags: 'slow' }, () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -358,7 +358,7 @@ describe('the transition cache', () => {
     )
   })
 
-  it('is correct when every action reads the whole state', () => {
+  it('is correct when every action reads the whole state', { tags: 'slow' }, () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -403,7 +403,7 @@ describe('the transition cache', () => {
     expect(result.modelRuns).toBeLessThanOrEqual(6 * 9 + 5)
   })
 
-  it('calls a function that reads a whole value once per value, not once per state', () => {
+  it('calls a function that reads a whole value once per value, not once per state', { tags: 'slow' }, () => {
     const model = defineModel({
       name: 'm',
       about: '',

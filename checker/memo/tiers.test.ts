@@ -92,7 +92,7 @@ describe('the cross-check', () => {
     ).toMatchObject({ verdict: 'holds', distinct: 8 ** 4 })
   })
 
-  it('accepts a search that enters and leaves WebAssembly as its tiers switch', () => {
+  it('accepts a search that enters and leaves WebAssembly as its tiers switch', { tags: 'slow' }, () => {
     const model = counters(([first = 0, second = 0]) => first + second < 14)
     const search = (options: object): object => {
       const { distinct, generated, levels, actions, violations } = check(model, { ...options, maxViolations: 99, checkPurity: false })

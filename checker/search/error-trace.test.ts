@@ -66,11 +66,11 @@ describe.each(places)('an error in %s', (place) => {
     expect(state).toEqual([5, 4, 3])
   }
 
-  it.each(['bfs', 'dfs', 'random', 'pct'] as const)('has a shortest trace to the failing state under %s', (strategy) =>
+  it.each(['bfs', 'dfs', 'random', 'pct'] as const)('has a shortest trace to the failing state under %s', { tags: 'slow' }, (strategy) =>
     expectTrace({ strategy }),
   )
 
-  it('has a trace if WebAssembly expands the states', () => {
+  it('has a trace if WebAssembly expands the states', { tags: 'slow' }, () => {
     expectTrace(withSettings({ wasmFrom: 8, statesPerList: 0 }, {}))
   })
 })

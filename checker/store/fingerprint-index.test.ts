@@ -42,7 +42,7 @@ function fillIndex(words: number, values: number, count: number, pages = 4): { i
 it.each([
   [2, 300, 4],
   [7, 5, 2 ** 16],
-])('assigns the same IDs as a Map to states of %i words while it grows', (words, values, pages) => {
+])('assigns the same IDs as a Map to states of %i words while it grows', { tags: 'slow' }, (words, values, pages) => {
   const { index, wrong } = fillIndex(words, values, 70_000, pages)
   expect(wrong).toBe(0)
   expect(index.size).toBeGreaterThan(40_000)

@@ -10,12 +10,16 @@ describe('a resumed search', () => {
     expect(comparableResult(checkWithResumes(model, options, [1, 3, 8]))).toEqual(comparableResult(check(model, options)))
   })
 
-  it.each(Object.entries(pinnedModels))('returns the same result with states spilled from WebAssembly when the model %s', (_, model) => {
-    const options = { maxViolations: 3 }
-    const expected = comparableResult(check(model, options))
-    const spilling = withSettings({ wasmFrom: 1, statesPerList: 0, windowStates: 1, roundStates: 3 }, options)
-    expect(comparableResult(checkWithResumes(model, spilling, [1, 8], true))).toEqual(expected)
-  })
+  it.each(Object.entries(pinnedModels))(
+    'returns the same result with states spilled from WebAssembly when the model %s',
+    { tags: 'slow' },
+    (_, model) => {
+      const options = { maxViolations: 3 }
+      const expected = comparableResult(check(model, options))
+      const spilling = withSettings({ wasmFrom: 1, statesPerList: 0, windowStates: 1, roundStates: 3 }, options)
+      expect(comparableResult(checkWithResumes(model, spilling, [1, 8], true))).toEqual(expected)
+    },
+  )
 
   it.each(Object.entries(pinnedModels))('returns the same result with states spilled from JavaScript when the model %s', (_, model) => {
     const options = { maxViolations: 3 }

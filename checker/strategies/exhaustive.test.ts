@@ -68,7 +68,7 @@ describe('breadth-first search', () => {
 })
 
 describe('depth-first search', () => {
-  it('finds the same nodes as BFS, with traces that replay', () => {
+  it('finds the same nodes as BFS, with traces that replay', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(edges, bad, (all, wrong) => {
         const model = graph(all, wrong)
@@ -132,7 +132,7 @@ describe('depth-first search', () => {
     expect(check(graph(tree, [2000]), { strategy: 'dfs' }).distinct).toBeLessThan(200)
   })
 
-  it('follows a path of 20,000 states without overflowing the call stack', () => {
+  it('follows a path of 20,000 states without overflowing the call stack', { tags: 'slow' }, () => {
     const model = defineModel({
       name: 'line',
       about: '',

@@ -126,12 +126,12 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
     return harness
   }
 
-  it('numbers new states consecutively and returns them by ID', () => {
+  it('numbers new states consecutively and returns them by ID', { tags: 'slow' }, () => {
     const harness = filled()
     expect(ids.map((id) => harness.get(id))).toEqual(states)
   })
 
-  it('recognizes visited states without growing', () => {
+  it('recognizes visited states without growing', { tags: 'slow' }, () => {
     const harness = filled()
     const results = states.flatMap((state) => [harness.find(state), harness.put(state)])
     expect(results.filter((result) => result < 0 || result >= states.length)).toEqual([])
@@ -144,13 +144,13 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
     expect(harness.set.size).toBe(states.length)
   })
 
-  it('returns the ID of a visited state if it is indexed', () => {
+  it('returns the ID of a visited state if it is indexed', { tags: 'slow' }, () => {
     const harness = filled()
     const wrong = states.filter((state, id) => harness.find(state) !== id || harness.put(state) !== id)
     expect(wrong.length === 0).toBe(harness.set.isIndexed)
   })
 
-  it('evicts states to the store if and only if it is external', () => {
+  it('evicts states to the store if and only if it is external', { tags: 'slow' }, () => {
     const harness = filled()
     expect(harness.size > 0).toBe(harness.set.isExternal)
   })
@@ -166,7 +166,7 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
   it.each([
     ['as many', 2 ** 6],
     ['more', 2 ** 15],
-  ])('keeps all states and IDs when it is widened to %s words', (_words, valueCount) => {
+  ])('keeps all states and IDs when it is widened to %s words', { tags: 'slow' }, (_words, valueCount) => {
     const harness = filled()
     harness.valueCount = valueCount
     harness.set = harness.set.widen()

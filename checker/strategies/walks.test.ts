@@ -49,13 +49,13 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
   const run = (options: CheckOptions = {}): CheckResult =>
     check(wandering, { strategy, walks: 30, maxDepth: 40, maxViolations: 1e6, ...options })
 
-  it('is deterministic for a seed, which defaults to 1', () => {
+  it('is deterministic for a seed, which defaults to 1', { tags: 'slow' }, () => {
     expect(timeless(run({ seed: 7 }))).toEqual(timeless(run({ seed: 7 })))
     expect(timeless(run())).toEqual(timeless(run({ seed: 1 })))
     expect(run({ seed: 7 }).seed).toBe(7)
   })
 
-  it('returns the same result with and without memoization', () => {
+  it('returns the same result with and without memoization', { tags: 'slow' }, () => {
     const { distinct, generated, violations } = run({ seed: 3 })
     expect(run({ seed: 3, memoize: false, checkPurity: false })).toMatchObject({ distinct, generated, violations })
   })
@@ -63,17 +63,17 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
   const paths = (seeds: readonly number[]): Set<string> =>
     new Set(seeds.map((seed) => JSON.stringify(run({ seed }).violations.map(({ trace }) => trace.steps))))
 
-  it('takes different walks for different seeds, including negative ones', () => {
+  it('takes different walks for different seeds, including negative ones', { tags: 'slow' }, () => {
     const seeds = [0, 1, 2, 3, -1, -2, 2 ** 31 - 1, -(2 ** 31)]
     expect(paths(seeds).size).toBe(seeds.length)
   })
 
-  it('takes different walks for seeds that differ only above 32 bits', () => {
+  it('takes different walks for seeds that differ only above 32 bits', { tags: 'slow' }, () => {
     const seeds = [0, 1, 2 ** 32, 2 ** 32 + 1, 2 ** 40, Number.MAX_SAFE_INTEGER]
     expect(paths(seeds).size).toBe(seeds.length)
   })
 
-  it('returns traces that replay and match their reported depth', () => {
+  it('returns traces that replay and match their reported depth', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 4; seed++) {
       const { violations, properties } = run({ seed })
       for (const { trace, depth, message } of [...violations, ...Object.values(properties)]) {
@@ -224,13 +224,13 @@ describe('the guarantee of pct', () => {
     ['depth 2', 2, programs(2, 4, ([a, b]) => a === 4 && b === 2), 8],
     // The first process starts, the second finishes, and the third takes a step before the first ends.
     ['depth 3', 3, programs(3, 2, ([a, b, c]) => a === 1 && b === 2 && c === 1), 6],
-  ])('holds for a bug of %s', (_, bugDepth, model, maxDepth) => {
+  ])('holds for a bug of %s', { tags: 'slow' }, (_, bugDepth, model, maxDepth) => {
     const { rate, promised } = hitRate(model, { bugDepth, maxDepth }, 300)
     expect(promised).toBeGreaterThan(0)
     expect(rate).toBeGreaterThanOrEqual(promised - threeDeviations(promised, 200))
   })
 
-  it('holds when messages race', () => {
+  it('holds when messages race', { tags: 'slow' }, () => {
     // Depth 2: the late message must overtake the two before.
     const race = defineModel({
       name: 'race',
@@ -257,7 +257,7 @@ describe('the guarantee of pct', () => {
     expect(rate).toBeGreaterThanOrEqual(promised - threeDeviations(promised, 200))
   })
 
-  it('holds when one process chooses among many actions', () => {
+  it('holds when one process chooses among many actions', { tags: 'slow' }, () => {
     const choosing = defineModel({
       name: 'choosing',
       about: '',

@@ -9,7 +9,7 @@ import { FileQueue } from './file-queue.ts'
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-queue-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-it('behaves like an array, and leaves no file behind', () => {
+it('behaves like an array, and leaves no file behind', { tags: 'slow' }, () => {
   const queue = new FileQueue(folder, { write: (action) => action(), damaged: () => new Error('damaged') })
   const random = seeded(1)
   const lengths = fc.oneof(fc.nat(100_000), fc.constantFrom(2 ** 15, 2 ** 16))

@@ -3,7 +3,7 @@ import { stores } from '../../models/stores/stores.ts'
 import type { TableDocument } from '../../reports/html/document.ts'
 import { runCli } from '../testing/io.ts'
 
-it('prints the guarantees of systems side by side, with commands that reproduce the violations', async () => {
+it('prints the guarantees of systems side by side, with commands that reproduce the violations', { tags: 'slow' }, async () => {
   const { status, stdout } = await runCli(['compare', 'redis', 'postgresql'])
   expect(status).toBe(0)
   expect(stdout).toMatch(/^ +Redis \(CP\) +PostgreSQL with a standby\nnode crash +may lose recent writes +no writes lost\n/)
@@ -15,7 +15,7 @@ it('prints the guarantees of systems side by side, with commands that reproduce 
   expect(shown.stdout).toContain('no acknowledged write is lost')
 })
 
-it('labels every cell, shows the scope of each column, and fits the table in 80 columns', async () => {
+it('labels every cell, shows the scope of each column, and fits the table in 80 columns', { tags: 'slow' }, async () => {
   const { stdout } = await runCli(['compare', 'redis', 'cassandra', 'dynamo', 'hbase', 'memcached', 'mysql'])
   const [grid = ''] = stdout.split('\nnode crash: ')
   expect(grid).not.toMatch(/\b(kept|last|fresh|whole|halves|grouped|yes)\b| [CA-]( |$)/m)
@@ -25,7 +25,7 @@ it('labels every cell, shows the scope of each column, and fits the table in 80 
   expect(text).toContain(`is partitioned (${stores.tables['systems']?.columns['A']?.scope})`)
 })
 
-it('does not call quorum reads linearizable, and keeps the values of the model in JSON', async () => {
+it('does not call quorum reads linearizable, and keeps the values of the model in JSON', { tags: 'slow' }, async () => {
   expect((await runCli(['compare', 'dynamo'])).stdout).toMatch(/^reads, no faults +not linearizable \(regular\)$/m)
   const { systems } = JSON.parse((await runCli(['compare', 'dynamo', '--json'])).stdout)
   expect(systems[0].promises).toContainEqual(expect.objectContaining({ promise: 'pairs', word: 'halves' }))

@@ -74,7 +74,7 @@ describe('counterpoint explore', () => {
     server.close()
   })
 
-  it("saves traces of a user's model so that show and replay find the model from any directory", async () => {
+  it("saves traces of a user's model so that show and replay find the model from any directory", { tags: 'slow' }, async () => {
     const [models, traces] = [join(folder, 'models'), join(folder, 'work', 'traces')]
     mkdirSync(models)
     mkdirSync(traces, { recursive: true })

@@ -16,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const untimed = (text: string): string => text.replaceAll(/\d+\.\d+ s\b/g, '? s').replaceAll(folder, 'FOLDER')
 
 describe('counterpoint fuzz', () => {
-  it('exits with 0 and reports action coverage when no walk diverges', async () => {
+  it('exits with 0 and reports action coverage when no walk diverges', { tags: 'slow' }, async () => {
     const { status, stdout, stderr } = await runCli(['fuzz', lease, '--on', './right.ts', '--seed', '5'], { cwd })
     expect([status, stderr]).toEqual([0, ''])
     expect(untimed(stdout)).toMatchInlineSnapshot(`
@@ -33,7 +33,7 @@ describe('counterpoint fuzz', () => {
     `)
   })
 
-  it('redacts the password of --target', async () => {
+  it('redacts the password of --target', { tags: 'slow' }, async () => {
     const on = join(folder, 'remote.mjs')
     const index = JSON.stringify(resolve(import.meta.dirname, '../../api/traces.ts'))
     const text = `import { targetNamed } from ${index}
@@ -174,7 +174,7 @@ describe('counterpoint fuzz --on libraries', () => {
     ['elections of liferaft', ['raft', '--on', 'liferaft', '--set', 'maxLog=0', '--set', 'crashes=0'], 0, []],
     ['liferaft, which forgets its vote', ['raft', '--on', 'liferaft', '--set', 'maxLog=0'], 1, ['timeout', 'restart']],
     ['elections of coaty in one term', ['raft', '--on', 'coaty-raft', '--set', 'maxLog=0', '--set', 'maxTerm=1'], 0, []],
-  ])('%s', async ([, args, status, smallest], { skip }) => {
+  ])('%s', { tags: 'slow' }, async ([, args, status, smallest], { skip }) => {
     const missing = targetNamed(args[2] as string).missing()
     if (missing !== null) skip(missing)
     const ran = await runCli(['fuzz', ...args, '--runs', '15', '--json'])

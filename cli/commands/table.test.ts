@@ -14,7 +14,7 @@ const runCheck = (...argv: string[]) => runCli(['check', ...argv], { cwd: folder
 const untimed = (text: string): string => text.replaceAll(/\d+\.\d+ s\b/g, '? s')
 
 describe('counterpoint check --table', () => {
-  it('prints the table with a legend of its columns', async () => {
+  it('prints the table with a legend of its columns', { tags: 'slow' }, async () => {
     const { status, stdout, stderr } = await runCheck('./counter.ts', '--table')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(untimed(stdout)).toMatchInlineSnapshot(`

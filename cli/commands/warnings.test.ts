@@ -105,7 +105,7 @@ describe('options without effect', () => {
     expect(await runBoth(...validate, '--hidden', 'Next')).toMatchObject({ status: 0, warnings: [] })
   })
 
-  it.each(['check rpc --table --workers 1', 'compare memcached'])('%s has an empty list of warnings', async (command) => {
+  it.each(['check rpc --table --workers 1', 'compare memcached'])('%s has an empty list of warnings', { tags: 'slow' }, async (command) => {
     expect(await runBoth(...split(command))).toMatchObject({ status: 0, warnings: [] })
   })
 })

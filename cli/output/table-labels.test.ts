@@ -21,7 +21,7 @@ it('does not relabel another table with the same column names', () => {
   expect([columnHeading('stores', other, 'reads'), cellLabel(other, 'reads', 'fresh')]).toEqual(['reads', 'fresh'])
 })
 
-it('prints the labels unwrapped, and defines only those that occur', () => {
+it('prints the labels unwrapped, and defines only those that occur', { tags: 'slow' }, () => {
   const row = 'Redis (CP)'
   const redis = { ...systems, rows: { [row]: systems.rows[row] ?? {} }, expect: { [row]: systems.expect[row] ?? [] } }
   const text = tableText(judgeTable({ ...stores, tables: { redis } }, 'redis'), redis, 'stores', { width: 80, colour: false })

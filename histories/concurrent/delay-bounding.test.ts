@@ -24,7 +24,7 @@ function listInterleavings(lengths: readonly number[], word = ''): string[] {
 }
 
 describe('byDelays', () => {
-  it('tries every interleaving once, in order of increasing delays', async () => {
+  it('tries every interleaving once, in order of increasing delays', { tags: 'slow' }, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat(3), { minLength: 1, maxLength: 3 }), async (lengths) => {
         const words: string[] = []

@@ -28,7 +28,7 @@ function createLock(checksOwner: boolean) {
 const commands = { acquire: nothing, release: nothing }
 const locks = (checksOwner: boolean) => linearizable(mutex, { commands, system: createLock(checksOwner), errors: () => 'fail' })
 
-it('schedule.client() identifies the calling client', async () => {
+it('schedule.client() identifies the calling client', { tags: 'slow' }, async () => {
   const right = locks(true)
   await fc.assert(right, { numRuns: 20 })
   const { counterexample } = await fc.check(locks(false), { seed: 1 })
@@ -147,7 +147,7 @@ describe('a lost update is found', () => {
 })
 
 describe('a property that checks too little fails', () => {
-  it('if every call throws', async () => {
+  it('if every call throws', { tags: 'slow' }, async () => {
     const increment = (): never => {
       throw new TypeError('typo')
     }

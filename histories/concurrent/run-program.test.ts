@@ -191,7 +191,7 @@ describe('runProgram', () => {
     expect(steps.length).toBeLessThan(20)
   })
 
-  it('throws if a client never stops taking steps', async () => {
+  it('throws if a client never stops taking steps', { tags: 'slow' }, async () => {
     const busy = runProgram(new ConcurrentProgram([[call('read')]]), inOrder(), (schedule) => {
       const wire = schedule({ ping: () => null })
       return {

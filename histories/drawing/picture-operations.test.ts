@@ -105,7 +105,7 @@ describe('the picture of operations', () => {
     expect(showOperations([], plain)).toBe('')
   })
 
-  it('stays within the width, marks the failing operation, and escapes control characters', () => {
+  it('stays within the width, marks the failing operation, and escapes control characters', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(arbitraryOperations, fc.integer({ min: 40, max: 120 }), fc.nat(), fc.nat(), (operations, width, marked, matters) => {
         const mark = new Set([marked % 30])

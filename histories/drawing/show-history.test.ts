@@ -170,7 +170,7 @@ describe('showJudgement', () => {
     expect(text).not.toMatch(/write 104 /)
   })
 
-  it('stays within the width, and escapes control characters', () => {
+  it('stays within the width, and escapes control characters', { tags: 'slow' }, () => {
     const text = fc.string({ unit: 'binary', maxLength: 80 })
     const decisions = fc.tuple(arbitraryOperations, text, fc.array(text, { maxLength: 4 })).map(([some, sentence, states]): Decision[] => [
       { ...violated, core: some, failing: some[3] ?? null, longest: some, sentence, states },

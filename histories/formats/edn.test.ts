@@ -69,7 +69,7 @@ describe('the EDN reader', () => {
     expect(keyOf(readChunks([...bytes].map((byte) => Uint8Array.of(byte))))).toBe(keyOf(read(text)))
   })
 
-  it('round-trips every value', () => {
+  it('round-trips every value', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(values, (value) => {
         expect(keyOf(read(showEdn(value)))).toBe(keyOf(value))

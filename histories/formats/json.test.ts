@@ -17,7 +17,7 @@ describe('the JSON reader', () => {
     })
   })
 
-  it('accepts and rejects the same texts as JSON.parse', () => {
+  it('accepts and rejects the same texts as JSON.parse', { tags: 'slow' }, () => {
     const fail = (): never => {
       throw new Error('refused')
     }

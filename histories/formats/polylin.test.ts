@@ -25,7 +25,7 @@ describe('the PolyLin reader', () => {
     ])
   })
 
-  it('preserves the real-time order of intervals, with one open operation per lane', () => {
+  it('preserves the real-time order of intervals, with one open operation per lane', { tags: 'slow' }, () => {
     const interval = fc.tuple(fc.nat({ max: 12 }), fc.nat({ max: 6 })).map(([start, length]) => ({ start, end: start + length }))
     fc.assert(
       fc.property(

@@ -242,7 +242,7 @@ describe('client events', () => {
     ])
   })
 
-  it('are still validated after idle processes have been evicted', () => {
+  it('are still validated after idle processes have been evicted', { tags: 'slow' }, () => {
     const operation = (i: number): string =>
       `{:process ${i} :type :invoke :f :write :value 1}\n{:process ${i} :type :${i === 5 ? 'info' : 'ok'} :f :write}\n`
     const text = `${Array.from({ length: 70_000 }, (_, i) => operation(i)).join('')}{:process 5 :type :invoke :f :read}`

@@ -20,7 +20,7 @@ describe('fileChunks', () => {
     expect(Buffer.concat(chunks).equals(bytes)).toBe(true)
   })
 
-  it('decompresses gzip regardless of the file name', () => {
+  it('decompresses gzip regardless of the file name', { tags: 'slow' }, () => {
     const noise = Buffer.from(Array.from({ length: 2_000_000 }, (_, i) => (Math.sin(i) * 1e6) & 255))
     const packed = gzipSync(noise)
     expect(packed.length).toBeGreaterThan(1 << 20)

@@ -30,12 +30,12 @@ describe('reading', () => {
     ['a nested EDN field', `${edn}1 :other `, '[', 1],
     ['a line', '# queue\nenq 1 0 5\nenq ', '1 ', 3],
     ['a CSV row', 'client,op,value,start,end\n0,write,1,0,1\n0,write,', 'a', 3],
-  ])('stops at the time and memory limits inside %s', (_, start, repeated, line) => {
+  ])('stops at the time and memory limits inside %s', { tags: 'slow' }, (_, start, repeated, line) => {
     expect(() => readEndless(start, repeated, { megabytes: 10 })).toThrow(`h:${line}:1: reading was stopped by the memory limit`)
     expect(() => readEndless(start, repeated, { seconds: 0 })).toThrow(`h:${line}:1: reading was stopped by the time limit`)
   })
 
-  it('rejects a value beyond a fixed limit with its location', () => {
+  it('rejects a value beyond a fixed limit with its location', { tags: 'slow' }, () => {
     expect(() => readEndless(`${json}"`, 'a')).toThrow('h:1:1: the line or value that starts here has more than 64 MiB')
     expect(() => readEndless(`${json}[`, '1,')).toThrow('h:1:1: the line or value that starts here has more than 10,000,000 elements')
     expect(() => readEndless(edn, '^')).toThrow('nested more than 512 levels deep')
@@ -43,11 +43,11 @@ describe('reading', () => {
       expect(() => readHistory([Buffer.from(`${start}${'1'.repeat(10_001)}}`)], { file: 'h' })).toThrow('more than 10,000 characters')
   })
 
-  it('reports an unknown format for endless brackets or comments', () => {
+  it('reports an unknown format for endless brackets or comments', { tags: 'slow' }, () => {
     for (const repeated of ['[', ';\n']) expect(() => readEndless('', repeated)).toThrow('unknown format')
   })
 
-  it.each([json, edn])('accepts a million elements within 100 MiB after %s', (start) => {
+  it.each([json, edn])('accepts a million elements within 100 MiB after %s', { tags: 'slow' }, (start) => {
     const text = `${start}[${Array.from({ length: 1e6 }, (_, i) => i).join(',')}]}`
     expect(readHistory([Buffer.from(text)], { file: 'h', limits: { megabytes: 100 } }).history[0]?.value).toHaveLength(1e6)
   })
@@ -55,12 +55,12 @@ describe('reading', () => {
   it.each([
     [`${json}"${'a'.repeat(50_000)}"}`, ','],
     [`${edn}"${'a'.repeat(50_000)}"}`, ' '],
-  ])('does not count the collection of all events as one value (%#)', (event, separator) => {
+  ])('does not count the collection of all events as one value (%#)', { tags: 'slow' }, (event, separator) => {
     const text = `[${Array.from({ length: 120 }, (_, i) => event.replace('0', String(i))).join(separator)}]`
     expect(readHistory([Buffer.from(text)], { file: 'h', limits: { megabytes: 1 } }).history).toHaveLength(120)
   })
 
-  it('decompresses a large gzip file in small chunks, and detects its truncation', () => {
+  it('decompresses a large gzip file in small chunks, and detects its truncation', { tags: 'slow' }, () => {
     const path = join(folder, 'large.gz')
     const bytes = Buffer.alloc(20 * 2 ** 20, 'abcdefg')
     const packed = gzipSync(bytes, { level: 1 })

@@ -92,7 +92,7 @@ describe('the transactions of a file', () => {
     expect(Array.from(read(edn('[:r 1 0]'), { initial: 0 }).table.version)).toEqual([initialVersion])
   })
 
-  it('may be gzipped, and report progress', () => {
+  it('may be gzipped, and report progress', { tags: 'slow' }, () => {
     const path = join(folder, 'h.edn')
     const text = edn(...Array.from({ length: 30_000 }, (_, i) => `[:append 1 ${i}]`))
     writeFileSync(path, text)

@@ -200,7 +200,7 @@ describe('histories of random clients', () => {
     ends: fc.constantFrom('ok', 'ok', 'throws', 'refused', 'hangs', 'late'),
   })
 
-  it('are well-formed, and linearizable for a correct register', async () => {
+  it('are well-formed, and linearizable for a correct register', { tags: 'slow' }, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(call, { maxLength: 14 }), fc.boolean(), async (calls, together) => {
         const record = recorder({ errors: (error) => (error instanceof RangeError ? 'fail' : 'info') })

@@ -20,7 +20,7 @@ describe('a streamed check that stalls', () => {
   it.each([
     ['holds', false],
     ['violated', true],
-  ])('reaches the verdict %s in memory if the history fits', (verdict, endsStale) => {
+  ])('reaches the verdict %s in memory if the history fits', { tags: 'slow' }, (verdict, endsStale) => {
     const { judgements, warnings } = verifyFile(writeHistory(endsStale), { stream: true, limits: { seconds: 30 } })
     expect(judgements).toMatchObject([{ verdict }])
     expect(warnings).toContainEqual(expect.stringContaining('checked in memory'))

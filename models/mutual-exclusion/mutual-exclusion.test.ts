@@ -45,7 +45,7 @@ describe.each(['random', 'pct'] as const)('walks (%s)', (strategy) => {
   it.each([
     [peterson, 'process0GetsIn'],
     [tokenRing, 'node0GetsIn'],
-  ])('are inconclusive about starvation and mutual exclusion in a correct model', (model, property) => {
+  ])('are inconclusive about starvation and mutual exclusion in a correct model', { tags: 'slow' }, (model, property) => {
     const { properties } = check(model, walks)
     expect([properties[property]?.verdict, properties['mutualExclusion']?.verdict]).toEqual(['inconclusive', 'inconclusive'])
   })

@@ -102,7 +102,7 @@ describe('clocks', () => {
     properties: (on) => ({ isSafe: on.always('nobody relies on what is over', (s) => s.left[1] === 0 || s.left[0] > 0) }),
   })
 
-  it('make a lease of safeLeaseTicks safe, and one tick more unsafe', () => {
+  it('make a lease of safeLeaseTicks safe, and one tick more unsafe', { tags: 'slow' }, () => {
     for (const driftEvery of [0, 1, 2, 3, 4, 5]) {
       for (const granted of [2, 3, 4, 5, 6, 7, 8]) {
         const relied = safeLeaseTicks(granted, driftEvery)

@@ -21,6 +21,6 @@ it.each([
   [transactions, 'berenson', 'REPEATABLE READ', 'A5A read skew', '"workload":"read-skew-of-rows"'],
   [transactions, 'costs', 'cursor stability', 'writer waits for reader', '"workload":"fuzzy-read-by-cursor"'],
   [dynamo, 'versions', 'last writer wins, clocks that agree', 'writes one after the other are kept', '"writers":2'],
-])('finds a workload that breaks an unqualified cell (%#)', (model, table, row, column, workload) => {
+])('finds a workload that breaks an unqualified cell (%#)', { tags: 'slow' }, (model, table, row, column, workload) => {
   expect(auditTable(overclaim(model, table, row, column), table, true).broken).toContainEqual(expect.stringContaining(workload))
 })

@@ -28,7 +28,7 @@ const levels: readonly IsolationLevel[] = [
 ]
 
 describe('the transactions monitor', () => {
-  it.each(levels)('agrees with the isolation checker on %s after every transaction', (level) => {
+  it.each(levels)('agrees with the isolation checker on %s after every transaction', { tags: 'slow' }, (level) => {
     const monitor = transactions(level)
     const verdicts = { holds: 0, violated: 0 }
     fc.assert(

@@ -26,7 +26,7 @@ function apart(transactions: readonly Transaction[]): Transaction[] {
 }
 
 describe('transactions whose start and end positions are equal', () => {
-  it.each(['list', 'register'] as const)('are treated as concurrent at every level, for %s keys', (kind) => {
+  it.each(['list', 'register'] as const)('are treated as concurrent at every level, for %s keys', { tags: 'slow' }, (kind) => {
     const seen = { holds: 0, violated: 0, unknown: 0, inapplicable: 0 }
     fc.assert(
       fc.property(

@@ -33,11 +33,11 @@ function verdictsOf(transactions: readonly Transaction[]): string[] {
 }
 
 describe('keys that are deleted several times', () => {
-  it('satisfy the levels in a long history of a serial store', () => {
+  it('satisfy the levels in a long history of a serial store', { tags: 'slow' }, () => {
     expect(verdictsOf(simulateDeletions(500))).toEqual(['holds', 'holds', 'holds'])
   })
 
-  it('violate the levels if a read fits neither the initial state nor any deletion', () => {
+  it('violate the levels if a read fits neither the initial state nor any deletion', { tags: 'slow' }, () => {
     const planted = parseTransactions(
       [
         'p1 9000-9001: w x 1',

@@ -6,7 +6,7 @@ import { unambiguousHistory } from './register-history.ts'
 import { type SaturationRules, saturate } from './saturation.ts'
 
 describe('saturation', () => {
-  it.each([1, 2, 3])('reaches the same verdict with a block width of %i', (blockWidth) => {
+  it.each([1, 2, 3])('reaches the same verdict with a block width of %i', { tags: 'slow' }, (blockWidth) => {
     const seen = new Set<boolean>()
     const shape = { operations: 14, processes: 4, keys: 2, lag: 1 }
     fc.assert(

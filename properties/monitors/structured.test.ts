@@ -62,7 +62,7 @@ function countVerdicts(object: Clients, shape: HistoryShape, runs: number): Reco
 }
 
 describe.each(Object.entries(workloads))('the monitors for %s', (_, object) => {
-  it('agree with brute force on short histories with timeouts and changed results', () => {
+  it('agree with brute force on short histories with timeouts and changed results', { tags: 'slow' }, () => {
     const runs = effort(600)
     const counts = countVerdicts(object, { processes: 3, ticks: 28, changes: 2, crashes: 7 }, runs)
     expect(counts.holds).toBeGreaterThan(0.3 * runs)

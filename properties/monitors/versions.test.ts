@@ -39,7 +39,7 @@ function simulate(
 }
 
 describe('the monitor for versioned puts', () => {
-  it('agrees with brute force on small histories with timeouts and forged results', () => {
+  it('agrees with brute force on small histories with timeouts and forged results', { tags: 'slow' }, () => {
     const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
     const counts = { holds: 0, violated: 0, inapplicable: 0 }
     for (let run = 0; run < 3000 * Number(process.env['EFFORT'] ?? 1); run++) {

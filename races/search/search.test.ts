@@ -35,7 +35,7 @@ function generatePrograms(count: number, areCallsSeparate: boolean, isSequential
 }
 
 describe.each([false, true])('the search of random programs (areCallsSeparate: %s)', (areCallsSeparate) => {
-  it('finds the same outcomes with and without reduction, and repeats them from their replay strings', async () => {
+  it('finds the same outcomes with and without reduction, and repeats them from their replay strings', { tags: 'slow' }, async () => {
     let [complete, saved] = [0, 0]
     for (const program of generatePrograms(40, areCallsSeparate, false)) {
       const context = JSON.stringify(program)
@@ -60,7 +60,7 @@ describe.each([false, true])('the search of random programs (areCallsSeparate: %
     expect(saved).toBeGreaterThan(0)
   })
 
-  it.each([false, true])('finds the outcomes of a brute-force interleaver (isReduced: %s)', async (isReduced) => {
+  it.each([false, true])('finds the outcomes of a brute-force interleaver (isReduced: %s)', { tags: 'slow' }, async (isReduced) => {
     let complete = 0
     for (const program of generatePrograms(isReduced ? 40 : 16, areCallsSeparate, true)) {
       const expected = [...listReferenceOutcomes(program)].sort()

@@ -158,7 +158,7 @@ describe('the explorer server', () => {
     expect(error).not.toContain('\n')
   })
 
-  it('returns an error for an invalid or non-terminating predicate and keeps serving', async () => {
+  it('returns an error for an invalid or non-terminating predicate and keeps serving', { tags: 'slow' }, async () => {
     expect(await callApi(explorer, 'find', { path: [0], predicate: 's.' })).toEqual({
       error: expect.stringMatching(/^the predicate s\.: syntax error/),
     })

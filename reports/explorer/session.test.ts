@@ -155,7 +155,7 @@ describe('the path and choices routes', () => {
 })
 
 describe('the nearest-state search', () => {
-  it('finds a matching state at minimal distance if and only if one is reachable', async () => {
+  it('finds a matching state at minimal distance if and only if one is reachable', { tags: 'slow' }, async () => {
     const sum = fc.integer({ min: 0, max: 7 })
     const slot = fc.nat(3)
     await fc.assert(
@@ -183,7 +183,7 @@ describe('the nearest-state search', () => {
     )
   })
 
-  it('returns unseen states in breadth-first order until none is left', async () => {
+  it('returns unseen states in breadth-first order until none is left', { tags: 'slow' }, async () => {
     const session = sessionOf(twoPhaseCommit, { constants: { resourceManagers: 3 } })
     const sim = session.walker.simulation
     const all = distances(sim, session.walker.initial[0] as State)
@@ -403,7 +403,7 @@ describe('a path that ends in a loop', () => {
     )
   })
 
-  it('is detected at the latest earlier visit on random walks and replays as a lasso', async () => {
+  it('is detected at the latest earlier visit on random walks and replays as a lasso', { tags: 'slow' }, async () => {
     let found = 0
     await fc.assert(
       fc.asyncProperty(randomModel, fc.integer(), fc.integer({ min: 1, max: 12 }), async (model, seed, steps) => {

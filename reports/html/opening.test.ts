@@ -30,7 +30,7 @@ function growing(why: string | false): Model {
 }
 
 describe('the summary of a report', () => {
-  it("contains the outcome, the violated property and the bug's description", () => {
+  it("contains the outcome, the violated property and the bug's description", { tags: 'slow' }, () => {
     expect(openingOf(raft, { bugs: ['vote-not-persisted'] })).toMatchObject({
       what: 'counterexample',
       bugs: ['vote-not-persisted'],
@@ -55,7 +55,7 @@ describe('the summary of a report', () => {
     })
   })
 
-  it('describes the outcome of a check that has no trace', () => {
+  it('describes the outcome of a check that has no trace', { tags: 'slow' }, () => {
     expect(openingOf(twoPhaseCommit, { constants: { resourceManagers: 3 } })).toMatchObject({
       what: 'check',
       headline: 'holds with 3 resource managers, in all 288 states',

@@ -140,7 +140,7 @@ describe('the report of a history', () => {
     expect(notes.join(' ')).toContain('One of 2 keys fails')
   })
 
-  it('keeps the operations around the failure of a large history, with a note', () => {
+  it('keeps the operations around the failure of a large history, with a note', { tags: 'slow' }, () => {
     const many = Array.from({ length: 24_000 }, (_, i) => done(i % 3, 'write', String(i))).flat()
     const report = reportOf(file('many.edn', [...many, ...done(4, 'read', 'nil', '5')]))
     const { operations, failing, order } = objectOf(report)

@@ -12,7 +12,7 @@ function counterexample(model: Parameters<typeof check>[0], bug: string): Replay
 }
 
 describe('traceMermaid', () => {
-  it('declares a participant per node and draws each message at the step that delivers it', () => {
+  it('declares a participant per node and draws each message at the step that delivers it', { tags: 'slow' }, () => {
     const lines = traceMermaid(counterexample(raft, 'commit-on-half'))
       .split('\n')
       .map((line) => line.trim())

@@ -36,7 +36,7 @@ describe('a trace document', () => {
     expect(readTrace(writeTrace(extended), 'x')).toEqual(extended)
   })
 
-  it('round-trips arbitrary JSON values', () => {
+  it('round-trips arbitrary JSON values', { tags: 'slow' }, () => {
     const json = fc.jsonValue({ maxDepth: 2 }).map((value) => JSON.parse(JSON.stringify(value)) as never)
     // A model cannot have a slot named `__proto__`.
     const name = fc.string().filter((text) => text !== '__proto__')

@@ -51,13 +51,13 @@ function expectWalksMinimized(model: Model, options: ProgramOptions & { readonly
 }
 
 describe('a minimized counterexample', () => {
-  it('is 1-minimal in a model with network faults', () => {
+  it('is 1-minimal in a model with network faults', { tags: 'slow' }, () => {
     const faults = { drops: 3, duplicates: 10, partitions: 3 }
     expectWalksMinimized(election, { constants: { ...faults, nodes: 3 }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
     expectWalksMinimized(election, { constants: { ...faults, order: 'fifo' }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
   })
 
-  it('is 1-minimal for properties with parts and for step properties', () => {
+  it('is 1-minimal for properties with parts and for step properties', { tags: 'slow' }, () => {
     expectWalksMinimized(counters, { property: 'goals' }, 25)
     expectWalksMinimized(counters, { property: 'slowly' }, 25)
   })
@@ -97,7 +97,7 @@ describe('a minimized counterexample', () => {
     expect(minimize(counters, pathOf(counters, { property: 'goals', constants: { goal: 0 } }, [['look', 1]])).steps).toHaveLength(0)
   })
 
-  it('has fewer than 20 steps for a walk of over 100', () => {
+  it('has fewer than 20 steps for a walk of over 100', { tags: 'slow' }, () => {
     const walks = [1, 2, 3, 4, 5, 6, 7, 8].map((seed) =>
       walkTo(
         election,

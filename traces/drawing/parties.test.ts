@@ -349,7 +349,7 @@ describe('lanes of the built-in models', () => {
     return buildTimeline(executionOf({ program: instance, states, transitions }))
   }
 
-  it('are named after the roles of each model', () => {
+  it('are named after the roles of each model', { tags: 'slow' }, () => {
     expect(Object.fromEntries(models.map((model) => [nameOf(model), lanesOf(walked(model, 7))]))).toMatchInlineSnapshot(`
       {
         "abd-register": "0, 1, 2",

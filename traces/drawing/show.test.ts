@@ -346,7 +346,7 @@ describe('showTrace on arbitrary traces', () => {
     return pathOf(election, faulty, walk(election, faulty, seed, 15).steps)
   }
 
-  it('never exceeds the requested width', () => {
+  it('never exceeds the requested width', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(walks, fc.integer({ min: 40, max: 140 }), (chosen, width) => {
         for (const line of showTrace(election, trace(chosen), { width }).split('\n'))

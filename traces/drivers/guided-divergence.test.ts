@@ -36,11 +36,15 @@ function locate(switches: readonly string[], options = {}, constants = {}, real 
 }
 
 describe('findGuidedDivergence', () => {
-  it.each([[[]], [['fifo']], [['no-key']]])('names the restart that a correct driver with the switches %j survives', async (switches) => {
-    const found = await locate(switches)
-    expect(found?.divergence).toEqual({ step: restartStep, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
-    expect(found?.path.steps.at(-1)).toMatchObject({ action: 'restart', args: [1] })
-  })
+  it.each([[[]], [['fifo']], [['no-key']]])(
+    'names the restart that a correct driver with the switches %j survives',
+    { tags: 'slow' },
+    async (switches) => {
+      const found = await locate(switches)
+      expect(found?.divergence).toEqual({ step: restartStep, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
+      expect(found?.path.steps.at(-1)).toMatchObject({ action: 'restart', args: [1] })
+    },
+  )
 
   it('finds nothing if the driver matches every step', async () => {
     expect(await locate(['forgets-vote'])).toBeNull()
@@ -67,12 +71,12 @@ describe('a guide with a fallback', () => {
       return (await replayInSession(session, trace, options, check)).result
     })
 
-  it('is followed by its fallback once it is exhausted', async () => {
+  it('is followed by its fallback once it is exhausted', { tags: 'slow' }, async () => {
     const { verdict, constants } = await replayWithFallback()
     expect([verdict, constants['restarts']]).toEqual(['reproduced', 1])
   })
 
-  it("applies the user's constants to both, and counts the states of both against the limit", async () => {
+  it("applies the user's constants to both, and counts the states of both against the limit", { tags: 'slow' }, async () => {
     const constants = { restarts: 0 }
     const { states, ...exhausted } = await replayWithFallback({ constants })
     expect(exhausted).toMatchObject({ verdict: 'not-reproduced', limit: null })

@@ -71,7 +71,7 @@ describe('a nondeterministic model', () => {
   it.each([
     ['the oldest element', () => 0],
     ['the newest element', (inside: readonly number[]) => inside.length - 1],
-  ])('accepts an implementation that takes %s, by following its branch', async (_, pick) => {
+  ])('accepts an implementation that takes %s, by following its branch', { tags: 'slow' }, async (_, pick) => {
     const result = await fuzz(pool, implementation(pooling((one) => one.take(pick))), { runs: 50 })
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 50, conforming: 50 } })
     expect(result.branches).toBeGreaterThan(10)

@@ -148,7 +148,7 @@ describe('a log that the model explains', () => {
     expect(verdicts).toEqual(['impossible', 'explained'])
   })
 
-  it('may have 10,000 events, with or without hidden steps', () => {
+  it('may have 10,000 events, with or without hidden steps', { tags: 'slow' }, () => {
     const { steps } = walk(tokenRing, { property: 'mutualExclusion' }, 1, 10_000)
     const events = steps.map(([action, ...args]): LogEvent => ({ action, args }))
     expect(validate(tokenRing, events)).toMatchObject({ verdict: 'explained', explained: 10_000, pairs: 10_001 })
@@ -275,7 +275,7 @@ describe('a search with limits', () => {
     return [found.verdict, found.limit]
   }
 
-  it('is inconclusive when any limit is reached', () => {
+  it('is inconclusive when any limit is reached', { tags: 'slow' }, () => {
     expect(inconclusive({ maxStates: 500 })).toEqual(['inconclusive', 'states'])
     expect(inconclusive({ maxHidden: 100 })).toEqual(['inconclusive', 'hidden'])
     expect(inconclusive({ timeMs: 100 })).toEqual(['inconclusive', 'time'])

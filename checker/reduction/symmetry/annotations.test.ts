@@ -73,7 +73,7 @@ describe('the orbit count matches brute force', () => {
       oneSlot(cell([[], []]), 'ids', (s, i, j) => (s.x = [[...new Set([...s.x[0], i])].sort(), [j]])),
       (x, to) => x.map((list: number[]) => list.map((id) => to[id]).sort()),
     ],
-  ])('%s', (_, model, permute) => {
+  ])('%s', { tags: 'slow' }, (_, model, permute) => {
     const orbits = countOrbits(model, ({ x }, to) => JSON.stringify(permute(x, to)))
     expect(orbits).toBeLessThan(check(model).distinct)
     expect(check(model, { symmetry: true })).toMatchObject({ distinct: orbits, verdict: 'holds', warnings: [] })

@@ -46,7 +46,7 @@ describe('verify --html', () => {
     [['stale-read.edn', '--stream']],
     [['write-skew.edn']],
     [['set.edn', '--model', 'set', '--level', 'invariant']],
-  ])('suggests follow-up commands that run: %j', async (argv) => {
+  ])('suggests follow-up commands that run: %j', { tags: 'slow' }, async (argv) => {
     writeFileSync(
       join(folder, 'set.edn'),
       '{:process 0, :type :invoke, :f :read, :value nil}\n{:process 0, :type :ok, :f :read, :value [3]}\n',

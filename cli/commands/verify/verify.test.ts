@@ -210,7 +210,7 @@ describe('several levels', () => {
 })
 
 describe('several files', () => {
-  it('get one line each and a summary; the exit status ranks violated, then unreadable, then unknown', async () => {
+  it('get one line each and a summary; the exit status ranks violated, then unreadable, then unknown', { tags: 'slow' }, async () => {
     file('broken.edn', '{:process 0, :type')
     const every = await verify(
       'good.edn',

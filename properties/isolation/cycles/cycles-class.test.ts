@@ -61,27 +61,31 @@ describe('cycle classification', () => {
 })
 
 describe('cycle automata', () => {
-  it.each(bases)('%s accepts some rotation of a cycle exactly when it is in the class', (name, policy, allowed, required, first) => {
-    let read = 0
-    fc.assert(
-      fc.property(sequences, (kinds) => {
-        const expected = classOfCycle(cycleOf(kinds))
-        for (const [variant, order, extra] of [
-          ['', 0, []],
-          ['-session', so, [so]],
-          ['-realtime', so | rt, [rt]],
-        ] as const) {
-          const begin = extra.length > 0 && first === ww ? (extra[0] as number) : first
-          const automaton = cycleAutomaton(policy, allowed | order, [...required, ...extra], begin)
-          const isRead = rotations(kinds).some((rotation) => accepts(automaton, rotation))
-          if (isRead) read++
-          expect(isRead).toBe(expected === `${name}${variant}`)
-        }
-      }),
-      { numRuns: effort(3000) },
-    )
-    expect(read).toBeGreaterThan(5)
-  })
+  it.each(bases)(
+    '%s accepts some rotation of a cycle exactly when it is in the class',
+    { tags: 'slow' },
+    (name, policy, allowed, required, first) => {
+      let read = 0
+      fc.assert(
+        fc.property(sequences, (kinds) => {
+          const expected = classOfCycle(cycleOf(kinds))
+          for (const [variant, order, extra] of [
+            ['', 0, []],
+            ['-session', so, [so]],
+            ['-realtime', so | rt, [rt]],
+          ] as const) {
+            const begin = extra.length > 0 && first === ww ? (extra[0] as number) : first
+            const automaton = cycleAutomaton(policy, allowed | order, [...required, ...extra], begin)
+            const isRead = rotations(kinds).some((rotation) => accepts(automaton, rotation))
+            if (isRead) read++
+            expect(isRead).toBe(expected === `${name}${variant}`)
+          }
+        }),
+        { numRuns: effort(3000) },
+      )
+      expect(read).toBeGreaterThan(5)
+    },
+  )
 
   it('keep their state on edges that leave helper nodes', () => {
     for (const [, policy, allowed, required, first] of bases) {

@@ -319,7 +319,7 @@ describe("the explanation of a weak level's violation", () => {
 })
 
 describe('an explanation', () => {
-  it('is complete for every anomaly in generated histories', () => {
+  it('is complete for every anomaly in generated histories', { tags: 'slow' }, () => {
     const names = new Set<AnomalyName>()
     for (const kind of ['list', 'register', 'mixed'] as const) {
       fc.assert(

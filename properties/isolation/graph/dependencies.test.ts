@@ -27,7 +27,7 @@ describe('the known dependencies', () => {
     ['all', ww | wr | so | rt],
   ]
 
-  it.each(relations)('have the same transitive closure as the full relations: %s', (_, kinds) => {
+  it.each(relations)('have the same transitive closure as the full relations: %s', { tags: 'slow' }, (_, kinds) => {
     fc.assert(
       fc.property(facts, (all) => {
         const { count } = all.table

@@ -15,6 +15,7 @@ import { decideStrong } from './strong-levels.ts'
 describe('the heuristic initial order', () => {
   it.each(['serializable', 'snapshot-isolation', 'prefix', 'parallel-snapshot-isolation', 'update-serializable'] as const)(
     'is a topological order of the known graph: %s',
+    { tags: 'slow' },
     (base) => {
       fc.assert(
         fc.property(
@@ -41,7 +42,7 @@ describe('the heuristic initial order', () => {
     ['serializable', 'stale'],
     ['snapshot-isolation', 'snapshot'],
   ]
-  it.each(stores)('satisfies %s without conflicts for a %s store', (base, isolation) => {
+  it.each(stores)('satisfies %s without conflicts for a %s store', { tags: 'slow' }, (base, isolation) => {
     const { facts } = infer(tableOf([...generateTransactions({ kind: 'register', count: 5000, ...(isolation && { isolation }) })]))
     const decision = decideStrong(facts, base, 'none', new Budget())
     expect(decision).toMatchObject({ verdict: 'holds', algorithm: 'likely order of writes' })

@@ -70,7 +70,7 @@ it('solves satisfiable instances, and returns an unsatisfiable core for the othe
   expect(Math.min(...Object.values(seen))).toBeGreaterThan(5)
 })
 
-it('solves an instance that requires deleting learned clauses', () => {
+it('solves an instance that requires deleting learned clauses', { tags: 'slow' }, () => {
   const sets = setsOf(170, 8)
   const theory = new StubTheory(sets, 170)
   const solver = new OrderSolver(theory as unknown as OrderTheory, new Budget())

@@ -34,7 +34,7 @@ describe('causal saturation', () => {
   it.each([
     ['session order', wr | so],
     ['real-time order', wr | so | rt],
-  ])('forces the same orders under any memory limit: %s', (_, kinds) => {
+  ])('forces the same orders under any memory limit: %s', { tags: 'slow' }, (_, kinds) => {
     let orders = 0
     let missed = 0
     fc.assert(

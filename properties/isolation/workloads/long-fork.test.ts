@@ -283,7 +283,7 @@ describe('the long-fork checker', () => {
     expect(() => judgeLongFork(events(...lines))).toThrow(message)
   })
 
-  it('handles 100,000 reads', () => {
+  it('handles 100,000 reads', { tags: 'slow' }, () => {
     const lines: Line[] = []
     for (let i = 0; i < 100_000; i++) lines.push(...read(0, 1, i % 2 === 0 ? 1 : null, null))
     const agreeing = eventsOf(lines)

@@ -28,7 +28,7 @@ const draft: fc.Arbitrary<Draft> = fc.oneof(
 const errors = ['lost-element', 'unexpected-element', 'G1a', 'duplicate-elements']
 
 describe('the set checker', () => {
-  it('matches the brute-force reference', () => {
+  it('matches the brute-force reference', { tags: 'slow' }, () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(histories(draft, 3, 24), fc.boolean(), (history, linearizable) => {
@@ -208,7 +208,7 @@ describe('the set checker', () => {
     expect(() => judgeSet(events(...lines))).toThrow(message)
   })
 
-  it('handles ten reads of 100,000 elements', () => {
+  it('handles ten reads of 100,000 elements', { tags: 'slow' }, () => {
     const history: HistoryEvent<Value>[] = []
     const size = 100_000
     const record = (type: HistoryEvent['type'], f: string, value: Value): void =>

@@ -29,7 +29,7 @@ describe('registerPlan', () => {
     ])
   })
 
-  it('elects the same leader as the model, and reads from the server that answers in the model', () => {
+  it('elects the same leader as the model, and reads from the server that answers in the model', { tags: 'slow' }, () => {
     const { steps } = planOf('linearizable', { bugs: ['stale-read-from-deposed-leader'] })
     expect(steps.map(({ text }) => text)).toEqual([
       '0: is partitioned',

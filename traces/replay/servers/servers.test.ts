@@ -94,7 +94,7 @@ describe('ServerSandbox', () => {
     socket.destroy()
   })
 
-  it('cleans up if its owning process is killed', async () => {
+  it('cleans up if its owning process is killed', { tags: 'slow' }, async () => {
     const sandbox = makeSandbox()
     const script = join(sandbox.folder, 'run.mts')
     const module = join(import.meta.dirname, 'server-sandbox.ts')
