@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { isThorough } from '../../core/testing/effort.ts'
 import { cell, cells, check, defineModel, ids, perId } from '../index.ts'
 import { defaultSettings, withSettings } from '../settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/memory-journal.ts'
@@ -21,13 +22,17 @@ const mirrored = (copies: number, most: number) =>
     properties: (is) => ({ full: is.sometimes((s) => s.counters[0] === most - 1 && s.counters[1] === most - 1) }),
   })
 
+const smallBuffers = { windowStates: 2 ** 10, paging: { ...defaultSettings.paging, pages: 64 } }
+/** The default buffers need two million states to amortize them. */
+const [counterValues, buffers] = isThorough ? [38, {}] : [24, smallBuffers]
+
 it.each([
   ['narrow', 0],
   ['wide', 3],
   ['too wide for the compiled loop', 7],
 ])('uses at most 8 bytes of memory per spilled state when states are %s', (_, copies) => {
-  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, 38), { journal: new MemoryJournal(true) })
-  expect([verdict, distinct, generated]).toEqual(['holds', 38 ** 4, 4 * 38 ** 4 + 1])
+  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, counterValues), withSettings(buffers, { journal: new MemoryJournal(true) }))
+  expect([verdict, distinct, generated]).toEqual(['holds', counterValues ** 4, 4 * counterValues ** 4 + 1])
   expect(bytesPerState).toBeLessThanOrEqual(8)
 })
 
@@ -48,7 +53,9 @@ it('a parallel search spills to disk when it outgrows the shared memory', () => 
 })
 
 it('uses at most 8 bytes per orbit when there are too many processes for WebAssembly', () => {
-  const options = withSettings({ windowStates: 2 ** 10, paging: { ...defaultSettings.paging, pages: 64 } }, { symmetry: true })
+  const options = withSettings(smallBuffers, { symmetry: true })
+// An orbit is a multiset of six values, so there are most + 6 choose 6.
+const [most, orbits] = isThorough ? [23, 475_020] : [18, 134_596]
   const model = defineModel({
     name: 'counters',
     about: 'Six counters that are alike',
@@ -57,18 +64,17 @@ it('uses at most 8 bytes per orbit when there are too many processes for WebAsse
     actions: (on) => ({
       count: on.action({
         each: ids(6),
-        when: (s, i) => s.counters[i] < 23,
+        when: (s, i) => s.counters[i] < most,
         then: (s, i) => {
           s.counters[i] += 1
           s.sum += 1
         },
       }),
     }),
-    properties: (is) => ({ full: is.sometimes((s) => s.sum === 6 * 23) }),
+    properties: (is) => ({ full: is.sometimes((s) => s.sum === 6 * most) }),
   })
   const { symmetry, bytesPerState, properties } = checkWithResumes(model, options, [50_000], true)
-  // 29 choose 6: the multisets of six of 24 values.
-  expect(symmetry).toEqual({ orbits: 475_020, states: 24 ** 6 })
-  expect(properties['full']?.trace?.steps).toHaveLength(6 * 23)
+  expect(symmetry).toEqual({ orbits, states: (most + 1) ** 6 })
+  expect(properties['full']?.trace?.steps).toHaveLength(6 * most)
   expect(bytesPerState).toBeLessThanOrEqual(8)
 })
