@@ -258,7 +258,8 @@ function checkJson(args: readonly string[], status = 0): { readonly verdict: str
 }
 
 function counterpoint(args: readonly string[], status = 0): string {
-  return run(localBinary, args, status)
+  // Parsing extra certificates would dominate the start-up of each Maelstrom node.
+  return run('env', ['-u', 'NODE_EXTRA_CA_CERTS', localBinary, ...args], status)
 }
 
 function tsc(args: readonly string[]): void {

@@ -6,7 +6,7 @@ import { operations } from '../properties/index.ts'
 import type { FormatName } from './formats/formats.ts'
 import { type ReadHistory, readHistoryFile } from './reading/read.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { modelOf, published, publishedFolder } from './testing/published.ts'
+import { modelOf, published, publishedFolder, isSelected } from './testing/published.ts'
 
 const formatNames: Readonly<Record<string, FormatName>> = {
   'jepsen-edn': 'jepsen-edn',
@@ -47,7 +47,7 @@ describe.skipIf(published.length === 0)('published histories', () => {
     }
   })
 
-  it.each(Object.entries(groupBy(transactions, 'format')))('of transactions are read completely, in %s', (format, files) => {
+  it.each(Object.entries(groupBy(transactions.filter(isSelected), 'format')))('of transactions are read completely, in %s', (format, files) => {
     for (const entry of files) {
       const { file, family, ops, txns } = entry
       const { format: found, model: told, table, events } = readTransactionsFile(join(publishedFolder, file))

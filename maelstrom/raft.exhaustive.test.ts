@@ -39,8 +39,8 @@ describe('the example Raft nodes', () => {
     },
   )
 
-  it('pass 100 schedules if they are correct', async () => {
+  it.each([isThorough ? 100 : 40])('pass %i schedules if they are correct', async (count) => {
     const run = runner('lin-kv-raft.mjs')
-    for (let seed = 1000; seed < 1100; seed++) expect(await run(seed)).toBeNull()
+    for (let seed = 1000; seed < 1000 + count; seed++) expect(await run(seed)).toBeNull()
   })
 })

@@ -3,12 +3,13 @@
  * catalogue`. docs/models/smallest.md lists the results for all of them.
  */
 import { describe, expect, it } from 'vitest'
+import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 import { correctedStates, smallerConstants } from './testing/smaller-constants.ts'
 
 const isFull = process.env['CATALOGUE'] === 'full'
 /** Maximum number of states of the correct model for a bug to be included in the ordinary run. */
-const quickStates = 500
+const quickStates = isThorough ? 500 : 200
 
 const cases = models.flatMap((model) =>
   Object.keys(model.bugs)

@@ -251,7 +251,7 @@ describe('the source of a history', () => {
   it.each([
     ['is not read on', '{:process 0 :type :invoke :f :read}\n'.repeat(3)],
     ['has an error', '{:process 0 :type :wrong :f :read}\n'],
-    ['is of no format', '???\n'],
+    ['is of no format', `${'?'.repeat(200)}\n`],
   ])('is closed if the history %s', (_, text) => {
     let isClosed = false
     function* chunks(): Generator<Uint8Array> {
