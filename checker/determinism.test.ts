@@ -49,7 +49,7 @@ it.each<[string, () => CheckOptions]>([
   ['random', () => withSettings(smallMachines, { ...walks, strategy: 'random' })],
   ['pct', () => withSettings(smallMachines, { ...walks, strategy: 'pct' })],
   ['simulate', () => withSettings(smallMachines, { ...walks, strategy: 'simulate' })],
-])('%s returns the same traces, warnings and counters however fast the clock runs', (_, createOptions) => {
+])('%s returns the same traces, warnings and counters however fast the clock runs', { tags: 'slow' }, (_, createOptions) => {
   const { generated } = expectRepeatable(counters, () => ({ ...createOptions(), maxViolations: 99 }))
   expect(generated).toBeGreaterThan(300)
 })

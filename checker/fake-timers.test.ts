@@ -40,7 +40,7 @@ it('a real timer fires unless it is cancelled, and gets its turn in a loop that 
   expect(fired).toEqual(['running'])
 })
 
-it('a check reaches its time limit and reports progress', async () => {
+it('a check reaches its time limit and reports progress', { tags: 'slow' }, async () => {
   const { cell, check, defineModel, explore } = await import('./index.ts')
   const endless = defineModel({
     name: 'endless',

@@ -163,7 +163,7 @@ describe('across a step', () => {
     ['JSON.stringify', 'JSON.stringify(a[slot]) === JSON.stringify(b[slot])'],
     ['structuredClone', 'isDeepStrictEqual(structuredClone(a)[slot], structuredClone(b)[slot])'],
   ])('%s finds the slot that has changed', (_name, same) => {
-    it.each(changes)('%s: %s', (slot, change) => {
+    it.each(changes)('%s: %s', { tags: 'slow' }, (slot, change) => {
       const step = `(a, b) => 'changed ' + ${JSON.stringify(slots)}.filter((slot) => !(${same}))`
       expect(findings(modelOf(`{ then: (s) => void (${change}) }`, step), 'step')).toEqual([`changed ${slot}`])
     })
@@ -301,7 +301,7 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['when', 's.out = 1', /only `then` may change the state/],
     ['when', 's.bag.add(1)', /only `then` may change the state/],
     ['when', 'choose([1])', /can be called only in `then`/],
-  ])('in %s: %s', (part, code, message) => {
+  ])('in %s: %s', { tags: 'slow' }, (part, code, message) => {
     const model = modelOf(`{ then() {}, ${part}(s) { try { ${code} } catch {} return true } }`)
     for (const memoize of [true, false]) expect(() => check(model, { memoize })).toThrow(message)
     if (!/this\./.test(code)) expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: /)

@@ -476,7 +476,7 @@ describe('minimizing', () => {
 })
 
 describe('end to end', () => {
-  it.runIf(models.some(({ name }) => name === 'raft'))('finds a known bug, and saves a trace that replay and show accept', async () => {
+  it.runIf(models.some(({ name }) => name === 'raft'))('finds a known bug, and saves a trace that replay and show accept', { tags: 'slow' }, async () => {
     const raft = models.find(({ name }) => name === 'raft')
     const bug = Object.keys(raft?.bugs ?? {})[0] as string
     const checked = await runCli(['check', 'raft', '--bug', bug, '--strategy', 'pct', '--out', 'raft.json'], { cwd: folder })

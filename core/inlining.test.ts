@@ -15,7 +15,7 @@ if (flags !== null) setFlagsFromString(flags)
 console.log(JSON.stringify({ unasked, isUsual: usual === first, isLessAgain: cachedDataVersionTag() === less }))
 `
 
-it('restores the default flags while a thread starts, and changes nothing unless inlining was reduced', () => {
+it('restores the default flags while a thread starts, and changes nothing unless inlining was reduced', { tags: 'slow' }, () => {
   const printed = execFileSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', script], { encoding: 'utf8' })
   expect(JSON.parse(printed)).toEqual({ unasked: null, isUsual: true, isLessAgain: true })
 })

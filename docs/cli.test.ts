@@ -69,7 +69,7 @@ export default defineModel({
     expect(new Set(pairs.flatMap(({ row, column }) => [row, column]))).toEqual(new Set(Object.keys(flagsOf)))
   })
 
-  it.each(pairs)('$row with $column: $cell', async ({ row, column, cell }) => {
+  it.each(pairs)('$row with $column: $cell', { tags: 'slow' }, async ({ row, column, cell }) => {
     const errors: string[] = []
     const output = (write: (text: string) => void) => ({ write, isTTY: false, columns: 80 })
     const status = await run(['check', './flags.mjs', ...(flagsOf[row]?.() ?? []), ...(flagsOf[column]?.() ?? [])], {

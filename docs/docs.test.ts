@@ -93,7 +93,7 @@ describe('the manual', () => {
     expect(names).toEqual([...new Set(names)])
   })
 
-  it.each(models)('$page: $file is a model that can be checked', async ({ file }) => {
+  it.each(models)('$page: $file is a model that can be checked', { tags: 'slow' }, async ({ file }) => {
     const lines: string[] = []
     const status = await run(['check', `./${file}`], io(folder, lines))
     expect(lines.join('')).toContain('reproduce: counterpoint check')

@@ -51,7 +51,7 @@ describe.each(strategies)('schedules of the %s strategy', (strategy) => {
     expect(generateSchedule(strategy, 1)).not.toEqual(generateSchedule(strategy, 2))
   })
 
-  it('stay within the fault budgets and the step limit, and use every kind of fault', () => {
+  it('stay within the fault budgets and the step limit, and use every kind of fault', { tags: 'slow' }, () => {
     const seen = new Set<string>()
     for (let seed = 1; seed <= 20; seed++) {
       const steps = generateSchedule(strategy, seed)

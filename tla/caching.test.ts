@@ -59,7 +59,7 @@ describe.each(['direct', 'cached'] as const)('a cached loop in the %s tier', (ti
     ['ENABLED', String.raw`(\E i \in {1} : ENABLED (y = i /\ x' = 0)) = (y = 1)`],
     ['a lazy local', String.raw`\A S \in {Nat \ {x}, Int \ {x}} : {i \in 0..2 : i \notin S} = {x}`],
     ['an element that may not exist', String.raw`\A k \in {x} : {IF k = 0 THEN y ELSE f[k] : i \in {1}} = {<<y, f[1], f[2]>>[k + 1]}`],
-  ])('is correct in every state if it depends on %s', (_, formula) => {
+  ])('is correct in every state if it depends on %s', { tags: 'slow' }, (_, formula) => {
     cacheEveryLoop()
     expect(checkEverywhere(formula, tier)).toEqual({ verdict: 'holds', distinct: 81 })
   })
@@ -95,7 +95,7 @@ it('evaluates a constant recursive operator once for each argument', () => {
   expect(iterations.count - before).toBeLessThan(5000)
 })
 
-it('agrees with bit masks on more pairs of sets than the caches hold', () => {
+it('agrees with bit masks on more pairs of sets than the caches hold', { tags: 'slow' }, () => {
   const numbersIn = (mask: number): number[] => [0, 1, 2, 3, 4, 5, 6].filter((bit) => (mask >> bit) & 1)
   const sets = Array.from({ length: 128 }, (_, mask) => setOf(numbersIn(mask).reverse()))
   const constantOn = (mask: number, value: string): FunctionValue => functionOf(numbersIn(mask).map((bit) => [bit, value]))

@@ -27,7 +27,7 @@ it.each([
   ['AssertError', 'Inv == AssertError("any", Endless(x))', 'SPECIFICATION Spec INVARIANT Inv'],
   ['a liveness property', 'Live == <>Endless(x)', 'SPECIFICATION Spec PROPERTY Live'],
   ['a postcondition', 'Post == Endless(TLCGet("distinct"))', 'SPECIFICATION Spec POSTCONDITION Post'],
-])('an interruption inside %s gives an inconclusive result', (_, body, configuration) => {
+])('an interruption inside %s gives an inconclusive result', { tags: 'slow' }, (_, body, configuration) => {
   const model = specification(`${definitions}\n${body}`, configuration, {}, { Test: ['TLCExt'] })
   expect(check(model, { signal: abortAfter(100) })).toMatchObject({ verdict: 'inconclusive', limit: 'interrupted' })
 })

@@ -165,7 +165,7 @@ describe('an assumption holds', () => {
     // A tab ends at the next multiple of 8
     '~\n\t/\\ FALSE => FALSE\n        /\\ FALSE',
     'LET toString == 1 IN [constructor |-> toString].constructor = 1',
-  ])('%s', async (assumption) => {
+  ])('%s', { tags: 'slow' }, async (assumption) => {
     const model = specification(`${definitions}\nASSUME ${assumption}`, 'CONSTANTS a = a b = b N = 3')
     expect(await check(model)).toMatchObject({ verdict: 'holds' })
   })

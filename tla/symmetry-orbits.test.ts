@@ -87,7 +87,7 @@ describe.each([false, true])('SYMMETRY with checkpoints (states on disk: %s)', (
     'NEXT Fair SYMMETRY Rotations',
     'NEXT Spin VIEW Sizes SYMMETRY All',
     'NEXT Fair SYMMETRY All INVARIANT Modest',
-  ])('resumes %s with the same result', (configuration) => {
+  ])('resumes %s with the same result', { tags: 'slow' }, (configuration) => {
     const expected = comparableResult(check(load(configuration)))
     const spilling = withSettings({ windowStates: 1 }, {})
     expect(comparableResult(checkWithResumes(load(configuration), spilling, [1, 4], isOnDisk))).toEqual(expected)

@@ -209,7 +209,7 @@ interface Holder {
 type Out = { out: string | null }
 
 describe('a random reader gives the same result with and without memoization', () => {
-  it('in a property', () => {
+  it('in a property', { tags: 'slow' }, () => {
     forRandomPrograms(reader, (all, { run }) => {
       const model = defineModel({
         name: 'random',
@@ -225,7 +225,7 @@ describe('a random reader gives the same result with and without memoization', (
     })
   })
 
-  it('in a guard, when another slot has the same value', () => {
+  it('in a guard, when another slot has the same value', { tags: 'slow' }, () => {
     forRandomPrograms(reader, (all, { run }) => {
       const isOdd = (v: unknown): boolean => String(run(v)).length % 2 === 1
       const model = defineModel({
@@ -250,7 +250,7 @@ describe('a random reader gives the same result with and without memoization', (
     })
   })
 
-  it('in an action domain that is computed from the value', () => {
+  it('in an action domain that is computed from the value', { tags: 'slow' }, () => {
     forRandomPrograms(reader, (all, { run }) => {
       expectRightOutcomes(
         run,
@@ -272,7 +272,7 @@ describe('a random reader gives the same result with and without memoization', (
     })
   })
 
-  it('in an action', () => {
+  it('in an action', { tags: 'slow' }, () => {
     forRandomPrograms(reader, (all, { run }) => {
       expectRightOutcomes(
         run,

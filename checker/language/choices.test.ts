@@ -47,7 +47,7 @@ describe('an effect that chooses', () => {
     ])
   })
 
-  it('is equivalent to an action that lists all choices in over', () => {
+  it('is equivalent to an action that lists all choices in over', { tags: 'slow' }, () => {
     const model = (isChosen: boolean): Model =>
       defineModel({
         name: 'drawing',

@@ -151,7 +151,7 @@ describe('on random graphs', () => {
     expect([...verdicts].sort()).toEqual(['holds', 'inconclusive', 'violated'])
   })
 
-  it('finds a planted violation that needs three states in order', () => {
+  it('finds a planted violation that needs three states in order', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(graphs, fc.nat(), formulas(1), (graph, pick, extra) => {
         const lassos = listFairLassos(graph)
@@ -203,7 +203,7 @@ const ring = (length: number): Graph => ({
 describe('large formulas', () => {
   const positions = Array.from({ length: 40 }, (_, n) => n)
 
-  it('handles 40 strong fairness conditions as premises of an implication', () => {
+  it('handles 40 strong fairness conditions as premises of an implication', { tags: 'slow' }, () => {
     const fairness = positions.map((n) => ltl.implies(often(at(n)), ltl.always(ltl.occurs((before) => nodeOf(before) === n))))
     const verdictWith = (premises: readonly TemporalFormula[]): string =>
       check(modelOf(ring(40), temporal(ltl.implies(ltl.and(premises), often(at(0)))))).verdict

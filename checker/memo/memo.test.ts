@@ -275,7 +275,7 @@ describe('the transition cache', () => {
     )
   })
 
-  it('is correct for more than 64 actions', () => {
+  it('is correct for more than 64 actions', { tags: 'slow' }, () => {
     const result = expectSame(
       defineModel({
         name: 'm',
@@ -299,7 +299,7 @@ describe('the transition cache', () => {
     expect(result.actions['a69']).toEqual({ taken: 2, enabled: 2 })
   })
 
-  it('is correct for functions that read many parts of one slot, or many slots', () => {
+  it('is correct for functions that read many parts of one slot, or many slots', { tags: 'slow' }, () => {
     expectSame(
       defineModel({
         name: 'm',

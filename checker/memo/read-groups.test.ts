@@ -24,7 +24,7 @@ describe('grouping by read set', () => {
     expect(groupByEqualReads([0, 0, 1, 1, 0, 3], slotsOf)).toEqual([[0, 0], [1, 1], [0], [3]])
   })
 
-  it("keeps caching a process's other actions when one of them reads the whole state", () => {
+  it("keeps caching a process's other actions when one of them reads the whole state", { tags: 'slow' }, () => {
     const model = defineModel({
       name: 'm',
       about: '',

@@ -21,7 +21,7 @@ const { small } = fc.letrec<{ small: Json }>((tie) => ({
 const value = fc.oneof(small, fc.jsonValue({ maxDepth: 2 }) as fc.Arbitrary<Json>)
 
 describe('terms', () => {
-  it('are equal exactly for equal data, and decode to the result of `plain`', () => {
+  it('are equal exactly for equal data, and decode to the result of `plain`', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(value, { size: 'medium' }), (values) => {
         const terms = new TermTable()

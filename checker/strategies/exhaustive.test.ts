@@ -89,7 +89,7 @@ describe('depth-first search', () => {
     )
   })
 
-  it('visits exactly the nodes within maxDepth, and reports the limit if others exist', () => {
+  it('visits exactly the nodes within maxDepth, and reports the limit if others exist', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(edges, bad, fc.integer({ min: 0, max: 6 }), (all, wrong, maxDepth) => {
         const model = graph(all, wrong)

@@ -95,7 +95,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy)
     ['time', { timeMs: 60, walks: 1e9 }],
     ['memory', { memoryBytes: 1, walks: 1e9 }],
     ['interrupted', { signal: aborted(), walks: 1e9 }],
-  ])('reports the limit on %s as inconclusive', (limit, options) => {
+  ])('reports the limit on %s as inconclusive', { tags: 'slow' }, (limit, options) => {
     useSteppingClock(10)
     expectInconclusive(check(large(), { strategy, ...options }), limit)
   })
@@ -104,7 +104,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy)
     expectInconclusive(check(line(3), { strategy, walks: 50 }), 'walks')
   })
 
-  it('reports a violation that was found before the limit', () => {
+  it('reports a violation that was found before the limit', { tags: 'slow' }, () => {
     expect(check(large(1), { strategy, walks: 200, maxViolations: 1e6 })).toMatchObject({ verdict: 'violated', limit: 'walks' })
   })
 
@@ -136,7 +136,7 @@ describe.each(['bfs', 'dfs', 'random', 'pct'] as const)('%s with too many initia
     ['time', { timeMs: 60 }],
     ['memory', { memoryBytes: 1 }],
     ['interrupted', { signal: aborted() }],
-  ])('stops at the limit on %s', (limit, options) => {
+  ])('stops at the limit on %s', { tags: 'slow' }, (limit, options) => {
     expectInconclusive(check(started, { strategy, ...options, walks: 1e9 }), limit)
   })
 })

@@ -155,7 +155,7 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
     expect(harness.size > 0).toBe(harness.set.isExternal)
   })
 
-  it('copies the latest states in bulk, if it offers that', () => {
+  it('copies the latest states in bulk, if it offers that', { tags: 'slow' }, () => {
     const harness = filled()
     const expected = states.slice(-10).flatMap((state) => [...harness.pack(state)])
     const copied = new Int32Array(expected.length)

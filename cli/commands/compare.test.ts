@@ -31,7 +31,7 @@ it('does not call quorum reads linearizable, and keeps the values of the model i
   expect(systems[0].promises).toContainEqual(expect.objectContaining({ promise: 'pairs', word: 'halves' }))
 })
 
-it('prints commands that reproduce the witnesses', async () => {
+it('prints commands that reproduce the witnesses', { tags: 'slow' }, async () => {
   const { stdout } = await runCli(['compare', 'postgresql'])
   const commands = [...stdout.matchAll(/^ +counterpoint (check .+ --witness (\w+))$/gm)]
   expect(commands).toHaveLength(2)
@@ -50,7 +50,7 @@ it('rejects an unknown system with a suggestion or the list of systems', async (
   expect(all).toMatch(/^error: unknown system "xyzzy"; the systems are Redis; MongoDB; .*; DynamoDB, consistent reads\n$/)
 })
 
-it('writes an HTML page that links each cell to its trace, if it has one', async () => {
+it('writes an HTML page that links each cell to its trace, if it has one', { tags: 'slow' }, async () => {
   const { status, stdout, stderr } = await runCli(['compare', 'memcached', '--html', '-'])
   expect(status).toBe(0)
   expect(stderr).toMatch(/^ +Memcached\nnode crash +may lose any write\n/)

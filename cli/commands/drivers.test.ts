@@ -1,3 +1,4 @@
+// @module-tag slow
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -77,7 +78,7 @@ describe('replay --driver', () => {
     expect(reproduced.stdout + reportData('real.html')).not.toMatch(plumbing)
   })
 
-  it('exits with 3 and writes nothing if the trace is not reproduced', { tags: 'slow' }, async () => {
+  it('exits with 3 and writes nothing if the trace is not reproduced', async () => {
     const { status, stdout } = await run('replay', 'model.json', ...correct, '--out', 'none.json')
     expect([status, existsSync(join(cwd, 'none.json'))]).toEqual([3, false])
     expect(stdout).toMatch(/not reproduced in [\d,]+ states[\s\S]*nothing was written to none\.json/)
@@ -119,7 +120,7 @@ describe('show with a trace of real nodes', () => {
 })
 
 describe('explore --driver', () => {
-  it('opens the real counterexample that a trace of a model leads to, and saves a confirmed trace', { tags: 'slow' }, async () => {
+  it('opens the real counterexample that a trace of a model leads to, and saves a confirmed trace', async () => {
     const { status, stdout } = await runExplorer(['model.json', ...buggy], cwd, async (explorer, path) => {
       const drawn = (await callApi(explorer, 'path', { path })) as PathResponse
       const choices = (await callApi(explorer, 'choices', { path })) as ChoicesResponse

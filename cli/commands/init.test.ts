@@ -19,7 +19,7 @@ function createProject(files: Readonly<Record<string, string | object>>): string
 const dependingOn = (...names: string[]) => ({ devDependencies: Object.fromEntries(names.map((name) => [name, '*'])) })
 
 describe('counterpoint init', () => {
-  it('creates a project whose model holds, and is violated with its known bug', async () => {
+  it('creates a project whose model holds, and is violated with its known bug', { tags: 'slow' }, async () => {
     const cwd = createProject({})
     const { status, stdout } = await runCli(['init', 'new project'], { cwd })
     expect(status).toBe(0)

@@ -50,7 +50,7 @@ describe('an evaluation error', () => {
     expect(status).toBe(2)
   })
 
-  it('is saved with --json and --disk, and replays until the specification is fixed', async () => {
+  it('is saved with --json and --disk, and replays until the specification is fixed', { tags: 'slow' }, async () => {
     const specification = writeModule('Saved', counter, `${steps} INVARIANT Fails`)
     const [trace, html] = [join(folder, 'error.json'), join(folder, 'error.html')]
     const checked = await runCli(['check', specification, '--json', '--disk', join(folder, 'disk'), '--out', trace, '--html', html])

@@ -40,7 +40,7 @@ describe('counterpoint check --table', () => {
     expect(untimed((await runCheck('./counter.ts', '--table', 'locks')).stdout)).toBe(untimed(stdout).replace(/--table$/m, '--table locks'))
   })
 
-  it('separates a long column name from its description in the legend', async () => {
+  it('separates a long column name from its description in the legend', { tags: 'slow' }, async () => {
     writeFileSync(join(folder, 'long.ts'), tableModel.replaceAll("'stuck for ever'", "'stuck for ever and a day or longer'"))
     expect((await runCheck('./long.ts', '--table')).stdout).toContain('stuck for ever and a day or longer  noDeadlock: ')
   })

@@ -20,7 +20,7 @@ const partial = logFile('partial.jsonl', header, ...prepared, commit)
 const runValidate = (...argv: readonly string[]) => runCli(['validate', ...argv], { cwd: folder })
 
 describe('counterpoint validate', () => {
-  it('reports the first impossible line of a log and the actions enabled there', async () => {
+  it('reports the first impossible line of a log and the actions enabled there', { tags: 'slow' }, async () => {
     const { status, stdout, stderr } = await runValidate(partial)
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(stdout.replace(/\d+\.\d+ s/, '? s')).toMatchInlineSnapshot(`
@@ -42,7 +42,7 @@ describe('counterpoint validate', () => {
     `)
   })
 
-  it('infers hidden actions, and saves a trace that show and replay accept', async () => {
+  it('infers hidden actions, and saves a trace that show and replay accept', { tags: 'slow' }, async () => {
     const { status, stdout, stderr } = await runValidate(partial, '--hidden', 'receivePrepared,abort', '--out', 'trace.json')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toContain('✓ explained: partial.jsonl\n')

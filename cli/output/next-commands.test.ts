@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import type { ReportDocument } from '../../reports/html/document.ts'
 import { runCli } from '../testing/io.ts'
 
-it('the follow-up commands in HTML reports run successfully on their trace', async () => {
+it('the follow-up commands in HTML reports run successfully on their trace', { tags: 'slow' }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-next-'))
   const nextOf = (file: string): readonly string[] => {
     const [, data = ''] = /id="data"[^>]*>(.*?)<\/script>/s.exec(readFileSync(join(folder, file), 'utf8')) ?? []

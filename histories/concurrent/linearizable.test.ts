@@ -141,7 +141,7 @@ describe('a lost update is found', () => {
     },
   }
 
-  it.each(Object.entries(sources))('%s', async (_, create) => {
+  it.each(Object.entries(sources))('%s', { tags: 'slow' }, async (_, create) => {
     expect(await checkCounter((schedule) => ({ increment: create(schedule) }))).toContain('not linearizable')
   })
 })
@@ -194,7 +194,7 @@ describe('a correct system passes', () => {
     expect(await checkCounter(system, { clients: 2, operations: 1, interleavings: 4 }, 1)).toBe('passed')
   })
 
-  it('if it has a timeout, unless latency lets the timeout expire', async () => {
+  it('if it has a timeout, unless latency lets the timeout expire', { tags: 'slow' }, async () => {
     const system = (schedule: ClientSchedule) => {
       let n = 0
       const increment = schedule(async () => ++n)

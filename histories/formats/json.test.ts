@@ -40,7 +40,7 @@ describe('the JSON reader', () => {
     )
   })
 
-  it('finds the end of a value for any following text and any chunk size', () => {
+  it('finds the end of a value for any following text and any chunk size', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.json(), fc.constantFrom(',', ']', ' ', '\n{', '}'), fc.integer({ min: 1, max: 7 }), (text, next, size) => {
         fc.pre(!longInteger.test(text))

@@ -72,7 +72,7 @@ describe('the Plume reader', () => {
     )
   })
 
-  it('parses numbers identically with and without spaces', () => {
+  it('parses numbers identically with and without spaces', { tags: 'slow' }, () => {
     const number = fc.oneof(
       fc.nat({ max: 3 }).map(String),
       fc.constantFrom('-1', '007', '999999999999999', '1000000000000000', '9007199254740993'),

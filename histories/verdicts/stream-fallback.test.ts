@@ -26,7 +26,7 @@ describe('a streamed check that stalls', () => {
     expect(warnings).toContainEqual(expect.stringContaining('checked in memory'))
   })
 
-  it('keeps streaming if the history exceeds the memory limit', () => {
+  it('keeps streaming if the history exceeds the memory limit', { tags: 'slow' }, () => {
     useSteppingClock(10)
     const { judgements, operations } = verifyFile(writeHistory(false), { stream: true, limits: { seconds: 0.5, megabytes: 1 } })
     expect(judgements).toMatchObject([{ verdict: 'unknown' }])

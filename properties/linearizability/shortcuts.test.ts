@@ -26,7 +26,7 @@ function entriesOf(machine: SpecMachine, operations: readonly Operation[]): Call
 }
 
 describe('the state approximation', () => {
-  it('refutes only histories that brute force refutes, for every specification', () => {
+  it('refutes only histories that brute force refutes, for every specification', { tags: 'slow' }, () => {
     let refuted = 0
     for (const object of untimed) {
       const { spec, initial = spec.initial } = object

@@ -70,7 +70,7 @@ describe.each(Object.entries(workloads))('the monitors for %s', (_, object) => {
     if (object.isExact) expect(counts.inapplicable).toBe(0)
   })
 
-  it('linearize long valid histories with timeouts', () => {
+  it('linearize long valid histories with timeouts', { tags: 'slow' }, () => {
     const runs = effort(10)
     expect(countVerdicts(object, { processes: 8, ticks: 1500, changes: 0, crashes: 31 }, runs).holds).toBeGreaterThanOrEqual(0.8 * runs)
   })

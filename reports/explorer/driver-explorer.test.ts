@@ -14,7 +14,7 @@ afterAll(() => rmSync(cwd, { recursive: true }))
 const options = { driver: electionDriver(), cwd, constants: { servers: 3, elections: 2, restarts: 0 } }
 
 describe('exploreDriver', () => {
-  it('finds a state by a predicate, whose link is valid in a session that numbers node states differently', async () => {
+  it('finds a state by a predicate, whose link is valid in a session that numbers node states differently', { tags: 'slow' }, async () => {
     const [first, second] = [await exploreDriver('raft', options), await exploreDriver('raft', options)]
     try {
       const found = (await callApi(first, 'find', { path: [0], predicate: "s.node[2].role === 'leader'" })) as SearchResponse

@@ -244,7 +244,7 @@ describe('the report of transactions', () => {
     for (const level of levels) expect(kinds.get(level)).not.toBe('implied')
   })
 
-  it('keeps the 2,000 transactions nearest to the cycle, with a note', () => {
+  it('keeps the 2,000 transactions nearest to the cycle, with a note', { tags: 'slow' }, () => {
     const txn = (process: number, steps: string, result = steps): Event[] => done(process, 'txn', steps, result)
     const fill = (from: number): Event[] => Array.from({ length: 1500 }, (_, i) => txn(9, `[[:w ${from + i} 1]]`)).flat()
     const skew: Event[] = [

@@ -31,7 +31,7 @@ it.each([
   ['hashes are intact', -1],
   ['half of the hashes collide', 1],
   ['all hashes collide', 0],
-])('gives equal forms to exactly the states of one orbit, and counts them, if %s', (_, mask) => {
+])('gives equal forms to exactly the states of one orbit, and counts them, if %s', { tags: 'slow' }, (_, mask) => {
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
   const terms = new ImageTerms(group)
   const hashOfImage = terms.hashOfImage.bind(terms)

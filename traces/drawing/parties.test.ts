@@ -395,7 +395,7 @@ describe('lanes of the built-in models', () => {
     `)
   })
 
-  it.each(models.map((model) => [nameOf(model), model] as const))('include every acting party and message endpoint in %s', (_, model) => {
+  it.each(models.map((model) => [nameOf(model), model] as const))('include every acting party and message endpoint in %s', { tags: 'slow' }, (_, model) => {
     for (const every of [1, 5, 11]) {
       const { nodes, steps: taken, inFlight } = walked(model, every)
       for (const { lane, called, sent, arrived } of taken) {

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,14 +22,13 @@ const forgottenVote = check(raft, { bugs: ['vote-not-persisted'] }).violations[0
 describe('checkDriver', () => {
   it.each([small, { servers: 3, elections: 1, restarts: 0 }])(
     'explores as many states as a brute-force search with %j',
-    { tags: 'slow' },
     async (constants) => {
       const result = await checkDriver('raft', { driver: electionDriver(), constants })
       expect([result.verdict, result.distinct]).toEqual(['holds', countStates(constants)])
     },
   )
 
-  it('states its bounds, and that it trusts keys only if they merged states', { tags: 'slow' }, async () => {
+  it('states its bounds, and that it trusts keys only if they merged states', async () => {
     const keyed = await checkDriver('raft', { driver: electionDriver(), constants: small })
     const keyless = await checkDriver('raft', { driver: electionDriver('no-key'), constants: small })
     expect(keyed.warnings.join('\n')).toMatch(/bounds: servers=2.*elections=2[\s\S]*trusts the driver's state keys/)

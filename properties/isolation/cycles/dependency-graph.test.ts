@@ -118,7 +118,7 @@ describe('the dependency graph', () => {
     expect(dependencies(facts, 'real-time')).toEqual([...ofTime, ...ofSessions].sort())
   })
 
-  it('matches the definition on random facts', () => {
+  it('matches the definition on random facts', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(
         arbitraryFacts({ count: 6, keys: 3, readsMax: 3, writesMax: 3 }),

@@ -286,7 +286,7 @@ describe("the explanation of a weak level's violation", () => {
     )
   })
 
-  it('justifies every ww edge in generated histories', () => {
+  it('justifies every ww edge in generated histories', { tags: 'slow' }, () => {
     let forced = 0
     for (const base of ['monotonic-atomic-view', 'read-atomic', 'causal'] as const) {
       fc.assert(

@@ -96,7 +96,7 @@ describe('strongly connected components', () => {
     )
   })
 
-  it('are found in a million-node ring without overflowing the stack', () => {
+  it('are found in a million-node ring without overflowing the stack', { tags: 'slow' }, () => {
     const graph = ring(1_000_000)
     expect(strongComponents(graph).count).toBe(1)
     expect(strongComponents(graph, 1).count).toBe(1_000_000)

@@ -21,7 +21,7 @@ const change = fc.oneof(
 )
 
 describe('the incremental DAG', () => {
-  it('rejects exactly the arcs that close a cycle, and maintains topological order and reachability', () => {
+  it('rejects exactly the arcs that close a cycle, and maintains topological order and reachability', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(arc, { maxLength: 8 }), fc.array(change, { maxLength: 30 }), (drawn, changes) => {
         const known = drawn.filter(([tail, head]) => tail < head)

@@ -23,7 +23,7 @@ function distance(relation: Relation, source: number, target: number): number {
 }
 
 describe('the shortest-path search', () => {
-  it('matches distances in the full relations across repeated searches', () => {
+  it('matches distances in the full relations across repeated searches', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(arbitraryFacts({ count: 7, keys: 3, readsMax: 2, writesMax: 4, hasExtra: true }), (facts) => {
         const { count } = facts.table

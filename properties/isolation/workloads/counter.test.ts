@@ -142,7 +142,7 @@ describe('the counter checker', () => {
     expect(isHistoryError(thrownBy(judge))).toBe(true)
   })
 
-  it('handles 100,000 operations', () => {
+  it('handles 100,000 operations', { tags: 'slow' }, () => {
     const history = Array.from({ length: 100_000 }, (_, i) => i).flatMap((i) => {
       const [f, value, output] = i % 2 === 0 ? ['add', 1, 1] : ['read', null, (i + 1) / 2]
       return [

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, check, type Trace } from '../../../checker/index.ts'
@@ -17,13 +18,13 @@ describe('a store without optional features', () => {
     [[], { writes: 1, readers: 0 }],
     [['fifo'], small],
     [['no-key'], { ...small, nodes: 1, N: 1, R: 1 }],
-  ])('satisfies the default properties with the switches %j', { tags: 'slow' }, async (switches, constants) => {
+  ])('satisfies the default properties with the switches %j', async (switches, constants) => {
     const { verdict, properties } = await checkDriver('dynamo', { driver: minimal(...switches), constants })
     expect(verdict).toBe('holds')
     expect(Object.keys(properties)).toEqual(['durability', 'noResurrection', 'convergence', 'freshReads', 'allAnswered', 'noFailure'])
   })
 
-  it('is expected to converge after a lost message only if judge asks for it', { tags: 'slow' }, async () => {
+  it('is expected to converge after a lost message only if judge asks for it', async () => {
     const constants = { ...small, readers: 0, drops: 1, W: 2 }
     const auto = await checkDriver('dynamo', { driver: minimal(), constants })
     const asked = await checkDriver('dynamo', { driver: minimal(), constants: { ...constants, judge: 'convergence' } })
@@ -31,7 +32,7 @@ describe('a store without optional features', () => {
     expect(asked.violations).toMatchObject([{ property: 'convergence' }])
   })
 
-  it('violates freshReads if it reads fewer than R replicas', { tags: 'slow' }, async () => {
+  it('violates freshReads if it reads fewer than R replicas', async () => {
     const { violations } = await checkDriver('dynamo', { driver: minimal('reads-one'), constants: small })
     expect(violations).toMatchObject([{ property: 'freshReads' }])
   })
@@ -45,7 +46,7 @@ describe('a store without optional features', () => {
     ['no-values', /invalid dynamo state: state\.values/],
     ['bare-answer', /answered read 11 with \[/],
     ['siblings', /declare the request "update"/],
-  ])('is rejected with the fault %s', { tags: 'slow' }, async (fault, message) => {
+  ])('is rejected with the fault %s', async (fault, message) => {
     await expect(checkDriver('dynamo', { driver: minimal(fault), constants: small })).rejects.toThrow(message)
   })
 
@@ -60,12 +61,12 @@ describe('a store without optional features', () => {
 })
 
 describe('a guide', () => {
-  it.each(['lww', 'vector'])('reproduces a stale read with R + W = N from a trace with versions=%s', { tags: 'slow' }, async (versions) => {
+  it.each(['lww', 'vector'])('reproduces a stale read with R + W = N from a trace with versions=%s', async (versions) => {
     const trace = traceOf({ constants: { R: 1, W: 2, judge: 'freshness', versions } })
     expect(await replayOnDriver(trace, { driver: minimal() })).toMatchObject({ verdict: 'reproduced', property: 'freshReads' })
   })
 
-  it('does not blame last-writer-wins for dropping the siblings of a trace', { tags: 'slow' }, async () => {
+  it('does not blame last-writer-wins for dropping the siblings of a trace', async () => {
     const trace = traceOf({ bugs: ['siblings-dropped'] })
     expect(await replayOnDriver(trace, { driver: minimal() })).toMatchObject({ verdict: 'not-reproduced', limit: null })
   })
@@ -73,7 +74,7 @@ describe('a guide', () => {
   it.each([
     [{ bugs: ['no-tombstones'] }, /needs the request "delete"/],
     [{ constants: { W: 3, crashes: 1, judge: 'availability' } }, /cannot check availability/],
-  ])('cannot be made from %j', { tags: 'slow' }, async (options, message) => {
+  ])('cannot be made from %j', async (options, message) => {
     await expect(replayOnDriver(traceOf(options), { driver: minimal() })).rejects.toThrow(message)
   })
 })

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -118,7 +119,7 @@ describe('an implementation that chooses the outcome', () => {
     ['a value of choose', '2'],
     ['another action', '-1'],
     ['an outcome outside the boundary', '4'],
-  ])('conforms if it picks %s', { tags: 'slow' }, async (_, face) => {
+  ])('conforms if it picks %s', async (_, face) => {
     const result = await fuzzDriver(dice, { driver: die(face), runs: 3, steps: 6 })
     expect([result.verdict, result.runs.conforming, result.branches > 0]).toEqual(['conforms', 3, true])
   })
@@ -147,7 +148,7 @@ describe('replayOnImplementation', () => {
     ['inconclusive', withBug, onlyCalls, 'the observations would be the same without charges-twice'],
     ['reproduced', withoutBug, correct, 'chargedOnce: '],
     ['inconclusive', withoutBug, onlyCalls, 'depends only on variables that were not compared; report charged'],
-  ])('reports %s (case %#)', { tags: 'slow' }, async (verdict, trace, driver, reason) => {
+  ])('reports %s (case %#)', async (verdict, trace, driver, reason) => {
     expect(await replayOnImplementation(payments, trace, { driver })).toMatchObject({ verdict, reason: expect.stringContaining(reason) })
   })
 
@@ -179,7 +180,7 @@ describe('a faulty implementation driver', () => {
     ['maps an unknown action', greeting({ actions: { requests: null } }), /"requests" in its first line.*did you mean "request"/],
     ['maps every action to no call', greeting({ actions: { request: null, charge: null } }), /nothing can be tested/],
     ['selects a missing argument', greeting({ actions: { charge: { args: [0] } } }), /argument 0 of charge\(\), which has 0 arguments/],
-  ])('that %s gets an error', { tags: 'slow' }, async (_, driver, message) => {
+  ])('that %s gets an error', async (_, driver, message) => {
     await expect(fuzzPayments(driver)).rejects.toMatchObject({ code: 'bad-driver', message: expect.stringMatching(message) })
   })
 

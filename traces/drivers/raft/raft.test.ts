@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { check, type Trace } from '../../../checker/index.ts'
@@ -83,7 +84,7 @@ describe('the properties of real Raft nodes', () => {
       /match\[0\] .* falls from 1 to 0/,
     ],
     ['nextBeyondMatch', [[{ ...leader, match: [1], next: [1] }], [{}]], /node 0 has next\[0\] = 1 and match\[0\] = 1/],
-  ])('explain a violation of %s', { tags: 'slow' }, async (property, scripts, message) => {
+  ])('explain a violation of %s', async (property, scripts, message) => {
     const { violations } = await checkScripts(scripts, [property])
     expect(violations[0]?.message).toMatch(message)
   })
@@ -151,7 +152,7 @@ describe('the properties of real Raft nodes', () => {
         ],
       ],
     ],
-  ])('allow %s', { tags: 'slow' }, async (_, scripts) => {
+  ])('allow %s', async (_, scripts) => {
     expect(await checkScripts(scripts)).toMatchObject({ verdict: 'holds', violations: [] })
   })
 })
@@ -162,7 +163,7 @@ describe('the state of a Raft driver', () => {
     [[[{}, { log: [a], committed: 2 }]], /state\.committed is 2, but the log ends at index 1[\s\S]*"name":"next"/],
     [[[{ role: 'master' }]], /state\.role: expected one of follower/],
     [[[{ log: [{ term: 1 }] }]], /state\.log\.0: expected an entry of the form \[term, value\]/],
-  ])('is rejected if it is %j', { tags: 'slow' }, async (scripts, message) => {
+  ])('is rejected if it is %j', async (scripts, message) => {
     await expect(checkScripts(scripts)).rejects.toMatchObject({ code: 'bad-driver', message: expect.stringMatching(message) })
   })
 })
