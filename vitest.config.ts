@@ -49,7 +49,7 @@ const every = ['*.test.ts', `{${folders.join(',')}}/**/*.test.ts`]
 /** File name suffixes of slow tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
 const slow = ['exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
-const examples = 'examples/!(found)/**/*.test.ts'
+const examples = 'examples/**/+([a-z0-9-]).test.ts'
 /** These files get a process of their own: one reloads modules, and the other imports Vite, which is slow under the CLI's module hooks. */
 const isolated = ['checker/fake-timers.test.ts', 'repository.test.ts']
 
@@ -126,7 +126,11 @@ export default defineConfig({
           name === 'servers'
             ? { maxWorkers: 3 * availableParallelism(), sequence: { groupOrder: 2 }, globalSetup: ['cli/testing/build.ts'] }
             : { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } }
-        return project(name, [`**/*.${name}.test.ts`, ...(name === 'exhaustive' ? [examples] : [])], { ...waiting, testTimeout: slowTimeoutMs, hookTimeout: slowTimeoutMs })
+        return project(name, [`**/*.${name}.test.ts`, ...(name === 'exhaustive' ? [examples] : [])], {
+          ...waiting,
+          testTimeout: slowTimeoutMs,
+          hookTimeout: slowTimeoutMs,
+        })
       }),
     ],
   },

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { infer } from '../properties/isolation/inference/infer.ts'
 import type { InferOptions } from '../properties/isolation/inference/inference.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { published, publishedFolder, isSelected } from './testing/published.ts'
+import { isSelected, published, publishedFolder } from './testing/published.ts'
 
 /** The anomalies that both Elle and Counterpoint report under the same name. */
 const elleNames = [

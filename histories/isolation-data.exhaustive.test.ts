@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type IsolationLevel, judgeIsolation } from '../properties/index.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { published, publishedFolder, isSelected } from './testing/published.ts'
+import { isSelected, published, publishedFolder } from './testing/published.ts'
 
 const lists = published.filter(({ model }) => model === 'list-append')
 const registers = published.filter(({ levels }) => levels !== undefined)

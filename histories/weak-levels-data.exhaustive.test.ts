@@ -5,7 +5,7 @@ import type { AnomalyName } from '../properties/index.ts'
 import { infer } from '../properties/isolation/inference/infer.ts'
 import { decideWeak, type WeakBase } from '../properties/isolation/weak-levels/weak-levels.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { published, publishedFolder, isSelected } from './testing/published.ts'
+import { isSelected, published, publishedFolder } from './testing/published.ts'
 
 /** All include session order. These tools' read committed corresponds to monotonic atomic view. */
 const levels: Readonly<Record<string, WeakBase>> = { rc: 'monotonic-atomic-view', ra: 'read-atomic', cc: 'causal' }

@@ -10,8 +10,12 @@ Take == queue # <<>> /\ queue' = Tail(queue) /\ seen' = seen \cup {Head(queue)}
 Next == Put \/ Take
 Small == Cardinality(seen) + Len(queue) < 8`
 
-it.each(['bfs', 'simulate'] as const)('%s returns the same result again, with warm evaluator caches and a faster clock', { tags: 'slow' }, (strategy) => {
-  const model = specification(queue, 'INIT Init NEXT Next INVARIANT Small')
-  const options = withSettings({ scratchBytes: 4000 }, { strategy, maxStates: 900 })
-  expect(expectRepeatable(model, () => options).distinct).toBeGreaterThan(900)
-})
+it.each(['bfs', 'simulate'] as const)(
+  '%s returns the same result again, with warm evaluator caches and a faster clock',
+  { tags: 'slow' },
+  (strategy) => {
+    const model = specification(queue, 'INIT Init NEXT Next INVARIANT Small')
+    const options = withSettings({ scratchBytes: 4000 }, { strategy, maxStates: 900 })
+    expect(expectRepeatable(model, () => options).distinct).toBeGreaterThan(900)
+  },
+)

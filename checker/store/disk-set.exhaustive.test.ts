@@ -31,7 +31,10 @@ it.each([
   ['wide', 3],
   ['too wide for the compiled loop', 7],
 ])('uses at most 8 bytes of memory per spilled state when states are %s', (_, copies) => {
-  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, counterValues), withSettings(buffers, { journal: new MemoryJournal(true) }))
+  const { verdict, distinct, generated, bytesPerState } = check(
+    mirrored(copies, counterValues),
+    withSettings(buffers, { journal: new MemoryJournal(true) }),
+  )
   expect([verdict, distinct, generated]).toEqual(['holds', counterValues ** 4, 4 * counterValues ** 4 + 1])
   expect(bytesPerState).toBeLessThanOrEqual(8)
 })
@@ -54,8 +57,8 @@ it('a parallel search spills to disk when it outgrows the shared memory', () => 
 
 it('uses at most 8 bytes per orbit when there are too many processes for WebAssembly', () => {
   const options = withSettings(smallBuffers, { symmetry: true })
-// An orbit is a multiset of six values, so there are most + 6 choose 6.
-const [most, orbits] = isThorough ? [23, 475_020] : [18, 134_596]
+  // An orbit is a multiset of six values, so there are most + 6 choose 6.
+  const [most, orbits] = isThorough ? [23, 475_020] : [18, 134_596]
   const model = defineModel({
     name: 'counters',
     about: 'Six counters that are alike',

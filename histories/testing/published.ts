@@ -1,7 +1,7 @@
 /** Locates histories published by other tools. They are not ours to redistribute, so they are optional and live outside the repository. */
 import { existsSync, readFileSync } from 'node:fs'
-import { isThorough } from '../../core/testing/effort.ts'
 import { resolve } from 'node:path'
+import { isThorough } from '../../core/testing/effort.ts'
 import type { Reading, Value } from '../../properties/index.ts'
 
 /** One entry of verdicts.json: a file and its expected results. */

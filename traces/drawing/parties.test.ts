@@ -395,17 +395,21 @@ describe('lanes of the built-in models', () => {
     `)
   })
 
-  it.each(models.map((model) => [nameOf(model), model] as const))('include every acting party and message endpoint in %s', { tags: 'slow' }, (_, model) => {
-    for (const every of [1, 5, 11]) {
-      const { nodes, steps: taken, inFlight } = walked(model, every)
-      for (const { lane, called, sent, arrived } of taken) {
-        if (lane !== null) expect(nodes).toContain(lane)
-        for (const { from, to } of [...called, ...sent, ...arrived]) for (const end of [from, to]) expect(nodes).toContain(end)
-        for (const { from, to } of called) expect(from).not.toBe(to)
+  it.each(models.map((model) => [nameOf(model), model] as const))(
+    'include every acting party and message endpoint in %s',
+    { tags: 'slow' },
+    (_, model) => {
+      for (const every of [1, 5, 11]) {
+        const { nodes, steps: taken, inFlight } = walked(model, every)
+        for (const { lane, called, sent, arrived } of taken) {
+          if (lane !== null) expect(nodes).toContain(lane)
+          for (const { from, to } of [...called, ...sent, ...arrived]) for (const end of [from, to]) expect(nodes).toContain(end)
+          for (const { from, to } of called) expect(from).not.toBe(to)
+        }
+        for (const { to } of inFlight) expect(nodes).toContain(to)
       }
-      for (const { to } of inFlight) expect(nodes).toContain(to)
-    }
-  })
+    },
+  )
 
   it('distinguish client 0 from node 0 in dynamo', () => {
     const [violation] = check(dynamo, { bugs: ['last-message-wins'] }).violations

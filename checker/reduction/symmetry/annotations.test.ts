@@ -80,7 +80,8 @@ describe('the orbit count matches brute force', () => {
   })
 
   it.each<Partial<NetworkOptions>>([{}, { order: 'fifo' }, { duplicates: Number.POSITIVE_INFINITY }, { drops: 1, duplicates: 1 }])(
-    'for a network with %o that the symmetry does not mention', { tags: 'slow' },
+    'for a network with %o that the symmetry does not mention',
+    { tags: 'slow' },
     (options) => {
       const model = defineModel({
         name: 'greetings',
