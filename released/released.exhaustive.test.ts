@@ -3,11 +3,14 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { runCli } from '../cli/testing/io.ts'
+import { type CliResult, runCli } from '../cli/testing/io.ts'
+import { getOrMake } from '../core/get-or-make.ts'
 import { lockService } from '../traces/drivers/chubby/testing/known-bugs.ts'
 import { collectFieldTypes, listModelNames, listOptions, readReleases, type Surface, splitCommand } from './surface.ts'
 
 const missingPython = lockService.missing()
+/** The results of the commands that name no file, which are the same in every release's folder. */
+const sharedResults = new Map<string, Promise<CliResult>>()
 
 describe.each(readReleases())('compatibility with $version', ({ folder: released, surface }) => {
   let cwd = ''
@@ -38,7 +41,8 @@ describe.each(readReleases())('compatibility with $version', ({ folder: released
       const out = /--out (\S+)/.exec(command)?.[1]
       // Later commands must read the file that the release wrote.
       if (out !== undefined) onTestFinished(() => cpSync(join(released, out), join(cwd, out)))
-      const ran = await runCli(splitCommand(command), { cwd })
+      const run = (): Promise<CliResult> => runCli(splitCommand(command), { cwd })
+      const ran = await (/\.[a-z]/.test(command) ? run() : getOrMake(sharedResults, command, run))
       expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([status, status === 2])
       if (Object.keys(fields).length > 0) expect(findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))).toEqual([])
       if (out !== undefined && /^maelstrom .*--seed/.test(command))
