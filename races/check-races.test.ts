@@ -215,3 +215,22 @@ describe('I/O that is not controlled', () => {
     }
   })
 })
+
+it('does not report an exhaustive search if schedules do not repeat', async () => {
+  let runs = 0
+  const step = controlled(async () => 1, 'step')
+  const result = await checkRaces({
+    setup: () => {
+      runs++
+    },
+    calls: {
+      a: async () => {
+        await (runs % 2 ? Promise.all([step(), step()]) : step())
+      },
+      b: () => step(),
+    },
+    check: () => {},
+  })
+  expect(result.notes.join()).toContain('did not repeat')
+  expect(result.exhausted).toBe(false)
+})

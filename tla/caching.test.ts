@@ -49,10 +49,19 @@ describe.each(['direct', 'cached'] as const)('a cached loop in the %s tier', (ti
     ['an element at a computed index', String.raw`{f[1 + (x % 2)] : i \in {1}} = {f[1 + (x % 2)]}`],
     ['two elements', String.raw`{f[1] + 3 * f[2] : i \in {1}} = {f[1] + 3 * f[2]}`],
     ['an element of a local', String.raw`\A g \in {f}, k \in 1..2 : {g[k] : i \in {1}} = {f[k]}`],
+    [
+      'an element of a local that may not be a function',
+      String.raw`\A g \in {IF x = 0 THEN 0 ELSE f : j \in 1..2}, k \in x..x : {k > 0 /\ g[1] = i : i \in {1}} = {x > 0 /\ f[1] = 1}`,
+    ],
+    [
+      'an element of a local that may not exist',
+      String.raw`\A g \in {f : j \in 1..2}, k \in x..x : {IF k = 0 THEN y ELSE g[k] : i \in {1}} = {<<y, f[1], f[2]>>[k + 1]}`,
+    ],
     ['a LET definition', String.raw`LET z == x + f[2] IN {LET w == z + y IN w : i \in {1}} = {x + f[2] + y}`],
     ['an argument', String.raw`{Size(x + i) : i \in {y}} = {x + y}`],
     ['an operator argument', String.raw`{Twice(LAMBDA k : f[k] + y) : i \in {1}} = {f[1] + f[2] + 2 * y}`],
     ['an outer and an inner @', String.raw`[<<1>> EXCEPT ![1] = {[<<2>> EXCEPT ![1] = f[@]] : i \in {@}}] = <<{<<f[2]>>}>>`],
+    ['the path of an EXCEPT', String.raw`{[<<0, 0, 0>> EXCEPT ![x + 1] = i] : i \in {1}} = {[<<0, 0, 0>> EXCEPT ![x + 1] = 1]}`],
     ['a recursive operator', String.raw`LET RECURSIVE R(_)  R(n) == IF n = 0 THEN y ELSE f[n] + R(n - 1) IN {R(i) : i \in {2}} = {R(2)}`],
     ['a defined function', String.raw`LET g[n \in 0..2] == IF n = 0 THEN y ELSE CHOOSE k \in 0..9 : k = x + g[n - 1] IN g[2] = y + 2 * x`],
     ['a substitution', String.raw`{Inner(x)!Value : i \in {1}} = {x + y}`],
@@ -76,6 +85,18 @@ it('runs a loop once for each value of its inputs', () => {
   loopCachePolicy.firstPause = 1e6
   // The engine also verifies its first calls with tracked reads, which are never cached. Of the 81 direct calls, all but 3 can hit.
   expect(countIterations() - cached).toBeGreaterThan(70 * 1000)
+})
+
+it.each([
+  ['caches', 'reads an element of a local', 'g[1]'],
+  ['does not cache', 'calls an impure operator', 'g[1] + TLCGet("config").worker'],
+])('%s a loop that %s', (expected, _, bound) => {
+  cacheEveryLoop()
+  const before = iterations.count
+  expect(checkEverywhere(String.raw`\A g \in {f : j \in 1..2} : Cardinality({i \in 1..100 : i <= ${bound}}) <= 3 + x + y`).verdict).toBe(
+    'holds',
+  )
+  expect(iterations.count - before < 81 * 100 ? 'caches' : 'does not cache').toBe(expected)
 })
 
 it('finds the states of the reference interpreter if every loop is cached', { tags: 'slow' }, () => {

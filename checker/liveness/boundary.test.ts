@@ -71,7 +71,7 @@ describe('an execution that leaves the boundary', () => {
       name: 'leaving',
       about: '',
       state: () => ({ n: cell(0), side: cell(0) }),
-      boundary: (s) => s.n < 1,
+      boundary: (s) => s.n === 0,
       actions: (on) => ({
         turn: on.action({
           then: (s) => {
@@ -79,8 +79,10 @@ describe('an execution that leaves the boundary', () => {
           },
         }),
         leave: on.action({
-          then: (s) => {
-            s.n += 1
+          // Only the second of the two exits satisfies the condition.
+          each: [-1, 1],
+          then: (s, change) => {
+            s.n += change
           },
         }),
       }),

@@ -1,4 +1,5 @@
 import fc from 'fast-check'
+import range from 'lodash/range.js'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { anyOf, cell, check, defineModel, type Model, type Property } from '../index.ts'
@@ -19,6 +20,8 @@ interface Edge {
 interface Graph {
   readonly initial: readonly number[]
   readonly edges: readonly Edge[]
+  /** The number of fairness units that are never enabled. They push the others into the second word of a bitset. */
+  readonly idleUnits?: number
 }
 
 const size = 3
@@ -30,13 +33,14 @@ const often = (body: TemporalFormula): TemporalFormula => ltl.always(ltl.eventua
 const forever = (body: TemporalFormula): TemporalFormula => ltl.eventually(ltl.always(body))
 const temporal = (formula: TemporalFormula): Property => ({ kind: 'temporal', sentence: 'formula', formula })
 
-function modelOf({ initial, edges }: Graph, property: Property, extra: object = {}): Model {
+function modelOf({ initial, edges, idleUnits = 0 }: Graph, property: Property, extra: object = {}): Model {
   return defineModel({
     name: 'graph',
     about: '',
     state: () => ({ n: cell(anyOf(initial)) }),
-    actions: (on) =>
-      Object.fromEntries(
+    actions: (on) => ({
+      ...(idleUnits > 0 && { idle: on.action({ fair: 'weak', each: range(idleUnits), when: () => false, then: () => {} }) }),
+      ...Object.fromEntries(
         edges.map(({ from, to, fair }, i) => [
           `edge${i}`,
           on.action({
@@ -48,6 +52,7 @@ function modelOf({ initial, edges }: Graph, property: Property, extra: object = 
           }),
         ]),
       ),
+    }),
     properties: () => ({ property }),
     ...extra,
   })
@@ -113,6 +118,7 @@ const graphs: fc.Arbitrary<Graph> = fc.record({
       selector: ({ from, to }) => size * from + to,
     })
     .map((edges) => edges.filter(({ from, to }) => from !== to)),
+  idleUnits: fc.constantFrom(0, 0, 28, 31),
 })
 const stateTests = fc.integer({ min: 1, max: 2 ** size - 2 }).map(isIn)
 const stepTests = fc.noBias(fc.nat(2 ** (size * size) - 1)).map(isAmong)

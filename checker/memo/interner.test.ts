@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
-import { CollectionInterner, PlainInterner } from './interner.ts'
+import { CollectionInterner, DecodedInterner, PlainInterner } from './interner.ts'
+import { TermTable } from './terms.ts'
 
 const value = fc.jsonValue({ maxDepth: 2 }).map((each) => each as Json)
 
@@ -51,4 +52,10 @@ it('CollectionInterner assigns the same IDs as PlainInterner and returns frozen 
       expect(values.flatMap((list) => [list, ...(list as Json[])]).every(Object.isFrozen)).toBe(true)
     }),
   )
+})
+
+it('gives decoded values dense IDs, and encodes them again', () => {
+  const interner = new DecodedInterner({ decode: Number, encode: String }, new TermTable())
+  expect([interner.idOf('7'), interner.idOfDecoded(8), interner.idOfDecoded(7)]).toEqual([0, 1, 0])
+  expect([interner.value(0), interner.value(1)]).toEqual(['7', '8'])
 })
