@@ -71,7 +71,7 @@ class PostgresBackends implements SqlServer {
        from pg_catalog.pg_stat_activity where pid in (${[pid, ...actors.keys()].join(', ')})`,
     )
     const row = rows.find((one) => one.pid === pid)
-    if (row?.state !== 'active') return null
+    if (row === undefined) return null
     if (row.event === 'SyncRep') return this.#reportsStandbyWaits ? 'a synchronous standby' : null
     if (row.kind !== 'Lock' || !isBlockedByIdleActor(pid, rows)) return null
     return `${row.by.map((by) => actors.get(by) ?? `process ${by}`).join(' and ')} (${row.event})`
@@ -123,7 +123,10 @@ function isBlockedByIdleActor(pid: number, rows: readonly BackendActivity[]): bo
   const of = (one: number): BackendActivity | undefined => rows.find((row) => row.pid === one)
   const reached = new Set(of(pid)?.by)
   for (const next of reached) for (const other of of(next)?.by ?? []) reached.add(other)
-  return [...reached].some((one) => of(one)?.state === 'idle in transaction')
+  // With `track_activities` off, every state is `disabled`, but wait events are still reported.
+  return [...reached]
+    .map(of)
+    .some((row) => row?.state === 'idle in transaction' || (row?.state === 'disabled' && row.event === 'ClientRead'))
 }
 
 /**

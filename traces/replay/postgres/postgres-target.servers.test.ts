@@ -49,7 +49,8 @@ describe.skipIf(programs === null)(`a user's PostgreSQL${programs === null ? ` (
 
   it("gives the usual verdicts whatever the role's defaults are", async () => {
     await admin.query(`create role strict login; grant create on database postgres to strict;
-      alter role strict set default_transaction_isolation = serializable; alter role strict set search_path = ''`)
+      alter role strict set default_transaction_isolation = serializable; alter role strict set search_path = '';
+      alter role strict set track_activities = off`)
     await expectUsualVerdicts(urlOf(port, 'postgres', 'strict'))
   })
 
