@@ -168,6 +168,12 @@ func (n *node) flush() ([]pb.Message, []answer) {
 			n.reads = n.reads[1:]
 		}
 		n.raft.Advance(ready)
+		// The library sends a follower nothing more until the transport reports on its snapshot.
+		for _, m := range ready.Messages {
+			if m.Type == pb.MsgSnap {
+				n.raft.ReportSnapshot(m.To, raft.SnapshotFinish)
+			}
+		}
 	}
 	messages, answers := n.outbox, n.answers
 	n.outbox, n.answers = nil, nil
