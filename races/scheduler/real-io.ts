@@ -10,7 +10,7 @@ import type { Patches } from './patches.ts'
 import type { Run } from './run.ts'
 
 /** The members by which Node's request objects show that their callback is still to come. */
-interface AsyncRequest {
+export interface AsyncRequest {
   readonly ondone?: unknown
   readonly oncomplete?: unknown
   readonly promise?: unknown
@@ -67,9 +67,7 @@ export function watchRealIo(patches: Patches): void {
       })
     else if (/REQUEST$/.test(type) && !type.startsWith('HTTP')) hold('a cryptographic function', hasCallback)
     else if (type === 'Timeout') {
-      // The first frames are Node's, up to its `setTimeout` or whichever of its functions needs a timer.
-      const files = listCallerFiles(init, 8)
-      const caller = files.find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file))
+      const caller = findTimerCreator(init)
       if (caller === undefined || isInfrastructure(caller) || caller.includes('virtual-clock')) return
       report('a timer function that was saved before the search began')
       hold('a real timer', () => !request._destroyed && !request._repeat && (request._idleTimeout ?? 0) <= maxAwaitedTimerMs)
@@ -94,8 +92,14 @@ export function watchRealIo(patches: Patches): void {
   })
 }
 
+/** Returns the file that created the real timer for which the async hook `init` is running. */
+export function findTimerCreator(init: (...args: never[]) => void): string | undefined {
+  // The first frames are Node's, up to its `setTimeout` or whichever of its functions needs a timer.
+  return listCallerFiles(init, 8).find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file))
+}
+
 /** Descriptions of the I/O whose end cannot be observed, by the type of its asynchronous resource. */
-const unobservableIo: Readonly<Record<string, string>> = {
+export const unobservableIo: Readonly<Record<string, string>> = {
   TCPCONNECTWRAP: 'a new TCP connection',
   PIPECONNECTWRAP: 'a new Unix socket connection',
   GETADDRINFOREQWRAP: 'a DNS lookup',

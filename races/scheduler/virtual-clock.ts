@@ -1,4 +1,4 @@
-/** Virtual timers and clocks for the code of a run. Any other code, such as the test runner's, still gets the real ones. */
+/** Virtual timers and clocks for the code of a run or a simulated node. Any other code, such as the test runner's, still gets the real ones. */
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timerPromises from 'node:timers/promises'
@@ -6,9 +6,9 @@ import { promisify } from 'node:util'
 import { isInfrastructure, listCallerFiles } from './call-sites.ts'
 import { type CallContext, currentContext, rawContext, runInContext, runOutside } from './context.ts'
 import { everything } from './footprint.ts'
-import type { Patches } from './patches.ts'
+import { Patches } from './patches.ts'
 import { startTimer } from './real-time.ts'
-import type { PendingStep, Run } from './run.ts'
+import type { Run, RunCall } from './run.ts'
 
 /** Node replaces a delay outside this range with 1. */
 const maxDelayMs = 2 ** 31 - 1
@@ -20,54 +20,47 @@ const poolTimeoutFiles = /node_modules[\\/](tarn[\\/]\w+[\\/]PendingOperation|se
 const timersById = new Map<number, VirtualTimer>()
 let lastTimerId = 0
 
-/**
- * A timer of the application, with the methods of `NodeJS.Timeout`. During `setup` it runs in real time, so that `setup` can wait for it.
- * If it is still pending when the calls start, it becomes a step of the background. It never fires after its run.
- */
-class VirtualTimer {
-  /** Whether the run may end before this timer fires. `unref` does not imply that, because a server's process stays alive. */
-  isOptional: boolean
-  readonly #context: CallContext
+/** The clocks and timers of a simulated node. */
+export interface NodeClock {
+  /** The value of `Date.now()`. */
+  readonly dateMs: number
+  /** The value of `performance.now()`. */
+  readonly uptimeMs: number
+  /** Returns a function that cancels the timer. */
+  startTimer(delayMs: number, fire: () => void): () => void
+  /** Registers a function to call when the node's timers can no longer fire. */
+  onStop(listener: () => void): void
+}
+
+/** The clock of the simulated node whose code is running. It takes precedence over the run of a race search. */
+let nodeClock: NodeClock | undefined
+
+export function setNodeClock(clock: NodeClock | undefined): void {
+  nodeClock = clock
+}
+
+/** A timer of the application, with the methods of `NodeJS.Timeout`. */
+abstract class VirtualTimer {
+  /** Whether a race's run may end before this timer fires. `unref` does not imply that, because a server's process stays alive. */
+  isOptional = false
+  protected readonly delayMs: number
+  /** Present while the timer is pending. */
+  protected cancel: (() => void) | undefined
   readonly #callback: () => void
-  readonly #delayMs: number
   readonly #repeats: boolean
-  readonly #location: string | undefined
-  #step: PendingStep | undefined
-  #cancelReal: (() => void) | undefined
   #hasRef = true
   #isCancelled = false
   #id: number | undefined
 
-  constructor(context: CallContext, callback: () => void, delay: unknown, repeats: boolean) {
-    const { run } = context.call
-    this.#context = context
+  constructor(callback: () => void, delay: unknown, repeats: boolean) {
     this.#callback = callback
-    this.#delayMs = Number(delay) >= 1 && Number(delay) <= maxDelayMs ? Math.trunc(Number(delay)) : 1
+    this.delayMs = Number(delay) >= 1 && Number(delay) <= maxDelayMs ? Math.trunc(Number(delay)) : 1
     this.#repeats = repeats
-    this.isOptional = repeats || context.call === run.background
-    this.#location = run.settings.locate?.()
-    if (run.phase === 'setup') run.on('start', () => this.#cancelReal && this.refresh())
-    run.on('end', () => this.close())
-    this.refresh()
   }
 
   refresh(): this {
-    const { call } = this.#context
-    const { run } = call
     this.#unschedule()
-    if (this.#isCancelled) return this
-    if (run.phase === 'setup') this.#cancelReal = runOutside(() => startTimer(this.#delayMs, () => this.#fire()))
-    else if (run.phase === 'running')
-      this.#step = run.addStep(call, {
-        kind: 'timer',
-        dueMs: run.nowMs + this.#delayMs,
-        isOptional: () => this.isOptional,
-        footprint: () => everything,
-        fire: () => {
-          run.record(call, `timer of ${this.#delayMs} ms fires, at ${run.nowMs} ms`, this.#location)
-          this.#fire()
-        },
-      })
+    if (!this.#isCancelled) this.cancel = this.schedule()
     return this
   }
 
@@ -98,21 +91,85 @@ class VirtualTimer {
     return this.#id
   }
 
-  #unschedule(): void {
-    this.#cancelReal?.()
-    if (this.#step !== undefined) this.#context.call.run.removeStep(this.#step)
-    this.#cancelReal = this.#step = undefined
-  }
+  /** Arranges a call of `fire` after the delay, and returns a function that cancels it. */
+  protected abstract schedule(): (() => void) | undefined
 
-  #fire(): void {
+  protected fire(): void {
     if (this.#repeats) this.refresh()
     else this.#unschedule()
-    runInContext(this.#context, this.#callback)
+    this.#callback()
+  }
+
+  #unschedule(): void {
+    this.cancel?.()
+    this.cancel = undefined
   }
 }
 
+/**
+ * A timer in a race search. During `setup` it runs in real time, so that `setup` can wait for it. If it is still pending when the calls
+ * start, it becomes a step of the background. It never fires after its run.
+ */
+class RaceTimer extends VirtualTimer {
+  readonly #call: RunCall
+  readonly #location: string | undefined
+
+  constructor(context: CallContext, callback: () => void, delay: unknown, repeats: boolean) {
+    super(() => runInContext(context, callback), delay, repeats)
+    const { run } = context.call
+    this.#call = context.call
+    this.isOptional = repeats || context.call === run.background
+    this.#location = run.settings.locate?.()
+    if (run.phase === 'setup') run.on('start', () => this.cancel && this.refresh())
+    run.on('end', () => this.close())
+    this.refresh()
+  }
+
+  protected schedule(): (() => void) | undefined {
+    const { run } = this.#call
+    if (run.phase === 'setup') return runOutside(() => startTimer(this.delayMs, () => this.fire()))
+    if (run.phase !== 'running') return undefined
+    const step = run.addStep(this.#call, {
+      kind: 'timer',
+      dueMs: run.nowMs + this.delayMs,
+      isOptional: () => this.isOptional,
+      footprint: () => everything,
+      fire: () => {
+        run.record(this.#call, `timer of ${this.delayMs} ms fires, at ${run.nowMs} ms`, this.#location)
+        this.fire()
+      },
+    })
+    return () => run.removeStep(step)
+  }
+}
+
+class NodeTimer extends VirtualTimer {
+  readonly #clock: NodeClock
+
+  constructor(clock: NodeClock, callback: () => void, delay: unknown, repeats: boolean) {
+    super(callback, delay, repeats)
+    this.#clock = clock
+    this.refresh()
+  }
+
+  override [Symbol.toPrimitive](): number {
+    // Otherwise `timersById` would retain the timer, and with it the node.
+    this.#clock.onStop(() => this.close())
+    return super[Symbol.toPrimitive]()
+  }
+
+  protected schedule(): () => void {
+    return this.#clock.startTimer(this.delayMs, () => this.fire())
+  }
+}
+
+function createTimer(context: CallContext | NodeClock, callback: () => void, delay: unknown, repeats: boolean): VirtualTimer {
+  return 'call' in context ? new RaceTimer(context, callback, delay, repeats) : new NodeTimer(context, callback, delay, repeats)
+}
+
 /** Returns the context if a timer that `setter` creates now should be virtual. */
-function findTimerContext(setter: (...args: never[]) => unknown): CallContext | undefined {
+function findTimerContext(setter: (...args: never[]) => unknown): CallContext | NodeClock | undefined {
+  if (nodeClock !== undefined) return nodeClock
   const context = rawContext()
   if (context === undefined || context.call.run.phase === 'finished') return undefined
   return isInfrastructure(findCallerFile(setter)) ? undefined : context
@@ -132,8 +189,19 @@ function fireOnAbort(run: Run, timer: NodeJS.Timeout & { readonly _destroyed?: b
   })
 }
 
-/** @param keepsFakeTimers whether timers and clocks that a test has replaced stay under the test's control */
+const clockPatches = new Patches()
+let clockUsers = 0
+
+/**
+ * Installs the virtual clock until `patches` is restored. Installations may overlap, and end in any order.
+ * @param keepsFakeTimers whether timers and clocks that a test has replaced stay under the test's control
+ */
 export function installVirtualClock(patches: Patches, keepsFakeTimers: boolean): void {
+  patches.onRestore(() => --clockUsers === 0 && clockPatches.restore())
+  if (clockUsers++ === 0) patchTimersAndClocks(clockPatches, keepsFakeTimers)
+}
+
+function patchTimersAndClocks(patches: Patches, keepsFakeTimers: boolean): void {
   // Vitest, Jest and Sinon mark their functions with `clock`, and those of `node:test` are bound.
   const areTimersFake = 'clock' in setTimeout || setTimeout.name.startsWith('bound ')
   if (keepsFakeTimers && areTimersFake) return
@@ -157,7 +225,7 @@ export function installVirtualClock(patches: Patches, keepsFakeTimers: boolean):
 function wrapSetter(original: typeof setTimeout, repeats: boolean): typeof setTimeout {
   function setTimer(callback: (...args: unknown[]) => void, delay?: number, ...args: unknown[]): unknown {
     const context = typeof callback === 'function' ? findTimerContext(setTimer) : undefined
-    if (context !== undefined) return new VirtualTimer(context, () => callback(...args), delay, repeats)
+    if (context !== undefined) return createTimer(context, () => callback(...args), delay, repeats)
     const timer = original(callback, delay, ...args)
     const run = currentContext()?.call.run
     if (run !== undefined && poolTimeoutFiles.test(findCallerFile(setTimer))) fireOnAbort(run, timer, () => callback(...args))
@@ -183,7 +251,7 @@ function patchPromiseTimers(patches: Patches): void {
           signal?.removeEventListener('abort', onAbort)
           resolve(value as T)
         }
-        const timer = new VirtualTimer(context, onTimeout, delay, false)
+        const timer = createTimer(context, onTimeout, delay, false)
         signal?.addEventListener('abort', onAbort, { once: true })
       })
     }
@@ -196,7 +264,7 @@ function patchPromiseTimers(patches: Patches): void {
       const controller = new AbortController()
       const abort = (): void => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'))
       // It cannot be cancelled, and would abort a response that `check` has yet to read.
-      new VirtualTimer(context, abort, delay, false).isOptional = true
+      createTimer(context, abort, delay, false).isOptional = true
       return controller.signal
     }
     return timeout
@@ -206,10 +274,12 @@ function patchPromiseTimers(patches: Patches): void {
 function patchClocks(patches: Patches): void {
   const RealDate = Date
   patches.replace(RealDate, 'now', (original) => () => {
+    if (nodeClock !== undefined) return nodeClock.dateMs
     const run = currentContext()?.call.run
     return run === undefined ? original() : run.epochMs + run.nowMs
   })
   patches.replace(performance, 'now', (original) => () => {
+    if (nodeClock !== undefined) return nodeClock.uptimeMs
     const run = currentContext()?.call.run
     return run === undefined ? original.call(performance) : run.epochMs - performance.timeOrigin + run.nowMs
   })
