@@ -19,6 +19,11 @@ export interface DriverCommand {
   readonly driverTimeoutMs?: number
 }
 
+/** The death of a driver's process, with the end of its stderr. */
+export interface DriverCrash extends DriverFault {
+  readonly stderr: string
+}
+
 const defaultTimeoutMs = 10_000
 const maxLineLength = 2 ** 24
 const recentLineCount = 6
@@ -28,7 +33,7 @@ const maxTimerMs = 2 ** 31 - 1
 const threadGraceMs = 120_000
 
 /**
- * Starts a driver in its own process group and reads its first line. The group is killed by `close`, after any fault, and if this process
+ * Starts a driver in its own process group and reads its first line. The group is stopped by `close`, after any fault, and if this process
  * dies. After a fault, every call throws the same error, so that a caller that swallows it once cannot reach a verdict.
  */
 export class DriverProcess {
@@ -39,7 +44,7 @@ export class DriverProcess {
   readonly #port: MessagePort
   readonly #signal: Int32Array = new Int32Array(new SharedArrayBuffer(4))
   readonly #reaper: ProcessReaper
-  readonly #pid: number | undefined
+  #pid: number | undefined
   readonly #timeoutMs: number
   #recent: ExchangeLine[] = []
   #failure: UserError | null = null
@@ -60,9 +65,7 @@ export class DriverProcess {
     this.#worker = new Worker(pipeThreadScript, { eval: true, execArgv: [], workerData, transferList: [port2] })
     this.#worker.unref()
     this.#reaper = new ProcessReaper()
-    this.#pid = this.#request({ kind: 'spawn' }).pid
-    if (this.#pid !== undefined) this.#reaper.register('pid', this.#pid)
-    this.greeting = this.#exchange([], 1, 3 * driverTimeoutMs)[0] as Json
+    this.greeting = this.#spawn()
   }
 
   /**
@@ -71,8 +74,16 @@ export class DriverProcess {
    * @throws UserError `bad-driver` if the driver hangs, exits or prints anything else
    */
   send(inputs: readonly Json[], unanswered: readonly Json[] = []): Json[] {
-    const lines = [...unanswered, ...inputs].map((input) => JSON.stringify(input))
-    return this.#exchange(lines, inputs.length, this.#timeoutMs)
+    return this.#exchange<never>([...unanswered, ...inputs], inputs.length, this.#timeoutMs)
+  }
+
+  /** Like `send`, but if the process dies, replaces it with a new one and returns how it died. */
+  sendOrRespawn(inputs: readonly Json[], unanswered: readonly Json[] = []): Json[] | DriverCrash {
+    return this.#exchange([...unanswered, ...inputs], inputs.length, this.#timeoutMs, (fault) => {
+      const crash = { ...fault, exchanges: { 'last exchange': this.#recent }, stderr: this.#endProcess() }
+      this.#spawn()
+      return crash
+    })
   }
 
   /**
@@ -93,8 +104,9 @@ export class DriverProcess {
   }
 
   /** Stops the driver, and throws an error that describes the fault. */
-  fail(fault: DriverFault): never {
-    this.#failure ??= createDriverError(this.options.driver, { exchanges: { 'last exchange': this.#recent }, ...fault }, this.#stop())
+  fail(fault: DriverFault | DriverCrash): never {
+    const { stderr, ...details } = { exchanges: { 'last exchange': this.#recent }, stderr: this.#stop(), ...fault }
+    this.#failure ??= createDriverError(this.options.driver, details, stderr)
     throw this.#failure
   }
 
@@ -103,14 +115,22 @@ export class DriverProcess {
     this.send([])
   }
 
-  /** Kills the driver's process group at once, and resolves when all resources are released. May be called repeatedly. */
+  /** Stops the driver's process group, and resolves when all resources are released. May be called repeatedly. */
   async close(): Promise<void> {
     this.#stop()
     await this.#stopped?.released
   }
 
-  /** Sends lines, and reads the replies to the last `count` of them. */
-  #exchange(sent: readonly string[], count: number, timeoutMs: number): Json[] {
+  /** Starts the process, and returns its first line. */
+  #spawn(): Json {
+    this.#pid = this.#request({ kind: 'spawn' }).pid
+    if (this.#pid !== undefined) this.#reaper.register('pid', this.#pid)
+    return this.#exchange<never>([], 1, 3 * this.#timeoutMs)[0] as Json
+  }
+
+  /** Sends values, and reads the replies to the last `count` of them. `onCrash` handles a signal or a non-zero exit status. */
+  #exchange<T>(values: readonly Json[], count: number, timeoutMs: number, onCrash?: (fault: DriverFault) => T): Json[] | T {
+    const sent = values.map((value) => JSON.stringify(value))
     if (this.#failure !== null) throw this.#failure
     if (this.#stopped !== null) throw badOption('the driver has been closed; start it again')
     const text = sent.map((input) => `${input}\n`).join('')
@@ -126,7 +146,8 @@ export class DriverProcess {
     if (problem.kind === 'surplus') this.#parseLine(this.#record('←', problem.line), null)
     else this.#record('→', inputs[lines.length])
     if ('partial' in problem && problem.partial !== '') this.#record('←', problem.partial)
-    return this.fail(describeProblem(problem, timeoutMs))
+    const fault = describeProblem(problem, timeoutMs)
+    return onCrash !== undefined && problem.kind === 'exit' && problem.status !== 0 ? onCrash(fault) : this.fail(fault)
   }
 
   #record<T extends string | undefined>(direction: ExchangeLine[0], line: T): T {
@@ -163,11 +184,17 @@ export class DriverProcess {
     return received.message as PipeResponse
   }
 
-  /** Kills the driver if it is still running, and returns the end of its stderr. */
-  #stop(): string {
-    if (this.#stopped !== null) return this.#stopped.stderr
+  /** Stops the process if it is still running, and returns the end of its stderr. */
+  #endProcess(): string {
     const { stderr = '' } = this.#request({ kind: 'stop' })
     if (this.#pid !== undefined) this.#reaper.release('pid', this.#pid)
+    return stderr
+  }
+
+  /** Ends the process and the thread, once. Returns the end of stderr. */
+  #stop(): string {
+    if (this.#stopped !== null) return this.#stopped.stderr
+    const stderr = this.#endProcess()
     this.#port.close()
     this.#stopped = { stderr, released: Promise.all([this.#worker.terminate(), this.#reaper.end()]) }
     return stderr

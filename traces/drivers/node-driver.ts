@@ -13,11 +13,12 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain, sameJson } from '../../core/json.ts'
 import { literal } from '../drawing/literal.ts'
 import type { ExchangeLine } from './driver-error.ts'
-import type { DriverProcess } from './driver-process.ts'
+import type { DriverCrash, DriverProcess } from './driver-process.ts'
 import {
   failureSchema,
   greetingSchema,
   hasField,
+  type NodeAnswer,
   type NodeFailure,
   type NodeGreeting,
   type NodeInput,
@@ -58,8 +59,15 @@ function isSampled(call: number): boolean {
   return call < 200 || call % 20 === 0
 }
 
+interface NodeDriverOptions {
+  readonly usesKeys: boolean
+  /** Returns the process that plays a node. By default one plays them all. */
+  readonly processOf?: (node: number) => DriverProcess
+}
+
 export class NodeDriver {
-  readonly process: DriverProcess
+  /** The process that got the last input. */
+  process: DriverProcess
   readonly greeting: NodeGreeting
   /** The number of distinct pairs of node state and input that were sent to the driver. */
   calls = 0
@@ -68,15 +76,18 @@ export class NodeDriver {
   readonly #usesKeys: boolean
   readonly #states: NodeState[] = [{ history: null, alternative: null, outputs: new Map() }]
   readonly #idsByKey: Map<string, number> = new Map()
-  /** The history that the process has just run. */
-  #current: InputHistory | null = null
+  readonly #processOf: (node: number) => DriverProcess
+  /** The history that each process has just run. */
+  readonly #current: Map<DriverProcess, InputHistory> = new Map()
+  readonly #requests: Map<number, { readonly name: string; outcome: NodeAnswer['outcome'] }> = new Map()
   #auditable = 0
 
   /** @throws UserError `bad-driver` if the first line is not that of a node driver */
-  constructor(process: DriverProcess, { usesKeys }: { readonly usesKeys: boolean }) {
+  constructor(process: DriverProcess, { usesKeys, processOf = () => process }: NodeDriverOptions) {
     this.process = process
     this.greeting = process.parse(greetingSchema, process.greeting, 'first line')
     this.#usesKeys = usesKeys
+    this.#processOf = processOf
   }
 
   /**
@@ -92,6 +103,7 @@ export class NodeDriver {
       const { history, alternative } = state
       const next = this.#run(history, input)
       this.calls++
+      this.#trackRequests(next)
       if (alternative !== null && isSampled(this.#auditable++)) this.#audit(next, alternative)
       return { ...next.reply, id: this.#intern(next) }
     })
@@ -107,6 +119,11 @@ export class NodeDriver {
     return this.#states.some(({ outputs }) => [...outputs.values()].some((output) => !('failed' in output) && predicate(output)))
   }
 
+  /** Returns the requests so far that expect an answer, one for each ID, with the best outcome that it has had. */
+  listRequests(): { readonly name: string; readonly outcome: NodeAnswer['outcome'] }[] {
+    return [...this.#requests.values()]
+  }
+
   /** Reports a reply that is well-formed but invalid for the protocol family, with the exchange that leads to node state `id`. */
   reject(id: number, problem: string, remedy: string): never {
     return this.process.fail({ problem, remedy, exchanges: { exchange: exchangeOf(this.#states[id]?.history ?? null) } })
@@ -114,14 +131,39 @@ export class NodeDriver {
 
   /** Restores `history` unless the process is there already, and sends one more input. */
   #run(history: InputHistory | null, input: NodeInput): InputHistory {
-    const restored = history === this.#current ? [] : listHistory(history)
+    this.process = this.#processOf(((history?.start ?? input) as InputHistory['start']).node)
+    const restored = history === this.#current.get(this.process) ? [] : listHistory(history)
     const isQuiet = this.greeting.quiet === true && !isSampled(this.calls)
     const [skipped, compared] = isQuiet ? [restored, []] : [[], restored]
     const quietInputs = skipped.map((entry) => ({ ...entry.input, quiet: true }))
-    const replies = this.process.send([...compared.map((entry) => entry.input), input] as Json[], quietInputs as Json[])
+    const replies = this.process.sendOrRespawn([...compared.map((entry) => entry.input), input] as Json[], quietInputs as Json[])
+    if (!Array.isArray(replies)) return this.#confirmCrash(history, input, replies)
     for (const [i, expected] of compared.entries()) this.#requireSameReply(expected, replies[i] as Json)
-    this.#current = this.#extend(history, input, replies.at(-1) as Json)
-    return this.#current
+    const next = this.#extend(history, input, replies.at(-1) as Json)
+    this.#current.set(this.process, next)
+    return next
+  }
+
+  /** A crash is the library's failure if a new process starts, and dies at the same input. Any other is the driver's fault. */
+  #confirmCrash(history: InputHistory | null, input: NodeInput, first: DriverCrash): InputHistory {
+    if (history === null) return this.process.fail(first)
+    this.#current.delete(this.process)
+    this.process.send(listHistory(history).map((entry) => entry.input as Json))
+    const second = this.process.sendOrRespawn([input as Json])
+    if (Array.isArray(second)) return this.process.fail(first)
+    // The reply must be the same every time, so it quotes only a line that has no address or PID in it.
+    const common = second.stderr.split('\n').filter((line) => first.stderr.split('\n').includes(line))
+    const reason = common.findLast((line) => /^\S/.test(line) && /error|exception|panic|assert|fatal|fault/i.test(line))
+    return this.#extend(history, input, { failed: `the process ${second.problem}${reason === undefined ? '' : `: ${reason}`}` })
+  }
+
+  #trackRequests({ input, reply }: InputHistory): void {
+    if (input.do === 'request' && input.id !== undefined && !this.#requests.has(input.id))
+      this.#requests.set(input.id, { name: input.f, outcome: 'info' })
+    for (const { id, outcome } of 'failed' in reply ? [] : reply.answers) {
+      const request = this.#requests.get(id)
+      if (request !== undefined && request.outcome !== 'ok') request.outcome = outcome
+    }
   }
 
   #requireSameReply(expected: InputHistory, raw: Json): void {

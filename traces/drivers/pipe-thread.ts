@@ -13,11 +13,11 @@ export interface PipeThreadData {
 }
 
 export type PipeRequest =
-  /** Starts the process. Responds with its PID. */
+  /** Starts the process, or a new one after `stop`. Responds with its PID. */
   | { readonly kind: 'spawn' }
   /** Writes `text`, and responds with the next `count` non-blank lines. The timeout applies to each line. */
   | { readonly kind: 'exchange'; readonly text: string; readonly count: number; readonly timeoutMs: number }
-  /** Kills the process group. Responds with the end of stderr. */
+  /** Closes stdin, and then sends the process group SIGTERM and SIGKILL as needed. Responds with the end of stderr. */
   | { readonly kind: 'stop' }
 
 export type PipeProblem =
@@ -79,10 +79,15 @@ function deliver() {
   respond({ lines: lines.splice(0) })
 }
 // A grandchild may hold the pipes open after the driver has exited, so do not wait long for them to close.
-const drain = () => Promise.race([closed, new Promise((resolve) => setTimeout(resolve, 250))])
+const drain = (ms = 250) => Promise.race([closed, new Promise((resolve) => setTimeout(resolve, ms))])
+function signalGroup(name) {
+  try { process.kill(-child.pid, name) } catch {}
+}
 
 port.on('message', async (request) => {
   if (request.kind === 'spawn') {
+    child?.stdout.destroy()
+    ;[problem, partial, stderr, lines, allowed] = [null, '', '', [], 1]
     child = spawn(command, { shell: true, cwd, detached: true })
     closed = new Promise((resolve) => child.once('close', resolve))
     child.on('error', (error) => fail({ kind: 'spawn', message: error.message }))
@@ -93,8 +98,13 @@ port.on('message', async (request) => {
     respond({ pid: child.pid })
   } else if (request.kind === 'stop') {
     const before = problem
-    try { process.kill(-child.pid, 'SIGKILL') } catch {}
-    child.stdout.resume()
+    child.stdout.off('data', onOutput).resume()
+    child.stdin.end()
+    // A driver that has hung or exited will not read the end of its input.
+    if (problem === null) await drain(2000)
+    signalGroup('SIGTERM')
+    await drain(2000)
+    signalGroup('SIGKILL')
     await drain()
     if (problem?.kind === 'exit') problem = before
     respond({ stderr })
