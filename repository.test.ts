@@ -8,7 +8,7 @@ import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 
-const libraries = ['io', 'checker', 'properties', 'models', 'tla', 'traces', 'races', 'histories', 'maelstrom', 'reports']
+const libraries = ['io', 'checker', 'properties', 'models', 'tla', 'races', 'histories', 'cluster', 'traces', 'maelstrom', 'reports']
 
 /** The layer table: the folders that each top-level folder may import, besides `core/`. It applies to type imports too. */
 const layers: Readonly<Record<string, readonly string[]>> = {
@@ -18,10 +18,11 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   properties: [],
   models: ['checker', 'properties'],
   tla: ['io', 'checker'],
-  traces: ['io', 'checker', 'properties', 'models'],
   races: [],
   histories: ['io', 'properties', 'races'],
-  maelstrom: ['io', 'checker', 'properties', 'histories'],
+  cluster: ['properties', 'races', 'histories'],
+  traces: ['io', 'checker', 'properties', 'models', 'cluster'],
+  maelstrom: ['io', 'checker', 'properties', 'histories', 'cluster'],
   reports: ['checker', 'properties', 'traces', 'races', 'histories'],
   api: libraries,
   cli: [...libraries, 'api'],

@@ -37,6 +37,7 @@ const folders = [
   'traces',
   'races',
   'histories',
+  'cluster',
   'maelstrom',
   'reports',
   'api',
@@ -94,7 +95,7 @@ export default defineConfig({
     alias: [
       { find: /^counterpoint$/, replacement: source('checker/index.ts') },
       { find: /^counterpoint\/(models|properties|tla)$/, replacement: source('$1/index.ts') },
-      { find: /^counterpoint\/(traces|assert|vitest|fast-check|races)$/, replacement: source('api/$1.ts') },
+      { find: /^counterpoint\/(traces|assert|vitest|fast-check|races|cluster)$/, replacement: source('api/$1.ts') },
     ],
   },
   test: {

@@ -14,3 +14,8 @@ export function groupsOf<Key, Item>(items: Iterable<Item>, keyOf: (item: Item) =
   for (const item of items) pushTo(groups, keyOf(item), item)
   return groups
 }
+
+/** Returns a record that has the same value under each name. */
+export function fillRecord<T>(names: readonly string[], value: T): Record<string, T> {
+  return Object.fromEntries(names.map((name) => [name, value]))
+}

@@ -26,6 +26,8 @@ export interface NodeProgram {
    * With the virtual clock: `by-time` (the default) reseeds the random numbers whenever time advances, and `in-order` uses one sequence.
    */
   readonly chance?: 'in-order' | 'by-time'
+  /** With the virtual clock: the time of the run at which the process starts, so that `Date` does not go back in a restart. */
+  readonly startMs?: number
 }
 
 /** The state of a node that has become idle. */
@@ -78,7 +80,7 @@ export class NodeProcess implements SimulatedNode {
         PWD: program.folder,
         ...(program.home && { HOME: program.home }),
         ...(program.python && { PYTHONPATH: [program.python, process.env['PYTHONPATH']].filter(Boolean).join(delimiter) }),
-        ...(isVirtual && virtualEnvironment(seed, program.chance ?? 'by-time')),
+        ...(isVirtual && virtualEnvironment(seed, program)),
       },
       stdio: ['pipe', 'pipe', 'pipe', ...(isVirtual ? (['pipe'] as const) : [])],
       // Use a separate process group, so that Ctrl-C does not kill the node before the run has shut down cleanly.
@@ -217,9 +219,12 @@ export class NodeProcess implements SimulatedNode {
 /** The prefix of the virtual clock's control lines on stdout. No JSON text starts with it. */
 const controlPrefix = '\u0001counterpoint '
 
-function virtualEnvironment(seed: number, chance: string): Readonly<Record<string, string>> {
+function virtualEnvironment(seed: number, { chance = 'by-time', startMs = 0 }: NodeProgram): Readonly<Record<string, string>> {
   const options = [process.env['NODE_OPTIONS'], `--require=${JSON.stringify(preloadPath())}`]
-  return { COUNTERPOINT_NODE: JSON.stringify({ seed, chance, mark: controlPrefix }), NODE_OPTIONS: options.filter(Boolean).join(' ') }
+  return {
+    COUNTERPOINT_NODE: JSON.stringify({ seed, chance, startMs, mark: controlPrefix }),
+    NODE_OPTIONS: options.filter(Boolean).join(' '),
+  }
 }
 
 /** Returns the path of virtual-clock.cjs, which ships with the sources rather than in the build output. */

@@ -17,7 +17,7 @@ if (settings !== undefined) {
   install(JSON.parse(settings))
 }
 
-function install({ seed, chance, mark }) {
+function install({ seed, chance, startMs = 0, mark }) {
   const net = require('node:net')
   const timersModule = require('node:timers')
   const timersPromises = require('node:timers/promises')
@@ -33,7 +33,7 @@ function install({ seed, chance, mark }) {
   const RealDate = Date
   const out = process.stdout
   const write = out.write.bind(out)
-  const start = RealDate.UTC(2020, 0, 1)
+  const start = RealDate.UTC(2020, 0, 1) + startMs
   const timers = new Map()
   let now = 0
   let last = 0

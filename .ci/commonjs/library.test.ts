@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { check, isUserError } from 'counterpoint'
 import { assertBreaks, assertHolds, assertLinearizable } from 'counterpoint/assert'
+import { checkCluster } from 'counterpoint/cluster'
 import { linearizable } from 'counterpoint/fast-check'
 import { twoPhaseCommit } from 'counterpoint/models'
 import { register } from 'counterpoint/properties'
@@ -58,6 +59,11 @@ test('a lost update is found and saved as a page', async () => {
   })
   await expect(search).rejects.toThrow(RaceError)
   expect(readFileSync('race.html', 'utf8')).toContain('<script')
+})
+
+test("a node's unhandled rejection is a violation", async () => {
+  const start = (): unknown => setTimeout(() => process.nextTick(() => Promise.reject(new Error('lost'))), 100)
+  await expect(checkCluster({ start })).rejects.toThrow('noFailure is violated: node 0 throws Error: lost')
 })
 
 test('fast-check shrinks a race in a cache', async () => {

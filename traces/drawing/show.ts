@@ -167,7 +167,7 @@ function inFlightFormatter(parties: Parties): (message: DrawnMessage, i: number,
 }
 
 function renderDiagram(
-  { trace, isFair, execution }: Drawable,
+  { trace, isFair, execution, hidesState }: Drawable,
   story: TraceTimeline,
   width: number,
 ): { rows: StyledText[]; symbols: Readonly<Record<string, string>> } {
@@ -205,6 +205,7 @@ function renderDiagram(
       parties: story.parties,
       ownedSlots,
       updateLanes: become,
+      hidesState,
     }).flatMap((row, line) => put(line === 0 ? String(i + 1) : '', row, bracket(line)))
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, story.steps.length, isFair), 'bold')], { width, indent: 6 }))

@@ -1,0 +1,96 @@
+/** `counterpoint/cluster`: deterministic simulation of nodes that exchange messages. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { NodeHost } from '../cluster/node-host.ts'
+import {
+  type AnyClusterOptions,
+  type ClusterOptions,
+  type ClusterResult,
+  type SharedClusterOptions,
+  validateClusterOptions,
+} from '../cluster/options.ts'
+import { encodePlan } from '../cluster/replay-string.ts'
+import { ClusterError } from '../cluster/report.ts'
+import { type FailedRun, searchCluster } from '../cluster/search.ts'
+import { badOption, thrownText } from '../core/errors.ts'
+import type { MaelstromHostOptions, MaelstromNode } from '../maelstrom/maelstrom-host.ts'
+import type { DriverHostOptions, DriverNode } from '../traces/drivers/driver-host.ts'
+
+export type { ClusterNodeContext, ClusterOptions, ClusterResult } from '../cluster/options.ts'
+export { ClusterError } from '../cluster/report.ts'
+
+interface DriverOption {
+  /** A node driver in any language: its shell command, or that and further settings. */
+  readonly driver: string | DriverHostOptions
+}
+
+interface MaelstromOption {
+  /** A Node.js program that speaks the Maelstrom protocol: its path, or that and further settings. */
+  readonly maelstrom: string | MaelstromHostOptions
+}
+
+type GivenOptions = AnyClusterOptions & Partial<DriverOption & MaelstromOption>
+
+const maxDrawnSteps = { text: 50, html: 1000 } as const
+
+/**
+ * Runs a cluster thousands of times in virtual time, each with other calls and faults. Resolves with what was tested if no run violates a
+ * property.
+ * @throws ClusterError with a shrunk failing run and its `replay` string
+ * @throws UserError if an option is invalid, a call never succeeds, or the nodes use real I/O or are not deterministic
+ * @example
+ * await checkCluster({
+ *   start: ({ id, peers, send, onMessage, disk }) => new MyNode(id, peers, send, onMessage, disk),
+ *   calls: { add: (node, uniqueValue) => node.add(uniqueValue) },
+ *   always: { oneLeader: (nodes) => nodes.filter((node) => node.leads()).length <= 1 },
+ *   eventually: { converged: (nodes) => new Set(nodes.map((node) => node.items().join())).size === 1 },
+ * })
+ */
+export function checkCluster(options: SharedClusterOptions<DriverNode> & DriverOption): Promise<ClusterResult>
+export function checkCluster(options: SharedClusterOptions<MaelstromNode> & MaelstromOption): Promise<ClusterResult>
+export function checkCluster<Node>(options: ClusterOptions<Node>): Promise<ClusterResult>
+export async function checkCluster(given: object): Promise<ClusterResult> {
+  const options: GivenOptions = { ...given }
+  validateClusterOptions(options)
+  const host = await createHost(options)
+  const result = await searchCluster(options, host).finally(() => host.close?.())
+  if ('run' in result) throw await createError(result, options.html)
+  if (!options.quiet) console.log(result.summary)
+  return result
+}
+
+async function createHost({ start, driver, maelstrom }: GivenOptions): Promise<NodeHost> {
+  if (start && !driver && !maelstrom) return { defaultRuns: 5000, start: (context) => start(context) }
+  if (driver && !start && !maelstrom) {
+    const { DriverHost } = await import('../traces/drivers/driver-host.ts')
+    return new DriverHost(typeof driver === 'string' ? { command: driver } : driver)
+  }
+  if (maelstrom && !start && !driver) {
+    const { MaelstromHost } = await import('../maelstrom/maelstrom-host.ts')
+    return new MaelstromHost(typeof maelstrom === 'string' ? { bin: maelstrom } : maelstrom)
+  }
+  throw badOption('checkCluster: the kind of node is unclear; give exactly one of start, driver and maelstrom')
+}
+
+/** Loads the renderers on demand, since a pass does not need them. */
+async function createError(failed: FailedRun, html: string | undefined): Promise<ClusterError> {
+  const { simulator } = failed.run
+  const [{ drawClusterLog }, { showReplay }] = await Promise.all([
+    import('../traces/drawing/cluster-log.ts'),
+    import('../traces/drawing/show.ts'),
+  ])
+  const diagram = showReplay(drawClusterLog(simulator, maxDrawnSteps.text), { width: 120, states: false })
+  if (html === undefined) return new ClusterError(failed, diagram)
+  const [{ traceReport }, { reportHtml }] = await Promise.all([
+    import('../reports/html/trace-report.ts'),
+    import('../reports/html/report.ts'),
+  ])
+  const next = [{ what: 'Repeat this run with the option', command: `replay: '${encodePlan(simulator.plan)}'` }]
+  const note = await mkdir(dirname(html), { recursive: true })
+    .then(() => writeFile(html, reportHtml(traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next }))))
+    .then(
+      () => `The report is in ${html}.`,
+      (error) => `The report could not be written: ${thrownText(error)}`,
+    )
+  return new ClusterError({ ...failed, notes: [...failed.notes, note] }, diagram)
+}

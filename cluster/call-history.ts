@@ -1,0 +1,97 @@
+/** Makes the client calls of one run, records their history, and checks it against a specification. */
+import { badOption, thrownText } from '../core/errors.ts'
+import { showValue, type Value } from '../core/value.ts'
+import { showJudgement } from '../histories/drawing/show-history.ts'
+import type { Completion } from '../properties/history.ts'
+import { acknowledgement, noArgument } from '../properties/signature.ts'
+import type { Spec } from '../properties/spec.ts'
+import { verify } from '../properties/verify.ts'
+import type { PlannedCall } from './engine/plan.ts'
+import type { ClusterSimulator, Incarnation } from './engine/simulator.ts'
+import { copyValue, snapshotValue } from './engine/values.ts'
+import { RequestError } from './node-host.ts'
+import type { AnyClusterOptions, CallEvent, ClusterCall } from './options.ts'
+
+export interface CallRecord {
+  readonly name: string
+  /** The call with its arguments, such as `write(3)`. */
+  readonly text: string
+  outcome: Completion
+  /** How the call ended, for reports. Absent while it is pending. */
+  describeEnd?: () => string
+  error?: unknown
+}
+
+export class CallHistory {
+  readonly events: CallEvent[] = []
+  readonly records: Map<PlannedCall, CallRecord> = new Map()
+  readonly #options: AnyClusterOptions
+  readonly #simulator: ClusterSimulator
+
+  constructor(options: AnyClusterOptions, simulator: ClusterSimulator) {
+    this.#options = options
+    this.#simulator = simulator
+  }
+
+  /** Resolves when the call has ended. Rejects only if an option is at fault. */
+  async call(node: Incarnation, instance: unknown, planned: PlannedCall): Promise<void> {
+    const { name, value: unique } = planned
+    const { calls, linearizable, errors } = this.#options
+    const given = calls?.[name] as ClusterCall<unknown> | ClusterCall<unknown>['run']
+    const call: ClusterCall<unknown> = typeof given === 'function' ? { run: given } : given
+    const [argument, key] = [call.value === undefined ? unique : call.value(unique), call.key?.(unique)]
+    const ignoresArgument = name === 'read' || linearizable?.signatures?.[name]?.takes === noArgument
+    const input = call.value === undefined && ignoresArgument ? null : copyValue(argument)
+    const shown = [key ?? null, input].flatMap((value) => (value === null ? [] : [showValue(value)]))
+    const record: CallRecord = { name, text: `${name}(${shown.join(', ')})`, outcome: 'info' }
+    const keyed = key === undefined ? {} : { key }
+    const append = (type: CallEvent['type'], value: unknown): void => {
+      const time = Math.round(1e6 * this.#simulator.nowMs)
+      this.events.push({ index: this.events.length, process: unique, type, f: name, value, node: node.id, time, ...keyed })
+    }
+    const complete = (outcome: Completion, value: unknown, describeEnd: () => string): void => {
+      Object.assign(record, { outcome, describeEnd })
+      append(outcome, value)
+      if (this.#simulator.log !== null) this.#simulator.logOutput('result', `${record.text} ${describeEnd()}`)
+    }
+
+    this.records.set(planned, record)
+    this.#simulator.beginStep(node.id, `call ${record.text}`, { isLandmark: true })
+    append('invoke', input)
+    node.onStop(() => record.describeEnd ?? complete('info', null, () => 'never returns'))
+    try {
+      const result = copyResult(await call.run(instance, argument, key))
+      if (node.beginEffect())
+        complete('ok', result, () => (result === undefined ? 'returns' : `returns ${showValue(snapshotValue(result))}`))
+    } catch (error) {
+      if (!node.isAlive) return
+      const outcome = errors?.(error, { f: name, input, ...keyed }) ?? (error instanceof RequestError ? error.outcome : 'info')
+      if (outcome !== 'fail' && outcome !== 'info')
+        throw badOption(`checkCluster: errors returned ${String(outcome)}; return "fail" or "info"`)
+      record.error = error
+      complete(outcome, null, () => `${outcome === 'fail' ? 'fails without effect' : 'throws'}: ${thrownText(error)}`)
+    }
+  }
+
+  /** Reports a violation to the simulator. Returns `untested` if no result could have revealed one. */
+  checkLinearizability(spec: Spec): 'holds' | 'violated' | 'untested' | { readonly undecided: string } {
+    const events = this.events
+      .filter(({ f }) => Object.hasOwn(spec.operations, f))
+      .map(({ node: _, ...event }, index) => ({ ...event, index, value: (event.value ?? null) as Value }))
+    if (!events.some(({ type, f }) => type === 'ok' && spec.signatures?.[f]?.returns !== acknowledgement)) return 'untested'
+    const { decision } = verify(events, spec, { evidence: 'any' })
+    if (decision.verdict === 'holds') return 'holds'
+    if (decision.verdict !== 'violated') return { undecided: decision.verdict === 'unknown' ? decision.reached : decision.reason }
+    this.#simulator.fail({ property: 'linearizable', message: '', evidence: () => showJudgement(verify(events, spec)) })
+    return 'violated'
+  }
+}
+
+/** A result that cannot be copied, such as the node itself, is kept as it is. */
+function copyResult(result: unknown): unknown {
+  try {
+    return copyValue(result)
+  } catch {
+    return result
+  }
+}

@@ -1,0 +1,59 @@
+/** The record of a run, from which reports are drawn. Only the runs that are reported or audited have one. */
+import { match } from 'ts-pattern'
+import type { Json } from '../../core/json.ts'
+import { formatCount } from '../../core/text/quantities.ts'
+import { sideOf } from './network.ts'
+import type { PlannedFault } from './plan.ts'
+
+export interface LoggedMessage {
+  readonly from: number
+  readonly to: number
+  readonly content: Json
+}
+
+/** One event, and everything that its node did in response. */
+export interface LoggedStep {
+  readonly atMs: number
+  readonly node: number | null
+  /** What happened, such as `crashes`. Empty for the arrival or loss of a message. */
+  text: string
+  /** Whether the step begins or ends a call or a fault. Abridged diagrams keep the steps around these. */
+  isLandmark: boolean
+  readonly received?: LoggedMessage
+  readonly lost?: LoggedMessage
+  readonly sent: LoggedMessage[]
+  /** Console output, disk writes and results of calls, in order. */
+  readonly outputs: (readonly [kind: 'console' | 'disk' | 'result', value: Json])[]
+  /** The node's state after the step, if it is known. */
+  state?: Json
+}
+
+/** Formats a virtual time or duration. */
+export function formatMs(ms: number): string {
+  return `${formatCount(Math.floor(ms))} ms`
+}
+
+/** Describes a fault that has begun, such as `node 1 is paused for 200 ms`. */
+export function describeFault(fault: PlannedFault, nodes: number): string {
+  const { node, rate, amountMs, effects, lagMs } = fault
+  const messages = `${rate === 1 ? 'all' : `${100 * rate}% of the`} messages${describeLinks(fault, nodes)}`
+  const what = match(fault.kind)
+    .with('crash', () => `node ${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}, and is down`)
+    .with('pause', () => `node ${node} is paused`)
+    .with('skew', () => `the clock of node ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
+    .with('partition', () => `a partition blocks ${messages}`)
+    .with('drop', () => `${messages} are dropped`)
+    .with('duplicate', () => `${messages} are duplicated`)
+    .with('delay', () => `${messages} are up to ${formatMs(amountMs)} late`)
+    .exhaustive()
+  return `${what} for ${formatMs(fault.durationMs)}`
+}
+
+function describeLinks(fault: PlannedFault, nodes: number): string {
+  if (fault.links === 'all') return ''
+  const [near, far] = ['near', 'far'].map((side) => {
+    const members = [...new Array(nodes).keys()].filter((node) => sideOf(fault, node, nodes) === side)
+    return `node${members.length === 1 ? '' : 's'} ${members.join(', ')}`
+  })
+  return { both: ` between ${near} and ${far}`, out: ` from ${near} to ${far}`, in: ` from ${far} to ${near}` }[fault.direction]
+}

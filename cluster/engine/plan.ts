@@ -1,0 +1,208 @@
+/**
+ * The plan of a run: its client calls and faults. A run is a function of its plan, so a plan is what gets shrunk and replayed.
+ *
+ * Plans follow swarm testing (Groce et al., ISSTA 2012): each uses its own subset of the calls and faults, and its own time scale. Bugs need
+ * coincidences, so most steps are placed near another step, and half of the faults begin at an effect of a node.
+ */
+import { sortBy } from '../../core/collections.ts'
+import type { RandomStream } from './random.ts'
+
+export const defaultFaults = ['drop', 'duplicate', 'delay', 'partition', 'crash', 'pause'] as const
+export type ClusterFaultKind = (typeof defaultFaults)[number] | 'skew'
+
+export interface PlannedCall {
+  readonly kind: 'call'
+  readonly name: string
+  readonly node: number
+  readonly atMs: number
+  /** A positive integer that no other call of the plan has. */
+  readonly value: number
+}
+
+export interface PlannedFault {
+  readonly kind: ClusterFaultKind
+  readonly node: number
+  readonly atMs: number
+  readonly durationMs: number
+  /**
+   * If positive, the fault waits from `atMs` for this many effects (sends, disk writes and results of calls). It then strikes the node that
+   * is about to make the last of them, instead of `node`.
+   */
+  readonly effects: number
+  /** The time from that effect to the fault. With 0, the fault interrupts the handler. */
+  readonly lagMs: number
+  /** The links that a network fault affects. `split` separates the node and its next `offset` nodes from the rest. */
+  readonly links: 'all' | 'node' | 'peer' | 'split'
+  /** For `peer`, the distance from the node to the other end of the link. */
+  readonly offset: number
+  readonly direction: 'both' | 'out' | 'in'
+  /** The share of the messages that a network fault affects. */
+  readonly rate: number
+  /** The maximum delay of a message or its duplicate, or the signed error of a clock. */
+  readonly amountMs: number
+}
+
+export type PlannedStep = PlannedCall | PlannedFault
+
+export interface ClusterPlan {
+  readonly seed: number
+  readonly nodes: number
+  /** The maximum latency of a message that no fault affects. */
+  readonly latencyMs: number
+  /** The minimum time for which the run continues after its last step has ended. */
+  readonly quietMs: number
+  readonly steps: readonly PlannedStep[]
+}
+
+/** The time scales of one plan. */
+export interface PlanTiming extends Pick<ClusterPlan, 'latencyMs' | 'quietMs'> {
+  /** The period in which calls and faults begin. */
+  readonly durationMs: number
+  /** Typical delays of the protocol's timers. */
+  readonly timersMs: readonly number[]
+}
+
+export interface CallChoice {
+  readonly name: string
+  /** The nodes that accept the call. */
+  readonly nodes: readonly number[]
+  /** The relative frequencies from which each plan picks one. */
+  readonly weights?: readonly number[]
+  /** Whether every plan ends with this call on each of its nodes, as reads do to reveal lost writes. */
+  readonly isFinal?: boolean
+}
+
+/** What a plan may contain. */
+export interface PlanChoices {
+  readonly nodes: number
+  readonly calls: readonly CallChoice[]
+  readonly callCount: number
+  readonly faults: readonly ClusterFaultKind[]
+  readonly clockSkewMs?: number
+}
+
+export function drawPlan(choices: PlanChoices, timing: PlanTiming, random: RandomStream): ClusterPlan {
+  const builder = new PlanBuilder(choices, timing, random)
+  const calls = drawMix(choices.calls, ({ weights = [0, 1, 1, 1, 3] }) => weights, random)
+  const faults = drawMix(choices.faults, () => [0, 0, 1, 3], random)
+  let callsLeft = calls.length === 0 ? 0 : choices.callCount
+  let faultsLeft = faults.length === 0 ? 0 : random.below(random.pick([4, 8, 16]) + 1)
+  // Calls and faults are added in a random order, so that either may be placed near the other.
+  while (callsLeft + faultsLeft > 0) {
+    if (random.below(callsLeft + faultsLeft) < callsLeft) {
+      builder.addCall(random.pick(calls))
+      callsLeft--
+    } else {
+      builder.addFault(random.pick(faults))
+      faultsLeft--
+    }
+  }
+  for (const kind of ['drop', 'duplicate', 'delay'] as const) if (faults.includes(kind) && random.chance(0.35)) builder.addNoise(kind)
+  builder.addFinalCalls()
+  let value = 0
+  const steps = sortBy(builder.steps, ({ atMs }) => atMs).map((step) => (step.kind === 'call' ? { ...step, value: ++value } : step))
+  return { seed: random.below(2 ** 31), nodes: choices.nodes, latencyMs: timing.latencyMs, quietMs: timing.quietMs, steps }
+}
+
+/** Repeats each item according to one of its weights. Returns all items if that would leave none. */
+function drawMix<T>(items: readonly T[], weightsOf: (item: T) => readonly number[], random: RandomStream): readonly T[] {
+  const mix = items.flatMap((item) => new Array<T>(random.pick(weightsOf(item))).fill(item))
+  return mix.length > 0 ? mix : items
+}
+
+export function endOf(step: PlannedStep): number {
+  return step.atMs + (step.kind === 'call' ? 0 : step.durationMs)
+}
+
+class PlanBuilder {
+  readonly steps: PlannedStep[] = []
+  readonly #choices: PlanChoices
+  readonly #timing: PlanTiming
+  readonly #random: RandomStream
+  /** The probability that a step is placed near another. */
+  readonly #burstiness: number
+  /** The probability that a step has the same node as the previous one. */
+  readonly #affinity: number
+  readonly #restartsQuickly: boolean
+
+  constructor(choices: PlanChoices, timing: PlanTiming, random: RandomStream) {
+    this.#choices = choices
+    this.#timing = timing
+    this.#random = random
+    this.#burstiness = random.pick([0, 0.4, 0.8])
+    this.#affinity = random.pick([0, 0, 0.6])
+    this.#restartsQuickly = random.chance(0.35)
+  }
+
+  addCall({ name, nodes }: CallChoice): void {
+    this.steps.push({ kind: 'call', name, node: this.#drawNode(nodes), atMs: this.#drawTime(), value: 0 })
+  }
+
+  addFault(kind: ClusterFaultKind): void {
+    const random = this.#random
+    const fault = this.#drawFault(kind)
+    if (random.chance(0.5)) this.steps.push(fault)
+    else {
+      const atMs = this.steps.length > 0 && random.chance(0.8) ? random.pick(this.steps).atMs : fault.atMs
+      const lagMs = random.chance(0.6) ? 0 : random.logUniform(1, this.#timing.latencyMs)
+      this.steps.push({ ...fault, atMs, effects: random.logUniform(2, 8 * this.#choices.nodes) - 1, lagMs })
+    }
+  }
+
+  /** Adds a fault that affects some messages on every link, throughout the plan. */
+  addNoise(kind: ClusterFaultKind): void {
+    const rate = this.#random.pick([0.03, 0.1, 0.3])
+    this.steps.push({ ...this.#drawFault(kind), atMs: 0, durationMs: this.#timing.durationMs, links: 'all', rate })
+  }
+
+  addFinalCalls(): void {
+    let atMs = Math.max(0, ...this.steps.map(endOf)) + this.#random.below(this.#timing.quietMs)
+    for (const { name, nodes } of this.#choices.calls.filter(({ isFinal }) => isFinal))
+      for (const node of nodes) {
+        atMs += 5 * this.#timing.latencyMs
+        this.steps.push({ kind: 'call', name, node, atMs, value: 0 })
+      }
+  }
+
+  #drawFault(kind: ClusterFaultKind): PlannedFault {
+    const random = this.#random
+    const { nodes, clockSkewMs = 0 } = this.#choices
+    const links = random.pick(['node', 'node', 'peer', nodes > 3 ? 'split' : 'node', kind === 'partition' ? 'node' : 'all'] as const)
+    return {
+      kind,
+      node: this.#drawNode([...new Array(nodes).keys()]),
+      atMs: this.#drawTime(),
+      durationMs: kind === 'crash' && this.#restartsQuickly ? random.logUniform(1, this.#timing.latencyMs) : this.#drawDuration(),
+      effects: 0,
+      lagMs: 0,
+      links,
+      offset: 1 + random.below(links === 'split' ? nodes - 3 : nodes - 1),
+      direction: random.pick(['both', 'both', 'both', 'out', 'in'] as const),
+      rate: kind === 'partition' ? 1 : random.pick([0.3, 0.5, 1]),
+      amountMs: kind === 'skew' ? random.pick([-1, 1]) * Math.ceil(clockSkewMs * random.pick([1, random.next()])) : this.#drawDuration(),
+    }
+  }
+
+  #drawNode(nodes: readonly number[]): number {
+    const previous = this.steps.at(-1)?.node ?? -1
+    return nodes.includes(previous) && this.#random.chance(this.#affinity) ? previous : this.#random.pick(nodes)
+  }
+
+  #drawTime(): number {
+    const random = this.#random
+    const { durationMs, latencyMs } = this.#timing
+    if (this.steps.length === 0 || !random.chance(this.#burstiness)) return random.below(durationMs)
+    const other = random.pick(this.steps)
+    const nearMs = random.pick([other.atMs, Math.min(endOf(other), durationMs)])
+    return Math.max(0, nearMs + random.pick([1, 1, -1]) * (random.logUniform(1, 10 * latencyMs) - 1))
+  }
+
+  /** Returns a duration near one of the protocol's timeouts, or of any order of magnitude up to the length of the plan. */
+  #drawDuration(): number {
+    const random = this.#random
+    const { durationMs, timersMs, latencyMs } = this.#timing
+    const fitting = timersMs.filter((ms) => ms <= durationMs)
+    if (fitting.length > 0 && random.chance(0.35)) return Math.ceil(random.pick(fitting) * 2 ** (3 * random.next() - 1))
+    return random.logUniform(Math.max(1, random.pick([Math.min(latencyMs, durationMs), durationMs / 10])), durationMs)
+  }
+}

@@ -1,0 +1,63 @@
+/** Shrinks a failing plan: first to few calls and faults, and then to a short time, which keeps its diagram short. */
+import { sortBy } from '../../core/collections.ts'
+import { removalCandidates } from '../../core/shrink.ts'
+import type { ClusterPlan, PlannedStep } from './plan.ts'
+import type { ClusterSimulator } from './simulator.ts'
+
+interface PlanRun {
+  readonly simulator: ClusterSimulator
+}
+
+/** Removing a step shifts the timing of later ones, so each pass gives a candidate this many seeds with which to fail. */
+const seedsByPass = [1, 1, 8, 24]
+
+/**
+ * Returns the smallest run found that violates the same property.
+ * @param mayContinue receives the number of events simulated so far
+ */
+export async function shrinkPlan<Run extends PlanRun>(
+  failing: Run,
+  runPlan: (plan: ClusterPlan) => Promise<Run>,
+  mayContinue: (events: number) => boolean,
+): Promise<Run> {
+  let best = failing
+  let events = 0
+  const currentSteps = (): readonly PlannedStep[] => best.simulator.plan.steps
+
+  async function attempt(steps: readonly PlannedStep[] | null, seeds: number): Promise<boolean> {
+    const { plan, violation } = best.simulator
+    for (let i = 0; steps !== null && i < seeds && mayContinue(events); i++) {
+      const run = await runPlan({ ...plan, seed: plan.seed + i, steps })
+      events += run.simulator.eventCount
+      if (run.simulator.violation?.property !== violation?.property) continue
+      best = run
+      return true
+    }
+    return false
+  }
+
+  for (const seeds of seedsByPass) {
+    await attempt(listEffectiveSteps(best.simulator), 1)
+    const ranges = removalCandidates(currentSteps().length)
+    for (let range = ranges.next(); !range.done; range = ranges.next(currentSteps().length))
+      await attempt(currentSteps().toSpliced(range.value.from, range.value.to - range.value.from), seeds)
+    for (const index of currentSteps().keys())
+      for (const simplify of [halveGap, halveDuration]) while (await attempt(simplify(currentSteps(), index), seeds));
+  }
+  return best
+}
+
+export function listEffectiveSteps({ effectiveSteps }: ClusterSimulator): PlannedStep[] {
+  return sortBy([...effectiveSteps], ({ atMs }) => atMs)
+}
+
+/** Halves the time before a step, and moves the later steps with it. Returns `null` if it is short already. */
+function halveGap(steps: readonly PlannedStep[], index: number): PlannedStep[] | null {
+  const shiftMs = Math.floor(((steps[index] as PlannedStep).atMs - (steps[index - 1]?.atMs ?? 0)) / 2)
+  return shiftMs < 10 ? null : steps.map((step, i) => (i < index ? step : { ...step, atMs: step.atMs - shiftMs }))
+}
+
+function halveDuration(steps: readonly PlannedStep[], index: number): PlannedStep[] | null {
+  const step = steps[index] as PlannedStep
+  return step.kind === 'call' || step.durationMs < 20 ? null : steps.with(index, { ...step, durationMs: Math.ceil(step.durationMs / 2) })
+}

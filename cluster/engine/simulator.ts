@@ -1,0 +1,417 @@
+/**
+ * A discrete-event simulation of one run. It owns virtual time, the messages in flight and the lives of the nodes. A `ClusterWorkload`
+ * supplies the nodes, the calls and the properties, so every kind of node runs on this engine.
+ *
+ * A run executes its plan, waits until every fault has ended, and then polls the workload until it has recovered. Events of the same time
+ * run in the order in which they were scheduled.
+ */
+import { sortBy } from '../../core/collections.ts'
+import { Heap } from '../../core/heap.ts'
+import { formatCount } from '../../core/text/quantities.ts'
+import type { NodeClock } from '../../races/scheduler/virtual-clock.ts'
+import { describeFault, formatMs, type LoggedMessage, type LoggedStep } from './log.ts'
+import { LinkFaults, type OrderedChannel } from './network.ts'
+import { type ClusterPlan, endOf, type PlannedCall, type PlannedFault, type PlannedStep } from './plan.ts'
+import { mixHash, RandomStream } from './random.ts'
+import { snapshotValue } from './values.ts'
+
+export interface ClusterViolation {
+  readonly property: string
+  /** Empty if the property gave no explanation. */
+  readonly message: string
+  readonly cause?: unknown
+  /** Further lines for the report. */
+  readonly evidence?: () => string
+}
+
+/** The system under test in one run. It reports violations with `ClusterSimulator.fail`. */
+export interface ClusterWorkload {
+  /** Starts a node, or restarts it after a crash. */
+  start(node: Incarnation): void
+  call(node: Incarnation, call: PlannedCall): void
+  /** Runs an event of a node until the node is idle, and checks the invariants. */
+  execute(node: Incarnation, event: () => void): Promise<void> | void
+  /** Polled after the faults have ended. Returns what is still wrong, or `null` once the cluster has recovered. */
+  checkRecovery(): ClusterViolation | null
+}
+
+export interface SimulatorSettings {
+  readonly maxEvents: number
+  /** The time allowed for recovery. By default it follows the nodes' timers. */
+  readonly settleMs?: number | undefined
+  readonly keepsLog?: boolean
+}
+
+export interface Transmission {
+  readonly from: number
+  readonly to: number
+  /** The value to show in reports. */
+  readonly content: unknown
+  readonly channel?: OrderedChannel | undefined
+  /** Called for each copy that reaches a running node. */
+  readonly deliver: (receiver: Incarnation) => void
+  /** Called instead if a copy is dropped or its receiver is down, at the time at which it would have arrived. */
+  readonly lose?: () => void
+}
+
+interface ScheduledEvent {
+  /** The node whose pauses hold the event back, or `environment`. */
+  readonly node: number
+  /** The sending node, or one of `sources`. A pause preserves the order of the events of each source. */
+  readonly source: number
+  /** The only incarnation that may run the event, if it must not survive a crash. */
+  readonly owner: Incarnation | null
+  /** `null` once the event is cancelled. The argument is `undefined` if the node is down. */
+  run: ((node: Incarnation | undefined) => void) | null
+}
+
+/** The node ID of the code that belongs to no node, such as properties. No fault affects it. */
+const environment = -1
+const sources = { local: -1, client: -2 } as const
+/** The value of `Date.now()` at the start of every run: 2024-01-01T00:00:00Z. */
+const epochMs = 1_704_067_200_000
+/** Recovery may take this long, and this many times the longest timer. Deadlines that are compared with a clock never appear as timers. */
+const patience = { minMs: 60_000, timers: 40 } as const
+
+/** One life of a node, from a start to the next crash. */
+export class Incarnation implements NodeClock {
+  readonly simulator: ClusterSimulator
+  readonly id: number
+  /** The number of earlier lives. */
+  readonly restarts: number
+  readonly random: RandomStream
+  /** The source of `crypto`. It is separate because libraries refill pools of random bytes at times that depend on earlier runs. */
+  readonly entropy: RandomStream
+  isAlive = true
+  readonly #startedMs: number
+  readonly #stopListeners: (() => void)[] = []
+
+  constructor(simulator: ClusterSimulator, id: number, restarts: number) {
+    this.simulator = simulator
+    this.id = id
+    this.restarts = restarts
+    this.random = new RandomStream(simulator.plan.seed, -1, id, restarts)
+    this.entropy = new RandomStream(simulator.plan.seed, -2, id, restarts)
+    this.#startedMs = simulator.nowMs
+  }
+
+  get dateMs(): number {
+    return epochMs + Math.floor(this.simulator.nowMs) + this.simulator.skewOf(this.id)
+  }
+
+  get uptimeMs(): number {
+    return this.simulator.nowMs - this.#startedMs
+  }
+
+  startTimer(delayMs: number, fire: () => void): () => void {
+    this.simulator.observeTimer(delayMs)
+    return this.schedule(delayMs, this.simulator.log === null ? '' : `timeout of ${formatMs(delayMs)}`, fire)
+  }
+
+  /** Schedules an event that a crash cancels, and returns a function that cancels it too. */
+  schedule(delayMs: number, text: string, run: () => void): () => void {
+    const { simulator, id } = this
+    const event = simulator.enqueue(simulator.nowMs + delayMs, id, sources.local, this, () => {
+      simulator.beginStep(id, text)
+      run()
+    })
+    return () => {
+      event.run = null
+    }
+  }
+
+  /**
+   * Announces an effect, at which a fault may begin. Returns false if the node has crashed, in which case the effect must be discarded. The
+   * handler is not aborted with an exception, which it could catch.
+   */
+  beginEffect(): boolean {
+    if (this.isAlive) this.simulator.countEffect(this.id)
+    return this.isAlive
+  }
+
+  /** Registers a listener for the node's crash or the end of the run. It must not run the node's code. */
+  onStop(listener: () => void): void {
+    if (this.isAlive) this.#stopListeners.push(listener)
+    else listener()
+  }
+
+  stop(): void {
+    this.isAlive = false
+    for (const listener of this.#stopListeners.splice(0)) listener()
+  }
+}
+
+interface Machine {
+  incarnation: Incarnation
+  isPaused: boolean
+  skewMs: number
+  /** The events that became due during the current pause. */
+  readonly held: ScheduledEvent[]
+}
+
+export class ClusterSimulator {
+  readonly plan: ClusterPlan
+  readonly log: LoggedStep[] | null
+  /** The context of the code that belongs to no node. */
+  readonly observer: Incarnation
+  nowMs = 0
+  violation: ClusterViolation | null = null
+  eventCount = 0
+  deliveryCount = 0
+  /** The calls that were made and the faults that took effect, with their actual nodes and times. */
+  readonly effectiveSteps: Set<PlannedStep> = new Set()
+  /** By the binary logarithm of a delay, the longest such timer that a node has started. */
+  readonly timersMs: number[] = []
+  readonly #settings: SimulatorSettings
+  readonly #machines: readonly Machine[]
+  readonly #links: LinkFaults
+  /** By event number, its time and the event, which is removed when it runs. */
+  readonly #times: number[] = []
+  readonly #events: (ScheduledEvent | null)[] = []
+  readonly #queue: Heap = new Heap(this.#times)
+  /** The events that a pause has released, last first. They precede the queue. */
+  #released: ScheduledEvent[] = []
+  /** The faults that wait for an effect, with the value of `#effectCount` at which each begins. */
+  readonly #armed: Map<PlannedFault, number> = new Map()
+  #effectCount = 0
+  /** The value of `#effectCount` when time last advanced. */
+  #earlierEffects = 0
+  /** The time at which the last step ends and the last delayed message arrives, as far as it is known. */
+  #healedMs: number
+  #unrecovered: ClusterViolation | null = null
+  #isOver = false
+  #workload!: ClusterWorkload
+
+  constructor(plan: ClusterPlan, settings: SimulatorSettings) {
+    this.plan = plan
+    this.log = settings.keepsLog ? [] : null
+    this.observer = new Incarnation(this, environment, 0)
+    this.#settings = settings
+    this.#machines = Array.from({ length: plan.nodes }, (_, id) => ({
+      incarnation: new Incarnation(this, id, 0),
+      isPaused: false,
+      skewMs: 0,
+      held: [],
+    }))
+    this.#links = new LinkFaults(plan, (fault) => this.effectiveSteps.add(fault))
+    this.#healedMs = Math.max(0, ...plan.steps.map(endOf))
+  }
+
+  /** Runs the plan until a property is violated or the cluster has recovered. */
+  async run(workload: ClusterWorkload): Promise<void> {
+    this.#workload = workload
+    for (const { incarnation } of this.#machines) this.#boot(incarnation)
+    // A fault is armed before a call of the same time, so that it can strike at that call's effects.
+    for (const step of sortBy(this.plan.steps, ({ kind }) => kind === 'call')) this.#scheduleStep(step)
+    this.#awaitQuiet()
+    while (this.violation === null && !this.#isOver) {
+      const event = this.#released.pop() ?? this.#dequeue()
+      const { run, owner } = event
+      if (run === null || owner?.isAlive === false) continue
+      const machine = event.node === environment ? undefined : this.#machines[event.node]
+      if (machine?.isPaused) {
+        machine.held.push(event)
+        continue
+      }
+      const node = machine?.incarnation.isAlive ? machine.incarnation : undefined
+      await workload.execute(node ?? this.observer, () => run(node))
+      if (++this.eventCount >= this.#settings.maxEvents) this.#failAtEventLimit()
+    }
+  }
+
+  /** Releases the resources of the nodes. */
+  close(): void {
+    // What the nodes do as they stop goes to a step that is discarded.
+    this.beginStep(environment, '')
+    for (const { incarnation } of this.#machines) incarnation.stop()
+    this.observer.stop()
+    this.log?.pop()
+  }
+
+  /** Ends the run after the current event. The first violation is the one that counts. */
+  fail(violation: ClusterViolation): void {
+    this.violation ??= violation
+  }
+
+  /** Puts a message on the network, and returns whether it is duplicated. */
+  transmit(transmission: Transmission): boolean {
+    const { from, to, channel } = transmission
+    const { arrivalMs, duplicateMs, lostTo, isDisturbed } = this.#links.decide(from, to, this.nowMs, channel)
+    if (isDisturbed) this.#healedMs = Math.max(this.#healedMs, arrivalMs, duplicateMs ?? 0)
+    this.#scheduleArrival(transmission, arrivalMs, lostTo !== null)
+    if (duplicateMs !== null) this.#scheduleArrival(transmission, duplicateMs, false)
+    return duplicateMs !== null
+  }
+
+  /** Adds output to the current step of the log. */
+  logOutput(kind: LoggedStep['outputs'][number][0], value: unknown): void {
+    const step = this.log?.at(-1)
+    if (step === undefined) return
+    step.outputs.push([kind, snapshotValue(value)])
+    if (kind === 'result') step.isLandmark = true
+  }
+
+  beginStep(node: number, text: string, details?: Partial<LoggedStep>): void {
+    this.log?.push({
+      atMs: this.nowMs,
+      node: node === environment ? null : node,
+      text,
+      isLandmark: false,
+      sent: [],
+      outputs: [],
+      ...details,
+    })
+  }
+
+  enqueue(atMs: number, node: number, source: number, owner: Incarnation | null, run: ScheduledEvent['run']): ScheduledEvent {
+    const event = { node, source, owner, run }
+    this.#times.push(atMs)
+    this.#queue.push(this.#events.push(event) - 1)
+    return event
+  }
+
+  skewOf(node: number): number {
+    return node === environment ? 0 : (this.#machines[node] as Machine).skewMs
+  }
+
+  observeTimer(delayMs: number): void {
+    const magnitude = 32 - Math.clz32(delayMs)
+    this.timersMs[magnitude] = Math.max(this.timersMs[magnitude] ?? 0, delayMs)
+  }
+
+  /** Begins the faults that were waiting for this effect of a node. */
+  countEffect(node: number): void {
+    this.#effectCount++
+    if (this.#armed.size === 0) return
+    for (const [fault, due] of this.#armed) {
+      if (due > this.#effectCount) continue
+      this.#armed.delete(fault)
+      // In this form, the fault strikes at the same effect even if shrinking removes earlier ones.
+      if (fault.lagMs === 0) this.#beginFault({ ...fault, node, atMs: this.nowMs, effects: this.#effectCount - this.#earlierEffects })
+      else this.#scheduleStep({ ...fault, node, atMs: this.nowMs + fault.lagMs, effects: 0, lagMs: 0 })
+      this.#healedMs = Math.max(this.#healedMs, this.nowMs + fault.lagMs + fault.durationMs)
+    }
+  }
+
+  /** The queue is never empty, because it holds the next poll for recovery. */
+  #dequeue(): ScheduledEvent {
+    const number = this.#queue.pop()
+    const event = this.#events[number] as ScheduledEvent
+    this.#events[number] = null
+    if ((this.#times[number] as number) > this.nowMs) this.#earlierEffects = this.#effectCount
+    this.nowMs = this.#times[number] as number
+    return event
+  }
+
+  #at(atMs: number, run: () => void): void {
+    this.enqueue(atMs, environment, sources.local, null, run)
+  }
+
+  #boot(node: Incarnation): void {
+    const run = (): void => {
+      this.beginStep(node.id, node.restarts === 0 ? 'starts' : 'restarts', { isLandmark: node.restarts > 0 })
+      this.#workload.start(node)
+    }
+    // No other event of the same time may reach the node first.
+    this.#released.unshift({ node: node.id, source: sources.local, owner: node, run })
+  }
+
+  #scheduleStep(step: PlannedStep): void {
+    if (step.kind === 'call')
+      this.enqueue(step.atMs, step.node, sources.client, null, (node) => {
+        if (node === undefined) return
+        this.effectiveSteps.add(step)
+        this.#workload.call(node, step)
+      })
+    else if (step.effects > 0) this.#at(step.atMs, () => this.#armed.set(step, this.#earlierEffects + step.effects))
+    else this.#at(step.atMs, () => this.#beginFault(step))
+  }
+
+  #scheduleArrival({ from, to, content, deliver, lose }: Transmission, atMs: number, isLost: boolean): void {
+    const logged: LoggedMessage | null = this.log && { from, to, content: snapshotValue(content) }
+    if (logged !== null) this.log?.at(-1)?.sent.push(logged)
+    this.enqueue(atMs, to, from, null, (receiver) => {
+      if (isLost || receiver === undefined) {
+        if (logged !== null) this.beginStep(environment, '', { lost: logged })
+        lose?.()
+        return
+      }
+      if (logged !== null) this.beginStep(to, '', { received: logged })
+      this.deliveryCount++
+      deliver(receiver)
+    })
+  }
+
+  #beginFault(fault: PlannedFault): void {
+    const { kind, node } = fault
+    const machine = this.#machines[node] as Machine
+    const isOfNode = kind === 'crash' || kind === 'pause' || kind === 'skew'
+    if (isOfNode && (!machine.incarnation.isAlive || machine.isPaused || (kind === 'skew' && machine.skewMs !== 0))) return
+    this.#logFault(fault)
+    if (kind === 'crash') machine.incarnation.stop()
+    else if (kind === 'pause') machine.isPaused = true
+    else if (kind === 'skew') machine.skewMs = fault.amountMs
+    else this.#links.active.add(fault)
+    if (isOfNode) this.effectiveSteps.add(fault)
+    this.#at(endOf(fault), () => this.#endFault(fault, machine))
+  }
+
+  #logFault(fault: PlannedFault): void {
+    if (this.log === null) return
+    // Only a crash ends the handler that it interrupts. Otherwise the handler's step must remain the current one.
+    const interrupted = fault.effects > 0 && fault.kind !== 'crash' ? this.log.splice(-1) : []
+    if (fault.kind === 'crash') this.beginStep(fault.node, fault.effects > 0 ? 'crashes in that handler' : 'crashes', { isLandmark: true })
+    else this.beginStep(environment, describeFault(fault, this.plan.nodes), { isLandmark: true })
+    this.log.push(...interrupted)
+  }
+
+  #endFault(fault: PlannedFault, machine: Machine): void {
+    const { kind, node } = fault
+    if (kind === 'crash') {
+      machine.incarnation = new Incarnation(this, node, machine.incarnation.restarts + 1)
+      this.#boot(machine.incarnation)
+      return
+    }
+    this.beginStep(kind === 'pause' ? node : environment, kind === 'pause' ? 'resumes' : `the ${kind} fault ends`, { isLandmark: true })
+    if (kind === 'skew') machine.skewMs = 0
+    else if (kind !== 'pause') this.#links.active.delete(fault)
+    else {
+      machine.isPaused = false
+      if (machine.held.length === 0) this.effectiveSteps.delete(fault)
+      // A process that resumes may see its overdue timers, its clients and each of its peers in any order.
+      this.#released = sortBy(machine.held.splice(0), ({ source }) => mixHash(this.plan.seed + node, source)).reverse()
+    }
+  }
+
+  /** Waits until no fault has been active for the plan's quiet period, so that a condition that holds only briefly is not accepted. */
+  #awaitQuiet(): void {
+    const healedMs = this.#healedMs
+    const { settleMs } = this.#settings
+    this.#at(healedMs + Math.min(this.plan.quietMs, settleMs ?? Number.POSITIVE_INFINITY), () => {
+      this.#armed.clear()
+      if (this.#healedMs > healedMs) this.#awaitQuiet()
+      else this.#pollRecovery(settleMs ?? Math.max(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? 0), 4 * healedMs))
+    })
+  }
+
+  #pollRecovery(limitMs: number): void {
+    this.#unrecovered = this.#workload.checkRecovery()
+    const waitedMs = this.nowMs - this.#healedMs
+    if (this.#unrecovered === null) this.#isOver = true
+    else if (waitedMs >= limitMs) this.#failRecovery(this.#unrecovered)
+    // The intervals grow slowly and share no period with the nodes, so a condition that holds only part of the time is seen.
+    else this.#at(this.nowMs + Math.min(Math.ceil(waitedMs / 16), limitMs - waitedMs), () => this.#pollRecovery(limitMs))
+  }
+
+  #failRecovery(violation: ClusterViolation): void {
+    const waited = `it does not hold ${formatMs(this.nowMs - this.#healedMs)} after the last call and fault`
+    this.fail({ ...violation, message: violation.message === '' ? waited : `${violation.message}; ${waited}` })
+  }
+
+  #failAtEventLimit(): void {
+    const enoughMs = this.#settings.settleMs ?? Math.min(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? patience.minMs))
+    if (this.#unrecovered !== null && this.nowMs - this.#healedMs >= enoughMs) this.#failRecovery(this.#unrecovered)
+    const load = `the nodes handled ${formatCount(this.eventCount)} events in ${formatMs(this.nowMs)}`
+    this.fail({ property: 'maxEvents', message: `${load}; look for a message storm or a busy loop, or raise maxEvents` })
+  }
+}

@@ -1,0 +1,46 @@
+/** Learns the time scales of a protocol from its first runs, and draws a scale for each plan. */
+import type { PlanTiming } from './plan.ts'
+import type { RandomStream } from './random.ts'
+import type { ClusterSimulator } from './simulator.ts'
+
+/** Later runs are not learned from: with exponential backoff, longer plans would lead to longer timers without end. */
+const calibration = { runs: 30, firstMs: 500, maxMs: 5000 } as const
+/** Ordinary plans last up to `timers` times the longest timer, and `events` events. A few are long, for deadlines that are not timers. */
+const ordinary = { timers: 40, events: 4000 } as const
+const long = { share: 0.03, maxMs: 120_000, events: 20_000 } as const
+const maxLatencyMs = 10
+
+export class TimeScales {
+  /** See `ClusterSimulator.timersMs`. */
+  readonly #timersMs: number[] = []
+  #runs = 0
+  #events = 0
+  #elapsedMs = 0
+
+  learn({ timersMs, eventCount, nowMs }: ClusterSimulator): void {
+    this.#events += eventCount
+    this.#elapsedMs += nowMs
+    if (this.#runs++ >= calibration.runs) return
+    for (const [magnitude, ms] of timersMs.entries()) if (ms > (this.#timersMs[magnitude] ?? 0)) this.#timersMs[magnitude] = ms
+  }
+
+  draw(random: RandomStream): PlanTiming {
+    if (this.#runs === 0) return { durationMs: calibration.firstMs, quietMs: calibration.firstMs, latencyMs: 1, timersMs: [] }
+    const timersMs = Object.values(this.#timersMs)
+    const longestMs = timersMs.at(-1) ?? 10 * maxLatencyMs
+    // A healthy network must be much faster than the protocol's timeouts.
+    const latencyMs = Math.min(maxLatencyMs, Math.ceil(longestMs / 10))
+    const minMs = 10 * latencyMs
+    const limit = (ms: number, events: number): number => Math.max(minMs, Math.min(ms, (events * this.#elapsedMs) / this.#events))
+    const isCalibrating = this.#runs < calibration.runs
+    const maxMs = limit(isCalibrating ? calibration.maxMs : ordinary.timers * longestMs, ordinary.events)
+    const isLong = !isCalibrating && random.chance(long.share)
+    // Many protocols do nothing before their first timeout, so half of the plans outlast one.
+    const shortestMs = random.chance(0.5) ? minMs : Math.min(maxMs, Math.max(minMs, 2 * (random.pick(timersMs) ?? 0)))
+    const durationMs = isLong
+      ? random.logUniform(maxMs, limit(Math.max(long.maxMs, ordinary.timers * longestMs), long.events))
+      : random.logUniform(shortestMs, maxMs)
+    const quietMs = random.chance(0.1) ? Math.max(durationMs, minMs) : limit((1 + random.next()) * longestMs, ordinary.events / 4)
+    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs }
+  }
+}

@@ -1,0 +1,185 @@
+/** The options and the result of `checkCluster`. */
+import { badOption } from '../core/errors.ts'
+import { suggest } from '../core/names.ts'
+import { requireOptions } from '../core/options.ts'
+import type { Value } from '../core/value.ts'
+import type { RecorderOptions } from '../histories/recording/recorder.ts'
+import type { HistoryEvent } from '../properties/history.ts'
+import { isSpec, type Spec } from '../properties/spec.ts'
+import { formatValue } from '../races/format-value.ts'
+import type { ClusterDisk, Untyped } from './disk.ts'
+import { defaultFaults } from './engine/plan.ts'
+import type { RunSample } from './engine/sample.ts'
+
+/** What a node gets each time that it starts. */
+export interface ClusterNodeContext {
+  /** The node's number, from 0. */
+  readonly id: number
+  /** The IDs of the other nodes. */
+  readonly peers: number[]
+  /** Sends a copy of a message to a node, which may be this one. */
+  readonly send: (to: number, message: unknown) => void
+  /** Adds a handler for the node's messages. Messages wait until there is one. */
+  readonly onMessage: (handler: (message: Untyped, from: number) => unknown) => void
+  readonly disk: ClusterDisk
+}
+
+/** A client call with further settings. `unique` is a positive integer that no other call of the run gets. */
+export interface ClusterCall<Node> {
+  readonly run: (node: Node, value: Untyped, key: Untyped) => unknown
+  /** The IDs of the nodes that get this call. Defaults to all. */
+  readonly nodes?: readonly number[]
+  /** Returns the call's argument, which defaults to `unique`. It may use `Math.random`. */
+  readonly value?: (unique: number) => Value
+  /** Returns the key of the object that the call uses, if there are several independent ones. */
+  readonly key?: (unique: number) => Value
+}
+
+/** The invocation or completion of a call. Both have the call's unique number as their `process`. */
+export interface CallEvent extends HistoryEvent<Untyped> {
+  readonly node: number
+}
+
+/** Receives the nodes that are up. Returns `true` if it holds; otherwise returns `false` or an explanation, or throws. */
+export type ClusterProperty<Node, Result> = (nodes: Node[], history: readonly CallEvent[]) => Result
+
+/** The options for every kind of node. */
+export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'> {
+  /** The number of nodes; 3 by default. */
+  readonly nodes?: number
+  /** What clients do. A call that throws, or whose node crashes, has an unknown outcome. */
+  readonly calls?: Readonly<Record<string, ((node: Node, uniqueValue: number) => unknown) | ClusterCall<Node>>>
+  /** Invariants, which are checked after every event. */
+  readonly always?: Readonly<Record<string, ClusterProperty<Node, boolean | string>>>
+  /** Conditions that must come true after the last call and fault. */
+  readonly eventually?: Readonly<Record<string, ClusterProperty<Node, boolean | string | Promise<boolean | string>>>>
+  /** The specification for the calls that have the names of its operations. */
+  readonly linearizable?: Spec<Untyped>
+  /** The kinds of fault to inject. Defaults to all that the network allows. */
+  readonly faults?: readonly (typeof defaultFaults)[number][]
+  /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
+  readonly network?: 'unordered' | 'fifo'
+  /** The number of runs. By default 5,000, or fewer if runs are long or the nodes are processes. */
+  readonly runs?: number
+  /** Selects the sample of runs; 1 by default. */
+  readonly seed?: number
+  /** The `replay` string of an error. Only that run is executed. */
+  readonly replay?: string
+  /** The virtual time in which calls and faults begin. By default it varies between runs, and follows the nodes' timers. */
+  readonly durationMs?: number
+  /** The virtual time within which `eventually` must come true. By default at least a minute, and 40 times the longest timer. */
+  readonly settleMs?: number
+  /** The maximum latency of a message without faults. By default 10 ms, or a tenth of the longest timer if that is less. */
+  readonly latencyMs?: number
+  /** The number of events at which a run counts as a message storm; 200,000 by default. */
+  readonly maxEvents?: number
+  /** The real time after which no further run starts. */
+  readonly timeMs?: number
+  /** Aborts the check between runs. Pass the test's signal, so that a check does not outlive its test. */
+  readonly signal?: AbortSignal
+  /** Called before each run, to reset any state that is kept outside the nodes. */
+  readonly beforeRun?: () => unknown
+  /** Returns the part of a node's state to show in diagrams. */
+  readonly inspect?: (node: Node) => unknown
+  /** The path of the HTML report to write for a violation. */
+  readonly html?: string
+  /** Suppresses the summary that a pass prints. */
+  readonly quiet?: boolean
+}
+
+/** The options for nodes that are objects in this process. */
+export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>> {
+  /** Creates a node. It is called again, with the same disk, after each crash. */
+  readonly start: (context: ClusterNodeContext) => Node | Promise<Node>
+  /** Called once, before all runs. Import a library here if it saves `Date.now`, timers or `crypto` functions when it is loaded. */
+  readonly load?: () => unknown
+  /** Adds a fault that sets a node's `Date` up to this far ahead or behind for a while. */
+  readonly clockSkewMs?: number
+  /** Lets a crash lose the writes that no `disk.sync()` has followed. */
+  readonly loseUnsyncedWrites?: boolean
+}
+
+/** What a check without a violation has tested. */
+export interface ClusterResult extends Readonly<RunSample> {
+  /** The properties that no run exercised. Nothing is known about them. */
+  readonly untested: readonly string[]
+  /** Complete sentences about anything that makes the pass mean less than it seems. */
+  readonly warnings: readonly string[]
+  /** All of the above, as text. */
+  readonly summary: string
+}
+
+export type AnyClusterOptions = Partial<ClusterOptions<unknown>>
+
+type OptionRule = readonly [expected: string, fits: (value: Untyped) => boolean]
+
+const maxNodes = 64
+const isRecord = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isFunction = (value: unknown): boolean => typeof value === 'function'
+const callback: OptionRule = ['a function', isFunction]
+const flag: OptionRule = ['true or false', (value) => typeof value === 'boolean']
+const text: OptionRule = ['a string', (value) => typeof value === 'string']
+const count: OptionRule = ['a positive integer', (value) => Number.isSafeInteger(value) && value > 0]
+const properties: OptionRule = ['an object of named functions', (value) => isRecord(value) && Object.values(value).every(isFunction)]
+
+const rules: Readonly<Record<keyof AnyClusterOptions, OptionRule>> = {
+  start: callback,
+  load: callback,
+  clockSkewMs: count,
+  loseUnsyncedWrites: flag,
+  nodes: [`an integer from 1 to ${maxNodes}`, (value) => count[1](value) && value <= maxNodes],
+  calls: [
+    'an object of named functions, or of objects with a function run',
+    (value) => isRecord(value) && Object.values(value).every((call) => isFunction(call?.run ?? call)),
+  ],
+  always: properties,
+  eventually: properties,
+  linearizable: ['a specification, such as register from counterpoint/properties', isSpec],
+  errors: callback,
+  faults: ['a list of names', (value) => Array.isArray(value) && value.every(text[1])],
+  network: ['"unordered" or "fifo"', (value) => value === 'unordered' || value === 'fifo'],
+  runs: count,
+  seed: ['an integer', Number.isSafeInteger],
+  replay: text,
+  durationMs: count,
+  settleMs: count,
+  latencyMs: count,
+  maxEvents: count,
+  timeMs: ['a positive number', (value) => typeof value === 'number' && value > 0],
+  signal: ['an AbortSignal', (value) => isFunction(value?.throwIfAborted)],
+  beforeRun: callback,
+  inspect: callback,
+  html: text,
+  quiet: flag,
+}
+
+/** @throws UserError `bad-option` */
+export function validateClusterOptions(options: AnyClusterOptions): void {
+  const fail = (problem: string): never => {
+    throw badOption(`checkCluster: ${problem}`)
+  }
+  requireOptions('checkCluster', options, [...Object.keys(rules), 'driver', 'maelstrom'], badOption)
+  for (const [name, [expected, fits]] of Object.entries(rules)) {
+    const value = options[name as keyof AnyClusterOptions]
+    if (value !== undefined && !fits(value)) fail(`${name} must be ${expected}, not ${formatValue(value)}`)
+  }
+  const { nodes = 3, calls = {}, faults, linearizable, loseUnsyncedWrites } = options
+  for (const fault of faults ?? [])
+    if (!defaultFaults.includes(fault))
+      fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, defaultFaults)}`)
+  if (loseUnsyncedWrites && faults?.includes('crash') === false) fail('loseUnsyncedWrites needs crashes; add "crash" to faults')
+  for (const name of ['load', 'clockSkewMs', 'loseUnsyncedWrites'] as const)
+    if (options.start === undefined && options[name] !== undefined) fail(`${name} applies only to nodes that start creates; remove it`)
+  for (const [name, call] of Object.entries(calls)) {
+    if (typeof call === 'function') continue
+    requireOptions(`checkCluster: calls.${name}`, call, { run: true, nodes: true, value: true, key: true }, badOption)
+    const { nodes: ids = [0] } = call
+    if (!Array.isArray(ids) || ids.length === 0 || !ids.every((id) => Number.isInteger(id) && id >= 0 && id < nodes))
+      fail(`calls.${name}.nodes must list IDs from 0 to ${nodes - 1}, not ${formatValue(ids)}`)
+    for (const field of ['value', 'key'] as const)
+      if (call[field] !== undefined && !isFunction(call[field])) fail(`calls.${name}.${field} must be a function of the unique number`)
+  }
+  const operations = Object.keys(linearizable?.operations ?? {})
+  if (linearizable !== undefined && !operations.some((name) => Object.hasOwn(calls, name)))
+    fail(`no call is an operation of ${linearizable.name}, so linearizable would check nothing; name the calls ${operations.join(', ')}`)
+}

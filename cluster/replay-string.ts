@@ -1,0 +1,46 @@
+/** Encodes a plan as a string: the version `c1.`, and then its deflated JSON in base64url. */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { z } from 'zod'
+import { badOption } from '../core/errors.ts'
+import { type ClusterPlan, defaultFaults } from './engine/plan.ts'
+
+const prefix = 'c1.'
+const maxPlanBytes = 2 ** 20
+/** The preset dictionary of version 1. It halves the length of a typical string, and must never change. */
+const dictionary = Buffer.from(
+  '{"seed":,"nodes":3,"latencyMs":10,"quietMs":,"steps":[{"kind":"call","name":"","node":0,"atMs":,"value":1},' +
+    '{"kind":"partition","node":1,"atMs":,"durationMs":,"effects":0,"lagMs":0,"links":"node","offset":1,"direction":"both","rate":1,"amountMs":',
+)
+
+const [count, amount] = [z.int().nonnegative(), z.number().nonnegative()]
+const callSchema = z.object({ kind: z.literal('call'), name: z.string(), node: count, atMs: amount, value: count })
+const faultSchema = z.object({
+  kind: z.enum([...defaultFaults, 'skew']),
+  node: count,
+  atMs: amount,
+  durationMs: amount,
+  effects: count,
+  lagMs: amount,
+  links: z.enum(['all', 'node', 'peer', 'split']),
+  offset: count,
+  direction: z.enum(['both', 'out', 'in']),
+  rate: amount,
+  amountMs: z.number(),
+})
+const planSchema = z
+  .object({ seed: count, nodes: count, latencyMs: amount, quietMs: amount.positive(), steps: z.array(z.union([callSchema, faultSchema])) })
+  .refine(({ nodes, steps }) => steps.every(({ node }) => node < nodes))
+
+export function encodePlan(plan: ClusterPlan): string {
+  return prefix + deflateRawSync(JSON.stringify(plan), { dictionary }).toString('base64url')
+}
+
+/** @throws UserError `bad-option` if the text is not a complete replay string */
+export function decodePlan(text: string): ClusterPlan {
+  try {
+    const bytes = Buffer.from(z.string().trim().startsWith(prefix).parse(text).slice(prefix.length), 'base64url')
+    return planSchema.parse(JSON.parse(inflateRawSync(bytes, { dictionary, maxOutputLength: maxPlanBytes }).toString()))
+  } catch {
+    throw badOption(`checkCluster: replay is damaged or incomplete; copy the whole string, which starts with "${prefix}", from the error`)
+  }
+}

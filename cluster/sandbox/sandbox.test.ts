@@ -1,0 +1,130 @@
+import crypto from 'node:crypto'
+import dgram from 'node:dgram'
+import fs from 'node:fs'
+import net from 'node:net'
+import timers from 'node:timers/promises'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { checkBriefly, findFailure } from '../testing/check.ts'
+
+const throwError = () => {
+  throw new Error('boom')
+}
+
+it('advances every clock by the virtual time of every kind of timer', async () => {
+  const readClocks = () => [
+    Date.now(),
+    Date.parse(new Date().toISOString()),
+    performance.now(),
+    1000 * process.uptime(),
+    Number(process.hrtime.bigint()) / 1e6,
+  ]
+  let elapsed: number[] = []
+  const start = async () => {
+    const before = readClocks()
+    await timers.setTimeout(1000)
+    await timers.scheduler.wait(1000)
+    await timers.setInterval(1000)[Symbol.asyncIterator]().next()
+    await new Promise((resolve) => AbortSignal.timeout(1000).addEventListener('abort', resolve))
+    await new Promise(setImmediate)
+    elapsed = readClocks().map((ms, i) => ms - (before[i] as number))
+  }
+  await checkBriefly({ start, faults: [], runs: 1 })
+  expect(elapsed).toEqual([4000, 4000, 4000, 4000, 4000])
+})
+
+it.each([
+  ['Math.random', () => Math.random()],
+  ['randomUUID', () => crypto.randomUUID() + globalThis.crypto.randomUUID()],
+  ['randomBytes', () => crypto.randomBytes(8).toString('hex')],
+  ['randomInt', () => crypto.randomInt(2 ** 30)],
+  ['getRandomValues', () => crypto.getRandomValues(new Uint32Array(2)).join()],
+])('seeds %s for each node', async (_, draw) => {
+  const drawn: unknown[] = []
+  await checkBriefly({ start: () => drawn.push(draw()), faults: [], runs: 1 })
+  expect(new Set(drawn.slice(0, 3)).size).toBe(3)
+  expect(drawn.slice(3, 6)).toEqual(drawn.slice(0, 3))
+})
+
+it('checks invariants only after all ticks and microtasks of an event', async () => {
+  const work = async (node: { isBusy: boolean }) => {
+    node.isBusy = true
+    for (let i = 0; i < 5; i++) await new Promise((resolve) => process.nextTick(() => queueMicrotask(() => resolve(null))))
+    node.isBusy = false
+  }
+  const { calls } = await checkBriefly({
+    start: () => ({ isBusy: false }),
+    runs: 2,
+    calls: { work },
+    always: { idle: (nodes) => !nodes.some((node) => node.isBusy) },
+  })
+  expect(calls['work']?.ok).toBeGreaterThan(0)
+})
+
+it.each([
+  ['an exception', throwError],
+  ['an unhandled rejection', async () => throwError()],
+  ['an exception in a tick', () => process.nextTick(throwError)],
+  ['an exception in a microtask', () => queueMicrotask(throwError)],
+  ['an exit', () => process.exit(1)],
+])('reports %s as a failure of its node', async (_, fail) => {
+  const { message } = await findFailure({ start: ({ id }) => id === 1 && setTimeout(fail, 70) })
+  expect(message).toMatch(/^noFailure is violated: node 1 throws Error.*0 calls and 0 faults.*at 70 ms/s)
+})
+
+const savedSetTimeout = setTimeout
+
+it.each([
+  ['a file system call', () => fs.promises.stat('.')],
+  ['fetch', () => fetch('data:,')],
+  ['an asynchronous crypto', () => crypto.pbkdf2('a', 'b', 1, 8, 'sha256', () => {})],
+  ['a real timer', () => savedSetTimeout(throwError, 1)],
+])('rejects %s, even if the node catches the error', async (what, use) => {
+  await expect(checkBriefly({ start: () => ({}), calls: { use } })).rejects.toThrow(new RegExp(`node \\d started.*${what}`))
+})
+
+it('warns of synchronous file access', async () => {
+  const { warnings } = await checkBriefly({ nodes: 1, runs: 1, start: () => fs.readFileSync('LICENSE') })
+  expect(warnings).toEqual([expect.stringContaining('real I/O (fs.readFileSync)')])
+})
+
+it('simulates the functions that were saved in load', async () => {
+  let now = Date.now
+  const years = new Set<number>()
+  await checkBriefly({ load: () => (now = Date.now), start: () => years.add(new Date(now()).getUTCFullYear()), runs: 1 })
+  expect([...years]).toEqual([2024])
+})
+
+it('restores everything after a pass and after a failure', async () => {
+  const targets = [
+    Date,
+    Math,
+    console,
+    crypto,
+    crypto.webcrypto,
+    fs,
+    timers,
+    net.Socket.prototype,
+    net.Server.prototype,
+    dgram.Socket.prototype,
+  ]
+  const listFunctions = () => [
+    ...[setTimeout, setImmediate, Date, fetch, process.emit, process.on, process.exit, process.hrtime.bigint, process.stdout.write],
+    ...targets.flatMap((target) =>
+      Object.values(Object.getOwnPropertyDescriptors(target)).map(({ value }) => typeof value === 'function' && value),
+    ),
+  ]
+  const before = listFunctions()
+  await Promise.all([checkBriefly({ start: () => ({}), runs: 1 }), findFailure({ start: throwError })])
+  expect(listFunctions()).toEqual(before)
+})
+
+it("works under the test runner's fake timers", async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const { calls } = await checkBriefly({
+    start: () => ({}),
+    calls: { wait: () => new Promise((resolve) => setTimeout(resolve, 50)) },
+    faults: [],
+  })
+  expect(calls['wait']?.ok).toBeGreaterThan(100)
+})

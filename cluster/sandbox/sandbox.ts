@@ -1,0 +1,199 @@
+/** Runs ordinary asynchronous code as a simulated node: installs the patches, waits until the code is idle, and notices what escapes. */
+import { createHook } from 'node:async_hooks'
+import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { TLSSocket } from 'node:tls'
+import { runInThisContext } from 'node:vm'
+import { UserError } from '../../core/errors.ts'
+import { Patches } from '../../races/scheduler/patches.ts'
+import { type AsyncRequest, findTimerCreator, unobservableIo } from '../../races/scheduler/real-io.ts'
+import { realTimers } from '../../races/scheduler/real-time.ts'
+import { installVirtualClock } from '../../races/scheduler/virtual-clock.ts'
+import type { Incarnation } from '../engine/simulator.ts'
+import { currentNode, setCurrentNode, simulateMethods } from './context.ts'
+import { simulateProcess, simulateProcessClocks, simulateRandomness } from './globals.ts'
+import { simulateTcp } from './tcp.ts'
+import { simulateUdp } from './udp.ts'
+
+/** Jest gives tests a copy of `process`, which receives no events. */
+const realProcess: NodeJS.Process = runInThisContext('process')
+const { nextTick } = realProcess
+
+/** The property of a promise that names the node that created it. */
+const creator = Symbol('creator')
+
+interface AsyncResource extends AsyncRequest {
+  [creator]?: Incarnation
+  /** The callback of a zlib handle. */
+  readonly cb?: unknown
+  close(): void
+}
+
+/** The end of the last check. Checks share the patched globals, so they take turns. */
+let lastTurn: Promise<unknown> = Promise.resolve()
+
+/** Calls `body` with the patches installed, and removes them however it ends. */
+export function withSandbox<T>(body: (sandbox: Sandbox) => Promise<T>): Promise<T> {
+  const turn = lastTurn.then(async () => {
+    const patches = new Patches()
+    try {
+      return await body(new Sandbox(patches))
+    } finally {
+      setCurrentNode(undefined)
+      patches.restore()
+    }
+  })
+  lastTurn = turn.catch(() => {})
+  return turn
+}
+
+/** Reports an exception that would have ended the node's process. The rest of a handler that a crash has interrupted does not count. */
+export function failNode(node: Incarnation, error: unknown): void {
+  if (node.isAlive) node.simulator.fail({ property: 'noFailure', message: `${nameOf(node)} throws ${String(error)}`, cause: error })
+}
+
+function runGuarded(node: Incarnation, body: () => void): void {
+  try {
+    body()
+  } catch (error) {
+    failNode(node, error)
+  }
+}
+
+function nameOf({ id }: Incarnation): string {
+  return id < 0 ? 'a property' : `node ${id}`
+}
+
+export class Sandbox {
+  /** Complete sentences about real I/O that does not disturb the order of events. */
+  readonly warnings: Set<string> = new Set()
+  /** The first real I/O that makes runs meaningless. */
+  #escape: UserError | null = null
+  /** The number of `process.nextTick` calls by nodes. */
+  #ticks = 0
+  /** Checks to run when the current event is over, by which time Node has filled in its requests. */
+  readonly #deferred: (() => void)[] = []
+
+  constructor(patches: Patches) {
+    installVirtualClock(patches, false)
+    patches.onRestore(syncBuiltinESMExports)
+    for (const simulate of [simulateRandomness, simulateProcessClocks, simulateProcess, simulateUdp, simulateTcp]) simulate(patches)
+    this.#watchResources(patches)
+    this.#watchFunctions(patches)
+    catchNodeErrors(patches)
+    syncBuiltinESMExports()
+  }
+
+  /**
+   * Runs an event as a node, and calls `onIdle` once the microtasks and ticks that follow from it have run. The caller must be a microtask,
+   * so that Node empties the microtask queue before it runs a tick.
+   * @throws UserError `impure` if the node started real I/O
+   */
+  run(node: Incarnation, event: () => void, onIdle: () => void): Promise<void> {
+    return new Promise((resolve, reject) => {
+      // The node is idle if our tick was the only one since the last round.
+      let expectedTicks = this.#ticks + 1
+      const poll = (): void => {
+        if (this.#ticks > expectedTicks) {
+          expectedTicks = this.#ticks + 1
+          void Promise.resolve().then(() => nextTick(poll))
+          return
+        }
+        setCurrentNode(undefined)
+        try {
+          while (this.#deferred.length > 0) this.#deferred.pop()?.()
+          if (this.#escape !== null) throw this.#escape
+          onIdle()
+          resolve()
+        } catch (error) {
+          reject(error)
+        }
+      }
+      setCurrentNode(node)
+      runGuarded(node, event)
+      nextTick(poll)
+    })
+  }
+
+  #watchResources(patches: Patches): void {
+    const init = (_id: number, type: string, _trigger: number, resource: AsyncResource): void => {
+      const node = currentNode()
+      if (node === undefined) return
+      if (type === 'PROMISE') resource[creator] = node
+      else if (type === 'TickObject') this.#ticks++
+      else if (type === 'Timeout' || type === 'Immediate') this.#watchTimer(node, type, resource, findTimerCreator(init))
+      else this.#watchRequest(node, type, resource)
+    }
+    const hook = createHook({ init }).enable()
+    patches.onRestore(() => hook.disable())
+  }
+
+  #watchTimer(node: Incarnation, type: string, timer: AsyncResource, file = 'node:'): void {
+    if (file.startsWith('node:')) {
+      // Node's own housekeeping, such as the interval of an HTTP server.
+      if (timer._repeat) this.#deferred.push(() => timer.close())
+      return
+    }
+    this.#deferred.push(() => (type === 'Timeout' ? timer.close() : realTimers.clearImmediate(timer as unknown as NodeJS.Immediate)))
+    this.#escape ??= new UserError(
+      'impure',
+      `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; import that module in the option load`,
+    )
+  }
+
+  #watchRequest(node: Incarnation, type: string, request: AsyncResource): void {
+    // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
+    if (type === 'UDPWRAP') this.#deferred.push(() => request.close())
+    else if (Object.hasOwn(unobservableIo, type)) this.#escape ??= describeEscape(node, unobservableIo[type] as string)
+    else if (/^FSREQ|^ZLIB|^(?!HTTP).*REQUEST$/.test(type)) {
+      const error = describeEscape(node, type.startsWith('FSREQ') ? 'a file system call' : 'an asynchronous crypto or zlib call')
+      // A synchronous call creates a request too, but gives it no callback.
+      this.#deferred.push(() => {
+        if (request.ondone ?? request.oncomplete ?? request.promise ?? request.cb) this.#escape ??= error
+      })
+    }
+  }
+
+  #watchFunctions(patches: Patches): void {
+    const refuse = (node: Incarnation, what: string): never => {
+      this.#escape ??= describeEscape(node, what)
+      throw this.#escape
+    }
+    simulateMethods(patches, globalThis, { fetch: (node) => refuse(node, 'fetch') })
+    simulateMethods(patches, TLSSocket.prototype, { connect: (node) => refuse(node, 'a TLS connection') })
+    for (const name of ['readFileSync', 'writeFileSync', 'appendFileSync', 'writeSync'] as const) {
+      const original = fs[name]
+      const warn = (_: Incarnation, ...args: unknown[]): unknown => {
+        // `require` reads and caches modules through these functions.
+        if (!/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0])))
+          this.warnings.add(
+            `A node used real I/O (fs.${name}). Files are shared by all nodes and runs, and no fault affects them; use disk.`,
+          )
+        return Reflect.apply(original, fs, args)
+      }
+      simulateMethods(patches, fs, { [name]: warn })
+    }
+  }
+}
+
+/** The error's stack leads to the code that started the I/O. */
+function describeEscape(node: Incarnation, what: string): UserError {
+  const remedy = 'use send, disk, node:net, node:http, node:dgram or a stub instead, and import modules in the option load'
+  return new UserError('impure', `checkCluster: ${nameOf(node)} started real I/O (${what}), which cannot be simulated; ${remedy}`)
+}
+
+/** Turns the uncaught errors of nodes into violations, before the test runner's listeners see them. */
+function catchNodeErrors(patches: Patches): void {
+  // After an exception in a tick, Node would postpone the other ticks to a later turn of the event loop.
+  for (const target of new Set([process, realProcess]))
+    simulateMethods(patches, target, {
+      nextTick: (node, callback: (...args: unknown[]) => void, ...args: unknown[]) => nextTick(runGuarded, node, () => callback(...args)),
+    })
+  patches.replace(realProcess as NodeJS.EventEmitter, 'emit', (original) => (name, ...args) => {
+    const promise: AsyncResource | undefined = name === 'unhandledRejection' ? args[1] : name === 'rejectionHandled' ? args[0] : undefined
+    const node = name === 'uncaughtException' ? currentNode() : promise?.[creator]
+    if (node === undefined) return original.call(realProcess, name, ...args)
+    if (name !== 'rejectionHandled') failNode(node, args[0])
+    return true
+  })
+}

@@ -1,0 +1,226 @@
+/** The search of `checkCluster`: runs random plans until one fails, and makes sure that a pass has tested something. */
+import { clock } from '../core/clock.ts'
+import { badOption, UserError } from '../core/errors.ts'
+import { formatCount, plural } from '../core/text/quantities.ts'
+import { clip, visible } from '../core/text/text.ts'
+import { nextTurn } from '../races/scheduler/real-time.ts'
+import { formatMs, type LoggedStep } from './engine/log.ts'
+import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan } from './engine/plan.ts'
+import { RandomStream } from './engine/random.ts'
+import { addRun, createSample, describeSample, type RunSample } from './engine/sample.ts'
+import { shrinkPlan } from './engine/shrink.ts'
+import { ClusterSimulator } from './engine/simulator.ts'
+import { TimeScales } from './engine/time-scales.ts'
+import type { NodeHost } from './node-host.ts'
+import type { AnyClusterOptions, ClusterResult } from './options.ts'
+import { PropertyProbe } from './property-probe.ts'
+import { decodePlan } from './replay-string.ts'
+import { withSandbox } from './sandbox/sandbox.ts'
+import { type ClusterTest, type RunMode, UserWorkload } from './user-workload.ts'
+
+/** A run that violates a property, with its log. */
+export interface FailedRun {
+  readonly run: UserWorkload
+  /** The number of runs until the violation was found. */
+  readonly runs: number
+  readonly notes: readonly string[]
+}
+
+/** Budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
+const eventsPerRun = { search: 2000, shrinking: 100, probing: 20 } as const
+const repeatRemedy = 'reset shared state in beforeRun, and import libraries that save clocks or random generators in the option load'
+
+export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
+  const { network = host.network ?? 'unordered', load, replay } = options
+  return withSandbox(async (sandbox) => {
+    await load?.()
+    const search = new ClusterSearch({ options: { ...options, network }, host, sandbox })
+    return replay === undefined ? search.sample() : search.replay(decodePlan(replay))
+  })
+}
+
+class ClusterSearch {
+  readonly #test: ClusterTest
+  readonly #nodes: number
+  readonly #calls: readonly CallChoice[]
+  readonly #faults: readonly ClusterFaultKind[]
+  readonly #sample: RunSample
+  readonly #scales: TimeScales = new TimeScales()
+  readonly #deadline: number
+  readonly #warnings: Set<string>
+  /** By call, its last error. */
+  readonly #errors: Map<string, unknown> = new Map()
+  #hasTestedHistory = false
+
+  constructor(test: ClusterTest) {
+    const { nodes = 3, calls = {}, network, linearizable, clockSkewMs, timeMs = Number.POSITIVE_INFINITY } = test.options
+    const { faults = defaultFaults.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
+    this.#test = test
+    this.#nodes = nodes
+    this.#calls = Object.entries(calls).map(([name, call]) => ({
+      name,
+      nodes: (typeof call === 'function' ? undefined : call.nodes) ?? [...new Array(nodes).keys()],
+      isFinal: linearizable?.observers.has(name) === true,
+    }))
+    this.#faults = clockSkewMs === undefined ? faults : [...faults, 'skew']
+    this.#sample = createSample(this.#faults)
+    this.#deadline = clock.now() + timeMs
+    this.#warnings = test.sandbox.warnings
+    const outside = Object.keys(calls).filter((name) => linearizable !== undefined && !Object.hasOwn(linearizable.operations, name))
+    if (outside.length > 0) this.#warnings.add(`linearizable ignores ${outside.join(', ')}, which ${linearizable?.name} does not define.`)
+  }
+
+  async sample(): Promise<ClusterResult | FailedRun> {
+    const { options, host } = this.#test
+    const { runs = host.defaultRuns } = options
+    let eventsLeft = options.runs === undefined ? eventsPerRun.search * runs : Number.POSITIVE_INFINITY
+    for (let index = 0; index < runs && eventsLeft > 0; index++) {
+      if (index > 0 && clock.now() >= this.#deadline) {
+        this.#warnings.add(`The time limit ended the check after ${formatCount(index)} of ${plural(runs, 'run')}.`)
+        break
+      }
+      const plan = this.#drawPlan(index)
+      // Runs 0, 1, 2, 4, 8 and so on are executed twice.
+      const isAudited = (index & (index - 1)) === 0
+      const run = await this.#run(plan, {}, isAudited)
+      this.#count(run)
+      if (run.simulator.violation !== null) return this.#shrink(run)
+      if (isAudited) this.#requireRepeat(run, await this.#run(plan, {}, true))
+      this.#scales.learn(run.simulator)
+      eventsLeft -= run.simulator.eventCount
+    }
+    this.#requireSuccessfulCalls()
+    if (this.#sample.messages === 0 && this.#nodes > 1) this.#warnings.add('The nodes exchanged no message, so no protocol was tested.')
+    return this.#createResult(await this.#findUntested())
+  }
+
+  async replay(plan: ClusterPlan): Promise<ClusterResult | FailedRun> {
+    const missing = plan.steps.flatMap((step) =>
+      step.kind === 'call' && !this.#calls.some(({ name }) => name === step.name) ? [step.name] : [],
+    )
+    if (plan.nodes !== this.#nodes || missing.length > 0) {
+      const needed = missing.length > 0 ? `the call ${JSON.stringify(missing[0])}` : plural(plan.nodes, 'node')
+      throw badOption(`checkCluster: replay is of a test with ${needed}; use it with that test, or remove it`)
+    }
+    const run = await this.#run(plan, { turnsAfterEvents: true }, true)
+    this.#count(run)
+    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings] }
+    this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
+    return this.#createResult([])
+  }
+
+  #drawPlan(index: number): ClusterPlan {
+    const { options } = this.#test
+    const random = new RandomStream(options.seed ?? 1, index)
+    const drawn = this.#scales.draw(random)
+    const { durationMs = drawn.durationMs, latencyMs = drawn.latencyMs, clockSkewMs = 0 } = options
+    const callCount = 1 + random.below(random.pick([4, 8, 16, 16, 40]))
+    const choices = { nodes: this.#nodes, calls: this.#calls, callCount, faults: this.#faults, clockSkewMs }
+    return drawPlan(choices, { ...drawn, durationMs, latencyMs }, random)
+  }
+
+  async #run(plan: ClusterPlan, mode: RunMode, keepsLog = false): Promise<UserWorkload> {
+    const { signal, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
+    await beforeRun?.()
+    // Let any other code in the process finish its microtasks, which would otherwise run as a node.
+    await nextTurn()
+    signal?.throwIfAborted()
+    const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, keepsLog })
+    const run = new UserWorkload(this.#test, simulator, mode)
+    try {
+      await simulator.run(run)
+    } finally {
+      // Node reports unhandled rejections only now.
+      await nextTurn()
+      simulator.close()
+      await this.#test.host.endRun?.()
+    }
+    if (linearizable === undefined || simulator.violation !== null) return run
+    const verdict = run.history.checkLinearizability(linearizable)
+    if (typeof verdict === 'object') throw badOption(`checkCluster: linearizable cannot be decided: ${verdict.undecided}`)
+    this.#hasTestedHistory ||= verdict === 'holds'
+    return run
+  }
+
+  #count({ simulator, history }: UserWorkload): void {
+    addRun(this.#sample, simulator, history.records.values())
+    for (const { name, error } of history.records.values()) if (error !== undefined) this.#errors.set(name, error)
+  }
+
+  async #shrink(found: UserWorkload): Promise<FailedRun> {
+    const { defaultRuns } = this.#test.host
+    let attempts = 0
+    const mayContinue = (events: number): boolean =>
+      attempts++ < defaultRuns && (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) && clock.now() < this.#deadline
+    const { simulator } = await shrinkPlan(found, (plan) => this.#run(plan, {}), mayContinue)
+    const run = await this.#run(simulator.plan, { turnsAfterEvents: true }, true)
+    if (run.simulator.violation !== null) {
+      this.#requireRepeat(run, await this.#run(simulator.plan, { turnsAfterEvents: true }, true))
+      return { run, runs: this.#sample.runs, notes: [...this.#warnings] }
+    }
+    const { property, message } = simulator.violation ?? {}
+    throw createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
+  }
+
+  /** Different values alone, such as IDs from a global counter, are harmless as long as the same events happen at the same times. */
+  #requireRepeat(first: UserWorkload, second: UserWorkload): void {
+    const logs = [first.simulator.log ?? [], second.simulator.log ?? []] as const
+    const findDifference = (describe: (step: LoggedStep) => string): string | null => {
+      const [one, other] = logs.map((log) => [...log.map(describe), 'the end of the run']) as [string[], string[]]
+      const at = one.findIndex((text, i) => text !== other[i])
+      return at < 0 ? null : visible(`step ${at + 1} was ${clip(one[at] ?? '', 200)}, and then ${clip(other[at] ?? '', 200)}`)
+    }
+    const ofEvents = findDifference(
+      ({ node, text, atMs, sent }) =>
+        `"${text || 'a message'}"${node === null ? '' : ` on node ${node}`} at ${formatMs(atMs)} with ${plural(sent.length, 'send')}`,
+    )
+    if (ofEvents !== null) throw createRepeatError(ofEvents)
+    const [one, other] = [first, second].map(({ simulator }) => simulator.violation?.property)
+    if (one !== other) throw createRepeatError(`${one ?? other} was violated in only one of two executions`)
+    if (findDifference(({ sent, outputs }) => JSON.stringify([sent, outputs.filter(([kind]) => kind !== 'console')])) !== null)
+      this.#warnings.add(`Runs do not repeat exactly: messages, stored values or results differ, so a replay may fail; ${repeatRemedy}.`)
+  }
+
+  #requireSuccessfulCalls(): void {
+    for (const { name } of this.#calls) {
+      const { ok = 0, fail = 0, info = 0 } = this.#sample.calls[name] ?? {}
+      if (ok > 0) continue
+      const cause = this.#errors.get(name)
+      const reason = cause === undefined ? 'it never returned' : `its last error was ${String(cause)}`
+      const remedy = fail + info === 0 ? 'raise runs' : `${reason}; fix the call or the nodes`
+      const message = `the call ${name} never succeeded in ${plural(fail + info, 'attempt')}, so it was not tested: ${remedy}`
+      throw Object.assign(badOption(`checkCluster: ${message}`), { cause })
+    }
+  }
+
+  async #findUntested(): Promise<string[]> {
+    const { options, host } = this.#test
+    const probe = new PropertyProbe(Object.keys({ ...options.always, ...options.eventually }))
+    let eventsLeft = eventsPerRun.probing * host.defaultRuns
+    // The latest plans are the closest to what the scales would draw now.
+    for (let index = this.#sample.runs - 1; index >= 0 && eventsLeft > 0; index--) {
+      eventsLeft -= (await this.#run(this.#drawPlan(index), { probe })).simulator.eventCount
+      if (probe.listUntested().length === 0) break
+    }
+    return probe.listUntested()
+  }
+
+  #createResult(unchanged: readonly string[]): ClusterResult {
+    const { always, eventually, linearizable } = this.#test.options
+    const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
+    if (linearizable !== undefined && !this.#hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
+    const names = [...Object.keys({ ...always, ...eventually }), ...(linearizable === undefined ? [] : ['linearizable']), 'noFailure']
+    const warnings = [...this.#warnings]
+    const lines = [
+      ...describeSample(this.#sample),
+      `Held in every run: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
+      ...[...reasons].map(([name, reason]) => `${name} was not tested: ${reason}.`),
+      ...warnings.map((warning) => `warning: ${warning}`),
+    ]
+    return { ...this.#sample, untested: [...reasons.keys()], warnings, summary: lines.map(visible).join('\n  ') }
+  }
+}
+
+function createRepeatError(difference: string): UserError {
+  return new UserError('impure', `checkCluster: a run does not repeat, so the nodes are not deterministic: ${difference}; ${repeatRemedy}`)
+}

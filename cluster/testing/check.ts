@@ -1,0 +1,14 @@
+import { type ClusterError, type ClusterOptions, type ClusterResult, checkCluster } from '../../api/cluster.ts'
+
+/** Runs a short, silent check. */
+export function checkBriefly<Node>(options: ClusterOptions<Node>): Promise<ClusterResult> {
+  return checkCluster({ runs: 30, quiet: true, ...options })
+}
+
+/** Returns the error of a check that must fail. */
+export function findFailure<Node>(options: ClusterOptions<Node>): Promise<ClusterError> {
+  return checkCluster({ quiet: true, ...options }).then(
+    ({ summary }) => Promise.reject(new Error(`the check passed: ${summary}`)),
+    (error) => error,
+  )
+}

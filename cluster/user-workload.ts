@@ -1,0 +1,247 @@
+/** One run of the user's nodes, calls and properties. */
+import { badOption, thrownText } from '../core/errors.ts'
+import { getOrMake } from '../core/get-or-make.ts'
+import { formatValue } from '../races/format-value.ts'
+import { nextTurn } from '../races/scheduler/real-time.ts'
+import { CallHistory } from './call-history.ts'
+import { DiskDevice } from './disk.ts'
+import type { OrderedChannel } from './engine/network.ts'
+import type { PlannedCall } from './engine/plan.ts'
+import type { ClusterSimulator, ClusterViolation, ClusterWorkload, Incarnation } from './engine/simulator.ts'
+import { copyValue, snapshotValue } from './engine/values.ts'
+import type { NodeHost, RunOutside } from './node-host.ts'
+import type { AnyClusterOptions, ClusterNodeContext, ClusterProperty } from './options.ts'
+import type { PropertyProbe } from './property-probe.ts'
+import { runAsNode } from './sandbox/context.ts'
+import { failNode, type Sandbox } from './sandbox/sandbox.ts'
+
+/** What all runs of a check share. */
+export interface ClusterTest {
+  readonly options: AnyClusterOptions
+  readonly host: NodeHost
+  readonly sandbox: Sandbox
+}
+
+export interface RunMode {
+  /** Whether the event loop turns after every event. That is slow, but only then does Node report an unhandled rejection at its step. */
+  readonly turnsAfterEvents?: boolean
+  /** If present, properties are only observed, and their verdicts are ignored. */
+  readonly probe?: PropertyProbe
+}
+
+interface RunningNode {
+  readonly node: Incarnation
+  readonly handlers: ((message: unknown, from: number) => unknown)[]
+  /** The messages that arrived before the first handler. */
+  readonly backlog: (readonly [message: unknown, from: number])[]
+  /** The result of `start`, and the form in which properties get it. Absent until `start` has finished. */
+  started?: { readonly instance: unknown; readonly view: unknown }
+}
+
+type NamedProperty = readonly [name: string, check: ClusterProperty<unknown, unknown>]
+
+export class UserWorkload implements ClusterWorkload {
+  readonly simulator: ClusterSimulator
+  readonly history: CallHistory
+  readonly #test: ClusterTest
+  readonly #mode: RunMode
+  readonly #nodes: RunningNode[] = []
+  readonly #disks: readonly DiskDevice[]
+  /** By link, for a FIFO network. */
+  readonly #channels: Map<number, OrderedChannel> = new Map()
+  readonly #invariants: readonly NamedProperty[]
+  /** The `eventually` properties that have not held yet, each with its last violation. */
+  readonly #awaited: Map<NamedProperty, ClusterViolation>
+  readonly #outsideWork: (() => Promise<void>)[] = []
+  /** The name of the property that is being evaluated. */
+  #evaluating = ''
+  /** A mistake in the options that was noticed inside a node, where an exception would be blamed on the node. */
+  #misuse: unknown
+
+  constructor(test: ClusterTest, simulator: ClusterSimulator, mode: RunMode) {
+    const { always = {}, eventually = {}, loseUnsyncedWrites = false } = test.options
+    this.simulator = simulator
+    this.history = new CallHistory(test.options, simulator)
+    this.#test = test
+    this.#mode = mode
+    this.#disks = Array.from({ length: simulator.plan.nodes }, () => new DiskDevice(loseUnsyncedWrites))
+    this.#invariants = Object.entries(always)
+    this.#awaited = new Map(
+      Object.entries(eventually).map((entry) => [entry, { property: entry[0], message: 'its promise never settles' }]),
+    )
+  }
+
+  start(node: Incarnation): void {
+    const { id } = node
+    const running: RunningNode = { node, handlers: [], backlog: [] }
+    this.#nodes[id] = running
+    const context: ClusterNodeContext = {
+      id,
+      peers: [...this.#disks.keys()].filter((other) => other !== id),
+      disk: (this.#disks[id] as DiskDevice).mount(node),
+      send: (to, message) => this.#send(node, to, message),
+      onMessage: (handler) => {
+        running.handlers.push(handler)
+        for (const [message, from] of running.backlog.splice(0)) node.schedule(0, 'handles a waiting message', () => handler(message, from))
+      },
+    }
+    const runOutside: RunOutside = (work, apply) =>
+      this.#outsideWork.push(async () => {
+        if (!node.isAlive) return
+        const result = await work()
+        // The ticks of real streams must not run as the node.
+        await nextTurn()
+        await this.#test.sandbox.run(node, () => apply(result), this.#checkInvariants)
+      })
+    const finish = (instance: unknown): void => {
+      running.started = { instance, view: this.#createView(node, instance) }
+    }
+    const instance = this.#test.host.start(context, node, runOutside)
+    if (isThenable(instance)) instance.then(finish, (error) => failNode(node, error))
+    else finish(instance)
+  }
+
+  call(node: Incarnation, call: PlannedCall): void {
+    const started = this.#nodes[node.id]?.started
+    if (started === undefined) this.simulator.effectiveSteps.delete(call)
+    else
+      this.history.call(node, started.instance, call).catch((error) => {
+        this.#misuse ??= error
+      })
+  }
+
+  execute(node: Incarnation, event: () => void): Promise<void> {
+    if (this.#mode.probe !== undefined) return this.#executeWithProbe(node, event, this.#mode.probe)
+    const idle = this.#test.sandbox.run(node, event, this.#checkInvariants)
+    // Every promise is costly while the sandbox watches for I/O, so the common case creates no further one.
+    return this.#test.options.start !== undefined && !this.#mode.turnsAfterEvents ? idle : idle.then(() => this.#finishEvent())
+  }
+
+  checkRecovery(): ClusterViolation | null {
+    const starting = this.#nodes.find(({ started }) => started === undefined)
+    if (starting !== undefined) return { property: 'starts', message: `the start of node ${starting.node.id} never finishes` }
+    for (const property of [...this.#awaited.keys()]) {
+      const settle = (violation: ClusterViolation | null): void => {
+        if (violation === null) this.#awaited.delete(property)
+        else if (this.#awaited.has(property)) this.#awaited.set(property, violation)
+      }
+      const violation = this.#evaluate(property)
+      if (isThenable(violation)) violation.then(settle)
+      else settle(violation)
+    }
+    return this.#awaited.values().next().value ?? null
+  }
+
+  /** Also evaluates `eventually` during the run, since a protocol that always recovers to the same state still exercises it. */
+  async #executeWithProbe(node: Incarnation, event: () => void, probe: PropertyProbe): Promise<void> {
+    const observe = (): void => {
+      for (const property of this.#awaited.keys()) if (probe.isWatching(property[0])) this.#evaluate(property)
+    }
+    await this.#test.sandbox.run(node, event, this.#checkInvariants)
+    if (this.#nodes.filter(isUp).length === this.#disks.length) await this.#test.sandbox.run(this.simulator.observer, observe, () => {})
+    await this.#finishEvent()
+  }
+
+  async #finishEvent(): Promise<void> {
+    while (this.#outsideWork.length > 0 && this.simulator.violation === null) await this.#outsideWork.shift()?.()
+    if (this.#mode.turnsAfterEvents) await nextTurn()
+  }
+
+  #send(node: Incarnation, to: number, message: unknown): void {
+    const { nodes } = this.simulator.plan
+    if (!Number.isInteger(to) || to < 0 || to >= nodes) {
+      failNode(node, new RangeError(`send: the receiver must be a node ID from 0 to ${nodes - 1}, not ${formatValue(to)}`))
+      return
+    }
+    const content = copyValue(message)
+    if (!node.beginEffect()) return
+    const from = node.id
+    const isFifo = this.#test.options.network === 'fifo'
+    const channel = isFifo ? getOrMake(this.#channels, from * nodes + to, () => ({ lastArrivalMs: 0, retransmits: false })) : undefined
+    const deliver = (): void => {
+      const { handlers, backlog } = this.#nodes[to] as RunningNode
+      const copy = isDuplicated ? copyValue(content) : content
+      if (handlers.length === 0) backlog.push([copy, from])
+      for (const handler of handlers) handler(copy, from)
+    }
+    const isDuplicated = this.simulator.transmit({ from, to, content, channel, deliver })
+  }
+
+  readonly #checkInvariants = (): void => {
+    const { simulator } = this
+    const { probe } = this.#mode
+    if (simulator.log !== null) this.#logState()
+    // Until every node has had its first event, the cluster does not exist yet.
+    if (this.#invariants.length > 0 && this.#nodes.length === simulator.plan.nodes && this.#nodes.some(isUp))
+      for (const property of this.#invariants) {
+        const violation = runAsNode(simulator.observer, () => this.#evaluate(property))
+        if (isThenable(violation))
+          throw badOption(`checkCluster: always.${property[0]} returned a promise; read the nodes' state synchronously`)
+        if (violation !== null && probe === undefined) simulator.fail(violation)
+      }
+    if (this.#misuse !== undefined && probe === undefined) throw this.#misuse
+  }
+
+  #evaluate([property, check]: NamedProperty): ClusterViolation | null | PromiseLike<ClusterViolation | null> {
+    const { probe } = this.#mode
+    const views: unknown[] = []
+    for (const running of this.#nodes) if (isUp(running)) views.push(running.started?.view)
+    this.#evaluating = property
+    if (check.length > 1) probe?.observe(property, 'history', this.history.events.length)
+    try {
+      const result = check(views, this.history.events)
+      if (!isThenable(result)) return this.#interpret(property, result)
+      // The probe cannot follow an asynchronous property.
+      probe?.markExercised(property)
+      return result.then(
+        (value) => this.#interpret(property, value),
+        (cause) => ({ property, message: thrownText(cause), cause }),
+      )
+    } catch (cause) {
+      return { property, message: thrownText(cause), cause }
+    }
+  }
+
+  #interpret(property: string, result: unknown): ClusterViolation | null {
+    if (result === true) return null
+    if (result !== false && typeof result !== 'string')
+      this.#misuse ??= badOption(
+        `checkCluster: ${property} returned ${formatValue(result)}; return true if it holds, and false or a string if not`,
+      )
+    return { property, message: typeof result === 'string' ? result : '' }
+  }
+
+  /** Wraps a node if properties must see it by its own clock, or if the probe must see what they read. */
+  #createView(node: Incarnation, instance: unknown): unknown {
+    const { probe } = this.#mode
+    if (typeof instance !== 'object' || instance === null || (probe ?? this.#test.options.clockSkewMs) === undefined) return instance
+    const read = (member: string | symbol, get: () => unknown): unknown => {
+      const value = runAsNode(node, get)
+      if (typeof value !== 'function') probe?.observe(this.#evaluating, `${String(member)} of node ${node.id}`, value)
+      return value
+    }
+    // The target is a copy, because a proxy may not replace the members of a frozen object.
+    return new Proxy(Object.setPrototypeOf({ ...instance }, instance), {
+      get: (_, member) => {
+        const value = read(member, () => Reflect.get(instance, member))
+        return typeof value === 'function' ? (...args: unknown[]) => read(member, () => value.apply(instance, args)) : value
+      },
+    })
+  }
+
+  #logState(): void {
+    const { inspect = this.#test.host.inspect } = this.#test.options
+    const step = this.simulator.log?.at(-1)
+    const running = this.#nodes[step?.node ?? -1]
+    if (inspect !== undefined && step?.atMs === this.simulator.nowMs && running !== undefined && isUp(running))
+      step.state = snapshotValue(runAsNode(running.node, () => inspect(running.started?.instance)))
+  }
+}
+
+function isUp({ node, started }: RunningNode): boolean {
+  return node.isAlive && started !== undefined
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as PromiseLike<unknown> | null | undefined)?.then === 'function'
+}

@@ -1,0 +1,104 @@
+/** Converts the log of a simulated cluster to a trace that the text diagram and the HTML report can draw. */
+import { formatMs, type LoggedMessage, type LoggedStep } from '../../cluster/engine/log.ts'
+import type { ClusterSimulator, ClusterViolation } from '../../cluster/engine/simulator.ts'
+import { sortBy } from '../../core/collections.ts'
+import type { Json } from '../../core/json.ts'
+import { plural } from '../../core/text/quantities.ts'
+import type { StepRecord, TraceDocument } from '../document/format.ts'
+import { type Drawable, storedDrawable } from './drawable.ts'
+
+type DocumentStep = TraceDocument['steps'][number]
+
+/** @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted. */
+export function drawClusterLog({ plan, log, violation, nowMs }: ClusterSimulator, maxSteps: number): Drawable {
+  const { property, message } = violation as ClusterViolation
+  const endsInViolation = log?.at(-1)?.atMs === nowMs
+  const all = omitIdleSteps(log ?? [], endsInViolation)
+  const shown = selectSteps(all, maxSteps, endsInViolation)
+  const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : (step.received ?? step.lost ?? []))))
+  const steps: DocumentStep[] = []
+  let omitted: LoggedStep[] = []
+  for (const step of [...all, null]) {
+    if (step !== null && !shown.has(step)) {
+      omitted.push(step)
+      continue
+    }
+    if (omitted.length > 0) steps.push(createStep(`… ${plural(omitted.length, 'step')} omitted`, null, omitted, []))
+    if (step !== null)
+      steps.push(createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn)))
+    omitted = []
+  }
+  const lanes = [...new Array(plan.nodes).keys()]
+  const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'network']
+  const cells = all.some(({ state }) => state !== undefined) ? lanes : []
+  const firstStateOf = (lane: number): Json => all.find(({ node, state }) => node === lane && state !== undefined)?.state ?? null
+  const drawn = storedDrawable({
+    schema: 2,
+    model: 'cluster',
+    constants: {},
+    bugs: [],
+    strategy: 'simulate',
+    seed: null,
+    property,
+    kind: 'always',
+    message,
+    initial: Object.fromEntries([...cells.map((node) => [`node[${node}]`, firstStateOf(node)]), ...accumulators.map((name) => [name, []])]),
+    drawing: { sentence: '', isFair: false, roles: [], lanes, types: Object.fromEntries(accumulators.map((name) => [name, 'bag'])) },
+    steps,
+  }) as Drawable
+  return { ...drawn, hidesState: true }
+}
+
+/** Removes the timers and starts that had no visible effect. */
+function omitIdleSteps(log: readonly LoggedStep[], endsInViolation: boolean): LoggedStep[] {
+  const states = new Map<number | null, string>()
+  return log.filter(({ node, text, isLandmark, sent, outputs, state }, i) => {
+    const previous = states.get(node)
+    if (state !== undefined) states.set(node, JSON.stringify(state))
+    return (
+      text === '' ||
+      isLandmark ||
+      sent.length + outputs.length > 0 ||
+      previous !== states.get(node) ||
+      (endsInViolation && i === log.length - 1)
+    )
+  })
+}
+
+/** Prefers the steps that follow a call or fault, and those that lead up to a result or, if `endsInViolation`, to the end. */
+function selectSteps(steps: readonly LoggedStep[], maxSteps: number, endsInViolation: boolean): Set<LoggedStep> {
+  const landmarks = [...steps.keys()].filter((i) => steps[i]?.isLandmark)
+  const distanceOf = (i: number): number =>
+    Math.min((steps.length - 1 - i) * (endsInViolation ? 0.3 : 8), ...landmarks.map((at) => (i >= at ? i - at : 2 * (at - i))))
+  const nearest = sortBy([...steps.keys()], distanceOf).slice(0, maxSteps)
+  return new Set(nearest.map((i) => steps[i] as LoggedStep))
+}
+
+function createStep(
+  action: string,
+  lane: number | null,
+  covered: readonly LoggedStep[],
+  operations: StepRecord['operations'],
+): DocumentStep {
+  const writes = Object.fromEntries(covered.flatMap(({ node, state }) => (state === undefined ? [] : [[`node[${node}]`, state]])))
+  return { action, args: [], process: lane, did: { lane, writes, operations, calls: [] } }
+}
+
+/** @param undrawn the messages whose arrival is omitted. They get no arrow, which would leave them in flight. */
+function listOperations({ received, lost, sent, outputs }: LoggedStep, undrawn: ReadonlySet<LoggedMessage>): StepRecord['operations'] {
+  const transfer = (kind: 'send' | 'take', { from, to, content }: LoggedMessage): StepRecord['operations'][number] => ({
+    kind,
+    slot: `net.inbox[${to}]`,
+    operation: kind,
+    argument: { from, message: content },
+  })
+  return [
+    ...[received ?? lost ?? []].flat().map((message) => transfer('take', message)),
+    ...outputs.map(([slot, argument]) => ({ kind: 'send', slot, operation: 'add', argument }) as const),
+    ...sent.map((message) =>
+      undrawn.has(message)
+        ? ({ kind: 'operate', slot: 'network', operation: `to ${message.to}:`, argument: message.content } as const)
+        : transfer('send', message),
+    ),
+  ]
+}
