@@ -28,7 +28,7 @@ import { addSpecificationOptions, specificationOptions } from './configuration.t
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import { reportErrorTrace } from './error-trace.ts'
 import type { ParallelRunOptions } from './run-tables.ts'
-import { search } from './search.ts'
+import { createSimulationRunner, search } from './search.ts'
 import type { SavedTraces } from './trace-file.ts'
 
 interface CheckFlags extends DriverFlags {
@@ -139,7 +139,10 @@ export const defineCheck: Command = (command, io, end) => {
           return end(await runSweepCommand(request, flags, io))
         rejectUnusableFlags(flags)
         const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout']) }
-        return end(await (flags.driver === undefined ? runCheck(single, flags, io) : runDriverCheck(single, flags, io)))
+        if (flags.driver === undefined) return end(await runCheck(single, flags, io))
+        // Real nodes are simulated first unless a strategy is given, even the default one.
+        const { strategy: _, ...withoutStrategy } = single
+        return end(await runDriverCheck(command.getOptionValueSource('strategy') === 'default' ? withoutStrategy : single, flags, io))
       }
       rejectTableConflicts('--table', command)
       if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
@@ -292,7 +295,8 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const flag = resume === undefined ? '--disk' : '--resume'
   const checkpoint = checkpoints?.openCheckpoint(flag, folder as string, io.cwd, { instance, loaded, request })
   const printing = textOptionsFor(io)
-  if (!json) io.stdout.write(`${headerText(instance, strategyText(request), printing)}\n`)
+  const strategy = `${session?.simulates(request) ? 'simulation, then ' : ''}${strategyText(request)}`
+  if (!json) io.stdout.write(`${headerText(instance, strategy, printing)}\n`)
   if (!json && checkpoint) io.stdout.write(`${checkpoint.about}\n`)
 
   // Import these before the search, so that reinstalling the package during a long run cannot lose the result.
@@ -300,13 +304,17 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
   const searchRequest = { ...request, ...pick(prepared.options, ['timeMs']), threads, ...(checkpoint && { journal: checkpoint.journal }) }
-  const searched = await search(loaded.model, searchRequest, json, io).catch(async (error: unknown) => {
-    if (session === undefined) await reportErrorTrace(error, { loaded, request, json, html }, io)
-    throw error
-  })
-  const { minimal } = searched
+  let minimal: boolean | null = null
+  const runSearch = async (bounded: typeof searchRequest): Promise<CheckResult> => {
+    const searched = await search(loaded.model, bounded, json, io).catch(async (error: unknown) => {
+      if (session === undefined) await reportErrorTrace(error, { loaded, request, json, html }, io)
+      throw error
+    })
+    minimal = searched.minimal
+    return searched.result
+  }
+  const confirmed = await (session?.check(searchRequest, runSearch, createSimulationRunner(session, json, io)) ?? runSearch(searchRequest))
   const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
-  const confirmed = (await session?.confirmResult(searched.result)) ?? searched.result
   const result = { ...confirmed, warnings: [...confirmed.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
   const { written, failure }: SavedTraces = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)

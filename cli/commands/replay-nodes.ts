@@ -10,7 +10,7 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import { type Drawable, storedDrawable } from '../../traces/drawing/drawable.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
-import { type DriverReplay, type GuidedSearchOptions, replayInSession, type SearchRunner } from '../../traces/drivers/replay-driver.ts'
+import { type DriverReplay, type GuidedSearchOptions, replayOrSimulate, type SearchRunner } from '../../traces/drivers/replay-driver.ts'
 import { DriverSession } from '../../traces/drivers/session.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
@@ -20,7 +20,7 @@ import { verdictMarks } from '../output/summary.ts'
 import { warningsText } from '../output/warnings.ts'
 import { parseBytes, parseDuration } from '../quantities.ts'
 import { parseAssignments } from './command.ts'
-import { search } from './search.ts'
+import { createSimulationRunner, search } from './search.ts'
 
 export interface NodeReplayFlags extends DriverFlags {
   readonly set?: readonly string[]
@@ -47,7 +47,8 @@ export async function replayOnNodes(
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [['trace', file]], io.cwd)
   const options = searchOptionsOf(flags)
-  const { result: found } = await replayInSession(new DriverSession(process, trace.model), trace, options, createSearchRunner(json, io))
+  const session = new DriverSession(process, trace.model)
+  const found = await replayOrSimulate(session, trace, options, createSearchRunner(json, io), createSimulationRunner(session, json, io))
   const result = { ...found, warnings: [...found.warnings, ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })] }
   const drawing = result.trace === null ? null : (storedDrawable(result.trace) as Drawable)
   const printing = textOptionsFor(io)

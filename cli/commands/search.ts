@@ -7,6 +7,7 @@ import { reportedFindings } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { minimizingResult } from '../../traces/document/minimize.ts'
+import type { DriverSession, SimulationRunner } from '../../traces/drivers/session.ts'
 import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
 import { looksLikeFile } from '../loading/load-model.ts'
@@ -66,5 +67,23 @@ export async function search(
   } finally {
     progress.clear()
     interruption.end()
+  }
+}
+
+/** Returns a function that simulates real nodes with a progress line, and stops on Ctrl-C. */
+export function createSimulationRunner(session: DriverSession, json: boolean, io: Io): SimulationRunner {
+  return async (options) => {
+    const progress = createCommandProgress(json, io, 'simulate')
+    const { signal, end } = handleInterrupts(io, progress, 'the simulation', false)
+    try {
+      return await session.simulate({
+        ...options,
+        signal,
+        onRun: (done, runs) => progress.show(`simulating: ${done} of ${plural(runs, 'run')}`),
+      })
+    } finally {
+      progress.clear()
+      end()
+    }
   }
 }

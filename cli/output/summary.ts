@@ -99,7 +99,8 @@ export function summaryText(
 /** Returns the reason for the overall verdict, as a phrase. */
 export function verdictReason(result: CheckResult): string {
   const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
-  const held = describeBuiltInChecks(result) ?? (result.unchecked.length === 0 ? 'every property holds' : 'every checked property holds')
+  const isComplete = result.unchecked.length === 0 && Object.values(result.properties).every(({ verdict }) => verdict === 'holds')
+  const held = describeBuiltInChecks(result) ?? (isComplete ? 'every property holds' : 'every checked property holds')
   const seen = statesSeen(result)
   const orbits =
     result.symmetry === null ? '' : result.symmetry.isLowerBound ? ', up to symmetry' : `, as ${plural(result.symmetry.orbits, 'orbit')}`

@@ -12,7 +12,8 @@ const optionNames = ['driver', 'cwd', 'driverTimeoutMs', ...checkOptionNames.fil
 export interface DriverCheckOptions extends DriverCommand, Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
 
 /**
- * Explores every execution of a cluster of real nodes within the budgets in `constants`.
+ * Explores every execution of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates
+ * long runs with every kind of fault; `walks` and `seed` then set their number and sample.
  * @param model the name of a bundled model of the protocol, such as `raft`
  * @throws UserError `bad-driver` if the driver misbehaves
  * @example
@@ -24,6 +25,6 @@ export function checkDriver(model: string, options: DriverCheckOptions): Promise
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...checkOptions } = options
   return withDriverProcess(options, (process) => {
     const session = new DriverSession(process, model)
-    return session.confirmResult(check(session.model, checkOptions))
+    return session.check(checkOptions, (bounded) => check(session.model, bounded))
   })
 }

@@ -25,7 +25,7 @@ import { plain } from '../../core/json.ts'
 import { explainGuard } from '../drawing/internal-state.ts'
 import { advanceStage, type ClusterEvent, canStillOccur, type Guide } from './guide.ts'
 import { type NodeDriver, type NodeOutput, unstartedNode } from './node-driver.ts'
-import type { JsonObject, NodeAnswer, NodeInput, NodeMessage } from './protocol.ts'
+import type { JsonObject, NodeAnswer, NodeInput, NodeMessage, NodeReply } from './protocol.ts'
 
 /** The field of a node's cell that holds everything but the reported state. Drawings omit it. */
 export const bookkeeping = '~node'
@@ -61,8 +61,11 @@ export interface ClusterAction<L extends Layout> {
   readonly then?: (s: StateDraft<L>, node: number, value: never, count: number) => void
 }
 
-/** Passes an input to a node, and applies its output to the state: the node's cell, the network and the answers. */
-export type SendInput<L extends Layout> = (s: StateDraft<L>, node: number, input: NodeInput) => void
+/**
+ * Passes an input to a node, and applies its output to the state: the node's cell, the network and the answers.
+ * @param outbox if given, receives the messages in place of the network, and the answers are discarded
+ */
+export type SendInput<L extends Layout> = (s: StateDraft<L>, node: number, input: NodeInput, outbox?: NodeReply['sent'][number][]) => void
 
 export interface ClusterSpec<C extends ConstantDecls, State, Memory, Extra extends Layout> {
   /** The name of the protocol family. */
@@ -96,6 +99,8 @@ export interface ClusterSpec<C extends ConstantDecls, State, Memory, Extra exten
   ) => Readonly<Record<string, ClusterAction<ClusterLayout<State, Memory> & Extra>>>
   /** Restricts which messages can be delivered, for example during a partition. */
   readonly canReceive?: (s: StateView<ClusterLayout<State, Memory> & Extra>, to: number, from: number, c: Constants<C>) => boolean
+  /** Whether the execution has ended, so that no node acts any more. */
+  readonly isOver?: (s: StateView<ClusterLayout<State, Memory> & Extra>, c: Constants<C>) => boolean
   readonly onAnswer: (s: StateDraft<ClusterLayout<State, Memory> & Extra>, node: number, answer: NodeAnswer, c: Constants<C>) => void
   /** The family's properties. `noFailure` is added. */
   readonly properties: (on: PropertyBuilder<ClusterLayout<State, Memory> & Extra>, c: Constants<C>) => PropertyRecord
@@ -280,10 +285,11 @@ interface ClusterContext {
 function buildActions(on: ActionBuilder<InternalLayout>, { spec, nodes, guide, c }: ClusterContext): Record<string, Action> {
   // Omitting a message that the guide will never deliver merges states, but must not let a later one overtake it in a FIFO channel.
   const canOmit = guide !== null && (nodes.driver.greeting.network === 'unordered' || guide.acceptsWholeChannels === true)
-  const send: SendInput<InternalLayout> = (s, node, input) => {
+  const send: SendInput<InternalLayout> = (s, node, input, outbox) => {
     const { cell: after, output } = nodes.apply(c, node, JSON.parse(JSON.stringify(s.node[node])), input)
     ;(s.node as unknown as AnyCell[])[node] = after
     if ('failed' in output) return
+    if (outbox !== undefined) return void outbox.push(...output.sent)
     for (const { to, message } of output.sent)
       if (!canOmit || canStillOccur(guide, s.stage, { action: 'receive', node: to, from: node, message })) s.net.send(node, to, message)
     for (const answer of output.answers) spec.onAnswer(s, node, answer, c)
@@ -294,7 +300,7 @@ function buildActions(on: ActionBuilder<InternalLayout>, { spec, nodes, guide, c
     return next < 0 && (event.action === 'disk' || event.action === 'timer') ? stage : next
   }
   const isAllowed = (s: StateView<InternalLayout>, event: ClusterEvent): boolean =>
-    (s.node[event.node] as AnyCell).failed === undefined && (guide === null || stageAfter(s.stage, event) >= 0)
+    (s.node[event.node] as AnyCell).failed === undefined && !spec.isOver?.(s, c) && (guide === null || stageAfter(s.stage, event) >= 0)
   const advance = (s: StateDraft<InternalLayout>, event: ClusterEvent): void => {
     if (guide !== null) s.stage = stageAfter(s.stage, event)
   }

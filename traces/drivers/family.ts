@@ -1,8 +1,10 @@
 import type { Json, Model } from '../../checker/index.ts'
+import { fillRecord } from '../../core/groups.ts'
 import type { TraceDocument } from '../document/format.ts'
 import type { Guide } from './guide.ts'
 import type { NodeDriver } from './node-driver.ts'
 import type { JsonObject, NodeGreeting } from './protocol.ts'
+import type { SimulationPreset } from './simulation/preset.ts'
 
 /** Everything that is specific to one protocol when real nodes are checked: its workload, properties and guides. */
 export interface ProtocolFamily {
@@ -22,6 +24,9 @@ export interface ProtocolFamily {
   readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting, driver?: NodeDriver) => Guide
   /** Returns the properties that a finished search could not check, because the driver never reported what they are about. */
   readonly listUnobservable?: (driver: NodeDriver) => readonly string[]
+  /** Returns the properties that nothing in a finished search could have violated, each with the reason. */
+  readonly explainUntested?: (driver: NodeDriver, wasTaken: (action: string) => boolean) => Readonly<Record<string, string>>
+  readonly simulation: SimulationPreset
   /**
    * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a guided
    * replay finds nothing, they identify the step at which the real nodes behaved differently.
@@ -30,4 +35,20 @@ export interface ProtocolFamily {
     readonly model: (state: Readonly<Record<string, Json>>, trace: TraceDocument) => Json
     readonly real: (nodes: readonly JsonObject[], trace: TraceDocument) => Json
   }
+}
+
+const readProperties = [
+  'linearizable',
+  'freshReads',
+  'eventsAfter',
+  'monotonicReads',
+  'readYourWrites',
+  'monotonicWrites',
+  'writesFollowReads',
+]
+
+/** Returns the result of a family's `explainUntested`, and the properties of reads if none succeeded. */
+export function explainUntested(family: ProtocolFamily, driver: NodeDriver, wasTaken: (action: string) => boolean): Record<string, string> {
+  const hasRead = driver.listRequests().some(({ name, outcome }) => name === 'read' && outcome === 'ok')
+  return { ...(!hasRead && fillRecord(readProperties, 'no read was answered')), ...family.explainUntested?.(driver, wasTaken) }
 }

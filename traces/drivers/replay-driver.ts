@@ -1,5 +1,7 @@
 /** Replays a trace on real nodes: a model's counterexample as a guide for a search, or a trace of real nodes step by step. */
 import { type CheckOptions, type CheckResult, check, type Limit, type Model } from '../../checker/index.ts'
+import { describeSample } from '../../cluster/engine/sample.ts'
+import { clock } from '../../core/clock.ts'
 import { badOption, UserError } from '../../core/errors.ts'
 import { requireOptions } from '../../core/options.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -10,7 +12,7 @@ import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import { followTrace, type StateDivergence } from './follow-trace.ts'
 import type { Guide } from './guide.ts'
 import { findGuidedDivergence } from './guided-divergence.ts'
-import { DriverSession } from './session.ts'
+import { DriverSession, type SimulationRunner } from './session.ts'
 
 /** The options of a guided search. `constants` override the budgets that the guide derives from the trace. */
 export type GuidedSearchOptions = Pick<CheckOptions, 'constants' | 'properties' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
@@ -29,6 +31,8 @@ export interface DriverReplay {
   readonly reason: string
   /** The property that the real nodes violate, or `null`. */
   readonly property: string | null
+  /** What led to the counterexample: the given trace, or the simulation that follows if a guide finds nothing. Absent without one. */
+  readonly foundBy?: 'trace' | 'simulation'
   /** The confirmed counterexample of the real nodes, or `null`. */
   readonly trace: TraceDocument | null
   /** The first step at which the real nodes differ from the trace, if one was found. `message` describes it. */
@@ -68,9 +72,26 @@ export function replayOnDriver(trace: TraceDocument, options: DriverReplayOption
   const names = ['driver', 'cwd', 'driverTimeoutMs', 'constants', 'properties', 'maxStates', 'timeMs', 'memoryBytes', 'signal'] as const
   requireOptions('replayOnDriver', options, names, badOption)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...search } = options
-  return withDriverProcess(options, async (process) => {
-    return (await replayInSession(new DriverSession(process, trace.model), trace, search, check)).result
-  })
+  return withDriverProcess(options, (process) => replayOrSimulate(new DriverSession(process, trace.model), trace, search, check))
+}
+
+/** Replays a trace. A guide can lose track of a library that has the bug, so if it finds nothing within default bounds, this simulates. */
+export async function replayOrSimulate(
+  session: DriverSession,
+  trace: TraceDocument,
+  options: GuidedSearchOptions,
+  runSearch: SearchRunner,
+  simulate: SimulationRunner = session.simulate,
+): Promise<DriverReplay> {
+  const deadline = clock.now() + (options.timeMs ?? Number.POSITIVE_INFINITY)
+  const { result } = await replayInSession(session, trace, options, runSearch)
+  const isStopped = result.limit === 'interrupted' || result.limit === 'time'
+  if (result.trace !== null || isStopped || trace.model === session.model.name || !session.simulates(options)) return result
+  const { trace: found, sample, limit } = await simulate({ ...options, timeMs: deadline - clock.now() })
+  if (found === null) return { ...result, limit: limit ?? result.limit, warnings: [...result.warnings, describeSample(sample).join(' ')] }
+  const violation = describeViolation(await session.confirm(found), found.message, trace)
+  const reason = violation.reason.replace('reproduced', 'the guide found nothing, but simulation found a violation')
+  return { ...result, ...violation, reason, foundBy: 'simulation', constants: found.constants, divergence: null }
 }
 
 export function replayInSession(
@@ -187,9 +208,9 @@ function describeViolation(
   real: TraceDocument,
   message: string,
   original: TraceDocument,
-): Pick<DriverReplay, 'verdict' | 'reason' | 'property' | 'trace'> {
+): Pick<DriverReplay, 'verdict' | 'reason' | 'property' | 'trace' | 'foundBy'> {
   const { property, steps } = real
   const other = property === original.property || original.property === '' ? '' : ` (the trace violates ${original.property})`
   const reason = `reproduced in ${plural(steps.length, 'step')}: ${property} is violated${other}: ${message}`
-  return { verdict: 'reproduced', reason, property, trace: real }
+  return { verdict: 'reproduced', reason, property, trace: real, foundBy: 'trace' }
 }

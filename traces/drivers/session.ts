@@ -1,5 +1,14 @@
 /** A running node driver with the model of its cluster. Every trace that leaves a session has been confirmed on a fresh process. */
-import { type CheckResult, type Model, program, type Trace } from '../../checker/index.ts'
+import {
+  type CheckOptions,
+  type CheckResult,
+  simulation as interpret,
+  type Model,
+  type PropertyResult,
+  program,
+  type Trace,
+} from '../../checker/index.ts'
+import { describeSample, type RunSample } from '../../cluster/engine/sample.ts'
 import { memoize } from '../../core/collections.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { replay } from '../document/replay.ts'
@@ -9,9 +18,11 @@ import { describeDivergence } from './divergence-text.ts'
 import { requireDriverKind } from './driver-kind.ts'
 import { DriverProcess } from './driver-process.ts'
 import { familyOf } from './families.ts'
-import type { ProtocolFamily } from './family.ts'
+import { explainUntested, type ProtocolFamily } from './family.ts'
 import { followTrace } from './follow-trace.ts'
 import { NodeDriver } from './node-driver.ts'
+import { createSimulationResult } from './simulation/result.ts'
+import { type FamilySimulation, type FamilySimulationOptions, simulateFamily } from './simulation/simulate-family.ts'
 
 /** The result of a check of real nodes. Its traces are confirmed, and can be drawn without the driver. */
 export interface DriverCheckResult extends CheckResult {
@@ -21,12 +32,18 @@ export interface DriverCheckResult extends CheckResult {
     readonly calls: number
     /** Whether the search merged node states because the driver reported equal keys for them. */
     readonly trustsKeys: boolean
+    /** What the simulation before the bounded search tested. Absent if there was none. */
+    readonly simulation?: Readonly<RunSample>
   }
 }
+
+/** Runs a simulation. The command line supplies a version that shows progress. */
+export type SimulationRunner = (options: FamilySimulationOptions) => Promise<FamilySimulation>
 
 export class DriverSession {
   readonly driver: NodeDriver
   readonly family: ProtocolFamily
+  readonly modelName: string
   /** The unguided model of the cluster. */
   readonly model: Model
 
@@ -37,6 +54,7 @@ export class DriverSession {
    */
   constructor(process: DriverProcess, modelName: string) {
     requireDriverKind(process, 'node')
+    this.modelName = modelName
     this.family = familyOf(modelName)
     this.driver = new NodeDriver(process, { usesKeys: true })
     this.model = this.family.createModel(this.driver, null, modelName)
@@ -66,9 +84,49 @@ export class DriverSession {
     }
   }
 
+  /** Whether a check begins with a simulation: it does unless the user has chosen a strategy or a bound. */
+  simulates({ strategy, witness, maxStates, maxDepth, constants = {} }: CheckOptions): boolean {
+    const { configuration } = this.family.simulation
+    return (
+      (strategy ?? witness ?? maxStates ?? maxDepth) === undefined && Object.keys(constants).every((name) => configuration.includes(name))
+    )
+  }
+
+  /** Simulates the cluster. A counterexample is a trace of `model`. */
+  readonly simulate: SimulationRunner = async (options) => {
+    const simulated = await simulateFamily(this, options)
+    if (simulated.trace === null) return simulated
+    // The IDs of node states differ between drivers.
+    const { record, initialStates } = interpret(program(this.model, { constants: simulated.trace.constants }))
+    return { ...simulated, trace: { ...simulated.trace, initial: record(initialStates()[0] ?? []) } }
+  }
+
+  /**
+   * Simulates if `simulates(options)`, and runs the bounded search unless that finds a violation. They share the time limit.
+   * @param search runs the bounded search of `model`
+   */
+  async check<Options extends CheckOptions>(
+    options: Options,
+    search: (options: Omit<Options, 'seed' | 'walks'>) => CheckResult | Promise<CheckResult>,
+    simulate: SimulationRunner = this.simulate,
+  ): Promise<DriverCheckResult> {
+    if (!this.simulates(options)) return this.#confirmResult(await search(options), null)
+    const { seed: _, walks: __, ...bounded } = options
+    const { constants = {}, properties = [], timeMs } = options
+    // Rejects unknown names before any run.
+    program(this.model, { constants, properties })
+    const simulated = await simulate(options)
+    if (simulated.trace !== null || simulated.limit !== null)
+      return this.#confirmResult(createSimulationResult(this.model, options, simulated), simulated)
+    const remaining = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - 1000 * simulated.seconds) }
+    return this.#confirmResult(await search({ ...bounded, ...remaining }), simulated)
+  }
+
   /** Confirms the traces of a check, and adds the assumptions on which a passing verdict rests. */
-  async confirmResult(found: CheckResult): Promise<DriverCheckResult> {
-    const result = this.#rejectVacuousPass(this.#withoutUnobservable(withoutModelAdvice(found)))
+  async #confirmResult(found: CheckResult, simulated: FamilySimulation | null): Promise<DriverCheckResult> {
+    const tested = simulated?.tested ?? new Set()
+    const observable = this.#withoutUnobservable(withoutModelAdvice(found), tested)
+    const result = this.#markUntested(this.#rejectVacuousPass(observable, simulated), tested)
     const { process, greeting, calls, hasMerged } = this.driver
     process.verify()
     const confirm = memoize((trace: Trace, part: string | null) => this.confirm({ ...trace, part }))
@@ -77,28 +135,57 @@ export class DriverSession {
     const properties = { ...result.properties }
     for (const [name, property] of Object.entries(properties))
       if (property.trace !== null) properties[name] = { ...property, trace: await confirm(property.trace, property.part) }
-    const warnings = [...result.warnings, ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : [])]
-    return { ...result, violations, properties, warnings, driver: { name: greeting.name, calls, trustsKeys: hasMerged } }
+    const warnings = [
+      ...result.warnings,
+      ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : []),
+      ...(simulated !== null && result.verdict !== 'violated' ? [describeSample(simulated.sample).join(' ')] : []),
+    ]
+    return {
+      ...result,
+      violations,
+      properties,
+      warnings,
+      driver: { name: greeting.name, calls, trustsKeys: hasMerged, ...(simulated && { simulation: simulated.sample }) },
+    }
   }
 
   /** Lists a property as unchecked, not as holding, if the driver does not report the state that it needs. */
-  #withoutUnobservable(result: CheckResult): CheckResult {
-    const unobservable = (this.family.listUnobservable?.(this.driver) ?? []).filter((name) => result.properties[name]?.trace === null)
+  #withoutUnobservable(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
+    const unobservable = (this.family.listUnobservable?.(this.driver) ?? []).filter(
+      (name) => result.properties[name]?.trace === null && !tested.has(name),
+    )
+    if (unobservable.length === 0) return result
     const checked = Object.entries(result.properties).filter(([name]) => !unobservable.includes(name))
     const reason = `the driver does not report what ${unobservable.join(' and ')} would check`
     return {
       ...result,
       properties: Object.fromEntries(checked),
       unchecked: [...result.unchecked, ...unobservable],
-      ...(checked.length === 0 && { verdict: 'inconclusive', reason }),
+      ...(checked.length === 0 && result.limit === null && { verdict: 'inconclusive', reason }),
     }
   }
 
-  /** A driver that forgets to report its timers or messages satisfies every property, so such a search is inconclusive. */
-  #rejectVacuousPass(result: CheckResult): CheckResult {
-    if (result.verdict !== 'holds' || result.actions['receive']?.enabled !== 0) return result
-    if (program(this.model, { constants: result.constants }).roles[0]?.count === 1) return result
-    const reason = 'the nodes exchanged no message, so the protocol never ran; check the budgets, and "timers" and "sent" in the replies'
+  /** Shows a property as inconclusive if nothing exercised it. If that leaves none, or there was never a leader, so is the whole check. */
+  #markUntested(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
+    if (result.verdict !== 'holds') return result
+    const reasons = Object.entries(explainUntested(this.family, this.driver, (action) => Boolean(result.actions[action]?.taken)))
+    const untested = reasons.filter(([name]) => name in result.properties && !tested.has(name))
+    const properties = { ...result.properties }
+    for (const [name, reason] of untested)
+      properties[name] = { ...(properties[name] as PropertyResult), verdict: 'inconclusive', message: `not tested: ${reason}` }
+    const decisive = untested.find(([name]) => name === 'electionSafety' || untested.length === Object.keys(properties).length)
+    return { ...result, properties, ...(decisive && { verdict: 'inconclusive', reason: `${decisive[0]} was not tested: ${decisive[1]}` }) }
+  }
+
+  /** A driver that forgets to report its timers, messages or answers satisfies every property, so such a search is inconclusive. */
+  #rejectVacuousPass(result: CheckResult, simulated: FamilySimulation | null): CheckResult {
+    if (result.verdict !== 'holds') return result
+    const isSilent = result.actions['receive']?.enabled === 0 && program(this.model, { constants: result.constants }).roles[0]?.count !== 1
+    const [unanswered] = Object.entries(simulated?.sample.calls ?? {}).find(([, { ok }]) => ok === 0) ?? []
+    if (!isSilent && unanswered === undefined) return result
+    const reason = isSilent
+      ? 'the nodes exchanged no message, so the protocol never ran; check the budgets, and "timers" and "sent" in the replies'
+      : `the request ${unanswered} never succeeded in the simulation; check "answers" in the replies`
     const properties = Object.entries(result.properties).map(([name, property]) => [name, { ...property, verdict: 'inconclusive' }])
     return { ...result, verdict: 'inconclusive', reason, properties: Object.fromEntries(properties) }
   }

@@ -9,6 +9,7 @@ import { bookkeeping, defineCluster, type NodeCell } from '../cluster.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
 import type { NodeDriver } from '../node-driver.ts'
+import { ample } from '../simulation/preset.ts'
 import { createCacheGuide } from './guide.ts'
 import { chubbyRequests, clockActions, clockConstants, openSessions, requireRequests, sessionConstants } from './leases.ts'
 
@@ -27,6 +28,14 @@ export const cacheFamily: ProtocolFamily = {
   name: 'chubby-cache',
   models: ['chubby-cache'],
   createModel: createCacheModel,
+  simulation: {
+    runs: 500,
+    configuration: ['clients', 'lease', 'grace', 'maxDrift', 'events'],
+    sizes: [{ clients: 1 }, { clients: 2 }],
+    drawBudgets: () => ({ reads: ample, writes: 5, ticks: ample, failovers: ample, deaths: 1, drops: ample, timers: ample }),
+    weights: { tick: [1, 4], read: [4, 8], write: [1, 3], die: [0, 0, 0, 1], timer: [1] },
+    restart: 'failover',
+  },
   createGuide: createCacheGuide,
 }
 

@@ -6,6 +6,7 @@ import { defineCluster } from '../cluster.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
 import type { NodeDriver } from '../node-driver.ts'
+import { ample } from '../simulation/preset.ts'
 import { createCellGuide } from './guide.ts'
 import { chubbyRequests, clockActions, clockConstants, requireRequests } from './leases.ts'
 
@@ -21,6 +22,15 @@ export const cellFamily: ProtocolFamily = {
   name: 'chubby-cell',
   models: ['chubby-cell'],
   createModel: createCellModel,
+  simulation: {
+    runs: 500,
+    configuration: ['replicas', 'lease', 'maxDrift'],
+    sizes: [{ replicas: 3 }],
+    // A driver may declare `read` and `write` for the cache alone, so replicas get them only if the user sets their budgets.
+    drawBudgets: () => ({ candidates: 5, campaigns: ample, ticks: ample, restarts: ample, drops: ample, timers: ample }),
+    weights: { tick: [1, 3], campaign: [1, 3], timer: [1] },
+    restart: 'restart',
+  },
   createGuide: createCellGuide,
   compare: {
     model: (state, { constants }) => ({

@@ -6,6 +6,7 @@ import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
 import type { NodeDriver } from '../node-driver.ts'
 import type { NodeInput } from '../protocol.ts'
+import { ample } from '../simulation/preset.ts'
 import { createLockGuide } from './guide.ts'
 import { chubbyRequests, clockActions, clockConstants, openSessions, requireRequests, sessionConstants } from './leases.ts'
 
@@ -33,6 +34,14 @@ export const lockFamily: ProtocolFamily = {
   name: 'chubby',
   models: ['chubby'],
   createModel: createLockModel,
+  simulation: {
+    runs: 500,
+    configuration: ['clients', 'lease', 'grace', 'maxDrift', 'lockDelay', 'isHeld'],
+    sizes: [{ clients: 2 }, { clients: 3 }],
+    drawBudgets: () => ({ ticks: ample, failovers: ample, deaths: 1, drops: ample, timers: ample }),
+    weights: { tick: [2, 6], acquire: [3], use: [1, 3], release: [0, 2], die: [0, 0, 1], timer: [1] },
+    restart: 'failover',
+  },
   createGuide: createLockGuide,
   compare: {
     model: (state) => ({ grants: (state['lock'] as { readonly generation: number }).generation, servedGrant: state['resource'] as Json }),

@@ -2,6 +2,7 @@ import { ids } from '../../../checker/index.ts'
 import type { Node } from '../../../models/dynamo/node.ts'
 import { valuesOf } from '../../../models/dynamo/versions.ts'
 import type { ProtocolFamily } from '../family.ts'
+import { ample } from '../simulation/preset.ts'
 import { createDynamoGuide, keyOfTrace } from './guide.ts'
 import { createDynamoModel } from './model.ts'
 import { sortValues } from './repair.ts'
@@ -10,6 +11,40 @@ export const dynamoFamily: ProtocolFamily = {
   name: 'dynamo',
   models: ['dynamo'],
   createModel: createDynamoModel,
+  simulation: {
+    runs: 300,
+    configuration: ['nodes', 'tokens', 'N', 'R', 'W', 'quorum', 'versions', 'stamps', 'readRepair', 'antiEntropy', 'context', 'deletes'],
+    sizes: [
+      { nodes: 2, N: 2, R: 2, W: 1 },
+      { nodes: 3, N: 3, R: 2, W: 2 },
+    ],
+    drawBudgets: ({ requests }, random) => ({
+      writers: random.pick([1, 2]),
+      writes: 3,
+      readers: requests.includes('read') ? 2 : 0,
+      reads: 3,
+      crashes: ample,
+      // Without anti-entropy, convergence is checked only in runs without drops.
+      drops: random.pick([0, ample]),
+      suspicions: requests.includes('suspect') && requests.includes('trust') ? 3 : 0,
+      syncs: requests.includes('sync') ? 3 : 0,
+      handoffs: ample,
+      collections: ample,
+      timers: ample,
+    }),
+    weights: {
+      write: [3, 6],
+      delete: [3],
+      read: [2, 6],
+      suspect: [0, 1],
+      trust: [2],
+      sync: [0, 1],
+      handoff: [1],
+      collect: [0, 2],
+      timer: [0, 1],
+    },
+    restart: 'restart',
+  },
   createGuide: createDynamoGuide,
   // Only replicas are compared, because a stand-in may or may not report its hints as values.
   compare: {

@@ -6,7 +6,14 @@ import type { NodeGreeting } from '../protocol.ts'
 /** The budget of each request that a driver may declare. */
 export const requestBudgets = { write: 'writes', retry: 'retries', read: 'reads', members: 'changes', transfer: 'transfers' } as const
 
-type BudgetName = (typeof requestBudgets)[keyof typeof requestBudgets] | 'elections' | 'heartbeats' | 'compactions' | 'restarts' | 'drops'
+type BudgetName =
+  | (typeof requestBudgets)[keyof typeof requestBudgets]
+  | 'elections'
+  | 'heartbeats'
+  | 'compactions'
+  | 'restarts'
+  | 'drops'
+  | 'recoveries'
 
 interface CountConstant {
   readonly default: number
@@ -54,6 +61,7 @@ export function declareConstants(model: string, { requests }: NodeGreeting): Raf
     compactions: budget('compactions', 'log compactions'),
     restarts: budget('restarts', 'crashes, each followed by a restart'),
     drops: budget('drops', 'messages that may be lost'),
+    recoveries: { default: 0, max: 1, about: 'whether an execution may end with a test of progress' },
   }
 }
 
@@ -66,6 +74,8 @@ export function requireUsable(c: RaftConstants, { name, requests }: NodeGreeting
     if (c[budget] > 0 && !requests.includes(f))
       fail(`${budget}=${c[budget]}, but the driver of ${name} does not accept the request "${f}"; set ${budget}=0, or add it to "requests"`)
   if (c.retries > 0 && c.writes === 0) fail(`retries=${c.retries}, but there is no write to retry; set writes=1 or more`)
+  if (c.recoveries > 0 && c.changes + c.spares + c.transfers > 0)
+    fail('recoveries=1 needs fixed voters and no leadership transfer; set changes, spares and transfers to 0')
   if (c.spares >= c.servers) fail(`spares=${c.spares} leaves no member among servers=${c.servers}; set fewer spares`)
   if (c.spares > 0 && !requests.includes('members'))
     fail(`spares=${c.spares}, but the driver of ${name} does not accept the request "members"; set spares=0`)

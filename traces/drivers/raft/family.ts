@@ -1,4 +1,5 @@
 import type { Json } from '../../../checker/index.ts'
+import { fillRecord } from '../../../core/groups.ts'
 import type { Server } from '../../../models/raft/server.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { NodeDriver } from '../node-driver.ts'
@@ -6,7 +7,8 @@ import type { JsonObject } from '../protocol.ts'
 import { raftModelNames } from './constants.ts'
 import { createRaftGuide } from './guide.ts'
 import { createRaftModel } from './model.ts'
-import { memoryOf, type RaftCell, roleOf } from './node-state.ts'
+import { isLeading, logOf, memoryOf, type RaftCell, type RaftNodeState, roleOf } from './node-state.ts'
+import { raftPreset } from './preset.ts'
 
 export const raftFamily: ProtocolFamily = {
   name: 'raft',
@@ -14,6 +16,8 @@ export const raftFamily: ProtocolFamily = {
   createModel: createRaftModel,
   createGuide: createRaftGuide,
   listUnobservable,
+  explainUntested,
+  simulation: raftPreset,
   // Logs and commit indexes are left out, because no-op entries make them differ in correct libraries.
   compare: { model: projectServers, real: (nodes) => nodes.map(projectNode) },
 }
@@ -24,8 +28,22 @@ function listUnobservable(driver: NodeDriver): string[] {
   return [
     ...(reports('match') ? [] : ['matchGrows']),
     ...(reports('match') && reports('next') ? [] : ['nextBeyondMatch']),
+    ...(driver.hasReplied(({ state }) => 'vote' in state) ? [] : ['voteStays']),
     ...(usesPreVote ? [] : ['preVoteKeepsTerms']),
   ]
+}
+
+function explainUntested(driver: NodeDriver, wasTaken: (action: string) => boolean): Record<string, string> {
+  const never = (holds: (state: RaftNodeState) => boolean): boolean =>
+    !driver.hasReplied(({ state }) => holds(state as unknown as RaftNodeState))
+  const ofCommits = ['leaderCompleteness', 'stateMachineSafety', 'committedStays', 'commitsOwnTerm', 'commitGrows', 'commitWithinLog']
+  return {
+    ...(never(({ committed }) => committed > 0) && fillRecord(ofCommits, 'no entry was committed')),
+    ...(never((state) => logOf(state).length > 0) && fillRecord(['logMatching', 'leaderAppendOnly'], 'no entry was appended')),
+    ...(never(isLeading) &&
+      fillRecord(['electionSafety', 'leaderAppendOnly', 'leaderCompleteness', 'commitsOwnTerm'], 'no leader was elected')),
+    ...(!wasTaken('stabilize') && { recovers: 'it needs recoveries=1' }),
+  }
 }
 
 function projectServers(state: Readonly<Record<string, Json>>): Json {

@@ -1,13 +1,14 @@
 /** A cluster of real Raft nodes that replicates a register. Clients send their requests to any node that considers itself the leader. */
 import { cell, ids, type Model, monitor, UserError } from '../../../checker/index.ts'
 import { history, register } from '../../../properties/index.ts'
-import { bookkeeping, defineCluster } from '../cluster.ts'
+import { defineCluster } from '../cluster.ts'
 import type { Guide } from '../guide.ts'
 import { type NodeDriver, unstartedNode } from '../node-driver.ts'
-import type { NodeInput } from '../protocol.ts'
+import type { NodeInput, NodeReply } from '../protocol.ts'
 import { declareConstants, requestBudgets, requireUsable } from './constants.ts'
 import { isLeading, logOf, type RaftCell, type RaftNodeState, raftStateSchema, roleOf, updateMemory } from './node-state.ts'
 import { declareNodeProperties, transferCompletes } from './properties.ts'
+import { recoverCluster } from './recovery.ts'
 
 /** The target of the leadership transfer. `disturbed` means that something else has happened, which may legitimately abort it. */
 type TransferStatus = number | 'none' | 'disturbed'
@@ -24,7 +25,7 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
     config: (c) => ({ members: ids(c.servers - c.spares) }),
     stateSchema: () => raftStateSchema,
     remember: (before: RaftCell | null, after, input) => {
-      requireCommitWithinLog(driver, before, after, input)
+      if (before === null) requireCommitWithinLog(driver, after, input)
       return updateMemory(before, after, input)
     },
     // The heartbeats let a library replicate its no-op, and then announce that it is committed.
@@ -42,8 +43,11 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
       /** The number of writes so far. The nth write has the ID and the value n. */
       written: cell(0),
       transfer: cell<TransferStatus>('none'),
+      /** The result of the action `stabilize`, once it has been taken. */
+      recovery: cell<true | string | null>(null),
     }),
-    internalSlots: ['written', 'transfer'],
+    internalSlots: ['written', 'transfer', 'recovery'],
+    isOver: (s, c) => c.recoveries > 0 && s.recovery !== null,
     actions: (send, c) => {
       type Draft = Parameters<typeof send>[0]
       const when = (s: { readonly node: ArrayLike<RaftCell> }, node: number): boolean => isLeading(s.node[node] as RaftCell)
@@ -55,6 +59,7 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
       const request = (s: Draft, node: number, input: NodeInput): void =>
         (c.transfers > 0 && s.transfer !== 'none' ? disturb : send)(s, node, input)
       const memberSets = ids(2 ** c.servers - 1).map((bits) => ids(c.servers).filter((i) => ((bits + 1) >> i) & 1))
+      const majorities = memberSets.filter(({ length }) => 2 * length > c.servers)
       return {
         election: { budget: 'elections', timer: 'election', then: (s, node) => disturb(s, node, { do: 'timer', name: 'election' }) },
         heartbeat: { budget: 'heartbeats', timer: 'heartbeat' },
@@ -90,6 +95,19 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
           when,
           then: (s, node, value) => disturb(s, node, { do: 'request', f: 'members', value }),
         },
+        stabilize: {
+          budget: 'recoveries',
+          over: (_, node) => majorities.filter(([first]) => first === node).map((connected) => ({ connected })),
+          then: (s, _, { connected }: { readonly connected: readonly number[] }) => {
+            const give = (node: number, input: NodeInput): NodeReply['sent'] => {
+              const outbox: NodeReply['sent'][number][] = []
+              send(s, node, input, outbox)
+              return outbox
+            }
+            const acceptsWrites = driver.greeting.requests.includes('write')
+            s.recovery = recoverCluster({ connected, acceptsWrites, give, cellOf: (node) => s.node[node] as RaftCell })
+          },
+        },
         transfer: {
           budget: 'transfers',
           over: (_, node) => ids(c.servers).filter((target) => target !== node),
@@ -109,6 +127,7 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
     properties: (on, c) => ({
       ...declareNodeProperties(on, c.servers),
       linearizable: on.always('the register is linearizable', (s) => s.clients.linearizable),
+      recovers: on.always('once faults stop, a connected majority commits a write', (s) => s.recovery ?? true),
       ...(c.transfers > 0 &&
         c.isElected &&
         c.drops === 0 && {
@@ -121,15 +140,12 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
   })
 }
 
-/**
- * Rejects a commit index that advances beyond the log, which usually means that the driver counts differently. If the log shrinks below
- * the commit index instead, the library has violated `committedStays`.
- */
-function requireCommitWithinLog(driver: NodeDriver, before: RaftCell | null, after: RaftNodeState, input: NodeInput): void {
+/** A commit index beyond the log of a new node means that the driver counts differently. */
+function requireCommitWithinLog(driver: NodeDriver, after: RaftNodeState, input: NodeInput): void {
   const { length } = logOf(after)
-  if (after.committed <= Math.max(length, before?.committed ?? 0)) return
+  if (after.committed <= length) return
   driver.reject(
-    driver.step(before?.[bookkeeping].id ?? unstartedNode, input).id,
+    driver.step(unstartedNode, input).id,
     `reported an invalid raft state: state.committed is ${after.committed}, but the log ends at index ${length}`,
     'report how many entries of the log are committed, and set "compacted" if the log omits its first entries',
   )

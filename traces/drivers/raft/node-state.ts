@@ -32,8 +32,8 @@ export interface RaftMemory {
   /** For each of them, the node's term when it first did. The entry was committed in that term or an earlier one. */
   readonly committedIn: readonly number[]
   /**
-   * The number of restarts in which the node lost entries or its commit index, or remained the leader. It exempts those steps from the
-   * step properties. Other restarts are not counted, so that equal nodes have equal cells.
+   * The number of restarts in which the node lost entries, its commit index, its term or its vote, or remained the leader. It exempts
+   * those steps from the step properties. Other restarts are not counted, so that equal nodes have equal cells.
    */
   readonly restarts: number
   /** The sender of the last input, if that was a `preVote` that raised the node's term. */
@@ -43,6 +43,9 @@ export interface RaftMemory {
 }
 
 export type RaftCell = NodeCell<RaftNodeState, RaftMemory>
+
+/** The timers that the protocol defines. Any other is the driver's own. */
+export const standardTimers: readonly string[] = ['election', 'heartbeat', 'compact']
 
 const roles = ['follower', 'precandidate', 'candidate', 'leader', 'learner']
 const count = z.int().nonnegative()
@@ -105,6 +108,17 @@ export function updateMemory(before: RaftCell | null, after: RaftNodeState, inpu
   }
 }
 
+/** Whether a node withdraws or replaces its vote within a term. Some libraries report -1 for no vote. */
+export function changesVote(before: RaftNodeState, after: RaftNodeState): boolean {
+  return before.term === after.term && (before.vote ?? -1) !== -1 && !sameJson(before.vote, after.vote ?? null)
+}
+
 function needsExemption(before: RaftNodeState, after: RaftNodeState): boolean {
-  return after.committed < before.committed || findMissing(logOf(before), logOf(after)) > 0 || isLeading(after)
+  return (
+    after.term < before.term ||
+    changesVote(before, after) ||
+    after.committed < before.committed ||
+    findMissing(logOf(before), logOf(after)) > 0 ||
+    isLeading(after)
+  )
 }

@@ -7,7 +7,17 @@
 import { ids, type Judgement, type Property } from '../../../checker/index.ts'
 import { literal } from '../../drawing/literal.ts'
 import { bookkeeping } from '../cluster.ts'
-import { findMissing, isLeading, logOf, memoryOf, type RaftCell, type ReportedLog, roleOf } from './node-state.ts'
+import {
+  changesVote,
+  findMissing,
+  isLeading,
+  logOf,
+  memoryOf,
+  type RaftCell,
+  type ReportedLog,
+  roleOf,
+  standardTimers,
+} from './node-state.ts'
 
 interface NodesView {
   readonly node: ArrayLike<RaftCell>
@@ -48,6 +58,9 @@ export function declareNodeProperties(on: NodePropertyBuilder, servers: number):
     matchGrows: whileLeading('no match index decreases', matchGrows),
     nextBeyondMatch: forParts('the next index is greater than the match index', single, (a, _, i) => nextBeyondMatch(a, i, servers)),
     preVoteKeepsTerms: forParts('a pre-vote moves no node to a term that its sender has not reached', ordered, preVoteKeepsTerms),
+    termGrows: on.step('the term of a running node never falls', 'node', termGrows),
+    voteStays: on.step('a running node keeps its vote for the rest of the term', 'node', voteStays),
+    commitWithinLog: on.step('the commit index never advances beyond the log', 'node', commitWithinLog),
   }
 }
 
@@ -56,7 +69,7 @@ export function transferCompletes({ node }: NodesView, servers: number, target: 
   const nodes = ids(servers).map((i) => node[i] as RaftCell)
   const successor = nodes[target] as RaftCell
   // The disk or one of the driver's own timers may still send something.
-  const isBusy = nodes.some((one) => one[bookkeeping].timers.some((timer) => !['election', 'heartbeat', 'compact'].includes(timer)))
+  const isBusy = nodes.some((one) => one[bookkeeping].timers.some((timer) => !standardTimers.includes(timer)))
   if (isBusy || !memoryOf(successor).wasTold || memoryOf(successor).led.length > 0) return true
   return `node ${target} was told to take over, but is a ${roleOf(successor)} after all messages have been delivered`
 }
@@ -116,6 +129,22 @@ function commitsOwnTerm(before: RaftCell, after: RaftCell): Judgement {
 function commitGrows(before: RaftCell, after: RaftCell): Judgement {
   if (hasRestarted(before, after) || after.committed >= before.committed) return true
   return `the commit index of a ${roleOf(after)} in term ${after.term} falls from ${before.committed} to ${after.committed}`
+}
+
+function termGrows(before: RaftCell, after: RaftCell): Judgement {
+  return hasRestarted(before, after) || after.term >= before.term || `the term falls from ${before.term} to ${after.term}`
+}
+
+function voteStays(before: RaftCell, after: RaftCell): Judgement {
+  if (hasRestarted(before, after) || !changesVote(before, after)) return true
+  return `in term ${after.term}, the vote changes from ${literal(before.vote ?? null)} to ${literal(after.vote ?? null)}`
+}
+
+/** If the log shrinks below the commit index instead, the library violates `committedStays`. */
+function commitWithinLog(before: RaftCell, after: RaftCell): Judgement {
+  const { length } = logOf(after)
+  if (after.committed <= Math.max(length, before.committed)) return true
+  return `the commit index advances to ${after.committed}, but the log, with its "compacted" entries, ends at index ${length}`
 }
 
 function matchGrows(before: RaftCell, after: RaftCell): Judgement {

@@ -1,0 +1,56 @@
+import { fillRecord } from '../../../core/groups.ts'
+import { ample, type PresetCluster, type SimulationPreset } from '../simulation/preset.ts'
+import { requestBudgets } from './constants.ts'
+
+/** The linearizability monitor is exponential in the number of requests that are never answered. */
+const clientBudgets = { write: 10, read: 8 }
+/** The further requests that each bundled model is about. */
+const requestsByModel: Readonly<Record<string, object>> = {
+  'raft-clients': { retry: 3 },
+  'raft-leadership': { transfer: 3 },
+  'raft-membership': { members: 3 },
+}
+
+export const raftPreset: SimulationPreset = {
+  runs: 1000,
+  configuration: ['servers'],
+  sizes: [2, 2, 3, 3, 3, 3, 3, 3, 4, 5].map((servers) => ({ servers })),
+  drawBudgets: ({ requests, network }, _, model) => {
+    const wanted: Readonly<Record<string, number>> = { ...clientBudgets, ...requestsByModel[model] }
+    const ofRequests = Object.fromEntries(
+      Object.entries(requestBudgets).map(([f, name]) => [name, requests.includes(f) ? (wanted[f] ?? 0) : 0]),
+    )
+    return {
+      ...fillRecord(['elections', 'heartbeats', 'compactions', 'restarts', 'drops', 'timers'], ample),
+      ...ofRequests,
+      isElected: false,
+      duplicates: network === 'fifo' ? 0 : ample,
+      // Drivers report neither their voters nor a transfer in progress, either of which can rightly keep a write from committing.
+      recoveries: ofRequests['changes'] || ofRequests['transfers'] ? 0 : 1,
+    }
+  },
+  weights: {
+    election: [1, 2, 5],
+    heartbeat: [2, 6],
+    write: [3, 6],
+    read: [0, 2, 6],
+    compact: [0, 3, 8],
+    timer: [0, 1],
+    retry: [0, 2],
+    transfer: [1, 2],
+    members: [1, 2],
+  },
+  call: (cluster, action, node) => {
+    if (action === 'election') elect(cluster, node)
+    // A cluster without a leader soon times out.
+    else if (!cluster.takeAnywhere(action, node) && !cluster.isBusy && !cluster.takeAnywhere('heartbeat', node)) elect(cluster, node)
+  },
+  restart: 'restart',
+  finish: 'stabilize',
+}
+
+/** A driver's own timers are typically leases, during which a node ignores candidates. */
+function elect(cluster: PresetCluster, node: number): void {
+  for (const other of cluster.nodes) cluster.take('timer', other)
+  cluster.takeAnywhere('election', node)
+}

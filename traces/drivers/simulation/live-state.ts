@@ -1,0 +1,83 @@
+/**
+ * One state of a cluster model, which steps change in place. The interpreter copies a node's cell for every function that reads it, which
+ * would take most of a simulation's time. Every finding is replayed by the interpreter before it is reported.
+ */
+import type { Finding, Json, Program, TraceStep } from '../../../checker/index.ts'
+import { initialValues } from '../../../checker/language/program.ts'
+import type { StateObject } from '../../../checker/language/state.ts'
+import { type Mailbox, mailboxes } from '../../drawing/mailboxes.ts'
+
+export interface SentEnvelope {
+  readonly to: number
+  readonly envelope: { readonly from: number; readonly message: Json }
+}
+
+export class LiveState {
+  readonly program: Program
+  readonly steps: TraceStep[] = []
+  /** The messages that have been sent since the caller last emptied this list. */
+  readonly sent: SentEnvelope[] = []
+  readonly #values: Json[]
+  readonly #view: StateObject
+  /** The values before the last step. */
+  #before: readonly Json[]
+
+  constructor(program: Program) {
+    const { slots } = program.shape
+    const boxes = mailboxes(slots)
+    const values = slots.map((slot) => structuredClone(initialValues(program, slot)[0] as Json))
+    const typeOf = (slot: number) => (slots[slot]?.slot.kind === 'accumulator' ? slots[slot].slot.type : undefined)
+    const post = ({ to }: Mailbox, envelope: unknown): number => this.sent.push({ to, envelope: envelope as SentEnvelope['envelope'] })
+    this.program = program
+    this.#values = this.#before = values
+    this.#view = program.shape.build({
+      get: (slot) => values[slot],
+      set: (slot, value) => {
+        values[slot] = value as Json
+      },
+      query: (slot, query, argument) => typeOf(slot)?.queries[query]?.(values[slot] as Json, argument as Json) ?? null,
+      operate: (slot, operation, argument) => {
+        values[slot] = typeOf(slot)?.operations[operation]?.(values[slot] as Json, argument as Json) ?? null
+        const box = boxes.get(slot)
+        if (box !== undefined && operation === typeOf(slot)?.sends) post(box, argument)
+      },
+    })
+    for (const [slot, box] of boxes) for (const envelope of values[slot] as Json[]) post(box, envelope)
+  }
+
+  /** Returns the arguments with which an action is enabled for an element of its `each`. */
+  listArguments(name: string, each: Json): Json[][] {
+    const action = this.#findAction(name)
+    if (action === undefined || (typeof each === 'number' && !action.each.includes(each))) return []
+    const all = action.over === null ? [[each]] : [...(action.over(this.#view, each) as Iterable<Json>)].map((value) => [each, value])
+    return all.filter((args) => action.when?.(this.#view, ...args) ?? true)
+  }
+
+  /** @param args an element of `listArguments` */
+  take(name: string, args: readonly Json[]): void {
+    const action = this.#findAction(name)
+    this.#before = [...this.#values]
+    action?.then(this.#view, ...args)
+    this.steps.push({ action: name, args, process: action?.process(args[0]) ?? null })
+  }
+
+  /** Returns the first property that the state or the last step violates. Step properties must be about cells that are replaced whole. */
+  findViolation(): Omit<Finding, 'message'> | null {
+    for (const [property, definition] of this.program.properties) {
+      if (definition.kind === 'always')
+        for (const part in definition.parts)
+          if (definition.parts[part]?.(this.#view) !== true) return { property, kind: 'always', part: part || null }
+      if (definition.kind !== 'step') continue
+      const isViolatedIn = ({ family }: { readonly family: string }, slot: number): boolean =>
+        this.#before[slot] !== this.#values[slot] &&
+        family === definition.slot &&
+        definition.check(this.#before[slot], this.#values[slot]) !== true
+      if (this.program.shape.slots.some(isViolatedIn)) return { property, kind: 'step', part: null }
+    }
+    return null
+  }
+
+  #findAction(name: string): Program['actions'][number] | undefined {
+    return this.program.actions.find((action) => action.name === name)
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * Turns the events of a simulated run into steps of a cluster model. An event that the model does not allow is skipped, so every run is an
+ * ordinary trace, which can be minimized, saved, replayed and explored.
+ */
+import type { Finding, Json, Program } from '../../../checker/index.ts'
+import type { OrderedChannel } from '../../../cluster/engine/network.ts'
+import type { PlannedCall } from '../../../cluster/engine/plan.ts'
+import { RandomStream } from '../../../cluster/engine/random.ts'
+import type { ClusterSimulator, ClusterWorkload, Incarnation } from '../../../cluster/engine/simulator.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { sameJson } from '../../../core/json.ts'
+import type { NodeDriver } from '../node-driver.ts'
+import { LiveState, type SentEnvelope } from './live-state.ts'
+import type { PresetCluster, SimulationPreset } from './preset.ts'
+
+export class PresetWorkload implements ClusterWorkload, PresetCluster {
+  readonly simulator: ClusterSimulator
+  readonly driver: NodeDriver
+  readonly state: LiveState
+  readonly nodes: readonly number[]
+  finding: Omit<Finding, 'message'> | null = null
+  readonly #preset: SimulationPreset
+  readonly #mustStop: () => boolean
+  readonly #incarnations: Incarnation[] = []
+  readonly #channels: Map<string, OrderedChannel> = new Map()
+  #lastSendMs = Number.NEGATIVE_INFINITY
+
+  /** @param mustStop ends the run with the pseudo-property `limit`, since one run of a slow driver can outlast a time limit */
+  constructor(preset: SimulationPreset, driver: NodeDriver, program: Program, simulator: ClusterSimulator, mustStop: () => boolean) {
+    this.simulator = simulator
+    this.driver = driver
+    this.state = new LiveState(program)
+    this.nodes = [...new Array(simulator.plan.nodes).keys()]
+    this.#preset = preset
+    this.#mustStop = mustStop
+  }
+
+  get isBusy(): boolean {
+    return this.simulator.nowMs < this.#lastSendMs + this.simulator.plan.latencyMs
+  }
+
+  start(node: Incarnation): void {
+    this.#incarnations[node.id] = node
+    if (node.restarts > 0) this.take(this.#preset.restart, node.id)
+    else if (node.id === this.nodes.length - 1) this.#finishStep(this.nodes)
+  }
+
+  call({ id }: Incarnation, { name }: PlannedCall): void {
+    if (this.#preset.call === undefined) this.takeAnywhere(name, id)
+    else this.#preset.call(this, name, id)
+  }
+
+  execute(_: Incarnation, event: () => void): void {
+    if (this.#mustStop()) this.simulator.fail({ property: 'limit', message: '' })
+    else event()
+  }
+
+  checkRecovery(): null {
+    if (this.#preset.finish !== undefined) this.takeAnywhere(this.#preset.finish, this.simulator.plan.seed % this.nodes.length)
+    return null
+  }
+
+  take(action: string, node: number): boolean {
+    const enabled = this.#incarnations[node]?.isAlive && this.finding === null ? this.state.listArguments(action, node) : []
+    if (enabled.length === 0) return false
+    const { plan, nowMs } = this.simulator
+    this.state.take(action, new RandomStream(plan.seed, action === this.#preset.finish ? 0 : nowMs).pick(enabled))
+    this.#finishStep([node])
+    return true
+  }
+
+  takeAnywhere(action: string, node: number): boolean {
+    return this.nodes.some((offset) => this.take(action, (node + offset) % this.nodes.length))
+  }
+
+  /** Checks the properties, sends the step's messages, and lets the disk writes of the acting nodes complete. */
+  #finishStep(actors: readonly number[]): void {
+    this.finding ??= this.state.findViolation()
+    if (this.finding !== null) this.simulator.fail({ property: this.finding.property, message: '' })
+    for (const sent of this.state.sent.splice(0)) this.#transmit(sent)
+    for (const id of actors) {
+      const node = this.#incarnations[id] as Incarnation
+      if (this.state.listArguments('disk', id).length > 0)
+        node.schedule(node.random.logUniform(1, 2 * this.simulator.plan.latencyMs), '', () => this.take('disk', id))
+    }
+  }
+
+  #transmit({ to, envelope }: SentEnvelope): void {
+    const { from } = envelope
+    const isFifo = this.driver.greeting.network === 'fifo'
+    const channel = isFifo ? getOrMake(this.#channels, `${from} ${to}`, () => ({ lastArrivalMs: 0, retransmits: false })) : undefined
+    const handle = (action: string): boolean => {
+      const args = this.state.listArguments(action, isFifo ? [to, from] : to).find(([, other]) => sameJson(other as Json, envelope))
+      if (args === undefined || this.finding !== null) return false
+      this.state.take(action, args)
+      // The simulator has already scheduled the arrival of a duplicate.
+      if (action === 'duplicate') this.state.sent.length = 0
+      else this.#finishStep(action === 'receive' ? [to] : [])
+      return true
+    }
+    const lose = (): boolean => handle('drop') || handle('receive')
+    const deliver = this.#incarnations[from]?.beginEffect() ? () => handle('receive') : lose
+    this.#lastSendMs = this.simulator.nowMs
+    if (this.simulator.transmit({ from, to, content: null, channel, deliver, lose })) handle('duplicate')
+  }
+}

@@ -1,0 +1,36 @@
+/** How a protocol family runs on the cluster simulator. Its model's actions are the calls, and its model's properties are checked. */
+import type { RandomStream } from '../../../cluster/engine/random.ts'
+import type { NodeGreeting } from '../protocol.ts'
+
+/** The cluster of one run, as a preset's calls see it. */
+export interface PresetCluster {
+  readonly nodes: readonly number[]
+  /** Whether a message was sent so recently that it may still be on its way. */
+  readonly isBusy: boolean
+  /** Takes an action on a node, with any arguments that are enabled. Returns false if there are none. */
+  take(action: string, node: number): boolean
+  /** Takes an action on the first node, counting from `node`, on which it is enabled. */
+  takeAnywhere(action: string, node: number): boolean
+}
+
+export interface SimulationPreset {
+  /** The number of runs by default. */
+  readonly runs: number
+  /** The constants that describe the cluster. If the user sets any other, the check is only the bounded search that they asked for. */
+  readonly configuration: readonly string[]
+  /** Cluster sizes, from which each run picks one unless the user has set a constant that they contain. */
+  readonly sizes: readonly Readonly<Record<string, number>>[]
+  /** Returns the budgets of one run. Every correct implementation must satisfy the properties under them. */
+  readonly drawBudgets: (greeting: NodeGreeting, random: RandomStream, model: string) => Readonly<Record<string, number | boolean>>
+  /** By action, the relative frequencies from which each run picks one. */
+  readonly weights: Readonly<Record<string, readonly number[]>>
+  /** Makes a planned call. Defaults to `takeAnywhere`. */
+  readonly call?: (cluster: PresetCluster, action: string, node: number) => void
+  /** The action with which a node comes back after a crash. */
+  readonly restart: string
+  /** The action that ends each run. */
+  readonly finish?: string
+}
+
+/** A budget that no run uses up. */
+export const ample = 99

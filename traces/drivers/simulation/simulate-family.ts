@@ -1,0 +1,186 @@
+/** Samples long runs of a protocol family's real nodes, far beyond the budgets that an exhaustive search can afford. */
+import { type CheckOptions, type Program, program, simulation } from '../../../checker/index.ts'
+import { type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan } from '../../../cluster/engine/plan.ts'
+import { RandomStream } from '../../../cluster/engine/random.ts'
+import { addRun, createSample, type RunSample } from '../../../cluster/engine/sample.ts'
+import { shrinkPlan } from '../../../cluster/engine/shrink.ts'
+import { ClusterSimulator } from '../../../cluster/engine/simulator.ts'
+import { clock } from '../../../core/clock.ts'
+import { isUserError } from '../../../core/errors.ts'
+import { yieldToEventLoop } from '../../../core/timers.ts'
+import type { TraceDocument } from '../../document/format.ts'
+import { minimizing } from '../../document/minimize.ts'
+import { pathDocument } from '../../document/path-document.ts'
+import { DriverPool } from '../driver-pool.ts'
+import { explainUntested, type ProtocolFamily } from '../family.ts'
+import { NodeDriver } from '../node-driver.ts'
+import { PresetWorkload } from './preset-workload.ts'
+
+export interface FamilySimulationOptions extends Pick<CheckOptions, 'constants' | 'properties' | 'seed' | 'walks' | 'timeMs' | 'signal'> {
+  readonly minimize?: boolean
+  /** Called before each run. */
+  readonly onRun?: (done: number, runs: number) => void
+}
+
+export interface FamilySimulation {
+  readonly sample: RunSample
+  /** The counterexample, which has yet to be confirmed, or `null`. */
+  readonly trace: TraceDocument | null
+  /** The properties that some run exercised. */
+  readonly tested: ReadonlySet<string>
+  /** By action, how often it was taken. */
+  readonly actions: ReadonlyMap<string, number>
+  /** The number of steps of the longest run. */
+  readonly longest: number
+  /** Why runs were left out, if any were. */
+  readonly limit: 'time' | 'interrupted' | null
+  readonly seconds: number
+}
+
+/** The family, the bundled model that selects its defaults, and the driver of the bounded search. */
+interface SimulationTarget {
+  readonly family: ProtocolFamily
+  readonly modelName: string
+  readonly driver: NodeDriver
+}
+
+/** Drivers have no clock, so only the ratio of the time between calls to the latency matters. */
+const latencyMs = 10
+const callIntervalsMs = [3, 10, 25]
+const callCounts = [12, 25, 50]
+/** A run ends here without a verdict on recovery. Some libraries answer every reply with another message. */
+const maxEvents = 1500
+/** The budget of each of the two phases of shrinking: the candidates tried, and the inputs that the cache could not answer. */
+const shrinking = { attempts: 200, inputs: 4000 } as const
+
+export async function simulateFamily(target: SimulationTarget, options: FamilySimulationOptions): Promise<FamilySimulation> {
+  const pool = new DriverPool(target.driver.process.options)
+  try {
+    return await new FamilySampler(target, options, () => pool.createDriver()).sample()
+  } catch (error) {
+    if (!isUserError(error) || !['bad-driver', 'bad-trace'].includes(error.code)) throw error
+    // Copies of a driver may disturb each other, for example through a fixed directory. One process shows whether it is really at fault.
+    await pool.close()
+    const single = new DriverPool(target.driver.process.options)
+    const createDriver = (): NodeDriver => new NodeDriver(single.processOf(0), { usesKeys: false })
+    return await new FamilySampler(target, options, createDriver).sample().finally(() => single.close())
+  } finally {
+    await pool.close()
+  }
+}
+
+class FamilySampler {
+  readonly #target: SimulationTarget
+  readonly #options: FamilySimulationOptions
+  readonly #createDriver: () => NodeDriver
+  readonly #startedMs = clock.now()
+
+  constructor(target: SimulationTarget, options: FamilySimulationOptions, createDriver: () => NodeDriver) {
+    this.#target = target
+    this.#options = options
+    this.#createDriver = createDriver
+  }
+
+  async sample(): Promise<FamilySimulation> {
+    const { family } = this.#target
+    const { seed = 1, walks: runs = family.simulation.runs, onRun } = this.#options
+    const sample = createSample([])
+    const tested = new Set<string>()
+    const actions = new Map<string, number>()
+    let trace: TraceDocument | null = null
+    let longest = 0
+    while (sample.runs < runs && trace === null && this.#findLimit() === null) {
+      onRun?.(sample.runs, runs)
+      const random = new RandomStream(seed, sample.runs)
+      const run = await this.#run(this.#createDriver(), this.#drawConstants(random), (instance) => this.#drawPlan(instance, random))
+      const { driver, state } = run
+      if (run.simulator.violation?.property === 'limit') break
+      addRun(sample, run.simulator, driver.listRequests())
+      for (const { action } of state.steps) actions.set(action, (actions.get(action) ?? 0) + 1)
+      longest = Math.max(longest, state.steps.length)
+      const untested = [
+        ...(family.listUnobservable?.(driver) ?? []),
+        ...Object.keys(explainUntested(family, driver, (name) => actions.has(name))),
+      ]
+      for (const name of state.program.properties.keys()) if (!untested.includes(name)) tested.add(name)
+      if (run.finding !== null) trace = await this.#createTrace(run)
+    }
+    const limit = trace === null && sample.runs < runs ? this.#findLimit() : null
+    return { sample, trace, tested, actions, longest, limit, seconds: (clock.now() - this.#startedMs) / 1000 }
+  }
+
+  #findLimit(): FamilySimulation['limit'] {
+    const { signal, timeMs = Number.POSITIVE_INFINITY } = this.#options
+    return signal?.aborted ? 'interrupted' : clock.now() - this.#startedMs >= timeMs ? 'time' : null
+  }
+
+  #drawConstants(random: RandomStream): Program['constants'] {
+    const { family, driver, modelName } = this.#target
+    const { constants = {} } = this.#options
+    const size = random.pick(family.simulation.sizes)
+    const isSizeGiven = Object.keys(size).some((name) => name in constants)
+    return {
+      ...(!isSizeGiven && size),
+      ...family.simulation.drawBudgets(driver.greeting, random, modelName),
+      ...(constants as Program['constants']),
+    }
+  }
+
+  #drawPlan({ roles, actions }: Program, random: RandomStream): ClusterPlan {
+    const { weights, restart } = this.#target.family.simulation
+    const nodes = roles[0]?.count ?? 0
+    const has = (name: string): boolean => actions.some((action) => action.name === name)
+    const needs: Partial<Record<ClusterFaultKind, string>> = { drop: 'drop', partition: 'drop', duplicate: 'duplicate', crash: restart }
+    // An ordered connection loses messages only if it breaks.
+    const isPossible = (kind: ClusterFaultKind): boolean => kind !== 'drop' || this.#target.driver.greeting.network === 'unordered'
+    const faults = defaultFaults.filter((kind) => has(needs[kind] ?? 'receive') && isPossible(kind))
+    const calls = Object.entries(weights).flatMap(([name, weights]) =>
+      has(name) ? [{ name, weights, nodes: [...new Array(nodes).keys()] }] : [],
+    )
+    const callCount = random.pick(callCounts)
+    const timing = { durationMs: callCount * random.pick(callIntervalsMs), latencyMs, quietMs: 10 * latencyMs, timersMs: [] }
+    return drawPlan({ nodes, calls, callCount, faults }, timing, random)
+  }
+
+  #instantiate(driver: NodeDriver, constants: Program['constants']): Program {
+    const { family, modelName } = this.#target
+    const instance = program(family.createModel(driver, null, modelName), { constants })
+    const { properties: selected = [] } = this.#options
+    // A selected property may not exist under this run's budgets.
+    return {
+      ...instance,
+      properties: new Map([...instance.properties].filter(([name]) => selected.length === 0 || selected.includes(name))),
+    }
+  }
+
+  async #run(driver: NodeDriver, constants: Program['constants'], planOf: (instance: Program) => ClusterPlan): Promise<PresetWorkload> {
+    await yieldToEventLoop()
+    const instance = this.#instantiate(driver, constants)
+    const simulator = new ClusterSimulator(planOf(instance), { maxEvents })
+    const run = new PresetWorkload(this.#target.family.simulation, driver, instance, simulator, () => this.#findLimit() !== null)
+    await simulator.run(run)
+    return run
+  }
+
+  /** Shrinks the plan, and then the trace, which one process must repeat. */
+  async #createTrace(found: PresetWorkload): Promise<TraceDocument> {
+    const { minimize = true, seed = 1 } = this.#options
+    const { constants } = found.state.program
+    const createBudget = (driver: NodeDriver): (() => boolean) => {
+      const maxCalls = driver.calls + shrinking.inputs
+      let attempts = 0
+      return () => minimize && attempts++ < shrinking.attempts && driver.calls < maxCalls && this.#findLimit() === null
+    }
+    const { state, finding } = await shrinkPlan(found, (plan) => this.#run(found.driver, constants, () => plan), createBudget(found.driver))
+    const single = new NodeDriver(found.driver.process, { usesKeys: false })
+    const instance = this.#instantiate(single, constants)
+    const { record, initialStates } = simulation(instance)
+    const origin = { ...(finding as NonNullable<typeof finding>), strategy: 'simulate', seed, message: '' } as const
+    const attempts = minimizing(instance.model, pathDocument(instance, origin, record(initialStates()[0] ?? []), state.steps))
+    for (const mayContinue = createBudget(single); ; ) {
+      const attempt = attempts.next(mayContinue() ? undefined : 'stop')
+      if (attempt.done) return attempt.value
+      await yieldToEventLoop()
+    }
+  }
+}
