@@ -285,8 +285,12 @@ interface ClusterContext {
 function buildActions(on: ActionBuilder<InternalLayout>, { spec, nodes, guide, c }: ClusterContext): Record<string, Action> {
   // Omitting a message that the guide will never deliver merges states, but must not let a later one overtake it in a FIFO channel.
   const canOmit = guide !== null && (nodes.driver.greeting.network === 'unordered' || guide.acceptsWholeChannels === true)
+  /** The cells that `send` created last. Any other may be a view that expires with the model function, and must be copied. */
+  const latest: AnyCell[] = []
   const send: SendInput<InternalLayout> = (s, node, input, outbox) => {
-    const { cell: after, output } = nodes.apply(c, node, JSON.parse(JSON.stringify(s.node[node])), input)
+    const before = s.node[node] as AnyCell
+    const { cell: after, output } = nodes.apply(c, node, before === latest[node] ? before : JSON.parse(JSON.stringify(before)), input)
+    latest[node] = after
     ;(s.node as unknown as AnyCell[])[node] = after
     if ('failed' in output) return
     if (outbox !== undefined) return void outbox.push(...output.sent)

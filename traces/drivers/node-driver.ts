@@ -196,7 +196,7 @@ export class NodeDriver {
     const start = (parent?.start ?? input) as InputHistory['start']
     const reply = hasField(raw, 'failed')
       ? this.process.parse(failureSchema, raw, 'reply')
-      : normalize(this.process.parse(replySchema, raw, 'reply'), this.greeting)
+      : normalize(this.process.parse(replySchema, raw, 'reply'), this.greeting, this.#usesKeys)
     const pending = new Set([...(parent?.pending ?? []), ...(input.do === 'request' && input.id !== undefined ? [input.id] : [])])
     const history = { parent, length: (parent?.length ?? 0) + 1, start, input, raw, reply, pending: [] }
     const fail = (problem: string, remedy: string): never =>
@@ -225,10 +225,11 @@ export class NodeDriver {
 }
 
 /** Sorts the parts of a reply whose order has no effect, so that a library may produce them by iterating over a hash map. */
-function normalize(reply: NodeReply, { network }: NodeGreeting): NodeReply {
-  const sent = sortBy(reply.sent, network === 'fifo' ? ({ to }) => to : (envelope) => canonicalKey(envelope))
+function normalize(reply: NodeReply, { network }: NodeGreeting, isReused: boolean): NodeReply {
+  const sent = sortBy(plain(reply.sent) as unknown as NodeReply['sent'], network === 'fifo' ? ({ to }) => to : (envelope) => canonicalKey(envelope))
   const sorted = { ...reply, sent, answers: sortBy(reply.answers, ({ id }) => id), timers: [...new Set(reply.timers)].sort() }
-  return plain(sorted) as unknown as NodeReply
+  // Freezing caches the canonical key of every part, which pays only in a search that meets the reply again.
+  return isReused ? (plain(sorted) as unknown as NodeReply) : sorted
 }
 
 /** Describes the first difference between two values, or returns `null` if they are equal. A reply's key is compared last. */

@@ -1,6 +1,5 @@
 /** A cluster of real Raft nodes that replicates a register. Clients send their requests to any node that considers itself the leader. */
 import { cell, ids, type Model, monitor, UserError } from '../../../checker/index.ts'
-import { history, register } from '../../../properties/index.ts'
 import { defineCluster } from '../cluster.ts'
 import type { Guide } from '../guide.ts'
 import { type NodeDriver, unstartedNode } from '../node-driver.ts'
@@ -9,6 +8,7 @@ import { declareConstants, requestBudgets, requireUsable } from './constants.ts'
 import { isLeading, logOf, type RaftCell, type RaftNodeState, raftStateSchema, roleOf, updateMemory } from './node-state.ts'
 import { declareNodeProperties, transferCompletes } from './properties.ts'
 import { recoverCluster } from './recovery.ts'
+import { createRegisterMonitor } from './register-monitor.ts'
 
 /** The target of the leadership transfer. `disturbed` means that something else has happened, which may legitimately abort it. */
 type TransferStatus = number | 'none' | 'disturbed'
@@ -38,8 +38,8 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
           `isElected=true, but node 0 is a ${roleOf(first)} after its election timer and all messages; step through the election with explore raft --driver`,
         )
     },
-    slots: () => ({
-      clients: monitor(history(register)),
+    slots: (c) => ({
+      clients: monitor(createRegisterMonitor(c.writes + c.reads)),
       /** The number of writes so far. The nth write has the ID and the value n. */
       written: cell(0),
       transfer: cell<TransferStatus>('none'),

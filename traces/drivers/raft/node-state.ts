@@ -64,7 +64,7 @@ export const raftStateSchema: z.ZodType<RaftNodeState> = z.looseObject({
 
 /** Returns a role in its standard spelling: `LEADER` and `StateLeader` become `leader`, and `pre-candidate` becomes `precandidate`. */
 export function roleOf({ role }: Pick<RaftNodeState, 'role'>): string {
-  return role.toLowerCase().replace(/^state|[-_ ]/g, '')
+  return roles.includes(role) ? role : role.toLowerCase().replace(/^state|[-_ ]/g, '')
 }
 
 export function isLeading(node: RaftNodeState): boolean {
@@ -72,7 +72,7 @@ export function isLeading(node: RaftNodeState): boolean {
 }
 
 export function logOf({ compacted, log }: RaftNodeState): ReportedLog {
-  return [...Array.from({ length: compacted ?? 0 }, () => null), ...(log ?? [])]
+  return compacted ? [...new Array<null>(compacted).fill(null), ...(log ?? [])] : (log ?? [])
 }
 
 export function memoryOf(node: RaftCell): RaftMemory {
@@ -82,7 +82,7 @@ export function memoryOf(node: RaftCell): RaftMemory {
 /** Returns the 1-based index of the first of `entries` that `log` lacks, or 0 if they are a prefix of it. */
 export function findMissing(entries: ReportedLog, log: ReportedLog): number {
   const isMissing = (entry: ReportedEntry | null, other: ReportedEntry | null | undefined): boolean =>
-    other === undefined || (entry !== null && other !== null && !sameJson(entry, other))
+    other === undefined || (entry !== null && other !== null && (entry[0] !== other[0] || !sameJson(entry[1], other[1])))
   return entries.findIndex((entry, i) => isMissing(entry, log[i])) + 1
 }
 

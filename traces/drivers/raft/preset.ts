@@ -2,8 +2,8 @@ import { fillRecord } from '../../../core/groups.ts'
 import { ample, type PresetCluster, type SimulationPreset } from '../simulation/preset.ts'
 import { requestBudgets } from './constants.ts'
 
-/** The linearizability monitor is exponential in the number of requests that are never answered. */
-const clientBudgets = { write: 10, read: 8 }
+/** Every reply contains the node's log, so long logs are slow. */
+const clientBudgets = { write: 16, read: ample }
 /** The further requests that each bundled model is about. */
 const requestsByModel: Readonly<Record<string, object>> = {
   'raft-clients': { retry: 3 },

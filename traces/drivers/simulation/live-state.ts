@@ -17,9 +17,10 @@ export class LiveState {
   readonly steps: TraceStep[] = []
   /** The messages that have been sent since the caller last emptied this list. */
   readonly sent: SentEnvelope[] = []
-  readonly #values: Json[]
+  /** The cells of the nodes. Properties read them most, so they bypass the accessors of slots. */
+  readonly #nodes: Json[]
   readonly #view: StateObject
-  /** The values before the last step. */
+  /** The cells before the last step. */
   #before: readonly Json[]
 
   constructor(program: Program) {
@@ -29,8 +30,8 @@ export class LiveState {
     const typeOf = (slot: number) => (slots[slot]?.slot.kind === 'accumulator' ? slots[slot].slot.type : undefined)
     const post = ({ to }: Mailbox, envelope: unknown): number => this.sent.push({ to, envelope: envelope as SentEnvelope['envelope'] })
     this.program = program
-    this.#values = this.#before = values
-    this.#view = program.shape.build({
+    this.#nodes = this.#before = values.filter((_, slot) => slots[slot]?.family === 'node')
+    const view = program.shape.build({
       get: (slot) => values[slot],
       set: (slot, value) => {
         values[slot] = value as Json
@@ -42,6 +43,7 @@ export class LiveState {
         if (box !== undefined && operation === typeOf(slot)?.sends) post(box, argument)
       },
     })
+    this.#view = Object.create(view, { node: { value: this.#nodes } })
     for (const [slot, box] of boxes) for (const envelope of values[slot] as Json[]) post(box, envelope)
   }
 
@@ -56,23 +58,19 @@ export class LiveState {
   /** @param args an element of `listArguments` */
   take(name: string, args: readonly Json[]): void {
     const action = this.#findAction(name)
-    this.#before = [...this.#values]
+    this.#before = [...this.#nodes]
     action?.then(this.#view, ...args)
     this.steps.push({ action: name, args, process: action?.process(args[0]) ?? null })
   }
 
-  /** Returns the first property that the state or the last step violates. Step properties must be about cells that are replaced whole. */
+  /** Returns the first property that the state or the last step violates. Step properties must be about the nodes. */
   findViolation(): Omit<Finding, 'message'> | null {
     for (const [property, definition] of this.program.properties) {
       if (definition.kind === 'always')
         for (const part in definition.parts)
           if (definition.parts[part]?.(this.#view) !== true) return { property, kind: 'always', part: part || null }
       if (definition.kind !== 'step') continue
-      const isViolatedIn = ({ family }: { readonly family: string }, slot: number): boolean =>
-        this.#before[slot] !== this.#values[slot] &&
-        family === definition.slot &&
-        definition.check(this.#before[slot], this.#values[slot]) !== true
-      if (this.program.shape.slots.some(isViolatedIn)) return { property, kind: 'step', part: null }
+      if (this.#nodes.some((after, node) => after !== this.#before[node] && definition.check(this.#before[node], after) !== true)) return { property, kind: 'step', part: null }
     }
     return null
   }

@@ -105,6 +105,8 @@ class FamilySampler {
       for (const name of state.program.properties.keys()) if (!untested.includes(name)) tested.add(name)
       if (run.finding !== null) trace = await this.#createTrace(run)
     }
+    // A crash of a node that the model does not restart only loses messages.
+    if ('crash' in sample.faults) sample.faults.crash = actions.get(family.simulation.restart) ?? 0
     const limit = trace === null && sample.runs < runs ? this.#findLimit() : null
     return { sample, trace, tested, actions, longest, limit, seconds: (clock.now() - this.#startedMs) / 1000 }
   }
