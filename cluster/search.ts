@@ -9,7 +9,7 @@ import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults
 import { RandomStream } from './engine/random.ts'
 import { addRun, createSample, describeSample, type RunSample } from './engine/sample.ts'
 import { shrinkPlan } from './engine/shrink.ts'
-import { ClusterSimulator } from './engine/simulator.ts'
+import { ClusterSimulator, type SimulatorSettings } from './engine/simulator.ts'
 import { TimeScales } from './engine/time-scales.ts'
 import type { NodeHost } from './node-host.ts'
 import type { AnyClusterOptions, ClusterResult } from './options.ts'
@@ -28,6 +28,9 @@ export interface FailedRun {
 
 /** Budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
 const eventsPerRun = { search: 2000, shrinking: 100, probing: 20 } as const
+const reporting = { turnsAfterEvents: true, keepsLog: true } as const
+/** A run that never recovers can be very long, so shrinking gives up on recovery after this many events. */
+const maxCandidateEvents = 20_000
 const repeatRemedy = 'reset shared state in beforeRun, and import libraries that save clocks or random generators in the option load'
 
 export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
@@ -82,10 +85,10 @@ class ClusterSearch {
       const plan = this.#drawPlan(index)
       // Runs 0, 1, 2, 4, 8 and so on are executed twice.
       const isAudited = (index & (index - 1)) === 0
-      const run = await this.#run(plan, {}, isAudited)
+      const run = await this.#run(plan, { keepsLog: isAudited })
       this.#count(run)
       if (run.simulator.violation !== null) return this.#shrink(run)
-      if (isAudited) this.#requireRepeat(run, await this.#run(plan, {}, true))
+      if (isAudited) this.#requireRepeat(run, await this.#run(plan, { keepsLog: true }))
       this.#scales.learn(run.simulator)
       eventsLeft -= run.simulator.eventCount
     }
@@ -102,7 +105,7 @@ class ClusterSearch {
       const needed = missing.length > 0 ? `the call ${JSON.stringify(missing[0])}` : plural(plan.nodes, 'node')
       throw badOption(`checkCluster: replay is of a test with ${needed}; use it with that test, or remove it`)
     }
-    const run = await this.#run(plan, { turnsAfterEvents: true }, true)
+    const run = await this.#run(plan, reporting)
     this.#count(run)
     if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
@@ -119,13 +122,13 @@ class ClusterSearch {
     return drawPlan(choices, { ...drawn, durationMs, latencyMs }, random)
   }
 
-  async #run(plan: ClusterPlan, mode: RunMode, keepsLog = false): Promise<UserWorkload> {
+  async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>): Promise<UserWorkload> {
     const { signal, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
     await beforeRun?.()
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()
     signal?.throwIfAborted()
-    const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, keepsLog })
+    const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, ...mode })
     const run = new UserWorkload(this.#test, simulator, mode)
     try {
       await simulator.run(run)
@@ -152,13 +155,15 @@ class ClusterSearch {
     let attempts = 0
     const mayContinue = (events: number): boolean =>
       attempts++ < defaultRuns && (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) && clock.now() < this.#deadline
-    const { simulator } = await shrinkPlan(found, (plan) => this.#run(plan, {}), mayContinue)
-    const run = await this.#run(simulator.plan, { turnsAfterEvents: true }, true)
-    if (run.simulator.violation !== null) {
-      this.#requireRepeat(run, await this.#run(simulator.plan, { turnsAfterEvents: true }, true))
+    const maxEvents = Math.min(maxCandidateEvents, this.#test.options.maxEvents ?? maxCandidateEvents)
+    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, { maxEvents }), mayContinue)
+    for (const { simulator } of [shrunk, found]) {
+      const run = await this.#run(simulator.plan, reporting)
+      if (run.simulator.violation === null) continue
+      this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
       return { run, runs: this.#sample.runs, notes: [...this.#warnings] }
     }
-    const { property, message } = simulator.violation ?? {}
+    const { property, message } = found.simulator.violation ?? {}
     throw createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
 

@@ -79,7 +79,7 @@ describe('replay --driver', () => {
   })
 
   it('exits with 3 and writes nothing if the trace is not reproduced', async () => {
-    const { status, stdout } = await run('replay', 'model.json', ...correct, '--out', 'none.json')
+    const { status, stdout } = await run('replay', 'model.json', ...correct, '--max-states', '100000', '--out', 'none.json')
     expect([status, existsSync(join(cwd, 'none.json'))]).toEqual([3, false])
     expect(stdout).toMatch(/not reproduced in [\d,]+ states[\s\S]*nothing was written to none\.json/)
   })
@@ -151,10 +151,10 @@ describe('explore --driver', () => {
         [0, 1],
       ]) {
         const { error } = (await callApi(explorer, 'choices', { path })) as ExplorerErrorResponse
-        expect(error).toMatch(/^driver .* exited with status 7.*\nlast exchange:\n/)
+        expect(error).toMatch(/^driver .* exited with status 0.*\nlast exchange:\n/)
       }
     })
-    expect([status, stderr.match(/^error: driver .* exited with status 7/gm)?.length]).toEqual([2, 1])
+    expect([status, stderr.match(/^error: driver .* exited with status 0/gm)?.length]).toEqual([2, 1])
     if (hasProcessList) await expect.poll(() => processesOf(cwd)).toEqual([])
   })
 

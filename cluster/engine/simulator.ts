@@ -360,6 +360,7 @@ export class ClusterSimulator {
     if (this.log === null) return
     // Only a crash ends the handler that it interrupts. Otherwise the handler's step must remain the current one.
     const interrupted = fault.effects > 0 && fault.kind !== 'crash' ? this.log.splice(-1) : []
+    if (fault.kind === 'crash' && fault.effects > 0) Object.assign(this.log.at(-1) ?? {}, { isLandmark: true })
     if (fault.kind === 'crash') this.beginStep(fault.node, fault.effects > 0 ? 'crashes in that handler' : 'crashes', { isLandmark: true })
     else this.beginStep(environment, describeFault(fault, this.plan.nodes), { isLandmark: true })
     this.log.push(...interrupted)

@@ -36,7 +36,8 @@ export const replays: readonly KnownBugReplay[] = [
       options: (folder) => [
         ...['--driver', [driver.build(folder), ...switches].join(' ')],
         ...Object.entries(constants).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
-        ...(maxStates === undefined ? [] : ['--max-states', String(maxStates)]),
+        // A bound keeps the replay from falling back to a simulation, which could find another bug.
+        ...['--max-states', String(maxStates ?? 2_000_000)],
       ],
       ...('reason' in expect ? { reason: expect.reason } : { reason: null, violates: expect.violates }),
     }),

@@ -1,5 +1,5 @@
 // @module-tag slow
-import { mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -47,6 +47,7 @@ describe('checkDriver', () => {
   it('does not claim a property whose fields the driver omits', async () => {
     const all = await checkDriver('raft', { driver: electionDriver(), constants: small })
     expect([all.verdict, all.unchecked]).toEqual(['holds', ['matchGrows', 'nextBeyondMatch', 'preVoteKeepsTerms']])
+    expect(all.properties['linearizable']).toMatchObject({ verdict: 'inconclusive', message: 'not tested: no read was answered' })
     expect(all.warnings.join()).not.toContain('misspelt')
     const only = await checkDriver('raft', { driver: electionDriver(), constants: small, properties: ['matchGrows'] })
     expect(only.verdict).toBe('inconclusive')
@@ -84,6 +85,23 @@ describe('checkDriver', () => {
     expect(violations).toMatchObject([{ property: 'noFailure', message: 'index out of range' }])
   })
 
+  it.each([
+    ['crashes', /^the process exited with status 7: assertion failed: term > 0$/],
+    ['is-killed', /was killed by SIGKILL|exited with status 137/],
+  ])('reports a violation if the process %s at the same input every time', async (fault, message) => {
+    const { violations } = await checkDriver('raft', { driver: electionDriver(fault), constants: small })
+    expect(violations).toMatchObject([{ property: 'noFailure', message: expect.stringMatching(message) }])
+  })
+
+  it.each([
+    ['the end of its input', []],
+    ['SIGTERM', ['ignores-end']],
+  ])('lets a driver clean up at %s', async (_, switches) => {
+    const folder = mkdtempSync(join(cwd, 'exit-'))
+    await checkDriver('raft', { driver: electionDriver('says-goodbye', ...switches), cwd: folder, maxStates: 1 })
+    expect(existsSync(join(folder, 'goodbye'))).toBe(true)
+  })
+
   it('rejects a model without a protocol family', async () => {
     await expect(checkDriver('paxos', { driver: electionDriver() })).rejects.toThrow(/node drivers support the models raft, .* not paxos/)
   })
@@ -96,7 +114,7 @@ describe('replayOnDriver', () => {
   })
 
   it('does not claim that a correct driver holds', async () => {
-    const { verdict, reason } = await replayOnDriver(forgottenVote, { driver: electionDriver() })
+    const { verdict, reason } = await replayOnDriver(forgottenVote, { driver: electionDriver(), maxStates: 100_000 })
     expect(verdict).toBe('not-reproduced')
     expect(reason).toMatch(/^not reproduced in \d+ states/)
   })
@@ -124,8 +142,8 @@ describe('a faulty driver', () => {
   }
 
   it.each([
-    ['exits', /exited with status 7/],
-    ['is-killed', /was killed by SIGKILL|exited with status 137/],
+    ['exits', /exited with status 0/],
+    ['crashes-once', /exited with status 7/],
     ['invalid-json', /not JSON.*\n[\s\S]*← {"state": {oops}/],
     ['logs-before', /not JSON; .*logs to stderr[\s\S]*← INFO got a message/],
     ['logs-after', /not JSON[\s\S]*← INFO handled a message/],

@@ -165,15 +165,16 @@ export class DriverSession {
     }
   }
 
-  /** Shows a property as inconclusive if nothing exercised it. If that leaves none, or there was never a leader, so is the whole check. */
+  /** Shows a property as inconclusive if nothing exercised it. If that leaves none, or no election succeeded, so is the whole check. */
   #markUntested(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
     if (result.verdict !== 'holds') return result
-    const reasons = Object.entries(explainUntested(this.family, this.driver, (action) => Boolean(result.actions[action]?.taken)))
+    const wasTaken = (action: string): boolean => Boolean(result.actions[action]?.taken)
+    const reasons = Object.entries(explainUntested(this.family, this.driver, wasTaken))
     const untested = reasons.filter(([name]) => name in result.properties && !tested.has(name))
     const properties = { ...result.properties }
     for (const [name, reason] of untested)
       properties[name] = { ...(properties[name] as PropertyResult), verdict: 'inconclusive', message: `not tested: ${reason}` }
-    const decisive = untested.find(([name]) => name === 'electionSafety' || untested.length === Object.keys(properties).length)
+    const decisive = untested.find(([name]) => (name === 'electionSafety' && wasTaken('election')) || untested.length === Object.keys(properties).length)
     return { ...result, properties, ...(decisive && { verdict: 'inconclusive', reason: `${decisive[0]} was not tested: ${decisive[1]}` }) }
   }
 

@@ -38,11 +38,11 @@ describe.skipIf(missing !== null)(`the example lock service${missing === null ? 
     ['chubby-cell', {}],
     ['chubby-cell', { prompt: true, lease: 1, ticks: 1, restarts: 1 }],
   ])('is exhausted without a violation as %s with %j', async (model, constants) => {
-    expect(await checkDriver(model, { driver, constants })).toMatchObject({ verdict: 'holds', limit: null, driver: { trustsKeys: true } })
+    expect(await checkDriver(model, { driver, constants, strategy: 'bfs' })).toMatchObject({ verdict: 'holds', limit: null, driver: { trustsKeys: true } })
   })
 
   it('shows a planted bug without a guide', async () => {
-    const { violations } = await checkDriver('chubby-cache', { driver: `${driver} late-fill` })
+    const { violations } = await checkDriver('chubby-cache', { driver: `${driver} late-fill`, strategy: 'bfs' })
     expect(violations.map(({ property }) => property)).toEqual(['linearizable'])
   })
 
@@ -72,7 +72,7 @@ describe('the Chubby families', () => {
     ['chubby-cell', 'elected'],
   ])('do not pass a %s driver that does nothing', async (model, property) => {
     const idle = idleDriver(['acquire', 'release', 'use', 'read', 'write'], { holdsLock: false, holder: null, served: [], isMaster: false })
-    const { verdict, properties } = await checkDriver(model, { driver: idle })
+    const { verdict, properties } = await checkDriver(model, { driver: idle, walks: 3 })
     expect([verdict, properties[property]?.verdict]).toEqual(['violated', 'violated'])
   })
 

@@ -16,7 +16,7 @@ describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? 
     const trace = traceOf({ bugs: [bug] })
     const { verdict, property } = await replayOnDriver(trace, { driver: [driver, ...switches].join(' ') })
     expect([verdict, { violates: property }]).toEqual(['reproduced', expected])
-    expect(await replayOnDriver(trace, { driver })).toMatchObject({ verdict: 'not-reproduced', limit: null })
+    expect(await replayOnDriver(trace, { driver, maxStates: 2_000_000 })).toMatchObject({ verdict: 'not-reproduced', limit: null })
   })
 
   it.each([
@@ -41,18 +41,18 @@ describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? 
     { ...sloppy, versions: 'vector', deletes: false, readers: 0, crashes: 0, suspicions: 1 },
     { ...two, R: 2, writes: 1, deletes: false, reads: 2, readRepair: 'sync', stamps: 'query', judge: 'linearizability' },
   ])('violates nothing in any execution with %j', async (constants) => {
-    const { verdict, violations } = await checkDriver('dynamo', { driver, constants })
+    const { verdict, violations } = await checkDriver('dynamo', { driver, constants, strategy: 'bfs' })
     expect([verdict, violations]).toEqual(['holds', []])
   })
 
   it('is checked with vector clocks and contexts by default if it declares only update', async () => {
     const withoutWrite = `${driver} | { read -r greeting; echo "$greeting" | sed 's/"write", //'; cat; }`
-    const result = await checkDriver('dynamo', { driver: withoutWrite })
+    const result = await checkDriver('dynamo', { driver: withoutWrite, walks: 20 })
     expect(result).toMatchObject({ verdict: 'holds', constants: { versions: 'vector', context: true, deletes: true } })
   })
 
   it('shows buffered-writes with the default constants and no guide', async () => {
-    const { violations } = await checkDriver('dynamo', { driver: `${driver} buffered-writes` })
+    const { violations } = await checkDriver('dynamo', { driver: `${driver} buffered-writes`, strategy: 'bfs' })
     expect(violations.map(({ property }) => property)).toEqual(['freshReads'])
   })
 })

@@ -68,7 +68,7 @@ describeDriver('libraft', libraft, (command) => {
   })
 
   it('differs from a trace at the restart that keeps its vote, although its terms start at 1', async () => {
-    const { verdict, divergence } = await replayOnDriver(traceOf('vote-not-persisted'), { driver: command() })
+    const { verdict, divergence } = await replayOnDriver(traceOf('vote-not-persisted'), { driver: command(), maxStates: maxCaseStates })
     expect(verdict).toBe('not-reproduced')
     expect(divergence).toMatchObject({ step: 4, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
   })
@@ -76,7 +76,7 @@ describeDriver('libraft', libraft, (command) => {
 
 describeDriver("etcd's Raft library", etcdRaft, (command) => {
   it('panics if a write is applied in a joint configuration', async () => {
-    const { violations } = await checkDriver('raft-membership', { driver: command() })
+    const { violations } = await checkDriver('raft-membership', { driver: command(), strategy: 'bfs' })
     expect(violations).toMatchObject([{ property: 'noFailure', message: "can't leave a non-joint config" }])
   })
 
@@ -94,7 +94,7 @@ describeDriver("etcd's Raft library", etcdRaft, (command) => {
 
 describeDriver("etcd's Raft library with planted bugs", plantedEtcdRaft, (command) => {
   it('shows a forgotten vote with the default constants', async () => {
-    const { violations } = await checkDriver('raft', { driver: command('-bug=vote-not-persisted') })
+    const { violations } = await checkDriver('raft', { driver: command('-bug=vote-not-persisted'), strategy: 'bfs' })
     expect(violations).toMatchObject([{ property: 'electionSafety' }])
   })
 })

@@ -38,6 +38,9 @@ describe('the properties of real Raft nodes', () => {
       ],
       /nodes 0 and 1 both lead term 1/,
     ],
+    ['termGrows', [[{ term: 2 }, { term: 1 }]], /the term falls from 2 to 1/],
+    ['voteStays', [[{ vote: 0 }, { vote: null }]], /in term 1, the vote changes from 0 to null/],
+    ['commitWithinLog', [[{}, { log: [a], committed: 2 }]], /the commit index advances to 2, but the log.* ends at index 1/],
     [
       'leaderAppendOnly',
       [[{ ...leader, log: [a] }, leader]],
@@ -160,7 +163,6 @@ describe('the properties of real Raft nodes', () => {
 describe('the state of a Raft driver', () => {
   it.each<[Scripts, RegExp]>([
     [[[{ committed: 1 }]], /state\.committed is 1, but the log ends at index 0/],
-    [[[{}, { log: [a], committed: 2 }]], /state\.committed is 2, but the log ends at index 1[\s\S]*"name":"next"/],
     [[[{ role: 'master' }]], /state\.role: expected one of follower/],
     [[[{ log: [{ term: 1 }] }]], /state\.log\.0: expected an entry of the form \[term, value\]/],
   ])('is rejected if it is %j', async (scripts, message) => {
@@ -172,7 +174,7 @@ describe('a driver that accepts no requests', () => {
   const driver = electionDriver()
 
   it('gets budgets of 0 for them', async () => {
-    const { constants } = await checkDriver('raft-clients', { driver })
+    const { constants } = await checkDriver('raft-clients', { driver, strategy: 'bfs' })
     expect(constants).toMatchObject({ isElected: true, writes: 0, reads: 0 })
   })
 

@@ -1,6 +1,6 @@
 /** A node driver for election-node.mjs. Its arguments enable bugs of the node, and faults of the driver itself. */
 import { spawn } from 'node:child_process'
-import { writeSync } from 'node:fs'
+import { existsSync, writeFileSync, writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { createNode, stepNode } from './election-node.mjs'
 
@@ -11,7 +11,9 @@ const print = (value) => writeSync(1, `${JSON.stringify(value)}${has('crlf') ? '
 /** Each fault replaces or modifies the reply to a `receive`. */
 const faults = {
   hangs: () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0),
-  exits: () => process.exit(7),
+  exits: () => process.exit(0),
+  crashes: () => [console.error('assertion failed: term > 0'), process.exit(7)],
+  'crashes-once': (reply) => (existsSync('crashed') ? print(reply) : [writeFileSync('crashed', ''), process.exit(7)]),
   'is-killed': () => process.kill(process.pid, 'SIGKILL'),
   'invalid-json': () => writeSync(1, '{"state": {oops}\n'),
   'omits-newline': (reply) => writeSync(1, JSON.stringify(reply)),
@@ -30,6 +32,8 @@ const faults = {
 }
 
 if (has('spawns-child')) spawn('sleep', ['1000'], { stdio: 'ignore' })
+if (has('says-goodbye')) process.on('exit', () => writeFileSync('goodbye', '')).on('SIGTERM', () => process.exit())
+if (has('ignores-end')) setInterval(() => {}, 1000)
 console.error('election driver started')
 print({
   driver: has('version-2') ? 2 : 1,

@@ -1,0 +1,62 @@
+/**
+ * `npm run bench:cluster`: how soon the default options find each planted bug, the speed of a pass beside that of a bare event loop with as
+ * many messages, and the growth of the heap. With `--drivers FOLDER`, it instead runs the default `check raft --driver` on every
+ * executable in the folder.
+ */
+import { readdirSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { ClusterError, checkCluster } from 'counterpoint/cluster'
+import { checkDriver } from 'counterpoint/traces'
+import { protocols, type TestProtocol } from '../cluster/testing/protocols.ts'
+import { shellQuote } from '../core/text/shell-quote.ts'
+import { median } from './statistics.ts'
+import { formatCount, printTable } from './table.ts'
+
+const { smoke, drivers } = parseArgs({ options: { smoke: { type: 'boolean', default: false }, drivers: { type: 'string' } } }).values
+const seeds = [1, 2, 3, 4, 5]
+const runs = smoke ? 20 : 5000
+
+if (drivers === undefined) {
+  const [finds, passes]: [string[][], string[][]] = [[], []]
+  for (const [name, protocol] of Object.entries(protocols)) {
+    passes.push([name, ...(await measurePass(protocol))])
+    for (const bug of smoke ? [] : Object.keys(protocol.bugs)) finds.push([`${name} ${bug}`, ...(await measureFind(protocol, bug))])
+  }
+  printTable(['correct protocol', 'runs/s', 'messages/run', 'time over bare loop', 'heap growth in second half, KiB'], passes)
+  console.log()
+  printTable(['bug', 'seeds that find it', 'median runs', 'most runs'], finds)
+} else
+  for (const name of readdirSync(drivers)) {
+    const startedMs = performance.now()
+    const { verdict, violations, driver } = await checkDriver('raft', { driver: shellQuote(resolve(drivers, name)), timeMs: 60_000 })
+    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1)
+    console.log(`${name}: ${violations[0]?.property ?? verdict} after ${driver.simulation?.runs} runs, ${seconds} s`)
+  }
+
+async function measureFind({ create }: TestProtocol, bug: string): Promise<string[]> {
+  const counts: number[] = []
+  for (const seed of seeds) {
+    const result = await checkCluster({ ...create(bug), seed, quiet: true }).catch((error: unknown) => error)
+    if (result instanceof ClusterError) counts.push(result.runs)
+  }
+  return [`${counts.length} of ${seeds.length}`, formatCount(median(counts)), formatCount(Math.max(...counts))]
+}
+
+async function measurePass({ create }: TestProtocol): Promise<string[]> {
+  const heaps: number[] = []
+  let started = 0
+  const beforeRun = (): void => {
+    if (++started % (runs / 2) !== 0) return
+    globalThis.gc?.()
+    heaps.push(process.memoryUsage().heapUsed)
+  }
+  const startedMs = performance.now()
+  const { messages } = await checkCluster({ ...create(), runs, beforeRun, quiet: true })
+  const checkedMs = performance.now()
+  // The peer is the least that a hand-written harness does for a message: one copy, and one turn of the event loop.
+  for (let i = 0; i < messages; i++) await new Promise((deliver) => setImmediate(deliver, structuredClone({ call: i, body: { stamp: i } })))
+  const ratio = (checkedMs - startedMs) / (performance.now() - checkedMs)
+  const growth = ((heaps[1] ?? 0) - (heaps[0] ?? 0)) / 1024
+  return [formatCount((1000 * runs) / (checkedMs - startedMs)), formatCount(messages / runs), ratio.toFixed(1), growth.toFixed(0)]
+}

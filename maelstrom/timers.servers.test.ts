@@ -1,0 +1,30 @@
+/** A node that answers at once and gossips from a timer meets a fault only if faults outlast the calls. */
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { checkCluster } from '../api/cluster.ts'
+import { runMaelstrom } from './maelstrom.ts'
+
+const program = { bin: 'batched-broadcast.mjs', folder: join(import.meta.dirname, 'testing') }
+
+it.each(['partitions', 'drops'])('runMaelstrom finds a batch that is lost to %s, and passes a node that retries', async (fault) => {
+  const options = { ...program, workload: 'broadcast', [fault]: 3, shrinkRuns: 0 }
+  expect((await runMaelstrom(options)).verdict).toBe('violated')
+  expect(await runMaelstrom({ ...options, args: ['retry'], schedules: 3 })).toMatchObject({ verdict: 'holds', warnings: [] })
+})
+
+it('checkCluster finds that retries survive network faults, but not crashes', async () => {
+  const checkNodes = (faults: ('drop' | 'partition' | 'crash')[]) =>
+    checkCluster({
+      maelstrom: { ...program, args: ['retry'] },
+      calls: { broadcast: (node, message) => node.request({ type: 'broadcast', message }) },
+      eventually: {
+        complete: async (nodes, history) => {
+          const replies = await Promise.all(nodes.map((node) => node.request({ type: 'read' })))
+          return replies.every(({ messages }) => history.every(({ type, process }) => type !== 'ok' || messages.includes(process)))
+        },
+      },
+      ...{ faults, nodes: 2, runs: 4, settleMs: 1000, quiet: true },
+    })
+  expect(await checkNodes(['drop', 'partition'])).toMatchObject({ runs: 4, warnings: [] })
+  await expect(checkNodes(['crash'])).rejects.toThrow(/^complete is violated.*It takes 1 call and 1 fault/s)
+})
