@@ -29,7 +29,7 @@ if (drivers === undefined) {
 } else
   for (const name of readdirSync(drivers)) {
     const startedMs = performance.now()
-    const { verdict, violations, driver } = await checkDriver('raft', { driver: shellQuote(resolve(drivers, name)), timeMs: 60_000 })
+    const { verdict, violations, driver } = await checkDriver('raft', { driver: shellQuote(resolve(drivers, name)), timeMs: 120_000 })
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(1)
     console.log(`${name}: ${violations[0]?.property ?? verdict} after ${driver.simulation?.runs} runs, ${seconds} s`)
   }

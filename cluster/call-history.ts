@@ -22,6 +22,11 @@ export interface CallRecord {
   error?: unknown
 }
 
+/** Deciding linearizability is exponential in the number of updates whose outcome is unknown. */
+const maxIndeterminateUpdates = 8
+/** The limit of that search. Unlike a time limit, it gives the same verdict on every machine. */
+const memoryBytes = 16 * 2 ** 20
+
 export class CallHistory {
   readonly events: CallEvent[] = []
   readonly records: Map<PlannedCall, CallRecord> = new Map()
@@ -31,6 +36,14 @@ export class CallHistory {
   constructor(options: AnyClusterOptions, simulator: ClusterSimulator) {
     this.#options = options
     this.#simulator = simulator
+  }
+
+  /** Whether the history can take this call and still be checked quickly. */
+  accepts({ name }: PlannedCall): boolean {
+    const spec = this.#options.linearizable
+    const isUpdate = (f: string): boolean => spec !== undefined && Object.hasOwn(spec.operations, f) && !spec.observers.has(f)
+    if (!isUpdate(name)) return true
+    return [...this.records.values()].filter((call) => call.outcome === 'info' && isUpdate(call.name)).length < maxIndeterminateUpdates
   }
 
   /** Resolves when the call has ended. Rejects only if an option is at fault. */
@@ -79,7 +92,7 @@ export class CallHistory {
       .filter(({ f }) => Object.hasOwn(spec.operations, f))
       .map(({ node: _, ...event }, index) => ({ ...event, index, value: (event.value ?? null) as Value }))
     if (!events.some(({ type, f }) => type === 'ok' && spec.signatures?.[f]?.returns !== acknowledgement)) return 'untested'
-    const { decision } = verify(events, spec, { evidence: 'any' })
+    const { decision } = verify(events, spec, { evidence: 'any', memoryBytes })
     if (decision.verdict === 'holds') return 'holds'
     if (decision.verdict !== 'violated') return { undecided: decision.verdict === 'unknown' ? decision.reached : decision.reason }
     this.#simulator.fail({ property: 'linearizable', message: '', evidence: () => showJudgement(verify(events, spec)) })

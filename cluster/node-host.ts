@@ -16,6 +16,8 @@ export interface NodeHost {
   start(context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside): unknown
   /** The default of the option `inspect`. */
   inspect?(node: unknown): unknown
+  /** Returns complete sentences about the host's options that had no effect. */
+  listWarnings?(): string[]
   endRun?(): Promise<void>
   close?(): Promise<void>
 }

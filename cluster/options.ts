@@ -59,7 +59,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly faults?: readonly (typeof defaultFaults)[number][]
   /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
   readonly network?: 'unordered' | 'fifo'
-  /** The number of runs. By default 5,000, or fewer if runs are long or the nodes are processes. */
+  /** The number of runs. By default 5,000: more if runs are short, and fewer if they are long or the nodes are processes. */
   readonly runs?: number
   /** Selects the sample of runs; 1 by default. */
   readonly seed?: number

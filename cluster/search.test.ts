@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { register } from '../properties/index.ts'
+import { growOnlySet, register } from '../properties/index.ts'
 import type { ClusterNodeContext, ClusterOptions } from './options.ts'
 import { checkBriefly, findFailure } from './testing/check.ts'
 import { protocols } from './testing/protocols.ts'
@@ -126,6 +126,16 @@ describe('a pass', () => {
     })
     expect(untested).toEqual(['oneLeader', 'linearizable'])
     expect(summary).toContain('Held in every run: counts, noFailure.')
+  })
+
+  it('limits the updates with an unknown outcome, so that every history can be decided', async () => {
+    const { untested } = await checkBriefly({
+      ...{ nodes: 1, faults: [], linearizable: growOnlySet },
+      start: (): number[] => [],
+      calls: { add: (items, value) => (items.push(value) === 1 ? null : new Promise(() => {})), read: (items) => items },
+      always: { few: ([items = []]) => items.length <= 9 },
+    })
+    expect(untested).toEqual([])
   })
 
   it('is refused if a call never succeeds', async () => {

@@ -1,7 +1,7 @@
 /** The search of `checkCluster`: runs random plans until one fails, and makes sure that a pass has tested something. */
 import { clock } from '../core/clock.ts'
 import { badOption, UserError } from '../core/errors.ts'
-import { formatCount, plural } from '../core/text/quantities.ts'
+import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { nextTurn } from '../races/scheduler/real-time.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
@@ -27,7 +27,7 @@ export interface FailedRun {
 }
 
 /** Budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
-const eventsPerRun = { search: 2000, shrinking: 100, probing: 20 } as const
+const eventsPerRun = { least: 300, most: 2000, shrinking: 100, probing: 20 } as const
 const reporting = { turnsAfterEvents: true, keepsLog: true } as const
 /** A run that never recovers can be very long, so shrinking gives up on recovery after this many events. */
 const maxCandidateEvents = 20_000
@@ -54,6 +54,8 @@ class ClusterSearch {
   /** By call, its last error. */
   readonly #errors: Map<string, unknown> = new Map()
   #hasTestedHistory = false
+  /** Why the first history that could not be decided was not. */
+  #undecided: string | undefined
 
   constructor(test: ClusterTest) {
     const { nodes = 3, calls = {}, network, linearizable, clockSkewMs, timeMs = Number.POSITIVE_INFINITY } = test.options
@@ -74,12 +76,9 @@ class ClusterSearch {
   }
 
   async sample(): Promise<ClusterResult | FailedRun> {
-    const { options, host } = this.#test
-    const { runs = host.defaultRuns } = options
-    let eventsLeft = options.runs === undefined ? eventsPerRun.search * runs : Number.POSITIVE_INFINITY
-    for (let index = 0; index < runs && eventsLeft > 0; index++) {
+    for (let [index, events] = [0, 0]; this.#isWithinBudget(index, events); index++) {
       if (index > 0 && clock.now() >= this.#deadline) {
-        this.#warnings.add(`The time limit ended the check after ${formatCount(index)} of ${plural(runs, 'run')}.`)
+        this.#warnings.add(`The time limit ended the check after ${plural(index, 'run')}.`)
         break
       }
       const plan = this.#drawPlan(index)
@@ -90,7 +89,7 @@ class ClusterSearch {
       if (run.simulator.violation !== null) return this.#shrink(run)
       if (isAudited) this.#requireRepeat(run, await this.#run(plan, { keepsLog: true }))
       this.#scales.learn(run.simulator)
-      eventsLeft -= run.simulator.eventCount
+      events += run.simulator.eventCount
     }
     this.#requireSuccessfulCalls()
     if (this.#sample.messages === 0 && this.#nodes > 1) this.#warnings.add('The nodes exchanged no message, so no protocol was tested.')
@@ -110,6 +109,14 @@ class ClusterSearch {
     if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
     return this.#createResult([])
+  }
+
+  /** By default, short runs in this process are so cheap that up to three times as many are made. */
+  #isWithinBudget(runs: number, events: number): boolean {
+    const { options, host } = this.#test
+    if (options.runs !== undefined) return runs < options.runs
+    if (runs < host.defaultRuns) return events < eventsPerRun.most * host.defaultRuns
+    return options.start !== undefined && runs < 3 * host.defaultRuns && events < eventsPerRun.least * host.defaultRuns
   }
 
   #drawPlan(index: number): ClusterPlan {
@@ -140,7 +147,7 @@ class ClusterSearch {
     }
     if (linearizable === undefined || simulator.violation !== null) return run
     const verdict = run.history.checkLinearizability(linearizable)
-    if (typeof verdict === 'object') throw badOption(`checkCluster: linearizable cannot be decided: ${verdict.undecided}`)
+    if (typeof verdict === 'object') this.#undecided ??= verdict.undecided
     this.#hasTestedHistory ||= verdict === 'holds'
     return run
   }
@@ -214,8 +221,9 @@ class ClusterSearch {
     const { always, eventually, linearizable } = this.#test.options
     const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
     if (linearizable !== undefined && !this.#hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
+    if (this.#undecided !== undefined) reasons.set('linearizable', `some histories could not be decided (${this.#undecided})`)
     const names = [...Object.keys({ ...always, ...eventually }), ...(linearizable === undefined ? [] : ['linearizable']), 'noFailure']
-    const warnings = [...this.#warnings]
+    const warnings = [...this.#warnings, ...(this.#test.host.listWarnings?.() ?? [])]
     const lines = [
       ...describeSample(this.#sample),
       `Held in every run: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,

@@ -103,7 +103,7 @@ export class UserWorkload implements ClusterWorkload {
 
   call(node: Incarnation, call: PlannedCall): void {
     const started = this.#nodes[node.id]?.started
-    if (started === undefined) this.simulator.effectiveSteps.delete(call)
+    if (started === undefined || !this.history.accepts(call)) this.simulator.effectiveSteps.delete(call)
     else
       this.history.call(node, started.instance, call).catch((error) => {
         this.#misuse ??= error

@@ -86,7 +86,8 @@ export function drawPlan(choices: PlanChoices, timing: PlanTiming, random: Rando
   const calls = drawMix(choices.calls, ({ weights = [0, 1, 1, 1, 3] }) => weights, random)
   const faults = drawMix(choices.faults, () => [0, 0, 1, 3], random)
   let callsLeft = calls.length === 0 ? 0 : choices.callCount
-  let faultsLeft = faults.length === 0 ? 0 : random.below(random.pick([4, 8, 16]) + 1)
+  const isTurbulent = choices.faults.includes('delay') && random.chance(0.3)
+  let faultsLeft = faults.length === 0 ? 0 : random.below(random.pick(isTurbulent ? [0, 2, 8] : [4, 8, 16]) + 1)
   // Calls and faults are added in a random order, so that either may be placed near the other.
   while (callsLeft + faultsLeft > 0) {
     if (random.below(callsLeft + faultsLeft) < callsLeft) {
@@ -98,6 +99,7 @@ export function drawPlan(choices: PlanChoices, timing: PlanTiming, random: Rando
     }
   }
   for (const kind of ['drop', 'duplicate', 'delay'] as const) if (faults.includes(kind) && random.chance(0.35)) builder.addNoise(kind)
+  if (isTurbulent) builder.addTurbulence()
   builder.addFinalCalls()
   let value = 0
   const steps = sortBy(builder.steps, ({ atMs }) => atMs).map((step) => (step.kind === 'call' ? { ...step, value: ++value } : step))
@@ -124,12 +126,15 @@ class PlanBuilder {
   /** The probability that a step has the same node as the previous one. */
   readonly #affinity: number
   readonly #restartsQuickly: boolean
+  /** The protocol's timers that fit into the plan. */
+  readonly #timersMs: readonly number[]
 
   constructor(choices: PlanChoices, timing: PlanTiming, random: RandomStream) {
     this.#choices = choices
     this.#timing = timing
     this.#random = random
     this.#burstiness = random.pick([0, 0.4, 0.8])
+    this.#timersMs = timing.timersMs.filter((ms) => ms <= timing.durationMs)
     this.#affinity = random.pick([0, 0, 0.6])
     this.#restartsQuickly = random.chance(0.35)
   }
@@ -141,7 +146,8 @@ class PlanBuilder {
   addFault(kind: ClusterFaultKind): void {
     const random = this.#random
     const fault = this.#drawFault(kind)
-    if (random.chance(0.5)) this.steps.push(fault)
+    if (kind === 'crash' && random.chance(0.2)) this.#addOutage(fault)
+    else if (random.chance(0.5)) this.steps.push(fault)
     else {
       const atMs = this.steps.length > 0 && random.chance(0.8) ? random.pick(this.steps).atMs : fault.atMs
       const lagMs = random.chance(0.6) ? 0 : random.logUniform(1, this.#timing.latencyMs)
@@ -155,6 +161,21 @@ class PlanBuilder {
     this.steps.push({ ...this.#drawFault(kind), atMs: 0, durationMs: this.#timing.durationMs, links: 'all', rate })
   }
 
+  /**
+   * Approximates an asynchronous network: throughout the plan, many messages are late by about a timeout or the time between calls, so
+   * that they arrive in the middle of later rounds.
+   */
+  addTurbulence(): void {
+    const random = this.#random
+    const { durationMs, latencyMs, timersMs } = this.#timing
+    const spacingMs = durationMs / (1 + this.#choices.callCount)
+    const amountMs = Math.ceil(random.pick([4 * latencyMs, spacingMs, durationMs / 4, random.pick(timersMs) ?? spacingMs]) * (1 + 3 * random.next()))
+    const everywhere = { atMs: 0, durationMs: durationMs + Math.min(3 * amountMs, 4 * this.#timing.quietMs), links: 'all' } as const
+    const rate = random.pick([0.3, 0.5, 1])
+    this.steps.push({ ...this.#drawFault('delay'), ...everywhere, amountMs: Math.min(amountMs, everywhere.durationMs), rate })
+    if (this.#choices.faults.includes('drop') && random.chance(0.5)) this.steps.push({ ...this.#drawFault('drop'), ...everywhere, rate: 0.2 })
+  }
+
   addFinalCalls(): void {
     let atMs = Math.max(0, ...this.steps.map(endOf)) + this.#random.below(this.#timing.quietMs)
     for (const { name, nodes } of this.#choices.calls.filter(({ isFinal }) => isFinal))
@@ -162,6 +183,14 @@ class PlanBuilder {
         atMs += 5 * this.#timing.latencyMs
         this.steps.push({ kind: 'call', name, node, atMs, value: 0 })
       }
+  }
+
+  /** Crashes the other nodes together. The fault's own node gets any fault at the same time. */
+  #addOutage(fault: PlannedFault): void {
+    const { nodes, faults } = this.#choices
+    for (let offset = 1; offset < nodes; offset++)
+      this.steps.push({ ...this.#drawFault('crash'), node: (fault.node + offset) % nodes, atMs: fault.atMs })
+    this.steps.push({ ...this.#drawFault(this.#random.pick(['crash', ...faults])), node: fault.node, atMs: fault.atMs })
   }
 
   #drawFault(kind: ClusterFaultKind): PlannedFault {
@@ -178,7 +207,7 @@ class PlanBuilder {
       links,
       offset: 1 + random.below(links === 'split' ? nodes - 3 : nodes - 1),
       direction: random.pick(['both', 'both', 'both', 'out', 'in'] as const),
-      rate: kind === 'partition' ? 1 : random.pick([0.3, 0.5, 1]),
+      rate: kind === 'partition' ? 1 : random.pick([0.3, 0.5, 0.8, 1]),
       amountMs: kind === 'skew' ? random.pick([-1, 1]) * Math.ceil(clockSkewMs * random.pick([1, random.next()])) : this.#drawDuration(),
     }
   }
@@ -193,16 +222,18 @@ class PlanBuilder {
     const { durationMs, latencyMs } = this.#timing
     if (this.steps.length === 0 || !random.chance(this.#burstiness)) return random.below(durationMs)
     const other = random.pick(this.steps)
-    const nearMs = random.pick([other.atMs, Math.min(endOf(other), durationMs)])
+    // The moments that matter: the other step's start or end, any time during it, and the expiry of a timer that it may have started.
+    const lengthMs = endOf(other) - other.atMs
+    const timerMs = random.pick(this.#timersMs) ?? 0
+    const nearMs = Math.min(other.atMs + random.pick([0, 0, lengthMs, lengthMs, random.below(lengthMs), timerMs]), 2 * durationMs)
     return Math.max(0, nearMs + random.pick([1, 1, -1]) * (random.logUniform(1, 10 * latencyMs) - 1))
   }
 
   /** Returns a duration near one of the protocol's timeouts, or of any order of magnitude up to the length of the plan. */
   #drawDuration(): number {
     const random = this.#random
-    const { durationMs, timersMs, latencyMs } = this.#timing
-    const fitting = timersMs.filter((ms) => ms <= durationMs)
-    if (fitting.length > 0 && random.chance(0.35)) return Math.ceil(random.pick(fitting) * 2 ** (3 * random.next() - 1))
+    const { durationMs, latencyMs } = this.#timing
+    if (this.#timersMs.length > 0 && random.chance(0.35)) return Math.ceil(random.pick(this.#timersMs) * 2 ** (3 * random.next() - 1))
     return random.logUniform(Math.max(1, random.pick([Math.min(latencyMs, durationMs), durationMs / 10])), durationMs)
   }
 }

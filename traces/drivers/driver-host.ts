@@ -45,7 +45,8 @@ export class DriverHost implements NodeHost {
   #driver: NodeDriver
   /** By node, its state in `#driver`. */
   #states: number[] = []
-  #lastRequest = 0
+  readonly #requestIds: Set<number> = new Set()
+  readonly #offeredTimers: Set<string> = new Set()
 
   constructor(options: DriverHostOptions) {
     requireOptions('checkCluster: driver', options, { command: true, cwd: true, timeoutMs: true, config: true, timers: true }, badOption)
@@ -83,6 +84,7 @@ export class DriverHost implements NodeHost {
       for (const answer of output.answers) pending.get(answer.id)?.(answer)
       for (const [name, cancel] of timers) if (!output.timers.includes(name) && timers.delete(name)) cancel()
       for (const name of output.timers.filter((offered) => !timers.has(offered))) {
+        this.#offeredTimers.add(name)
         const delayMs = this.#drawDelay(name, node)
         node.simulator.observeTimer(delayMs)
         timers.set(
@@ -101,10 +103,15 @@ export class DriverHost implements NodeHost {
     return (node as DriverNode).state
   }
 
+  listWarnings(): string[] {
+    const unused = Object.keys(this.#options.timers ?? {}).filter((name) => !this.#offeredTimers.has(name))
+    return unused.map((name) => `driver.timers.${name} had no effect, because no node offered that timer.`)
+  }
+
   async endRun(): Promise<void> {
     this.#driver = this.#pool.createDriver()
     this.#states = []
-    this.#lastRequest = 0
+    this.#requestIds.clear()
   }
 
   close(): Promise<void> {
@@ -126,7 +133,10 @@ export class DriverHost implements NodeHost {
     pending: Map<number, (answer: NodeAnswer) => void>,
     give: (input: NodeInput) => void,
   ): Promise<Json> {
-    const id = ++this.#lastRequest
+    // In the protocol families a write's ID is its value, and drivers rely on that. Other IDs begin above the unique values.
+    let id = Number.isSafeInteger(value) && (value as number) > 0 ? (value as number) : 1000
+    while (this.#requestIds.has(id)) id = Math.max(id + 1, 1000)
+    this.#requestIds.add(id)
     give({ do: 'request', id, f, value })
     const answer = await new Promise<NodeAnswer>((resolve) => pending.set(id, resolve))
     if (answer.outcome === 'ok') return answer.value

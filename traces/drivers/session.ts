@@ -85,10 +85,10 @@ export class DriverSession {
   }
 
   /** Whether a check begins with a simulation: it does unless the user has chosen a strategy or a bound. */
-  simulates({ strategy, witness, maxStates, maxDepth, constants = {} }: CheckOptions): boolean {
+  simulates({ strategy, witness, maxStates, maxDepth, maxViolations, constants = {} }: CheckOptions): boolean {
     const { configuration } = this.family.simulation
     return (
-      (strategy ?? witness ?? maxStates ?? maxDepth) === undefined && Object.keys(constants).every((name) => configuration.includes(name))
+      (strategy ?? witness ?? maxStates ?? maxDepth ?? maxViolations) === undefined && Object.keys(constants).every((name) => configuration.includes(name))
     )
   }
 
@@ -102,7 +102,7 @@ export class DriverSession {
   }
 
   /**
-   * Simulates if `simulates(options)`, and runs the bounded search unless that finds a violation. They share the time limit.
+   * Simulates if `simulates(options)`, and runs the bounded search unless that finds a violation. The simulation gets half of a time limit.
    * @param search runs the bounded search of `model`
    */
   async check<Options extends CheckOptions>(
@@ -115,8 +115,8 @@ export class DriverSession {
     const { constants = {}, properties = [], timeMs } = options
     // Rejects unknown names before any run.
     program(this.model, { constants, properties })
-    const simulated = await simulate(options)
-    if (simulated.trace !== null || simulated.limit !== null)
+    const simulated = await simulate({ ...options, ...(timeMs !== undefined && { timeMs: timeMs / 2 }) })
+    if (simulated.trace !== null || simulated.limit === 'interrupted')
       return this.#confirmResult(createSimulationResult(this.model, options, simulated), simulated)
     const remaining = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - 1000 * simulated.seconds) }
     return this.#confirmResult(await search({ ...bounded, ...remaining }), simulated)
@@ -139,6 +139,7 @@ export class DriverSession {
       ...result.warnings,
       ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : []),
       ...(simulated !== null && result.verdict !== 'violated' ? [describeSample(simulated.sample).join(' ')] : []),
+      ...(simulated?.limit === 'time' ? ['The simulation stopped early, at half of the time limit.'] : []),
     ]
     return {
       ...result,

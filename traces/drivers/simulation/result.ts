@@ -3,7 +3,7 @@ import { pick } from '../../../core/collections.ts'
 import { replay } from '../../document/replay.ts'
 import type { FamilySimulation } from './simulate-family.ts'
 
-/** Presents a simulation that has ended a check, with a violation or at a limit, as the result of that check. */
+/** Presents a simulation that has ended a check, with a violation or an interruption, as the result of that check. */
 export function createSimulationResult(model: Model, options: CheckOptions, simulated: FamilySimulation): CheckResult {
   const { trace, sample, actions, longest, limit, seconds } = simulated
   // A search that takes no step lists the properties and actions.

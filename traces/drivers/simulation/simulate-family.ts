@@ -48,7 +48,7 @@ interface SimulationTarget {
 const latencyMs = 10
 const callIntervalsMs = [3, 10, 25]
 const callCounts = [12, 25, 50]
-/** A run ends here without a verdict on recovery. Some libraries answer every reply with another message. */
+/** The rest of a plan is skipped after this many events. Some libraries answer every reply with another message. */
 const maxEvents = 1500
 /** The budget of each of the two phases of shrinking: the candidates tried, and the inputs that the cache could not answer. */
 const shrinking = { attempts: 200, inputs: 4000 } as const
@@ -161,6 +161,10 @@ class FamilySampler {
     const simulator = new ClusterSimulator(planOf(instance), { maxEvents })
     const run = new PresetWorkload(this.#target.family.simulation, driver, instance, simulator, () => this.#findLimit() !== null)
     await simulator.run(run)
+    if (simulator.violation?.property === 'maxEvents') {
+      simulator.violation = null
+      run.checkRecovery()
+    }
     return run
   }
 
