@@ -135,7 +135,7 @@ export class UserWorkload implements ClusterWorkload {
   /** Also evaluates `eventually` during the run, since a protocol that always recovers to the same state still exercises it. */
   async #executeWithProbe(node: Incarnation, event: () => void, probe: PropertyProbe): Promise<void> {
     const observe = (): void => {
-      for (const property of this.#awaited.keys()) if (probe.isWatching(property[0])) this.#evaluate(property)
+      for (const property of this.#awaited.keys()) if (probe.isWatching(property[0])) void this.#evaluate(property)
     }
     await this.#test.sandbox.run(node, event, this.#checkInvariants)
     if (this.#nodes.filter(isUp).length === this.#disks.length) await this.#test.sandbox.run(this.simulator.observer, observe, () => {})

@@ -169,11 +169,14 @@ class PlanBuilder {
     const random = this.#random
     const { durationMs, latencyMs, timersMs } = this.#timing
     const spacingMs = durationMs / (1 + this.#choices.callCount)
-    const amountMs = Math.ceil(random.pick([4 * latencyMs, spacingMs, durationMs / 4, random.pick(timersMs) ?? spacingMs]) * (1 + 3 * random.next()))
+    const amountMs = Math.ceil(
+      random.pick([4 * latencyMs, spacingMs, durationMs / 4, random.pick(timersMs) ?? spacingMs]) * (1 + 3 * random.next()),
+    )
     const everywhere = { atMs: 0, durationMs: durationMs + Math.min(3 * amountMs, 4 * this.#timing.quietMs), links: 'all' } as const
     const rate = random.pick([0.3, 0.5, 1])
     this.steps.push({ ...this.#drawFault('delay'), ...everywhere, amountMs: Math.min(amountMs, everywhere.durationMs), rate })
-    if (this.#choices.faults.includes('drop') && random.chance(0.5)) this.steps.push({ ...this.#drawFault('drop'), ...everywhere, rate: 0.2 })
+    if (this.#choices.faults.includes('drop') && random.chance(0.5))
+      this.steps.push({ ...this.#drawFault('drop'), ...everywhere, rate: 0.2 })
   }
 
   addFinalCalls(): void {

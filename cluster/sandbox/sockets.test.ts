@@ -104,7 +104,7 @@ function streamDigits(reconnects: boolean): ClusterOptions<string[]> {
   }
 }
 
-it('keeps a TCP stream whole and in order until it breaks, and tells the sender when it does', async () => {
+it('keeps a TCP stream whole and in order until it breaks, and tells the sender when it does', { tags: ['slow'] }, async () => {
   expect((await checkBriefly({ ...streamDigits(true), durationMs: 200 })).messages).toBeGreaterThan(500)
   expect(
     (await checkBriefly({ ...streamDigits(false), faults: ['partition', 'delay', 'pause'], durationMs: 200 })).faults.partition,

@@ -226,7 +226,10 @@ export class NodeDriver {
 
 /** Sorts the parts of a reply whose order has no effect, so that a library may produce them by iterating over a hash map. */
 function normalize(reply: NodeReply, { network }: NodeGreeting, isReused: boolean): NodeReply {
-  const sent = sortBy(plain(reply.sent) as unknown as NodeReply['sent'], network === 'fifo' ? ({ to }) => to : (envelope) => canonicalKey(envelope))
+  const sent = sortBy(
+    plain(reply.sent) as unknown as NodeReply['sent'],
+    network === 'fifo' ? ({ to }) => to : (envelope) => canonicalKey(envelope),
+  )
   const sorted = { ...reply, sent, answers: sortBy(reply.answers, ({ id }) => id), timers: [...new Set(reply.timers)].sort() }
   // Freezing caches the canonical key of every part, which pays only in a search that meets the reply again.
   return isReused ? (plain(sorted) as unknown as NodeReply) : sorted

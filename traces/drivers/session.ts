@@ -88,7 +88,8 @@ export class DriverSession {
   simulates({ strategy, witness, maxStates, maxDepth, maxViolations, constants = {} }: CheckOptions): boolean {
     const { configuration } = this.family.simulation
     return (
-      (strategy ?? witness ?? maxStates ?? maxDepth ?? maxViolations) === undefined && Object.keys(constants).every((name) => configuration.includes(name))
+      (strategy ?? witness ?? maxStates ?? maxDepth ?? maxViolations) === undefined &&
+      Object.keys(constants).every((name) => configuration.includes(name))
     )
   }
 
@@ -175,7 +176,9 @@ export class DriverSession {
     const properties = { ...result.properties }
     for (const [name, reason] of untested)
       properties[name] = { ...(properties[name] as PropertyResult), verdict: 'inconclusive', message: `not tested: ${reason}` }
-    const decisive = untested.find(([name]) => (name === 'electionSafety' && wasTaken('election')) || untested.length === Object.keys(properties).length)
+    const decisive = untested.find(
+      ([name]) => (name === 'electionSafety' && wasTaken('election')) || untested.length === Object.keys(properties).length,
+    )
     return { ...result, properties, ...(decisive && { verdict: 'inconclusive', reason: `${decisive[0]} was not tested: ${decisive[1]}` }) }
   }
 

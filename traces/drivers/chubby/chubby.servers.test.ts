@@ -38,7 +38,11 @@ describe.skipIf(missing !== null)(`the example lock service${missing === null ? 
     ['chubby-cell', {}],
     ['chubby-cell', { prompt: true, lease: 1, ticks: 1, restarts: 1 }],
   ])('is exhausted without a violation as %s with %j', async (model, constants) => {
-    expect(await checkDriver(model, { driver, constants, strategy: 'bfs' })).toMatchObject({ verdict: 'holds', limit: null, driver: { trustsKeys: true } })
+    expect(await checkDriver(model, { driver, constants, strategy: 'bfs' })).toMatchObject({
+      verdict: 'holds',
+      limit: null,
+      driver: { trustsKeys: true },
+    })
   })
 
   it('shows a planted bug without a guide', async () => {

@@ -1,7 +1,8 @@
 /** Checks the clients' history of a register inside a cluster model. */
-import { type HistoryEvent, history, register, verify } from '../../../properties/index.ts'
+
 import type { HistoryMonitor } from '../../../properties/in-models/history.ts'
 import type { Plain, Process } from '../../../properties/in-models/monitor.ts'
+import { type HistoryEvent, history, register, verify } from '../../../properties/index.ts'
 
 /** The events so far, or the explanation of a violation. */
 type RecordedEvents = readonly (readonly [process: Process, type: HistoryEvent['type'], f: string, value: Plain])[] | string
@@ -15,7 +16,10 @@ function complete(recorded: RecordedEvents, process: Process, type: HistoryEvent
   const events = [...recorded, [process, type, f, value] as const]
   // Only a read's result, or the withdrawal of a write that was read, can make a history illegal.
   if (type !== (f === 'read' ? 'ok' : 'fail')) return events
-  const { decision } = verify(events.map(([process, type, f, value], index) => ({ index, process, type, f, value })), register)
+  const { decision } = verify(
+    events.map(([process, type, f, value], index) => ({ index, process, type, f, value })),
+    register,
+  )
   return decision.verdict === 'violated' ? decision.sentence : events
 }
 
@@ -24,7 +28,8 @@ const recordingMonitor: HistoryMonitor<RecordedEvents> = {
   name: 'history of register',
   initial: [],
   events: {
-    invoke: (recorded, process, f, input = null) => (typeof recorded === 'string' ? recorded : [...recorded, [process, 'invoke', f, input]]),
+    invoke: (recorded, process, f, input = null) =>
+      typeof recorded === 'string' ? recorded : [...recorded, [process, 'invoke', f, input]],
     ok: (recorded, process, output) => complete(recorded, process, 'ok', output),
     fail: (recorded, process) => complete(recorded, process, 'fail'),
     info: (recorded, process) => complete(recorded, process, 'info'),

@@ -70,7 +70,8 @@ export class LiveState {
         for (const part in definition.parts)
           if (definition.parts[part]?.(this.#view) !== true) return { property, kind: 'always', part: part || null }
       if (definition.kind !== 'step') continue
-      if (this.#nodes.some((after, node) => after !== this.#before[node] && definition.check(this.#before[node], after) !== true)) return { property, kind: 'step', part: null }
+      if (this.#nodes.some((after, node) => after !== this.#before[node] && definition.check(this.#before[node], after) !== true))
+        return { property, kind: 'step', part: null }
     }
     return null
   }

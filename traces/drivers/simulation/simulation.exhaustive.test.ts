@@ -43,7 +43,11 @@ describe('the simulation of a protocol family', () => {
 
 describe('checkDriver without budgets', () => {
   it('says what a pass has tested', async () => {
-    const { verdict, properties, driver, warnings } = await checkDriver('raft', { driver: raftNode(), constants: { servers: 2 }, walks: 30 })
+    const { verdict, properties, driver, warnings } = await checkDriver('raft', {
+      driver: raftNode(),
+      constants: { servers: 2 },
+      walks: 30,
+    })
     expect([verdict, properties['recovers']?.verdict, properties['linearizable']?.verdict]).toEqual(['holds', 'holds', 'inconclusive'])
     expect(driver.simulation?.calls['write']?.ok).toBeGreaterThan(30)
     expect(warnings.join()).toMatch(/No violation in 30 simulated runs.*a sample.*crash \d+/)
@@ -77,7 +81,9 @@ it("checks a driver with the user's calls and properties", async () => {
   const checkNodes = (bug?: string) =>
     checkCluster({
       driver: { command: raftNode(bug), timers: { election: [100, 300], heartbeat: 100, compact: 100_000 } },
-      calls: { write: (node, value) => (node.state.role === 'leader' ? node.request('write', value) : Promise.reject(new Error('not the leader'))) },
+      calls: {
+        write: (node, value) => (node.state.role === 'leader' ? node.request('write', value) : Promise.reject(new Error('not the leader'))),
+      },
       always: {
         replicated: (nodes: DriverNode[]) =>
           nodes.length < 3 || nodes.every(({ state }) => nodes.filter((other) => other.state.log.length >= state.committed).length >= 2),
