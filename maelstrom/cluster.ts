@@ -14,7 +14,7 @@ export interface LogEntry extends TakenStep {
   readonly isClosing: boolean
 }
 
-export interface ClusterOptions {
+export interface SimulatedClusterOptions {
   readonly workload: Workload
   /** Newly started nodes that have not received any message. */
   readonly nodes: readonly SimulatedNode[]
@@ -46,7 +46,7 @@ export class SimulatedCluster {
   #isFirstOfChain = true
   #lastMessageId = 0
 
-  constructor({ workload, nodes, clock }: ClusterOptions) {
+  constructor({ workload, nodes, clock }: SimulatedClusterOptions) {
     this.nodes = nodes
     this.clients = new ClientPool(workload)
     this.isVirtual = clock === 'virtual'

@@ -8,14 +8,14 @@
  */
 import type { HistoryEvent, Value } from '../properties/index.ts'
 import type { SimulatedClient } from './clients.ts'
-import { type ClusterOptions, type LogEntry, SimulatedCluster } from './cluster.ts'
+import { type LogEntry, SimulatedCluster, type SimulatedClusterOptions } from './cluster.ts'
 import { type Body, bodyJson, bodyText, type Message, NodeFault } from './message.ts'
 import type { MessageInFlight } from './network.ts'
 import type { DeliveryScheduler, SchedulerView, ScheduleStep, TakenStep } from './schedule.ts'
 import type { ClientRequest } from './workloads/workload.ts'
 
 /** The options of one run. The nodes are killed when it ends. */
-export interface SimulationOptions extends ClusterOptions {
+export interface SimulationOptions extends SimulatedClusterOptions {
   readonly clients: number
   /** The operations available to the scheduler, assigned to the clients round-robin. */
   readonly operations: readonly ClientRequest[]
