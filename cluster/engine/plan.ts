@@ -42,7 +42,7 @@ export interface PlannedFault {
   readonly amountMs: number
 }
 
-export type PlannedStep = PlannedCall | PlannedFault
+export type CallOrFault = PlannedCall | PlannedFault
 
 export interface ClusterPlan {
   readonly seed: number
@@ -51,7 +51,7 @@ export interface ClusterPlan {
   readonly latencyMs: number
   /** The minimum time for which the run continues after its last step has ended. */
   readonly quietMs: number
-  readonly steps: readonly PlannedStep[]
+  readonly steps: readonly CallOrFault[]
 }
 
 /** The time scales of one plan. */
@@ -112,12 +112,12 @@ function drawMix<T>(items: readonly T[], weightsOf: (item: T) => readonly number
   return mix.length > 0 ? mix : items
 }
 
-export function endOf(step: PlannedStep): number {
+export function endOf(step: CallOrFault): number {
   return step.atMs + (step.kind === 'call' ? 0 : step.durationMs)
 }
 
 class PlanBuilder {
-  readonly steps: PlannedStep[] = []
+  readonly steps: CallOrFault[] = []
   readonly #choices: PlanChoices
   readonly #timing: PlanTiming
   readonly #random: RandomStream

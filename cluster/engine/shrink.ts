@@ -1,7 +1,7 @@
 /** Shrinks a failing plan: first to few calls and faults, and then to a short time, which keeps its diagram short. */
 import { sortBy } from '../../core/collections.ts'
 import { removalCandidates } from '../../core/shrink.ts'
-import type { ClusterPlan, PlannedStep } from './plan.ts'
+import type { CallOrFault, ClusterPlan } from './plan.ts'
 import type { ClusterSimulator } from './simulator.ts'
 
 interface PlanRun {
@@ -22,9 +22,9 @@ export async function shrinkPlan<Run extends PlanRun>(
 ): Promise<Run> {
   let best = failing
   let events = 0
-  const currentSteps = (): readonly PlannedStep[] => best.simulator.plan.steps
+  const currentSteps = (): readonly CallOrFault[] => best.simulator.plan.steps
 
-  async function attempt(steps: readonly PlannedStep[] | null, seeds: number): Promise<boolean> {
+  async function attempt(steps: readonly CallOrFault[] | null, seeds: number): Promise<boolean> {
     const { plan, violation } = best.simulator
     for (let i = 0; steps !== null && i < seeds && mayContinue(events); i++) {
       const run = await runPlan({ ...plan, seed: plan.seed + i, steps })
@@ -47,17 +47,17 @@ export async function shrinkPlan<Run extends PlanRun>(
   return best
 }
 
-export function listEffectiveSteps({ effectiveSteps }: ClusterSimulator): PlannedStep[] {
+export function listEffectiveSteps({ effectiveSteps }: ClusterSimulator): CallOrFault[] {
   return sortBy([...effectiveSteps], ({ atMs }) => atMs)
 }
 
 /** Halves the time before a step, and moves the later steps with it. Returns `null` if it is short already. */
-function halveGap(steps: readonly PlannedStep[], index: number): PlannedStep[] | null {
-  const shiftMs = Math.floor(((steps[index] as PlannedStep).atMs - (steps[index - 1]?.atMs ?? 0)) / 2)
+function halveGap(steps: readonly CallOrFault[], index: number): CallOrFault[] | null {
+  const shiftMs = Math.floor(((steps[index] as CallOrFault).atMs - (steps[index - 1]?.atMs ?? 0)) / 2)
   return shiftMs < 10 ? null : steps.map((step, i) => (i < index ? step : { ...step, atMs: step.atMs - shiftMs }))
 }
 
-function halveDuration(steps: readonly PlannedStep[], index: number): PlannedStep[] | null {
-  const step = steps[index] as PlannedStep
+function halveDuration(steps: readonly CallOrFault[], index: number): CallOrFault[] | null {
+  const step = steps[index] as CallOrFault
   return step.kind === 'call' || step.durationMs < 20 ? null : steps.with(index, { ...step, durationMs: Math.ceil(step.durationMs / 2) })
 }

@@ -11,7 +11,7 @@ import { formatCount } from '../../core/text/quantities.ts'
 import type { NodeClock } from '../../races/scheduler/virtual-clock.ts'
 import { describeFault, formatMs, type LoggedMessage, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
-import { type ClusterPlan, endOf, type PlannedCall, type PlannedFault, type PlannedStep } from './plan.ts'
+import { type CallOrFault, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
 import { mixHash, RandomStream } from './random.ts'
 import { snapshotValue } from './values.ts'
 
@@ -159,7 +159,7 @@ export class ClusterSimulator {
   eventCount = 0
   deliveryCount = 0
   /** The calls that were made and the faults that took effect, with their actual nodes and times. */
-  readonly effectiveSteps: Set<PlannedStep> = new Set()
+  readonly effectiveSteps: Set<CallOrFault> = new Set()
   /** By the binary logarithm of a delay, the longest such timer that a node has started. */
   readonly timersMs: number[] = []
   readonly #settings: SimulatorSettings
@@ -316,7 +316,7 @@ export class ClusterSimulator {
     this.#released.unshift({ node: node.id, source: sources.local, owner: node, run })
   }
 
-  #scheduleStep(step: PlannedStep): void {
+  #scheduleStep(step: CallOrFault): void {
     if (step.kind === 'call')
       this.enqueue(step.atMs, step.node, sources.client, null, (node) => {
         if (node === undefined) return
