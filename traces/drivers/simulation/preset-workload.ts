@@ -23,6 +23,8 @@ export class PresetWorkload implements ClusterWorkload, PresetCluster {
   readonly #mustStop: () => boolean
   readonly #incarnations: Incarnation[] = []
   readonly #channels: Map<string, OrderedChannel> = new Map()
+  /** The nodes for which the completion of a disk write is scheduled. */
+  readonly #writing: Set<Incarnation> = new Set()
   #lastSendMs = Number.NEGATIVE_INFINITY
 
   /** @param mustStop ends the run with the pseudo-property `limit`, since one run of a slow driver can outlast a time limit */
@@ -80,8 +82,12 @@ export class PresetWorkload implements ClusterWorkload, PresetCluster {
     for (const sent of this.state.sent.splice(0)) this.#transmit(sent)
     for (const id of actors) {
       const node = this.#incarnations[id] as Incarnation
-      if (this.state.listArguments('disk', id).length > 0)
-        node.schedule(node.random.logUniform(1, 2 * this.simulator.plan.latencyMs), '', () => this.take('disk', id))
+      if (this.#writing.has(node) || this.state.listArguments('disk', id).length === 0) continue
+      this.#writing.add(node)
+      // In every other run, a disk can be slower than several round trips.
+      const { seed, latencyMs } = this.simulator.plan
+      const delayMs = 1 + node.random.below(seed % 2 === 0 ? latencyMs / 2 : 10 * latencyMs)
+      node.schedule(delayMs, '', () => this.#writing.delete(node) && this.take('disk', id))
     }
   }
 
