@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
-import { useSteppingClock } from '../../core/testing/clock.ts'
 import { check, explore } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { anyOf, cell, cells, ids } from '../language/slots.ts'
 import type { CheckResult } from '../search/result.ts'
+import { withSettings } from '../settings.ts'
+import { createSteppingClock } from '../testing/settings.ts'
 import type { CheckOptions } from './check-options.ts'
 
 /** A million states. Only those whose first counter equals `bad` violate the invariant. */
@@ -49,6 +50,7 @@ function expectInconclusive(result: CheckResult, limit: string): void {
   for (const { kind, verdict } of Object.values(result.properties))
     expect(verdict).toBe(kind === 'sometimes' && verdict === 'holds' ? 'holds' : 'inconclusive')
 }
+const withSteppingClock = (options: CheckOptions): CheckOptions => withSettings({ clock: createSteppingClock(10) }, options)
 const aborted = (): AbortSignal => AbortSignal.abort()
 
 describe.each(['bfs', 'dfs'] as const)('limits of %s', (strategy) => {
@@ -58,8 +60,7 @@ describe.each(['bfs', 'dfs'] as const)('limits of %s', (strategy) => {
     ['memory', { memoryBytes: 1 }],
     ['interrupted', { signal: aborted() }],
   ])('reports the limit on %s as inconclusive', (limit, options) => {
-    useSteppingClock(10)
-    expectInconclusive(check(large(), { strategy, ...options }), limit)
+    expectInconclusive(check(large(), withSteppingClock({ strategy, ...options })), limit)
   })
 
   it('reports the limit on depth as inconclusive', () => {
@@ -96,8 +97,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy)
     ['memory', { memoryBytes: 1, walks: 1e9 }],
     ['interrupted', { signal: aborted(), walks: 1e9 }],
   ])('reports the limit on %s as inconclusive', { tags: 'slow' }, (limit, options) => {
-    useSteppingClock(10)
-    expectInconclusive(check(large(), { strategy, ...options }), limit)
+    expectInconclusive(check(large(), withSteppingClock({ strategy, ...options })), limit)
   })
 
   it('stays inconclusive even if the walks cover a small space', () => {
@@ -109,8 +109,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('limits of %s', (strategy)
   })
 
   it('applies the time limit in the middle of a long walk', () => {
-    useSteppingClock(10)
-    const result = check(large(), { strategy, walks: 1, maxDepth: 150_000, timeMs: 60 })
+    const result = check(large(), withSteppingClock({ strategy, walks: 1, maxDepth: 150_000, timeMs: 60 }))
     expect(result).toMatchObject({ limit: 'time' })
     expect(result.depth).toBeLessThan(150_000)
   })
@@ -144,7 +143,7 @@ describe.each(['bfs', 'dfs', 'random', 'pct'] as const)('%s with too many initia
 describe('progress', () => {
   it('is reported during the check, and an abort then ends the check', () => {
     const controller = new AbortController()
-    const run = explore(large(), { signal: controller.signal })
+    const run = explore(large(), withSteppingClock({ signal: controller.signal }))
     const first = run.next()
     expect(first.done).toBe(false)
     expect(first.value).toMatchObject({ distinct: expect.any(Number), frontier: expect.any(Number), depth: expect.any(Number) })
