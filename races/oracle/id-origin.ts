@@ -30,6 +30,48 @@ export function findGenerators(id: number, clock: RunClock, samples: readonly In
   return exact.length > 0 ? exact : select((_, other, integers) => [...integers].some((one) => isIssued(one, other)))
 }
 
+/**
+ * Returns whether a number is a linear function of a generator's position in all runs, as `1000 + id` is. A counter that `setup` does not
+ * reset is not, because it ignores skipped IDs. That shows only in a later run, since any two points lie on a line.
+ * @param samples in the order of their runs
+ */
+export function isComputedFromId(value: number, clock: RunClock, samples: readonly IntegerSample[]): boolean {
+  if (samples.length < 3) return false
+  const follows = (name: string, own: IdRange, position: 'setupEnd' | 'callStart'): boolean => {
+    const points = samples.map(({ clock: { idRanges }, integers }) => ({
+      shift: (idRanges?.get(name) ?? own)[position] - own[position],
+      integers,
+    }))
+    const moved = points.find(({ shift }) => shift !== 0)
+    if (moved === undefined) return false
+    return [...moved.integers].some(
+      (other) =>
+        Math.abs(other - value) >= Math.abs(moved.shift) &&
+        points.every(({ shift, integers }) => integers.has(value + ((other - value) * shift) / moved.shift)),
+    )
+  }
+  return [...(clock.idRanges ?? [])].some(
+    ([name, own]) => own.callStart > own.setupEnd && (follows(name, own, 'callStart') || follows(name, own, 'setupEnd')),
+  )
+}
+
+/**
+ * Returns whether a number comes from a block of IDs that a connection has cached. Such a sequence rests in some runs, and the number
+ * catches up with it in a later one but never overtakes it.
+ */
+export function isCachedId(id: number, clock: RunClock, samples: readonly IntegerSample[]): boolean {
+  return [...(clock.idRanges ?? [])].some(([name, own]) => {
+    const runs = samples.map(({ clock: { idRanges }, integers }) => ({ ...(idRanges?.get(name) ?? own), ids: [...integers] }))
+    const rest = runs.findIndex(({ callStart, callEnd }) => callStart === callEnd)
+    return (
+      id < own.callEnd &&
+      rest !== -1 &&
+      runs.every(({ ids, callEnd }) => ids.some((one) => one < callEnd)) &&
+      runs.slice(rest).some(({ ids, callStart, callEnd }) => ids.some((one) => one >= callStart && one < callEnd))
+    )
+  })
+}
+
 export function isIssued(id: number, range: IdRange | undefined): boolean {
   return range !== undefined && ((id >= range.setupStart && id < range.setupEnd) || (id >= range.callStart && id < range.callEnd))
 }

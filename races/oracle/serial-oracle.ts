@@ -169,15 +169,20 @@ export class SerialOracle {
       samples.patterns = [...samples.patterns, new RaceOutcomePattern(outcome, [outcome])]
       return
     }
+    const addSample = (sample: RaceOutcome): RaceOutcomePattern => {
+      samples.outcomes.push(sample)
+      samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, samples.outcomes))
+      return samples.patterns.at(-1) as RaceOutcomePattern
+    }
     for (let repetition = 1, previous = outcome; ; repetition++) {
       await waitForNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
       const repeated = (await this.#runInOrder(order, answers, avoidedIds)).execution.outcome
-      samples.outcomes.push(repeated)
       samples.varied.push(repeated)
-      samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, samples.outcomes))
-      const pattern = samples.patterns.at(-1) as RaceOutcomePattern
+      const pattern = addSample(repeated)
       if (hasCheck || pattern.matches(previous)) return
+      // A run that skips no IDs shows which numbers are computed from them.
+      if (repeated.clock.idRanges?.size && addSample((await this.#runInOrder(order, answers)).execution.outcome).matches(previous)) return
       if (repetition === maxRepetitions) {
         const { actual, expected } = formatDifference(previous, [pattern])
         throw new Error(

@@ -3,7 +3,7 @@
  * of the same serial order. Its shape alone proves nothing, since a fixed UUID or date is data in which a race can show.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
-import { findGenerators, type IntegerSample } from './id-origin.ts'
+import { findGenerators, type IntegerSample, isCachedId, isComputedFromId } from './id-origin.ts'
 import type { RunClock } from './outcome.ts'
 
 /** A generated part of a text. `source` is a regular expression without capturing groups. */
@@ -12,7 +12,7 @@ export interface TextHole {
   readonly kind: 'id' | 'time' | 'noise'
   readonly text: string
   readonly source: string
-  /** The sequences or counters that can have issued an ID, if any are known. */
+  /** The sequences or counters that can have issued an ID, if any are known. Empty if it is computed from another ID. */
   readonly generators?: readonly string[]
 }
 
@@ -98,13 +98,17 @@ export class TextSamples {
       : { kind: 'noise', text, source: `${timeSource}|\\d+` }
   }
 
-  /** Splits a piece such as `7` or `INV007`, if a known generator has issued its number. */
+  /** Splits a piece such as `7` or `INV007`, if a known generator has issued its number, or the ID from which that is computed. */
   #splitIssuedId(piece: string, clock: RunClock): (string | TextHole)[] | undefined {
     const [, prefix = '', text] = /^([a-zA-Z]*)(\d+)$/.exec(piece) ?? []
     if (text === undefined || this.stable.has(piece)) return undefined
     this.#integers ??= this.#listIntegers()
     const generators = findGenerators(Number(text), clock, this.#integers)
-    return generators.length === 0 ? undefined : [prefix, { kind: 'id', text, source: String.raw`(?!0\b)\d+`, generators }]
+    const hole: TextHole = { kind: 'id', text, source: String.raw`(?!0\b)\d+` }
+    if (generators.length > 0) return [prefix, { ...hole, generators }]
+    if (parseTime(text) !== null) return undefined
+    if (isCachedId(Number(text), clock, this.#integers)) return [prefix, hole]
+    return isComputedFromId(Number(text), clock, this.#integers) ? [prefix, { ...hole, generators: [] }] : undefined
   }
 
   #classifyPiece(text: string, ids: ReadonlySet<string>): string | TextHole {

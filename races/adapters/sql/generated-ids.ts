@@ -2,7 +2,7 @@
  * Records which IDs each generator issues in a run, so that the oracle can tell them from other numbers.
  *
  * An ID of 1 in a result could also be a count, or the ID of another table. So when a serial order is repeated, each generator from which
- * its calls drew IDs first skips to the nearest unambiguous range. That leaves a gap like that of a few rolled-back inserts, until `setup`
+ * its run drew IDs first skips to the nearest unambiguous range. That leaves a gap like that of a few rolled-back inserts, until `setup`
  * restarts the generator. No generator is ever set back, since it could then issue an ID that is stored somewhere.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
@@ -27,7 +27,7 @@ export class GeneratedIds {
   readonly #previous: Map<string, IdRange> = new Map()
   /** The generators that this run has used. */
   readonly #used: Map<SqlDatabase, UsedGenerator[]> = new Map()
-  /** The labels of the generators into whose tables a call has inserted. Any other moves only because of other clients. */
+  /** The labels of the generators into whose tables a call has inserted. */
   readonly #drawn: Set<string> = new Set()
   #isTracking = false
   /** The numbers that new IDs should avoid, or `undefined` if this run skips none. */
@@ -54,8 +54,10 @@ export class GeneratedIds {
       }
     for (const [used, next] of await readPositions(database, known.slice(knownCount))) {
       const { callStart: start = next, callEnd: end = next } = this.#previous.get(used.label) ?? {}
+      // If only `setup` draws IDs, a counter that it does not reset could stay in step with them unless some are skipped.
+      const count = this.#drawn.has(used.label) && end > start ? end - start : Math.min(next - end, maxOffset)
       // Without the privilege, or while `setup` holds a lock, the IDs stay as they are, and the oracle reports any doubt.
-      const first = await database.use((monitor) => this.#skip(run, monitor, used, next, end - start)).catch(() => next)
+      const first = await database.use((monitor) => this.#skip(run, monitor, used, next, count)).catch(() => next)
       run.idRanges.set(used.label, { setupStart: Math.min(end, next), setupEnd: next, callStart: first, callEnd: first })
     }
   }
@@ -75,9 +77,9 @@ export class GeneratedIds {
   }
 
   /** Makes room for `count` unambiguous IDs if this run varies them, and returns the generator's position. */
-  async #skip(run: Run, monitor: SqlMonitor, { label, generator, table }: UsedGenerator, next: number, count: number): Promise<number> {
+  async #skip(run: Run, monitor: SqlMonitor, { generator, table }: UsedGenerator, next: number, count: number): Promise<number> {
     const taken = this.#taken
-    if (taken === undefined || count <= 0 || !this.#drawn.has(label)) return next
+    if (taken === undefined || count <= 0) return next
     const nearest = next + count
     // Fixtures with explicit IDs can lie ahead of a sequence.
     const stored = await monitor.readStoredIds(table, generator.column, nearest, nearest + maxOffset + count).catch(() => [])

@@ -146,12 +146,34 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
         await expect(found).rejects.toThrow('no serial order')
       })
 
+      it('recognizes numbers that are computed from IDs', async () => {
+        const found = search(({ run }, n) => run(`insert into orders (n) values (${n})`).then((order) => [1000 + order, `R-${10 * order}`]))
+        expect((await found).exhausted).toBe(true)
+      })
+
+      it("reports a call that returns the other's computed number", async () => {
+        const found = search(async ({ run }, n) => {
+          const order = await run(`insert into orders (n) values (${n})`)
+          return { own: 1000 + order, latest: await run('select 1000 + max(id) from orders') }
+        })
+        await expect(found).rejects.toThrow('no serial order')
+      })
+
       it('does not take a counter that setup forgets for an ID', async () => {
         let count = 0
         await expect(search((session) => session.run('insert into orders (n) values (0)').then(() => ++count))).rejects.toThrow(
           'make setup reset',
         )
       })
+    })
+
+    it('does not take a counter that moves in step with the fixtures for an ID', async () => {
+      await reset().then(() => admin.run(restart('orders')))
+      const setup = () => runAll(admin, 'delete from orders', 'insert into orders (n) values (0), (0)')
+      const calls = twice(async ({ run }) => {
+        await run(`update totals set n = ${(await run('select totals.n from totals, orders')) + 1}`)
+      })
+      await expect(checkRaces({ setup, calls, separate: true })).rejects.toThrow('make setup reset')
     })
 
     it('releases the locks that a call leaves, and keeps those of the suite', async () => {
@@ -204,6 +226,13 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
         await run('insert into large default values'),
       ])
       expect((await checkRaces({ setup: () => admin.run('truncate large restart identity'), calls, separate: true })).exhausted).toBe(true)
+    })
+
+    it('recognizes IDs that a connection has cached in an earlier run', async () => {
+      await admin.run('create table cached (id int generated always as identity (cache 3))')
+      const calls = twice(({ run }) => run('insert into cached default values'))
+      const [setup, observe] = [() => admin.run('delete from cached'), () => admin.run('select count(*) from cached')]
+      expect((await checkRaces({ setup, calls, observe, separate: true })).exhausted).toBe(true)
     })
 
     it('stays within a partition and clear of fixtures, with a shared and quoted sequence', async () => {
