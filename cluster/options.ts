@@ -71,7 +71,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly settleMs?: number
   /** The maximum latency of a message without faults. By default 10 ms, or a tenth of the longest timer if that is less. */
   readonly latencyMs?: number
-  /** The number of events at which a run counts as a message storm; 200,000 by default. */
+  /** The number of events at which a run ends; 200,000 by default. */
   readonly maxEvents?: number
   /** The real time after which no further run starts. */
   readonly timeMs?: number

@@ -150,6 +150,13 @@ describe('a pass', () => {
     expect((await checkBriefly({ start, beforeRun: () => (delayMs = 0) })).runs).toBe(30)
   })
 
+  it('says if busy but healthy nodes reach maxEvents', async () => {
+    const start = () => setInterval(() => {}, 1)
+    const { untested, warnings } = await checkBriefly({ start, eventually: { done: () => true }, runs: 1, maxEvents: 100 })
+    expect(untested).toEqual(['done'])
+    expect(warnings).toContain('1 run reached maxEvents and ended without a check of eventually.')
+  })
+
   it('is refused after an abort', async () => {
     const controller = new AbortController()
     await expect(checkBriefly({ ...relay, signal: controller.signal, beforeRun: () => controller.abort('late') })).rejects.toBe('late')
@@ -197,7 +204,7 @@ describe('a violation', () => {
       onMessage(flood)
       flood()
     }
-    expect((await findFailure({ start, maxEvents: 200 })).message).toMatch(/^maxEvents is violated.*steps omitted/s)
+    expect((await findFailure({ start, maxEvents: 1000 })).message).toMatch(/^maxEvents is violated.*steps omitted/s)
   })
 
   it('is repeated by a stored replay string, which passes with a warning after the fix', async () => {

@@ -54,6 +54,7 @@ class ClusterSearch {
   /** By call, its last error. */
   readonly #errors: Map<string, unknown> = new Map()
   #hasTestedHistory = false
+  #runsCutShort = 0
   /** Why the first history that could not be decided was not. */
   #undecided: string | undefined
 
@@ -153,6 +154,7 @@ class ClusterSearch {
   }
 
   #count({ simulator, history }: UserWorkload): void {
+    if (simulator.isCutShort) this.#runsCutShort++
     addRun(this.#sample, simulator, history.records.values())
     for (const { name, error } of history.records.values()) if (error !== undefined) this.#errors.set(name, error)
   }
@@ -163,7 +165,7 @@ class ClusterSearch {
     const mayContinue = (events: number): boolean =>
       attempts++ < defaultRuns && (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) && clock.now() < this.#deadline
     const maxEvents = Math.min(maxCandidateEvents, this.#test.options.maxEvents ?? maxCandidateEvents)
-    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, { maxEvents }), mayContinue)
+    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, found.simulator.isCutShort ? { maxEvents } : {}), mayContinue)
     for (const { simulator } of [shrunk, found]) {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
@@ -222,6 +224,9 @@ class ClusterSearch {
     const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
     if (linearizable !== undefined && !this.#hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
     if (this.#undecided !== undefined) reasons.set('linearizable', `some histories could not be decided (${this.#undecided})`)
+    if (this.#runsCutShort === this.#sample.runs) for (const name in eventually) reasons.set(name, 'every run reached maxEvents')
+    if (this.#runsCutShort > 0)
+      this.#warnings.add(`${plural(this.#runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
     const names = [...Object.keys({ ...always, ...eventually }), ...(linearizable === undefined ? [] : ['linearizable']), 'noFailure']
     const warnings = [...this.#warnings, ...(this.#test.host.listWarnings?.() ?? [])]
     const lines = [

@@ -39,9 +39,9 @@ export function describeFault(fault: PlannedFault, nodes: number): string {
   const messages = `${rate === 1 ? 'all' : `${100 * rate}% of the`} messages${describeLinks(fault, nodes)}`
   const what = match(fault.kind)
     .with('crash', () => `node ${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}, and is down`)
-    .with('pause', () => `node ${node} is paused`)
+    .with('pause', () => `node ${node} ${effects > 0 && lagMs === 0 ? 'finishes its handler, and ' : ''}is paused`)
     .with('skew', () => `the clock of node ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
-    .with('partition', () => `a partition blocks ${messages}`)
+    .with('partition', () => `a partition blocks ${messages.replace('all', 'new')}`)
     .with('drop', () => `${messages} are dropped`)
     .with('duplicate', () => `${messages} are duplicated`)
     .with('delay', () => `${messages} are up to ${formatMs(amountMs)} late`)

@@ -72,6 +72,8 @@ const sources = { local: -1, client: -2 } as const
 const epochMs = 1_704_067_200_000
 /** Recovery may take this long, and this many times the longest timer. Deadlines that are compared with a clock never appear as timers. */
 const patience = { minMs: 60_000, timers: 40 } as const
+/** Sustained rates above this come only from messages that multiply. */
+const stormEventsPerMs = 100
 
 /** One life of a node, from a start to the next crash. */
 export class Incarnation implements NodeClock {
@@ -156,6 +158,8 @@ export class ClusterSimulator {
   readonly observer: Incarnation
   nowMs = 0
   violation: ClusterViolation | null = null
+  /** Whether the run reached `maxEvents` before the cluster had recovered. */
+  isCutShort = false
   eventCount = 0
   deliveryCount = 0
   /** The calls that were made and the faults that took effect, with their actual nodes and times. */
@@ -180,6 +184,8 @@ export class ClusterSimulator {
   #healedMs: number
   #unrecovered: ClusterViolation | null = null
   #isOver = false
+  /** The time at which half of `maxEvents` had run. */
+  #halfLimitMs = 0
   #workload!: ClusterWorkload
 
   constructor(plan: ClusterPlan, settings: SimulatorSettings) {
@@ -215,7 +221,8 @@ export class ClusterSimulator {
       }
       const node = machine?.incarnation.isAlive ? machine.incarnation : undefined
       await workload.execute(node ?? this.observer, () => run(node))
-      if (++this.eventCount >= this.#settings.maxEvents) this.#failAtEventLimit()
+      if (2 * ++this.eventCount <= this.#settings.maxEvents) this.#halfLimitMs = this.nowMs
+      if (this.eventCount >= this.#settings.maxEvents && !this.#isOver) this.#stopAtEventLimit()
     }
   }
 
@@ -409,10 +416,15 @@ export class ClusterSimulator {
     this.fail({ ...violation, message: violation.message === '' ? waited : `${violation.message}; ${waited}` })
   }
 
-  #failAtEventLimit(): void {
+  /** Many events alone are no fault of the nodes: a long plan can cause hours of ordinary retries. */
+  #stopAtEventLimit(): void {
     const enoughMs = this.#settings.settleMs ?? Math.min(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? patience.minMs))
+    const recentMs = this.nowMs - this.#halfLimitMs
     if (this.#unrecovered !== null && this.nowMs - this.#healedMs >= enoughMs) this.#failRecovery(this.#unrecovered)
-    const load = `the nodes handled ${formatCount(this.eventCount)} events in ${formatMs(this.nowMs)}`
-    this.fail({ property: 'maxEvents', message: `${load}; look for a message storm or a busy loop, or raise maxEvents` })
+    else if (recentMs * stormEventsPerMs < this.eventCount / 2) {
+      const load = `the nodes handled ${formatCount(this.eventCount / 2)} events within ${formatMs(recentMs + 1)}`
+      this.fail({ property: 'maxEvents', message: `${load}; look for a message storm, or raise maxEvents` })
+    }
+    this.isCutShort = this.#isOver = true
   }
 }

@@ -15,7 +15,7 @@ export function drawClusterLog({ plan, log, violation, nowMs }: ClusterSimulator
   const endsInViolation = log?.at(-1)?.atMs === nowMs
   const all = omitIdleSteps(log ?? [], endsInViolation)
   const shown = selectSteps(all, maxSteps, endsInViolation)
-  const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : (step.received ?? step.lost ?? []))))
+  const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.received ?? step.lost ?? []].flat())))
   const steps: DocumentStep[] = []
   let omitted: LoggedStep[] = []
   for (const step of [...all, null]) {
@@ -29,7 +29,7 @@ export function drawClusterLog({ plan, log, violation, nowMs }: ClusterSimulator
     omitted = []
   }
   const lanes = [...new Array(plan.nodes).keys()]
-  const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'network']
+  const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'sent', 'received']
   const cells = all.some(({ state }) => state !== undefined) ? lanes : []
   const firstStateOf = (lane: number): Json => all.find(({ node, state }) => node === lane && state !== undefined)?.state ?? null
   const drawn = storedDrawable({
@@ -84,7 +84,7 @@ function createStep(
   return { action, args: [], process: lane, did: { lane, writes, operations, calls: [] } }
 }
 
-/** @param undrawn the messages whose arrival is omitted. They get no arrow, which would leave them in flight. */
+/** @param undrawn the messages whose sending or arrival is omitted, and which the other step therefore lists in full */
 function listOperations({ received, lost, sent, outputs }: LoggedStep, undrawn: ReadonlySet<LoggedMessage>): StepRecord['operations'] {
   const transfer = (kind: 'send' | 'take', { from, to, content }: LoggedMessage): StepRecord['operations'][number] => ({
     kind,
@@ -94,10 +94,13 @@ function listOperations({ received, lost, sent, outputs }: LoggedStep, undrawn: 
   })
   return [
     ...[received ?? lost ?? []].flat().map((message) => transfer('take', message)),
+    ...(received && undrawn.has(received)
+      ? [{ kind: 'send', slot: 'received', operation: 'add', argument: received.content } as const]
+      : []),
     ...outputs.map(([slot, argument]) => ({ kind: 'send', slot, operation: 'add', argument }) as const),
     ...sent.map((message) =>
       undrawn.has(message)
-        ? ({ kind: 'operate', slot: 'network', operation: `to ${message.to}:`, argument: message.content } as const)
+        ? ({ kind: 'operate', slot: 'sent', operation: `to ${message.to}:`, argument: message.content } as const)
         : transfer('send', message),
     ),
   ]

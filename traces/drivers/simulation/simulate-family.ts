@@ -161,7 +161,7 @@ class FamilySampler {
     const simulator = new ClusterSimulator(planOf(instance), { maxEvents })
     const run = new PresetWorkload(this.#target.family.simulation, driver, instance, simulator, () => this.#findLimit() !== null)
     await simulator.run(run)
-    if (simulator.violation?.property === 'maxEvents') {
+    if (simulator.isCutShort && run.finding === null) {
       simulator.violation = null
       run.checkRecovery()
     }
