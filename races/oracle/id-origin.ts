@@ -30,12 +30,21 @@ export function findGenerators(id: number, clock: RunClock, samples: readonly In
   return exact.length > 0 ? exact : select((_, other, integers) => [...integers].some((one) => isIssued(one, other)))
 }
 
+/** Returns whether a number is a linear function of an ID, possibly followed by up to two check digits. */
+export function isComputedFromId(value: number, clock: RunClock, samples: readonly IntegerSample[]): boolean {
+  return [1, 10, 100].some((divisor) => {
+    const shorten = (integer: number): number => Math.floor(integer / divisor)
+    const shortened = samples.map((sample) => ({ ...sample, integers: new Set([...sample.integers].map(shorten)) }))
+    return isLinearInId(shorten(value), clock, shortened)
+  })
+}
+
 /**
  * Returns whether a number is a linear function of a generator's position in all runs, as `1000 + id` is. A counter that `setup` does not
  * reset is not, because it ignores skipped IDs. That shows only in a later run, since any two points lie on a line.
  * @param samples in the order of their runs
  */
-export function isComputedFromId(value: number, clock: RunClock, samples: readonly IntegerSample[]): boolean {
+function isLinearInId(value: number, clock: RunClock, samples: readonly IntegerSample[]): boolean {
   if (samples.length < 3) return false
   const follows = (name: string, own: IdRange, position: 'setupEnd' | 'callStart'): boolean => {
     const points = samples.map(({ clock: { idRanges }, integers }) => ({

@@ -98,17 +98,17 @@ export class TextSamples {
       : { kind: 'noise', text, source: `${timeSource}|\\d+` }
   }
 
-  /** Splits a piece such as `7` or `INV007`, if a known generator has issued its number, or the ID from which that is computed. */
+  /** Splits a piece such as `7`, `7A` or `INV007`, if a known generator has issued its number, or the ID from which that is computed. */
   #splitIssuedId(piece: string, clock: RunClock): (string | TextHole)[] | undefined {
-    const [, prefix = '', text] = /^([a-zA-Z]*)(\d+)$/.exec(piece) ?? []
+    const [, prefix = '', text, suffix = ''] = /^([a-zA-Z]*)(\d+)([A-Z]{1,3}|[a-z])?$/.exec(piece) ?? []
     if (text === undefined || this.stable.has(piece)) return undefined
     this.#integers ??= this.#listIntegers()
     const generators = findGenerators(Number(text), clock, this.#integers)
     const hole: TextHole = { kind: 'id', text, source: String.raw`(?!0\b)\d+` }
-    if (generators.length > 0) return [prefix, { ...hole, generators }]
+    if (generators.length > 0) return [prefix, { ...hole, generators }, suffix]
     if (parseTime(text) !== null) return undefined
-    if (isCachedId(Number(text), clock, this.#integers)) return [prefix, hole]
-    return isComputedFromId(Number(text), clock, this.#integers) ? [prefix, { ...hole, generators: [] }] : undefined
+    if (isCachedId(Number(text), clock, this.#integers)) return [prefix, hole, suffix]
+    return isComputedFromId(Number(text), clock, this.#integers) ? [prefix, { ...hole, generators: [] }, suffix] : undefined
   }
 
   #classifyPiece(text: string, ids: ReadonlySet<string>): string | TextHole {
@@ -134,11 +134,13 @@ export class TextSamples {
   }
 }
 
-/** Returns the integers at the ends of the words of a text, except within dates and UUIDs. */
+/** Returns the integers that end the words of a text or precede a short suffix, except within dates and UUIDs. */
 export function listIntegers(text: string): number[] {
   return text
     .split(atoms)
-    .flatMap((part, i) => (i % 2 === 1 && /\D/.test(part) ? [] : (part.match(/(?<!\d)\d+(?![a-zA-Z\d])/g) ?? []).map(Number)))
+    .flatMap((part, i) =>
+      i % 2 === 1 && /\D/.test(part) ? [] : (part.match(/(?<!\d)\d+(?=(?:[A-Z]{1,3}|[a-z])?(?![a-zA-Z\d]))/g) ?? []).map(Number),
+    )
 }
 
 export function isIdField(name: string): boolean {

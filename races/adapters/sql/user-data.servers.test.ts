@@ -147,7 +147,14 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
       })
 
       it('recognizes numbers that are computed from IDs', async () => {
-        const found = search(({ run }, n) => run(`insert into orders (n) values (${n})`).then((order) => [1000 + order, `R-${10 * order}`]))
+        const found = search(({ run }, n) =>
+          run(`insert into orders (n) values (${n})`).then((order) => [
+            1000 + order,
+            `R-${10 * order}`,
+            `${order}A`,
+            10 * order + (order % 7),
+          ]),
+        )
         expect((await found).exhausted).toBe(true)
       })
 
