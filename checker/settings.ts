@@ -160,7 +160,10 @@ export const defaultSettings: EngineSettings = Object.freeze({
 /** A symbol keeps the settings out of the public options, their validation and their JSON, but survives spreading. */
 const settingsKey = Symbol('settings')
 
-/** Returns the options of a check with some settings changed. */
+/**
+ * Returns the options of a check with some settings changed, for tests and benchmarks.
+ * @internal
+ */
 export function withSettings<const Options extends object>(changes: Partial<EngineSettings>, options: Options): Options {
   return { ...options, [settingsKey]: Object.freeze({ ...settingsOf(options), ...changes }) }
 }
