@@ -1,3 +1,4 @@
+import childProcess from 'node:child_process'
 import crypto from 'node:crypto'
 import dgram from 'node:dgram'
 import fs from 'node:fs'
@@ -75,6 +76,8 @@ const savedSetTimeout = setTimeout
 
 it.each([
   ['a file system call', () => fs.promises.stat('.')],
+  ['a child process', () => childProcess.execSync('true')],
+  ['a socket that it did not open', () => new net.Socket().write('query')],
   ['fetch', () => fetch('data:,')],
   ['an asynchronous crypto', () => crypto.pbkdf2('a', 'b', 1, 8, 'sha256', () => {})],
   ['a real timer', () => savedSetTimeout(throwError, 1)],

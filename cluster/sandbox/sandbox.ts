@@ -1,10 +1,13 @@
 /** Runs ordinary asynchronous code as a simulated node: installs the patches, waits until the code is idle, and notices what escapes. */
 import { createHook } from 'node:async_hooks'
+import childProcess from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { runInThisContext } from 'node:vm'
 import { UserError } from '../../core/errors.ts'
+import { fillRecord } from '../../core/groups.ts'
 import { Patches } from '../../races/scheduler/patches.ts'
 import { type AsyncRequest, findTimerCreator, unobservableIo } from '../../races/scheduler/real-io.ts'
 import { realTimers } from '../../races/scheduler/real-time.ts'
@@ -160,6 +163,17 @@ export class Sandbox {
       throw this.#escape
     }
     simulateMethods(patches, globalThis, { fetch: (node) => refuse(node, 'fetch') })
+    // A simulated socket has its own versions of these.
+    simulateMethods(
+      patches,
+      Socket.prototype,
+      fillRecord(['_write', '_writev'], (node: Incarnation) => refuse(node, 'a socket that it did not open')),
+    )
+    simulateMethods(
+      patches,
+      childProcess,
+      fillRecord(['spawnSync', 'execSync', 'execFileSync'], (node: Incarnation) => refuse(node, 'a child process')),
+    )
     simulateMethods(patches, TLSSocket.prototype, { connect: (node) => refuse(node, 'a TLS connection') })
     for (const name of ['readFileSync', 'writeFileSync', 'appendFileSync', 'writeSync'] as const) {
       const original = fs[name]
