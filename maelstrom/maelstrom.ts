@@ -77,6 +77,8 @@ export interface MaelstromResult {
   readonly shrunk: { readonly from: number; readonly to: number; readonly runs: number; readonly isMinimal: boolean } | null
   readonly interrupted: boolean
   readonly seconds: number
+  /** For a pass: the faults of all schedules that affected a message. */
+  readonly faults?: Faults
   /** Warnings about options that had no effect. */
   readonly warnings: readonly string[]
 }
@@ -279,8 +281,8 @@ class ScheduleRunner {
   readonly #guard: ProcessReaper
   readonly #started = performance.now()
   readonly #folders: FreshFolders
-  /** The kinds of steps that any run has taken. */
-  readonly #stepKinds = new Set<string>()
+  /** The faults of all runs that affected a message. */
+  readonly #faults = { drops: 0, duplicates: 0, partitions: 0 }
   #prestarted: StartedNodes | null = null
 
   /** @param version the format version of the schedule being replayed */
@@ -359,7 +361,8 @@ class ScheduleRunner {
       scheduler,
     )
     this.#folders.remove(program)
-    for (const { step } of simulated.log) this.#stepKinds.add(step.do)
+    for (const { step } of simulated.log) if (step.do === 'drop' || step.do === 'duplicate') this.#faults[`${step.do}s`]++
+    this.#faults.partitions += simulated.effectivePartitions ?? 0
     const { fault, interrupted } = simulated
     if (fault !== null) return { ...simulated, seed, judged: null, wrong: fault.kind, reason: fault.message }
     if (interrupted) return { ...simulated, seed, judged: null, wrong: null, reason: 'it was interrupted' }
@@ -390,7 +393,8 @@ class ScheduleRunner {
       shrunk: null,
       interrupted: this.#options.signal?.aborted === true,
       seconds: (performance.now() - this.#started) / 1000,
-      warnings: warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#stepKinds),
+      warnings: warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#faults),
+      ...(verdict === 'holds' && { faults: { ...this.#faults } }),
     }
   }
 

@@ -14,6 +14,9 @@ export interface MessageInFlight extends Message {
 }
 
 export class Network {
+  /** The number of partitions that have dropped a message. */
+  effectivePartitions = 0
+  #hasDropped = false
   #pool: MessageInFlight[] = []
   #groups: readonly (readonly string[])[] | null = null
   readonly #counts = new Map<string, number>()
@@ -32,7 +35,7 @@ export class Network {
     const { type } = message.body
     const kind = `${message.src}>${message.dest} ${typeof type === 'string' ? type : 'message'}`
     const sent = { ...message, id: `${kind} ${this.#nextSequenceNumber(kind)}`, kind, chain, cause }
-    if (this.#crossesPartition(sent)) return null
+    if (this.#dropAtPartition(sent)) return null
     this.#pool.push(sent)
     return sent
   }
@@ -54,17 +57,22 @@ export class Network {
   /** Partitions the network. Drops the messages in flight between groups, and all that are sent between them until `heal`. */
   partition(groups: readonly (readonly string[])[]): void {
     this.#groups = groups
-    this.#pool = this.#pool.filter((sent) => !this.#crossesPartition(sent))
+    this.#hasDropped = false
+    this.#pool = this.#pool.filter((sent) => !this.#dropAtPartition(sent))
   }
 
   heal(): void {
     this.#groups = null
   }
 
-  #crossesPartition({ src, dest }: Message): boolean {
+  /** Returns whether the partition drops a message, and counts that. */
+  #dropAtPartition({ src, dest }: Message): boolean {
     if (this.#groups === null) return false
     const [from, to] = [src, dest].map((name) => this.#groups?.findIndex((group) => group.includes(name)))
-    return from !== to && from !== -1 && to !== -1
+    if (from === to || from === -1 || to === -1) return false
+    if (!this.#hasDropped) this.effectivePartitions++
+    this.#hasDropped = true
+    return true
   }
 
   #nextSequenceNumber(name: string): number {

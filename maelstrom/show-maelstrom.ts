@@ -31,6 +31,12 @@ export function showMaelstrom(result: MaelstromResult, options: TextOptions): st
     ...wrap([span(`${mark} ${verdict}`, ['bold', style]), span(`: ${visible(reason)}`)], { width, indent: 2 }),
     ...wrap([span(`  ${facts.join(' · ')}`, 'dim')], { width, indent: 2 }),
   ]
+  if (result.faults !== undefined) {
+    const counts = Object.entries(result.faults).flatMap(([kind, count]) => (count > 0 ? [plural(count, kind.slice(0, -1))] : []))
+    head.push(
+      ...wrap([span(`  a sample, not a proof; faults that took effect: ${counts.join(', ') || 'none'}`, 'dim')], { width, indent: 2 }),
+    )
+  }
   const steps = run !== null && verdict === 'violated' ? [[], ...stepLines(result, run.log, width)] : []
   const evidence = run?.judged?.verdict === 'violated' ? `\n${run.judged.show(options)}` : ''
   return `${renderLines(head, options.colours)}${evidence}${renderLines(steps, options.colours)}`

@@ -44,6 +44,8 @@ export interface SimulationRecord {
   /** The node fault that ended the run early, if any. */
   readonly fault: NodeFault | null
   readonly interrupted: boolean
+  /** The number of partitions that dropped a message. */
+  readonly effectivePartitions?: number
   /** The number of operations that ended in each error, by error text. */
   readonly errors: ReadonlyMap<string, number>
 }
@@ -120,6 +122,7 @@ class NodeSimulation {
       isSetUp,
       fault,
       interrupted: this.#isInterrupted,
+      effectivePartitions: this.#cluster.network.effectivePartitions,
       errors: this.#cluster.clients.errors,
     }
   }

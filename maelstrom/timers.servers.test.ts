@@ -12,6 +12,12 @@ it.each(['partitions', 'drops'])('runMaelstrom finds a batch that is lost to %s,
   expect(await runMaelstrom({ ...options, args: ['retry'], schedules: 3 })).toMatchObject({ verdict: 'holds', warnings: [] })
 })
 
+it('runMaelstrom warns of partitions that no message crossed', async () => {
+  const bin = join(import.meta.dirname, '../examples/maelstrom/lin-kv-proxy.mjs')
+  const { faults, warnings } = await runMaelstrom({ ...program, bin, workload: 'lin-kv', partitions: 3, schedules: 1 })
+  expect([faults?.partitions, warnings]).toEqual([0, ['--partitions had no effect: no message crossed a partition.']])
+})
+
 it('checkCluster finds that retries survive network faults, but not crashes', async () => {
   const checkNodes = (faults: ('drop' | 'partition' | 'crash')[]) =>
     checkCluster({

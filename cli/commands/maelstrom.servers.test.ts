@@ -31,7 +31,7 @@ describe('counterpoint maelstrom', () => {
     )
     expect(status).toBe(0)
     expect(stdout).toMatch(
-      /^✓ holds: no violation in 2 schedules\n {2}lin-kv · 3 nodes · virtual clock · 2 schedules · \d+ operations · [\d.]+\n? *s\n$/,
+      /^✓ holds: no violation in 2 schedules\n {2}lin-kv · 3 nodes · virtual clock · 2 schedules · \d+ operations · [\d.]+\n? *s\n {2}a sample, not a proof; faults that took effect: none\n$/,
     )
   })
 
