@@ -43,6 +43,7 @@ export function recoverCluster({ connected, acceptsWrites, cellOf, give }: Recov
   let written = { term: -1, length: Number.POSITIVE_INFINITY }
   let leader: number | undefined
   let elections = 0
+  let hasCompacted = false
 
   for (let round = 1; round <= maxRounds; round++) {
     exchanged = []
@@ -68,7 +69,13 @@ export function recoverCluster({ connected, acceptsWrites, cellOf, give }: Recov
     }
     for (let i = 0; i < maxInputsPerRound && queue.length > 0; i++) apply(...(queue.shift() as (typeof queue)[number]))
     const cells = connected.map(cellOf)
-    if (cells.every(({ committed }) => committed > written.length) || cells.some(({ failed }) => failed !== undefined)) return true
+    if (cells.some(({ failed }) => failed !== undefined)) return true
+    if (cells.some(({ committed }) => committed <= written.length)) continue
+    if (hasCompacted || round > maxRounds / 2 || leader === undefined || !timersOf(leader).includes('compact')) return true
+    // Progress must continue once the unreachable nodes have fallen behind a snapshot.
+    apply(leader, { do: 'timer', name: 'compact' })
+    hasCompacted = true
+    written = { term: -1, length: Number.POSITIVE_INFINITY }
   }
 
   const behind = connected.find((node) => cellOf(node).committed <= written.length)
