@@ -3,6 +3,9 @@ import { effort } from '../core/testing/effort.ts'
 import { checkBriefly, findFailure } from './testing/check.ts'
 import { protocols } from './testing/protocols.ts'
 
+/** The evidence against linearizability states how long its check took. */
+const omitElapsed = (message: string) => message.replace(/·\s[\d.]+\sm?s\b/, '')
+
 describe.each(Object.entries(protocols))('%s', (_, { bugs, create }) => {
   it('passes with every property tested and every fault in effect', async () => {
     const { untested, warnings, faults } = await checkBriefly({ ...create(), runs: effort(600) })
@@ -14,7 +17,8 @@ describe.each(Object.entries(protocols))('%s', (_, { bugs, create }) => {
     const error = await findFailure(create(bug))
     expect(error.property).toBe(property)
     expect(error.message).toMatch(/It takes [0-4] calls? and [0-3] faults?/)
-    expect((await findFailure({ ...create(bug), replay: error.replay })).message).toBe(error.message)
+    const replayed = await findFailure({ ...create(bug), replay: error.replay })
+    expect(omitElapsed(replayed.message)).toBe(omitElapsed(error.message))
   })
 })
 
