@@ -11,7 +11,7 @@ import type { ClusterDisk, Untyped } from './disk.ts'
 import { defaultFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
 
-/** What a node gets each time that it starts. */
+/** The identity, network and storage of a node, passed to each `start`. */
 export interface ClusterNodeContext {
   /** The node's number, from 0. */
   readonly id: number
@@ -47,7 +47,7 @@ export type ClusterProperty<Node, Result> = (nodes: Node[], history: readonly Ca
 export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'> {
   /** The number of nodes; 3 by default. */
   readonly nodes?: number
-  /** What clients do. A call that throws, or whose node crashes, has an unknown outcome. */
+  /** The client operations. A call that throws, or whose node crashes, has an unknown outcome. */
   readonly calls?: Readonly<Record<string, ((node: Node, uniqueValue: number) => unknown) | ClusterCall<Node>>>
   /** Invariants, which are checked after every event. */
   readonly always?: Readonly<Record<string, ClusterProperty<Node, boolean | string>>>
@@ -99,7 +99,7 @@ export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>
   readonly loseUnsyncedWrites?: boolean
 }
 
-/** What a check without a violation has tested. */
+/** The coverage of a passing check. */
 export interface ClusterResult extends Readonly<RunSample> {
   /** The properties that no run exercised. Nothing is known about them. */
   readonly untested: readonly string[]

@@ -15,7 +15,7 @@ import type { PropertyProbe } from './property-probe.ts'
 import { runAsNode } from './sandbox/context.ts'
 import { failNode, type Sandbox } from './sandbox/sandbox.ts'
 
-/** What all runs of a check share. */
+/** The configuration and resources of a check, shared by its runs. */
 export interface ClusterTest {
   readonly options: AnyClusterOptions
   readonly host: NodeHost

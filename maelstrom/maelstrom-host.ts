@@ -34,7 +34,7 @@ export interface MaelstromNode {
 
 const client = 'c1'
 
-/** What the nodes of one run share. */
+/** The processes, services and requests of one run, shared by its nodes. */
 interface RunResources {
   readonly program: NodeProgram
   readonly services: ReturnType<typeof startServices>

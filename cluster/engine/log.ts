@@ -15,7 +15,7 @@ export interface LoggedMessage {
 export interface LoggedStep {
   readonly atMs: number
   readonly node: number | null
-  /** What happened, such as `crashes`. Empty for the arrival or loss of a message. */
+  /** The description of the event, such as `crashes`. Empty for the arrival or loss of a message. */
   text: string
   /** Whether the step begins or ends a call or a fault. Abridged diagrams keep the steps around these. */
   isLandmark: boolean

@@ -72,7 +72,7 @@ export interface CallChoice {
   readonly isFinal?: boolean
 }
 
-/** What a plan may contain. */
+/** The calls and faults from which a plan is drawn. */
 export interface PlanChoices {
   readonly nodes: number
   readonly calls: readonly CallChoice[]
