@@ -39,7 +39,7 @@ export class RunKeyspace {
   readonly #parkedEpochMs: number = realDateNow() + parkingDelayMs
   /** The virtual expiry times that this run has set. */
   readonly #deadlines: Set<number> = new Set()
-  /** Those of the previous run. They stand in for replies that never arrive because the process exits. */
+  /** The deadlines of the previous run, used as a fallback if the process exits before the replies arrive. */
   readonly #expectedDeadlines: Iterable<number>
   /** The virtual time up to which due keys have been deleted. */
   #sweptMs = 0
