@@ -111,9 +111,7 @@ describe('the manual', () => {
     const lines: string[] = []
     if (before !== undefined) await run(words(before), io(folder, []))
     await run(words(command), io(folder, lines))
-    // Timings and total memory vary between runs, so keep the documented ones.
-    const times = output.match(time) ?? []
-    const printed = lines.join('').replaceAll(time, (now) => times.shift() ?? now)
+    const printed = keepMeasurements(lines.join(''), output)
     if (isWriting) {
       const path = join(root, page)
       writeFileSync(
@@ -121,6 +119,13 @@ describe('the manual', () => {
         readFileSync(path, 'utf8').replace(`${command}\n${output}\`\`\``, () => `${command}\n${printed}\`\`\``),
       )
     } else expect(printed).toBe(output)
+  })
+
+  it('ignores measurements and their effect on wrapping, but no other difference', () => {
+    const documented = 'a  b\n\n0.20 s, 1,454 states/s; 363 model\n  calls\n'
+    expect(keepMeasurements('a  b\n\n0.02 s, 14,540 states/s; 363\n  model calls\n', documented)).toBe(documented)
+    for (const changed of [documented.replace('363', '364'), documented.replace('a  b', 'a b')])
+      expect(keepMeasurements(changed, documented)).toBe(changed)
   })
 
   it('has transcripts for verifying histories, using a custom specification and computing a table', () => {
@@ -140,7 +145,23 @@ describe('the manual', () => {
   })
 })
 
-const time = /\d+\.\d+ m?s\b|[\d,]+ states\/s|total memory: .*/g
+const measurement = /(?:\d+\.\d+|\d+ min \d+) m?s\b|[\d,]+ states\/s|total memory: [\d.]+ \w+(?: \([\d,]+ bytes\/state\))?/g
+
+/**
+ * Replaces each printed paragraph with the documented one if only its timings and total memory differ. Their width affects wrapping, so
+ * white space is ignored in paragraphs that contain them.
+ */
+function keepMeasurements(printed: string, documented: string): string {
+  const mask = (paragraph: string): string => {
+    const unwrapped = paragraph.replaceAll(/\s+/g, ' ')
+    return unwrapped.search(measurement) < 0 ? paragraph : unwrapped.replaceAll(measurement, '?')
+  }
+  const paragraphs = documented.split('\n\n')
+  return printed
+    .split('\n\n')
+    .map((paragraph, i) => (mask(paragraph) === mask(paragraphs[i] ?? '') ? paragraphs[i] : paragraph))
+    .join('\n\n')
+}
 
 function words(command: string): string[] {
   return command.match(/'[^']*'|\S+/g)?.map((word) => word.replaceAll("'", '')) ?? []
