@@ -29,7 +29,19 @@ const layers: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Inside `checker/`, a folder may import only those before it, and `store/` none of them. Files at the top level may import all. */
-const checkerLayers = ['language', 'interpreter', 'store', 'memo', 'engine', 'reduction', 'wasm', 'search', 'liveness', 'strategies']
+const checkerLayers = [
+  'values',
+  'language',
+  'interpreter',
+  'store',
+  'memo',
+  'engine',
+  'reduction',
+  'wasm',
+  'search',
+  'liveness',
+  'strategies',
+]
 
 /** These folders use no files, processes, network or terminal. Their tests obey the layer table; other tests may import any folder. */
 const pure: readonly string[] = ['core', 'checker', 'properties', 'models']

@@ -1,10 +1,10 @@
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
+import { shiftAccess } from '../language/collections.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
-import type { SlotAccess } from '../language/slots.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
@@ -125,17 +125,5 @@ export class ActionPropertyChecker {
     if (part?.kind !== 'equals') return false
     this.#comparesSamePath[probe] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
     return this.#comparesSamePath[probe] && this.#pair[slot] === this.#pair[part.otherSlot]
-  }
-}
-
-/** Returns a view of `access` with all slot indexes shifted by `offset`, to address the state after the step. */
-function shiftAccess(access: SlotAccess, offset: number): SlotAccess {
-  const { decoded } = access
-  return {
-    decoded: decoded && { get: (slot) => decoded.get(slot + offset), set: (slot, value) => decoded.set(slot + offset, value) },
-    get: (slot) => access.get(slot + offset),
-    set: (slot, value) => access.set(slot + offset, value),
-    operate: (slot, operation, argument) => access.operate(slot + offset, operation, argument),
-    query: (slot, query, argument) => access.query(slot + offset, query, argument),
   }
 }

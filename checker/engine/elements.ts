@@ -141,6 +141,10 @@ class ElementAccess implements SlotAccess {
     return this.#access.decoded
   }
 
+  get terms(): SlotAccess['terms'] {
+    return this.#access.terms
+  }
+
   firstElementSlot(slot: number): number {
     return this.#sets.get(slot)?.all[0]?.slot ?? -1
   }

@@ -11,8 +11,8 @@ import type { DraftChange } from '../memo/drafts.ts'
 import { CollectionInterner, DecodedInterner, PlainInterner, TermInterner } from '../memo/interner.ts'
 import { TermPatch } from '../memo/patches.ts'
 import type { Query } from '../memo/projections.ts'
-import { TermTable } from '../memo/terms.ts'
 import { patchOperation, type TrackedValues } from '../memo/tracking.ts'
+import { TermTable } from '../values/terms.ts'
 import { affects, changesOf, type EngineOperation } from './operations.ts'
 
 interface InternedOperation extends EngineOperation {

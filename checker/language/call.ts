@@ -26,6 +26,9 @@ export interface ModelCall {
   shifted: unknown
   /** Runs after the function has returned, and throws if it has changed objects that it may only read. */
   verify: (() => void) | null
+  /** Set by a run that must be compared with another. The call discards its writes and repeats it, with this value in `previousRun`. */
+  repeatWith: object | null
+  previousRun: object | null
 }
 
 interface Pick {
@@ -57,7 +60,18 @@ shared[key] ??= { current: null, version: 0 }
 export const calls: Calls = shared[key]
 
 function createCall(): ModelCall {
-  return { isNative: false, needsNative: false, isAborted: false, failure: null, picks: [], nextPick: 0, shifted: undefined, verify: null }
+  return {
+    isNative: false,
+    needsNative: false,
+    isAborted: false,
+    failure: null,
+    picks: [],
+    nextPick: 0,
+    shifted: undefined,
+    verify: null,
+    repeatWith: null,
+    previousRun: null,
+  }
 }
 
 /** Reused for all calls that are not nested. */
@@ -86,12 +100,15 @@ export function callModel<T>(host: CallHost<T>): T {
 }
 
 function attempt<T>(call: ModelCall, host: CallHost<T>): T {
+  call.repeatWith = null
   for (;;) {
     poll(modelCallCost)
     calls.version++
     call.isAborted = false
     call.nextPick = 0
     call.verify = null
+    call.previousRun = call.repeatWith
+    call.repeatWith = null
     let result: T | undefined
     try {
       result = host.run()
@@ -103,15 +120,29 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
     }
     throwIfHalted()
     if (call.failure !== null) throw call.failure.error
-    if (!call.needsNative) return result as T
+    if (!call.needsNative && call.repeatWith === null) return result as T
+    call.isNative ||= call.needsNative
     call.needsNative = false
-    call.isNative = true
     host.rollBack()
   }
 }
 
 function verify(call: ModelCall): void {
   call.verify?.()
+}
+
+/** Adds a check to `ModelCall.verify` of the current call, if there is one. */
+export function verifyAfterCall(check: () => void): void {
+  const call = calls.current
+  if (call === null) return
+  const earlier = call.verify
+  call.verify =
+    earlier === null
+      ? check
+      : () => {
+          earlier()
+          check()
+        }
 }
 
 /** Moves to the next combination of picks, like an odometer. Returns the pick that changed, or `undefined` after the last combination. */

@@ -9,8 +9,8 @@ import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
+import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
-import type { TermTable } from './terms.ts'
 
 /** Sets the member at a path to a term, removes it, or sets the length of an array. */
 export type DraftChange =

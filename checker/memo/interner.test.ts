@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
+import { TermTable } from '../values/terms.ts'
 import { CollectionInterner, DecodedInterner, PlainInterner } from './interner.ts'
-import { TermTable } from './terms.ts'
 
 const value = fc.jsonValue({ maxDepth: 2 }).map((each) => each as Json)
 

@@ -2,8 +2,8 @@
 import { Interner } from '../../core/interner.ts'
 import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../core/json.ts'
 import type { SlotCodec } from '../language/codecs.ts'
+import { noTerm, type TermTable } from '../values/terms.ts'
 import type { TermPatch } from './patches.ts'
-import { noTerm, type TermTable } from './terms.ts'
 
 /** Interns arguments and elements. Retains the objects, because model functions receive them directly. */
 export class PlainInterner extends Interner<Json> {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
 import { defaultSettings } from '../settings.ts'
+import { TermTable } from '../values/terms.ts'
 import { Lookup } from './lookup.ts'
 import { Probes } from './projections.ts'
-import { TermTable } from './terms.ts'
 import { Trie } from './trie.ts'
 
 /** Creates a lookup over two cells that goes by parts after its first leaf. A state holds indexes into `values`. */

@@ -1,7 +1,7 @@
 /** The changes to a cell, compiled into a tree that is applied directly to terms. */
 import { getOrMake } from '../../core/get-or-make.ts'
+import { noTerm, type TermKey, type TermTable } from '../values/terms.ts'
 import type { DraftChange } from './drafts.ts'
-import { noTerm, type TermKey, type TermTable } from './terms.ts'
 
 export class TermPatch {
   readonly #terms: TermTable

@@ -6,9 +6,9 @@ import { canonicalKey, type Json } from '../../core/json.ts'
 import { bag, cell, check, defineModel, type Model } from '../index.ts'
 import { copyAcrossStep } from '../language/plain-copies.ts'
 import { withSettings } from '../settings.ts'
+import { noTerm, TermTable } from '../values/terms.ts'
 import { StepCopier } from './step-copier.ts'
 import { TermCopier } from './term-copier.ts'
-import { noTerm, TermTable } from './terms.ts'
 
 // Few names and leaves, so that values often have equal parts.
 const { value: small } = fc.letrec<{ value: Json }>((tie) => ({

@@ -10,15 +10,15 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { CellPath } from '../language/arguments.ts'
-import { calls, rethrow } from '../language/call.ts'
-import type { SlotAccess } from '../language/slots.ts'
+import { calls, rethrow, verifyAfterCall } from '../language/call.ts'
+import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import { View } from '../language/view.ts'
+import { noTerm, setMember, type TermTable } from '../values/terms.ts'
 import { ReadOnlyCopy } from './read-only-copy.ts'
 import type { DirectAccess } from './state-access.ts'
 import { StepCopier } from './step-copier.ts'
 import { TermCopier } from './term-copier.ts'
-import { noTerm, setMember, type TermTable } from './terms.ts'
 import { emptyEffect, type RecordedEffect, type TrackedValues, type Tracker } from './tracking.ts'
 
 /**
@@ -54,6 +54,7 @@ class PlainAccess implements DirectAccess {
   readonly isWatching: boolean = false
   /** The identity audit takes its samples from tracked runs. */
   readonly storedObjects: readonly object[] = noObjects
+  readonly terms: TermAccess
   readonly #values: TrackedValues
   readonly #tracker: Tracker
   readonly #terms: TermTable
@@ -73,6 +74,7 @@ class PlainAccess implements DirectAccess {
 
   /** The cells that the effect has assigned, or has received a copy of. */
   readonly #written: ReusedList<number> = new ReusedList()
+  readonly #termWrites: ReusedList<readonly [slot: number, value: number]> = new ReusedList()
   #hasAssigned = false
   /** The objects in the effect's copies, and the same as a set that is filled on demand. */
   #parts: object[] = []
@@ -107,13 +109,12 @@ class PlainAccess implements DirectAccess {
     this.#copier = new TermCopier(values.terms)
     this.#stepCopier = new StepCopier(values.terms, this.#copier)
     this.#afterOffset = afterOffset
-    const offset = afterOffset ?? 0
-    this.#after = {
-      get: (slot) => this.get(slot + offset),
-      set: giveUp,
-      operate: giveUp,
-      query: (slot, query, argument) => this.query(slot + offset, query, argument),
+    this.terms = {
+      table: values.terms,
+      get: (slot) => this.#readTerm(slot),
+      set: (slot, term) => this.#termWrites.push([slot, values.idOfTerm?.(slot, term) ?? giveUp()]),
     }
+    this.#after = shiftAccess(this, afterOffset ?? 0)
   }
 
   begin(state: Int32Array): void {
@@ -134,6 +135,7 @@ class PlainAccess implements DirectAccess {
     this.#writing = false
     this.#hasAssigned = false
     this.#written.length = 0
+    this.#termWrites.length = 0
     this.#operations.length = 0
     this.#sent.length = 0
     this.#parts = []
@@ -227,7 +229,7 @@ class PlainAccess implements DirectAccess {
       const sent = this.#sent.items[i] as readonly [unknown, number]
       if (this.#encode(sent[0], sent[1]) !== sent[1]) giveUp()
     }
-    const writes: (readonly [number, number])[] = []
+    const writes = this.#termWrites.toArray()
     for (let i = 0; i < this.#written.length; i++) {
       const slot = this.#written.items[i] as number
       const id = this.#state[slot] as number
@@ -326,8 +328,8 @@ class PlainAccess implements DirectAccess {
   }
 
   #lend(copy: ReadOnlyCopy): object {
-    const call = calls.current ?? giveUp()
-    call.verify = this.#verify
+    if (calls.current === null) giveUp()
+    if (this.#lent.length === 0) verifyAfterCall(this.#verify)
     this.#isVerified = false
     this.#lent.push(copy)
     return copy.value

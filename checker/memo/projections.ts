@@ -11,10 +11,10 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { Occurrences } from '../../core/occurrences.ts'
+import { noTerm, type TermTable } from '../values/terms.ts'
 import type { DraftChange } from './drafts.ts'
 import { IntMatrix } from './int-matrix.ts'
 import { TermPatch } from './patches.ts'
-import { noTerm, type TermTable } from './terms.ts'
 
 export type ReadPart =
   /** `peek` reads a primitive, or the kind of an object and the length of an array. `keys` reads its keys, and `whole` all of it. */

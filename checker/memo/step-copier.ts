@@ -1,6 +1,7 @@
 /** Decodes the cells after a step. They share the objects that the step left in place or moved, as `copyAcrossStep` defines on values. */
+
+import { noTerm, setMember, type TermTable } from '../values/terms.ts'
 import type { TermCopier } from './term-copier.ts'
-import { noTerm, setMember, type TermTable } from './terms.ts'
 
 type Members = Record<string | number, unknown>
 

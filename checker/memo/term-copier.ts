@@ -1,5 +1,5 @@
 /** Decodes terms into new, mutable objects. Model functions run fastest on these: V8's array methods take a slow path on frozen arrays. */
-import { setMember, type TermTable } from './terms.ts'
+import { setMember, type TermTable } from '../values/terms.ts'
 
 type Build = (words: Int32Array, term: number, primitives: readonly unknown[], copier: TermCopier) => object
 

@@ -4,9 +4,9 @@ import { cloneDeep, get, set, unset } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json, plain } from '../../core/json.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { noTerm, TermTable } from '../values/terms.ts'
 import type { DraftChange } from './drafts.ts'
 import { TermPatch } from './patches.ts'
-import { noTerm, TermTable } from './terms.ts'
 
 const names = ['a', 'b', 'B', '', '9', '10']
 /** A small domain, so that equal values are generated often. */

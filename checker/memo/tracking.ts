@@ -16,16 +16,16 @@ import { Occurrences } from '../../core/occurrences.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
-import type { SlotAccess } from '../language/slots.ts'
+import type { SlotAccess, TermAccess } from '../language/collections.ts'
 import { probedByTools } from '../language/strict-members.ts'
 import { View } from '../language/view.ts'
+import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import type { Probes, Query } from './projections.ts'
 import { Reader, type ReaderReads } from './readers.ts'
 import { SharingDetector } from './sharing.ts'
 import { StepIdentity, type StepPaths } from './step-identity.ts'
-import type { TermTable } from './terms.ts'
 
 /** The writes of an effect: new value IDs of cells, and operation IDs (see `SlotValues.operation`) in call order, each with its slot. */
 export interface RecordedEffect {
@@ -85,6 +85,7 @@ export class Tracker implements SlotAccess {
   /** The first read of each missing member name, across all runs. */
   readonly missing: Map<string, MissingMember>
   readonly sharing: SharingDetector = new SharingDetector()
+  readonly terms: TermAccess
   readonly #values: TrackedValues
   readonly #probes: Probes
   #state: Int32Array = new Int32Array(0)
@@ -105,7 +106,7 @@ export class Tracker implements SlotAccess {
   /** Patch operation IDs, keyed by slot and by the key of their changes. */
   readonly #patches: Map<string, number> = new Map()
   #operations: (readonly [number, number])[] = []
-  #decodedWrites: (readonly [slot: number, value: number])[] = []
+  #wholeWrites: (readonly [slot: number, value: number])[] = []
   readonly #readerCallbacks: { run: number } & Omit<ReaderReads, 'run'>
   /** The readers of the current run, by slot. */
   #readers: Map<number, Reader> = new Map()
@@ -132,6 +133,14 @@ export class Tracker implements SlotAccess {
     this.missing = missing
     this.#values = values
     this.#probes = probes
+    this.terms = {
+      table: values.terms,
+      get: (slot) => {
+        this.#readWhole(slot)
+        return this.termOf(slot, this.#state[slot] as number)
+      },
+      set: (slot, term) => void this.#wholeWrites.push([slot, values.idOfTerm?.(slot, term) as number]),
+    }
     this.#readerCallbacks = {
       run: 0,
       look: (kind, place) => this.#readPath(kind, place),
@@ -179,7 +188,7 @@ export class Tracker implements SlotAccess {
     this.#writing = false
     this.#stepIdentity = null
     this.#operations = []
-    if (this.#decodedWrites.length > 0) this.#decodedWrites = []
+    if (this.#wholeWrites.length > 0) this.#wholeWrites = []
     // Allocates new tables instead of calling `clear`, after which V8 links the old table to the new one and retains the entries of all
     // runs. Most functions only read, so this is rare.
     if (this.#assigned.size > 0) this.#assigned = new Set()
@@ -211,7 +220,7 @@ export class Tracker implements SlotAccess {
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
   finish(): RecordedEffect {
-    const writes = this.#decodedWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.#seen.has(slot))
+    const writes = this.#wholeWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.#seen.has(slot))
     const operations = [...this.#operations]
     const altered: number[] = []
     for (const [slot, draft] of this.#drafts) {
@@ -234,7 +243,7 @@ export class Tracker implements SlotAccess {
 
   /** Whether the effect made any assignment or operation, even one that leaves the state unchanged. */
   get isTouched(): boolean {
-    return this.#assigned.size + this.#operations.length + this.#decodedWrites.length > 0 || this.#parts.isTouched
+    return this.#assigned.size + this.#operations.length + this.#wholeWrites.length > 0 || this.#parts.isTouched
   }
 
   /** The objects that the effect has assigned to cells or to parts of them. Valid until the next run. */
@@ -298,7 +307,7 @@ export class Tracker implements SlotAccess {
     },
     set: (slot, value) => {
       this.#requireWritable(slot, 'assigns')
-      this.#decodedWrites.push([slot, this.#values.internDecoded(slot, value)])
+      this.#wholeWrites.push([slot, this.#values.internDecoded(slot, value)])
     },
   }
 

@@ -48,7 +48,7 @@ export class TermTable {
   #decoded: DecodeCache = createDecodeCache()
   #decodedWords = 0
   /** The members of the lists and records under construction. */
-  readonly #stack: GrowingArray = new GrowingArray(Int32Array)
+  readonly stack: GrowingArray = new GrowingArray(Int32Array)
 
   get bytes(): number {
     return this.#words.byteLength + this.#index.byteLength
@@ -70,7 +70,7 @@ export class TermTable {
    */
   ofSimilar(value: unknown, similar: number): number {
     // A getter or a proxy in the value may intern another value meanwhile.
-    const { length } = this.#stack
+    const { length } = this.stack
     try {
       return this.#encodeSimilar(value, similar)
     } catch (error) {
@@ -78,7 +78,7 @@ export class TermTable {
       if (error instanceof RangeError) return noTerm
       throw error
     } finally {
-      this.#stack.length = length
+      this.stack.length = length
     }
   }
 
@@ -108,7 +108,7 @@ export class TermTable {
   }
 
   key(name: string): TermKey {
-    return { name: this.#ofPrimitive(name), index: /^(0|[1-9]\d{0,8})$/.test(name) ? Number(name) : -1 }
+    return { name: this.ofPrimitive(name), index: /^(0|[1-9]\d{0,8})$/.test(name) ? Number(name) : -1 }
   }
 
   isList(term: number): boolean {
@@ -131,10 +131,10 @@ export class TermTable {
 
   /** Returns the term of the list of a record's member names. */
   names(record: number): number {
-    const from = this.#stack.length
+    const from = this.stack.length
     const end = record + 1 + ((this.#words[record] as number) >> 1)
-    for (let at = record + 1; at < end; at += 2) this.#stack.push(this.#words[at] as number)
-    return this.#internTop(from, 1)
+    for (let at = record + 1; at < end; at += 2) this.stack.push(this.#words[at] as number)
+    return this.internTop(from, 1)
   }
 
   /**
@@ -142,25 +142,25 @@ export class TermTable {
    * unless that is -1.
    */
   with(term: number, keys: readonly TermKey[], members: readonly number[], length: number): number {
-    const stack = this.#stack
+    const stack = this.stack
     const from = stack.length
     const head = term > 0 ? (this.#words[term] as number) : 0
     for (let i = 1; i <= head >> 1; i++) stack.push(this.#words[term + i] as number)
     if ((head & 1) === 0) for (let i = 0; i < keys.length; i++) this.#put(from, (keys[i] as TermKey).name, members[i] as number)
     else {
-      while (stack.length < from + length) stack.push(this.#ofPrimitive(null))
+      while (stack.length < from + length) stack.push(this.ofPrimitive(null))
       if (length >= 0) stack.length = from + length
       for (let i = 0; i < keys.length; i++) {
         const { index } = keys[i] as TermKey
         if (index >= 0 && from + index < stack.length) stack.array[from + index] = members[i] as number
       }
     }
-    return this.#internTop(from, head & 1)
+    return this.internTop(from, head & 1)
   }
 
   /** Sets or removes a member of the record that starts at offset `from` on the stack, keeping the names sorted. */
   #put(from: number, name: number, member: number): void {
-    const stack = this.#stack
+    const stack = this.stack
     let at = from
     while (at < stack.length && stack.array[at] !== name) at += 2
     if (at < stack.length && member === noTerm) {
@@ -180,7 +180,7 @@ export class TermTable {
 
   /** The fast path of `of`. Returns `noTerm` unless the value is evidently plain data. */
   #tryEncode(value: unknown, reveal: Reveal | undefined): number {
-    const { length } = this.#stack
+    const { length } = this.stack
     try {
       return this.#encode(value, reveal)
     } catch (error) {
@@ -188,13 +188,13 @@ export class TermTable {
       if (error instanceof RangeError) return noTerm
       throw error
     } finally {
-      this.#stack.length = length
+      this.stack.length = length
     }
   }
 
   #encode(value: unknown, reveal: Reveal | undefined): number {
-    if (typeof value !== 'object' || value === null) return this.#ofPrimitive(value)
-    const stack = this.#stack
+    if (typeof value !== 'object' || value === null) return this.ofPrimitive(value)
+    const stack = this.stack
     const from = stack.length
     const revealed = reveal?.(value)
     if (revealed !== undefined) return this.#encode(revealed, undefined)
@@ -206,7 +206,7 @@ export class TermTable {
     const { length } = names ?? (value as unknown[])
     for (let i = 0; i < length; i++) {
       const name = names?.[i]
-      if (name !== undefined) stack.push(this.#ofPrimitive(name))
+      if (name !== undefined) stack.push(this.ofPrimitive(name))
       const member = name === undefined ? (value as unknown[])[i] : (value as Record<string, unknown>)[name]
       const term = this.#encode(member, reveal)
       if (term === noTerm) return noTerm
@@ -214,12 +214,12 @@ export class TermTable {
       isAsKept &&= term < 0 || Object.isFrozen(member)
     }
     if (isAsKept) Object.freeze(value)
-    return this.#internTop(from, names === null ? 1 : 0)
+    return this.internTop(from, names === null ? 1 : 0)
   }
 
   #encodeSimilar(value: unknown, similar: number): number {
     if (typeof value !== 'object' || value === null)
-      return similar < 0 && this.#primitives[~similar] === value ? similar : this.#ofPrimitive(value)
+      return similar < 0 && this.#primitives[~similar] === value ? similar : this.ofPrimitive(value)
     return Array.isArray(value) ? this.#encodeList(value, similar) : this.#encodeRecord(value as Record<string, unknown>, similar)
   }
 
@@ -227,7 +227,7 @@ export class TermTable {
     const { length } = list
     // The list has holes, or named members as after `list[null] = x`.
     if (Object.values(list).length !== length) return noTerm
-    const stack = this.#stack
+    const stack = this.stack
     const from = stack.length
     const known = this.isList(similar) ? this.length(similar) : -1
     let isSame = known === length
@@ -238,7 +238,7 @@ export class TermTable {
       stack.push(term)
       isSame &&= term === old
     }
-    if (!isSame) return this.#internTop(from, 1)
+    if (!isSame) return this.internTop(from, 1)
     stack.length = from
     return similar
   }
@@ -246,7 +246,7 @@ export class TermTable {
   #encodeRecord(record: Record<string, unknown>, similar: number): number {
     // Reading the constructor is faster than getting the prototype.
     if (record['constructor'] !== Object && !isPlainContainer(record)) return noTerm
-    const stack = this.#stack
+    const stack = this.stack
     const words = this.#words
     const from = stack.length
     const isRecord = similar > 0 && !this.isList(similar)
@@ -261,7 +261,7 @@ export class TermTable {
       let at = next
       if (at < end && this.#primitives[~(words[at] as number)] === name) stack.push(words[at] as number)
       else {
-        const term = this.#ofPrimitive(name)
+        const term = this.ofPrimitive(name)
         stack.push(term)
         isInOrder = false
         at = start
@@ -280,12 +280,12 @@ export class TermTable {
     }
     if (Object.getOwnPropertySymbols(record).length > 0) return noTerm
     if (!isInOrder) this.#sortTop(from)
-    return this.#internTop(from, 0)
+    return this.internTop(from, 0)
   }
 
   /** Sorts the pairs of name and member from offset `from` of the stack. They are usually few or almost sorted. */
   #sortTop(from: number): void {
-    const { array, length } = this.#stack
+    const { array, length } = this.stack
     const names = this.#primitives as readonly string[]
     for (let next = from + 2; next < length; next += 2) {
       const name = array[next] as number
@@ -300,7 +300,8 @@ export class TermTable {
     }
   }
 
-  #ofPrimitive(value: unknown): number {
+  /** Returns `noTerm` unless the value is a JSON primitive. */
+  ofPrimitive(value: unknown): number {
     const known = this.#ofPrimitives.get(value)
     if (known !== undefined) return known
     if (value !== null && typeof value !== 'string' && typeof value !== 'boolean' && !Number.isFinite(value)) return noTerm
@@ -311,15 +312,15 @@ export class TermTable {
   }
 
   /** Pops the stack down to offset `from`, and returns the term of the popped words. */
-  #internTop(from: number, isList: number): number {
-    const { array, length: end } = this.#stack
+  internTop(from: number, isList: number): number {
+    const { array, length: end } = this.stack
     const head = 2 * (end - from) + isList
     let hash = head
     for (let at = from; at < end; at++) {
       hash = Math.imul(hash ^ (array[at] as number), 0x9e3779b1)
       hash ^= hash >>> 15
     }
-    this.#stack.length = from
+    this.stack.length = from
     const index = this.#index
     const words = this.#words
     const mask = index.length - 2
