@@ -28,6 +28,7 @@ import {
   sets,
   simulation,
 } from './index.ts'
+import { loadWithWrappers } from './language/model-scope.ts'
 import type { Slot } from './language/slots.ts'
 import { anyReads, listReads, listWrites, recordReads, recordWrites, setReads, setWrites } from './testing/ordinary-code.ts'
 import { referenceExplore } from './testing/reference.ts'
@@ -129,6 +130,8 @@ const subjects: Readonly<Record<string, Subject>> = {
   'one of several sets of records': { shape: 'set', values: toSets(withIds(distinct)), slot: () => sets(2), ...second },
 }
 
+const capturedClone = await loadWithWrappers(async () => structuredClone)
+
 const show = (value: unknown): string => util.inspect(value, { depth: null, breakLength: Number.POSITIVE_INFINITY })
 
 /** Compiles code as a user's file, and returns a function that describes its result or its error. */
@@ -138,7 +141,7 @@ function compile(code: string, { values, select = (x) => x }: Subject): (s: Unty
   let last: [unknown, string] | null = null
   const scope = {
     ...{ _, util, v8, assert, produce, freeze, isDraftable, match, isMatching, P, show },
-    capturedClone: structuredClone,
+    capturedClone,
     key: (one: Untyped) => one.id ?? one,
     memoized: _.memoize(describe),
     memoizedOnState: _.memoize((s: Untyped) => describe(select(s.x))),

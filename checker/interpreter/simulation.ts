@@ -14,6 +14,7 @@ import { withChoices } from '../language/choices.ts'
 import { membersOf } from '../language/collection-views.ts'
 import { type AccumulatorKind, domainOf, isCollection, type SlotAccess } from '../language/collections.ts'
 import { Combinations } from '../language/combinations.ts'
+import { proxyWrappers } from '../language/native-functions.ts'
 import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
 import { type Judgement, type LivenessProperty, requireJudgement, violationMessage } from '../language/properties.ts'
@@ -191,7 +192,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     reads = new Set()
     references?.onCall()
     try {
-      return callModel({ isNative: true, run, rollBack: () => {}, isSame })
+      return proxyWrappers.run(() => callModel({ isNative: true, run, rollBack: () => {}, isSame }))
     } catch (error) {
       throw blameModel(error, nameModelFunction(what, program))
     }

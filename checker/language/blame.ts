@@ -1,4 +1,5 @@
 /** Adds the name and source location of the responsible model function to errors. */
+import { stripVTControlCharacters } from 'node:util'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { throwIfHalted } from '../../core/halt.ts'
 import { modelLocation } from './source-location.ts'
@@ -11,6 +12,13 @@ const tlaTerms: readonly (readonly [RegExp, string])[] = [
   [/^done$/, 'the deadlock check'],
   [/^fair steps /, 'fairness condition '],
 ]
+
+const hints: readonly (readonly [RegExp, string])[] = [
+  [/not extensible|read only property|Cannot delete property/, 'an object is frozen once it has been part of a state; change a copy'],
+  [/[>\]] could not be cloned/, 'to clone a slot, call the global structuredClone instead of a reference that was saved earlier'],
+]
+
+const maxAssertionLength = 300
 
 /** Names a function of a model in an error, such as `when of action send of model raft`. Uses TLA+ terms for a specification. */
 export function nameModelFunction(
@@ -32,13 +40,11 @@ export function blameModel(error: unknown, where: string, missing: () => string 
   const location = blamed.code === 'bad-constant' ? '' : modelLocation(error)
   const hint = /\b(undefined|NaN)\b|is not (a function|iterable)/.test(blamed.message)
     ? missing()
-    : /not extensible|read only property|Cannot delete property/.test(blamed.message)
-      ? 'an object is frozen once it has been part of a state; change a copy'
-      : undefined
+    : hints.find(([pattern]) => pattern.test(blamed.message))?.[1]
   return new UserError(blamed.code, `${location && `${location}: `}${blamed.message}${hint === undefined ? '' : `; ${hint}`}`)
 }
 
-/** Converts an error into a `UserError` that names the function `where`. Only the first line of the model's own exception is kept. */
+/** Converts an error into a `UserError` that names the function `where`. */
 export function blame(error: unknown, where: string): Error {
   throwIfHalted()
   if (isUserError(error)) {
@@ -51,6 +57,15 @@ export function blame(error: unknown, where: string): Error {
       error.message.startsWith(where)
     return hasContext ? error : new UserError(error.code, `${where}: ${error.message}`)
   }
+  return new UserError('model-threw', `${where} threw: ${summarizeException(error)}`)
+}
+
+/** Returns the first line of a message. For `node:assert`, joins the lines, because the values follow the first. */
+function summarizeException(error: unknown): string {
   const message = thrownText(error)
-  return new UserError('model-threw', `${where} threw: ${message.split('\n')[0]}`)
+  if ((error as { code?: unknown } | null | undefined)?.code !== 'ERR_ASSERTION') return message.split('\n')[0] as string
+  // `assert(x)` quotes the file at the position in the compiled code, which is another expression in a TypeScript file.
+  if (/^The expression evaluated to a falsy value|^\S+ == true$/.test(message)) return 'assertion failed'
+  const joined = stripVTControlCharacters(message).replace(/\s+/g, ' ').trim()
+  return joined.length > maxAssertionLength ? `${joined.slice(0, maxAssertionLength)}…` : joined
 }

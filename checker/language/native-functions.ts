@@ -3,38 +3,33 @@
  * traps, and a model may catch the resulting error, so the only way to give the plain result is to replace the proxies before they get there.
  * Outside model functions, the wrappers only delegate.
  */
-import { syncBuiltinESMExports } from 'node:module'
 import { types } from 'node:util'
-import { DefaultSerializer } from 'node:v8'
+import { Serializer } from 'node:v8'
 import { lodashModule } from '../../core/collections.ts'
 import { calls, requireNative } from './call.ts'
 import { isSetHandle } from './collections.ts'
+import { type BuiltIn, type WrappedFunction, Wrappers } from './wrappers.ts'
 
-// Symbol.for: a user's model file may load a second copy of this module.
-const wrapped: unique symbol = Symbol.for('counterpoint.wrapped') as never
+const passCopy = mapFirstArgument((value) => copyWithoutProxies(value, new Map()))
+const passNativeSet = mapFirstArgument((value) => (types.isProxy(value) && isSetHandle(value) ? requireNative() : value))
 
-/** Idempotent. Must run before a model file is evaluated, because the file or a library may keep these functions in variables. */
-export function wrapNativeFunctions(): void {
-  const copy = (value: unknown): unknown => copyWithoutProxies(value, new Map())
-  wrap(globalThis, 'structuredClone', copy)
-  wrap(DefaultSerializer.prototype, 'writeValue', copy)
-  const nativeSet = (value: unknown): unknown => (types.isProxy(value) && isSetHandle(value) ? requireNative() : value)
-  wrap(types, 'isSet', nativeSet)
+const functions: readonly WrappedFunction[] = [
+  [globalThis, 'structuredClone', passCopy],
+  [Serializer.prototype, 'writeValue', passCopy],
+  [types, 'isSet', passNativeSet],
   // Our own copy of lodash, which a model may share, has already captured the original.
-  wrap(lodashModule, 'isSet', nativeSet)
-  syncBuiltinESMExports()
-}
+  [lodashModule, 'isSet', passNativeSet],
+]
+
+export const proxyWrappers: Wrappers = new Wrappers(() => functions)
 
 /** @param replace maps the first argument during a call of a model function */
-function wrap(owner: object, name: string, replace: (value: unknown) => unknown): void {
-  const original: unknown = Reflect.get(owner, name)
-  if (typeof original !== 'function' || Reflect.get(original, wrapped) === true) return
-  const wrapper = new Proxy(original, {
-    get: (target, key) => key === wrapped || Reflect.get(target, key),
-    apply: (target, self, args: unknown[]) =>
-      Reflect.apply(target, self, calls.current === null || args.length === 0 ? args : args.with(0, replace(args[0]))),
-  })
-  Reflect.set(owner, name, wrapper)
+function mapFirstArgument(replace: (value: unknown) => unknown): (original: BuiltIn) => BuiltIn {
+  return (original) =>
+    new Proxy(original, {
+      apply: (target, self, args: unknown[]) =>
+        Reflect.apply(target, self, calls.current === null || args.length === 0 ? args : args.with(0, replace(args[0]))),
+    })
 }
 
 /** @param copies by original, so that shared and circular references survive as they do in a structured clone */

@@ -16,7 +16,7 @@ const anonymousFrame = new RegExp(String.raw`^\s+at (?:async )?${position}$`)
 const namedFrame = new RegExp(String.raw`^\s+at (?!.*\(eval at ).*? \(${position}\)$`)
 
 /** Returns the stack frames that are in files, innermost first. */
-export function framesOf(error: Error): Frame[] {
+export function framesOf(error: Pick<Error, 'stack'>): Frame[] {
   return (error.stack ?? '').split('\n').flatMap((text) => {
     const [, location, line = '', column = ''] = anonymousFrame.exec(text) ?? namedFrame.exec(text) ?? []
     if (location === undefined) return []
@@ -33,13 +33,34 @@ const internalFolders = ['checker/', 'core/', 'properties/', 'tla/', 'reports/ex
   fileURLToPath(new URL(`../../${folder}`, import.meta.url)),
 )
 
+const isOwn = ({ file }: Frame): boolean => internalFolders.some((folder) => file.startsWith(folder))
+const isModelCode = (frame: Frame): boolean => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file)
+
+/**
+ * Finds the model code that called the function in which an error was created. Returns `null` if there is none, or if Node made the call
+ * for its own purposes, as in `console.time`.
+ */
+export function modelCallSite(error: Error): { readonly location: string; readonly isThroughLibrary: boolean } | null {
+  const location = modelLocation(error)
+  if (location === '') return null
+  let isThroughLibrary = false
+  for (const line of (error.stack ?? '').split('\n')) {
+    // `getRandomValues` of `node:crypto` only forwards the call.
+    if (/[ (]node:(?!crypto:)/.test(line)) return null
+    const [frame] = framesOf({ stack: line })
+    if (frame === undefined || isOwn(frame)) continue
+    if (isModelCode(frame)) break
+    isThroughLibrary = true
+  }
+  return { location, isThroughLibrary }
+}
+
 /** Returns `file:line:column` of the innermost frame of model code in an error's stack, or '' if there is none. */
 export function modelLocation(error: unknown): string {
   if (!(error instanceof Error)) return ''
   const frames = framesOf(error)
-  const isOwn = ({ file }: Frame): boolean => internalFolders.some((folder) => file.startsWith(folder))
   // Skips libraries, which only run on behalf of the model.
-  const at = frames.findIndex((frame) => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file))
+  const at = frames.findIndex(isModelCode)
   // Model code is always called by the checker. A frame without one of ours below it belongs to the checker's caller.
   const frame = frames.slice(at).some(isOwn) ? frames[at] : undefined
   if (frame === undefined) return ''

@@ -5,12 +5,10 @@
 import { suggest } from '../../core/names.ts'
 import { calls, fail, rethrow } from './call.ts'
 import { slotAccessKey } from './codecs.ts'
-import { wrapNativeFunctions } from './native-functions.ts'
+import { watchForMessages } from './mistakes.ts'
 import type { AccumulatorSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
 import { readUnknown } from './strict-members.ts'
 import { arrayKeys, indexOfKey, View } from './view.ts'
-
-wrapNativeFunctions()
 
 /** A slot of the layout, with the slots inside it. */
 export interface SlotNode {
@@ -157,6 +155,8 @@ class StateHandle extends View {
 type Visitor = (member: unknown, index: number, family: unknown) => unknown
 type Reducer = (result: unknown, member: unknown, index: number, family: unknown) => unknown
 
+/** The originals, which a check replaces with slower wrappers. */
+const quantifiers = { every: Array.prototype.every, some: Array.prototype.some }
 const resizers = new Set(['pop', 'push', 'shift', 'unshift'])
 
 class FamilyHandle extends View {
@@ -181,6 +181,7 @@ class FamilyHandle extends View {
       // The generic methods go through two traps per member, and guards and properties call these most.
       case 'every':
       case 'some':
+        return (visit: Visitor, self?: unknown) => quantifiers[key].call(members, this.#visiting(watchForMessages(key, visit, self), self))
       case 'findIndex':
       case 'flatMap':
       case 'forEach':

@@ -97,7 +97,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--workers <n>', 'maximum number of worker threads (default: based on the available cores)', integerAtLeast(1))
     .option(
       '--no-purity-check',
-      'skip the purity check, which reruns model functions on a sample of inputs, and the check for comparisons by object identity',
+      'skip the purity check, which rejects the clock and random numbers, and reruns model functions on a sample of inputs',
     )
     .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory')
     .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))

@@ -54,8 +54,9 @@ async function loadByKind(name: string, cwd: string): Promise<LoadedModel> {
   const specification = parseSpecificationName(name)
   if (specification !== null) return loadSpecification(specification, cwd)
   const file = resolve(cwd, name)
-  if (looksLikeFile(name)) return { model: await loadDefaultExport(name, cwd, modelKind), file, parts: sourceFilesOf(file) }
-  return loadBundledModel(name)
+  if (!looksLikeFile(name)) return loadBundledModel(name)
+  const { loadWithWrappers } = await import('../../checker/language/model-scope.ts')
+  return { model: await loadWithWrappers(() => loadDefaultExport(name, cwd, modelKind)), file, parts: sourceFilesOf(file) }
 }
 
 /**

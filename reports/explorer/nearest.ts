@@ -5,6 +5,7 @@
 import { Machine } from '../../checker/engine/machine.ts'
 import { Space } from '../../checker/engine/space.ts'
 import type { Json, Limit, Program, State, TraceStep } from '../../checker/index.ts'
+import { iterateWithWrappers } from '../../checker/language/model-scope.ts'
 import type { SearchLimits } from '../../checker/search/search.ts'
 import { ProgressTimer, StateIntArray } from '../../checker/search/search.ts'
 import { assertIndexed } from '../../checker/store/visited-set.ts'
@@ -31,7 +32,11 @@ export interface NearestResult {
 const batchSize = 64
 
 /** Runs the search, yielding periodically so that the caller stays responsive. */
-export function* findNearest(program: Program, { from, accepts, limits }: NearestOptions): Generator<void, NearestResult, void> {
+export function findNearest(program: Program, options: NearestOptions): Generator<void, NearestResult, void> {
+  return iterateWithWrappers(searchBreadthFirst(program, options))
+}
+
+function* searchBreadthFirst(program: Program, { from, accepts, limits }: NearestOptions): Generator<void, NearestResult, void> {
   const machine = new Machine({ ...program, properties: new Map(), done: null }, { checkPurity: false, memoize: true })
   const space = new Space(machine, limits.reserve)
   const parents = new StateIntArray()

@@ -8,6 +8,7 @@ import { Machine } from '../../checker/engine/machine.ts'
 import { Space } from '../../checker/engine/space.ts'
 import type { Limit } from '../../checker/index.ts'
 import { type Model, type ProgramOptions, program, type TraceStep, UserError } from '../../checker/index.ts'
+import { iterateWithWrappers } from '../../checker/language/model-scope.ts'
 import type { StateShape } from '../../checker/language/state.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { enumerateInitialStates } from '../../checker/search/search.ts'
@@ -94,11 +95,15 @@ export function validate(model: Model, events: readonly LogEvent[], options: Val
 }
 
 /** Incremental version of `validate`, which yields progress a few times a second. */
-export function* validating(
+export function validating(
   model: Model,
   events: readonly LogEvent[],
   options: ValidateOptions = {},
 ): Generator<SearchProgress, Validation, void> {
+  return iterateWithWrappers(explainLog(model, events, options))
+}
+
+function* explainLog(model: Model, events: readonly LogEvent[], options: ValidateOptions): Generator<SearchProgress, Validation, void> {
   requireOptions('validate', options, validateOptionNames)
   const { maxHidden = Number.POSITIVE_INFINITY, constants = {}, bugs = [] } = options
   if (maxHidden !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(maxHidden) && maxHidden >= 0))

@@ -1,0 +1,149 @@
+/**
+ * Detects two mistakes that leave no sign in the result of a model function: reading the clock or random numbers, and returning a failure
+ * message to `every` or `some`, which treat it as true.
+ */
+import crypto from 'node:crypto'
+import { performance } from 'node:perf_hooks'
+import { calls, errorWithCallers, rethrow } from './call.ts'
+import { modelCallSite } from './source-location.ts'
+import { type BuiltIn, type WrappedFunction, Wrappers } from './wrappers.ts'
+
+/** The findings of one check. */
+export class MistakeLog {
+  readonly checksPurity: boolean
+  readonly warnings: Set<string> = new Set()
+  /** The source texts of the callbacks that have returned a message. Each is located once, because a stack trace is slow. */
+  readonly callbacks: Set<string> = new Set()
+  /** The innermost call of `runModelCode`. */
+  running: { failure: Error | null; readonly needsLocation: boolean } | null = null
+
+  constructor(checksPurity: boolean) {
+    this.checksPurity = checksPurity
+  }
+}
+
+let log: MistakeLog | null = null
+
+/** Records the mistakes of `compute` in a log, or ignores them if it is `null`. The caller must install `mistakeWrappers`. */
+export function logMistakes<T>(to: MistakeLog | null, compute: () => T): T {
+  const outer = log
+  log = to
+  try {
+    return compute()
+  } finally {
+    log = outer
+  }
+}
+
+/** Returns the warnings of the running check. */
+export function listMistakes(): readonly string[] {
+  return [...(log?.warnings ?? [])]
+}
+
+/** Runs model code that does not go through `callModel`, such as `state`. Throws if it is impure, even if it catches the error. */
+export function runModelCode<T>(run: () => T, needsLocation = false): T {
+  if (log === null) return run()
+  const outer = log.running
+  const running: MistakeLog['running'] = { failure: null, needsLocation }
+  log.running = running
+  try {
+    const result = run()
+    if (running.failure !== null) throw running.failure
+    return result
+  } finally {
+    log.running = outer
+  }
+}
+
+const clock = 'reads the clock; keep the time in the state, and advance it in an action'
+const random = 'is random; list the possible values with `each` or `choose`, or take IDs from a counter in the state'
+
+export const mistakeWrappers: Wrappers = new Wrappers(() => [
+  [Array.prototype, 'every', (original) => wrapQuantifier('every', original)],
+  [Array.prototype, 'some', (original) => wrapQuantifier('some', original)],
+  ...forbid(Date, 'Date', ['now'], clock),
+  [globalThis, 'Date', wrapDate],
+  // Keeps `date.constructor === Date` true.
+  [Date.prototype, 'constructor', wrapDate],
+  ...forbid(Object.getPrototypeOf(performance), 'performance', ['now'], clock),
+  ...forbid(process.hrtime, 'process.hrtime', ['bigint'], clock),
+  ...forbid(process, 'process', ['hrtime'], clock),
+  ...forbid(Math, 'Math', ['random'], random),
+  ...forbid(crypto, 'crypto', ['randomUUID', 'randomBytes', 'randomInt', 'randomFillSync'], random),
+  ...forbid(Object.getPrototypeOf(crypto.webcrypto), 'crypto', ['randomUUID', 'getRandomValues'], random),
+])
+
+function forbid(owner: object, ownerName: string, names: readonly string[], advice: string): WrappedFunction[] {
+  return names.map((name) => [owner, name, (original) => new Proxy(original, trapCalls(`${ownerName}.${name}()`, advice))])
+}
+
+function trapCalls(expression: string, advice: string): ProxyHandler<BuiltIn> {
+  return {
+    apply: (target, self, args) => {
+      reportImpurity(expression, advice)
+      return Reflect.apply(target, self, args)
+    },
+  }
+}
+
+function wrapDate(original: BuiltIn): BuiltIn {
+  const wrapper: BuiltIn = new Proxy(original, {
+    ...trapCalls('Date()', clock),
+    construct: (target, args, newTarget) => {
+      if (args.length === 0) reportImpurity('new Date()', clock)
+      return Reflect.construct(target, args, newTarget === wrapper ? target : newTarget)
+    },
+  })
+  return wrapper
+}
+
+function reportImpurity(expression: string, advice: string): void {
+  if (log === null || !log.checksPurity || (calls.current === null && log.running === null)) return
+  const error = errorWithCallers('impure', `it is impure, because ${expression} ${advice}`)
+  const site = modelCallSite(error)
+  if (site === null) return
+  if (!site.isThroughLibrary) {
+    // The engine applies the events of monitors after the effect has returned, and reports their errors without a location.
+    if (log.running?.needsLocation) error.message = `${site.location}: ${error.message}`
+    if (log.running !== null) log.running.failure ??= error
+    rethrow(error)
+  }
+  // A library may need the value only for a log or a cache, and the model's author cannot change it.
+  log.warnings.add(`${site.location}: a library calls ${expression}. If the model depends on the value, it is impure: the call ${advice}.`)
+}
+
+function wrapQuantifier(name: string, original: BuiltIn): BuiltIn {
+  return function (test, self) {
+    const isWatched = log !== null && (calls.current !== null || log.running !== null)
+    return original.call(this, isWatched ? watchForMessages(name, test as Predicate, self) : test, self)
+  }
+}
+
+type Predicate = (element: unknown, index: number, all: unknown) => unknown
+
+/** Wraps the callback of `every` or `some`, so that it warns if it returns a failure message. */
+export function watchForMessages(quantifier: string, test: Predicate, self: unknown): Predicate {
+  if (typeof test !== 'function') return test
+  return (element, index, all) => {
+    const result = test.call(self, element, index, all)
+    if (typeof result === 'string' && result !== '') reportMessage(quantifier, String(test), result)
+    return Boolean(result)
+  }
+}
+
+/** Matches source text that can produce a string instead of only reading one: a literal, `||`, a conditional or a call. */
+const producesString = /['"`]|\|\||\?[^.]|\bif\b|[\w$]\(/
+
+function reportMessage(quantifier: string, source: string, result: string): void {
+  if (log === null || log.callbacks.has(source)) return
+  // A single word that is only read is data, as in `nodes.some((node) => node.leader)`.
+  if (!result.includes(' ') && !producesString.test(source)) return
+  log.callbacks.add(source)
+  const site = modelCallSite(errorWithCallers('bad-model', ''))
+  if (site?.isThroughLibrary) return
+  const remedy = quantifier === 'every' ? 'use everyOf(elements, check)' : 'compare it with `=== true`, or use everyOf(elements, check)'
+  log.warnings.add(
+    `${site === null ? '' : `${site.location}: `}the callback of \`${quantifier}\` returned a string, which counts as true, so a ` +
+      `violation may have been missed. If it is a failure message, ${remedy}; otherwise return a boolean.`,
+  )
+}
