@@ -1,11 +1,21 @@
 /** Replays the slot migration counterexamples on a Redis Cluster. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { redisCluster } from '../../../models/index.ts'
 import { traceOf } from '../registers/testing/cluster-traces.ts'
 import { replayOn } from '../replayer.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
+import { clusterSettings, RedisCluster } from './redis-cluster.ts'
+import { admin } from './redis-cluster-plan.ts'
 import { redisClusterTarget } from './redis-cluster-target.ts'
+import { RedisConnection, RedisServer, redisProgram } from './redis-server.ts'
 
 const missing = redisClusterTarget.missing()
+
+async function readEpoch({ address }: RedisServer): Promise<number> {
+  const connection = await RedisConnection.open(address)
+  const info = await connection.commandOrThrow('CLUSTER', 'INFO').finally(() => connection.close())
+  return Number(/^cluster_my_epoch:(\d+)/m.exec(String(info))?.[1])
+}
 
 describe.skipIf(missing !== null)(`a Redis Cluster${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each([
@@ -20,5 +30,21 @@ describe.skipIf(missing !== null)(`a Redis Cluster${missing === null ? '' : ` (s
     const { verdict, reason } = await replayOn(adapter, scenario)
     await close()
     expect([verdict, reason]).toEqual([expected, expect.stringMatching(why)])
+  })
+
+  it('completes each migration after a reset in a new epoch, so that delayed gossip cannot undo it', async () => {
+    const sandbox = new ServerSandbox('redis-cluster-test')
+    onTestFinished(() => sandbox.close())
+    const start = async () => RedisServer.start(sandbox, redisProgram() ?? '', clusterSettings(await sandbox.freePort()))
+    const [source, destination] = [await start(), await start()]
+    const cluster = new RedisCluster([source, destination])
+    onTestFinished(() => cluster.teardown())
+    await cluster.setup()
+    for (let run = 0; run < 5; run++) {
+      for (const operation of ['importSlot', 'migrateSlot', 'finish'])
+        await cluster.step({ kind: 'operation', actor: admin, operation, argument: null })
+      expect(await readEpoch(destination)).toBeGreaterThan(await readEpoch(source))
+      await cluster.reset()
+    }
   })
 })
