@@ -6,9 +6,10 @@ import type { WalkResult } from './take-walk.ts'
 import { overrideAdapter, walksOn, walksOnAll, withAdapter } from './testing/walks.ts'
 import { WalkRunner } from './walked-target.ts'
 
-describe.concurrent('resetting a target', () => {
+describe('resetting a target', () => {
   for (const { title, target, missing, sim, paths } of walksOnAll) {
-    it.skipIf(missing !== null)(`gives the same results as reopening it: ${title}`, async () => {
+    // In-process targets run alone, because they occupy the thread that relays traffic between servers.
+    it.skipIf(missing !== null)(`gives the same results as reopening it: ${title}`, { concurrent: !target.isInProcess }, async () => {
       let openings = 0
       const counting = withAdapter(target, (adapter) => {
         openings += 1

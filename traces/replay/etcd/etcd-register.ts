@@ -61,6 +61,10 @@ export class EtcdRegister implements RegisterNodes {
     return found === null ? null : decodeEntry(found.value)
   }
 
+  canReadBlock(): boolean {
+    return this.#reads === 'linearizable'
+  }
+
   async probe(server: number): Promise<void> {
     await this.#client(server).revision()
   }

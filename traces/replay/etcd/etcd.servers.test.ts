@@ -1,4 +1,5 @@
 /** Replays register and lock traces on three etcd servers, with and without the settings that prevent them. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { chubby, raftClients } from '../../../models/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
@@ -7,6 +8,7 @@ import { checkRegister, registerPlan } from '../registers/register-plan.ts'
 import { lateHolders, lateRenewal, localReads, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
 import {
   blockingReadStep,
+  catchUpStep,
   electStep,
   lostWrite,
   partitionStep,
@@ -25,6 +27,8 @@ import { EtcdLock } from './etcd-lock.ts'
 import { type EtcdReads, EtcdRegister } from './etcd-register.ts'
 import { etcdTarget } from './etcd-target.ts'
 
+// Search before the servers start. Their links pass through this thread, so a long search would partition them.
+const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
 const stale = staleReads(registerPlan)
 const deposed = registerPlan(traceOf(raftClients, 'linearizable', { bugs: ['stale-read-from-deposed-leader'] }))
 const program = etcdProgram()
@@ -78,7 +82,6 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
   })
 
   it('a delayed retry overwrites a later write', { repeats }, async () => {
-    const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
     expect(await run(registerPlan(retried), 'linearizable')).toMatchObject({
       verdict: 'reproduced',
       reason: expect.stringContaining('client 0 read 1, but client 0 had already overwritten 1 with 2'),
@@ -88,6 +91,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
   it('a partitioned member serves stale reads or blocks linearizable ones until it rejoins', { repeats }, async () => {
     const steps = (level: EtcdReads) => [
       writeStep('A', 0, 1),
+      catchUpStep(2),
       partitionStep(2),
       writeStep('A', 0, 2),
       level === 'serializable' ? readStep('B', 2, 1) : blockingReadStep('B', 2, 2),
@@ -100,6 +104,18 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
       verdict: 'diverged',
       reason: expect.stringContaining('linearizable holds'),
     })
+  })
+
+  it('a write is not reported as blocked if the followers are only slow', async () => {
+    const adapter = new RegisterAdapter(new EtcdRegister(cluster, 'slow', 'linearizable'), 3)
+    await adapter.setup()
+    const followers = cluster.servers.slice(1)
+    for (const follower of followers) follower.pause()
+    const written = adapter.step(writeStep('A', 0, 1)[1])
+    await sleep(700)
+    for (const follower of followers) follower.resume()
+    expect((await written).outcome.kind).not.toBe('blocked')
+    await adapter.teardown()
   })
 
   const pending = { kind: 'blocked' } as const

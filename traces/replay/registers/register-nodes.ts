@@ -20,6 +20,8 @@ export interface RegisterNodes {
   elect(server: number): Promise<void>
   /** Waits until a server has caught up with those it can reach. */
   catchUp(server: number): Promise<void>
+  /** Waits until a server that was cut off from all others has reacted, if it does so without a timeout. */
+  awaitIsolation?(server: number): Promise<void>
   /** Waits until a server follows its leader again after a partition. */
   rejoin(server: number): Promise<void>
   /**
@@ -34,6 +36,8 @@ export interface RegisterNodes {
    * @throws RefusedError if the server rejects the request
    */
   read(actor: string, server: number, signal: AbortSignal): Promise<Json>
+  /** Returns whether a read may have to wait for other servers. */
+  canReadBlock(hasPendingOperations: boolean): boolean
   /** Waits for the reply to a request that the server handles locally. */
   probe(server: number): Promise<void>
   /** Closes client connections. Idempotent. */

@@ -1,7 +1,7 @@
 /** Tests deadlocks and lock timeouts on real databases. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type RealRun, replayOn } from '../replayer.ts'
-import type { PlannedStep, Scenario } from '../scenario.ts'
+import type { PlannedStep, ReplayedStep, Scenario } from '../scenario.ts'
 import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { repeats } from '../testing/repeats.ts'
@@ -60,6 +60,17 @@ for (const database of [...postgresDatabases, mariadb, mysql, ...innodbWithRollb
       expect(found.verdict).toBe('prevented')
       expect(found.reason).toMatch(/^T2: update x: waits for /)
       expect(codesOf(found)).toEqual([])
+    })
+
+    it('are reported as a wait and a timeout even if the wait ends before it is seen', async () => {
+      const waitAt = halfCommitted.steps.findIndex(({ step }) => step.kind === 'expire') - 1
+      const onStep = ({ planned }: ReplayedStep): void => {
+        // Suspend this thread beyond the lock timeout, once the next statement has been sent.
+        if (planned === halfCommitted.steps[waitAt - 1])
+          setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000))
+      }
+      const { steps } = await replayOn(new SqlTransactions(await running.newSchema(), 'repeatable read'), halfCommitted, { onStep })
+      expect(steps.slice(waitAt, waitAt + 2).map(({ outcome }) => outcome.kind)).toEqual(['blocked', 'error'])
     })
 
     it(`that time out abort ${endsWhole ? 'the whole transaction' : 'only the statement'}`, {

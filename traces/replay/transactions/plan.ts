@@ -13,7 +13,7 @@ import type { HistoryFinding, OutcomePattern, PlannedStep, ReplayContinuation, R
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
 import { transactionHistory } from './history.ts'
-import { actorOf, expectedOutcome, isAborted, nextRequest, requestStep, type SqlRequest } from './requests.ts'
+import { actorOf, expectedOutcome, isAborted, lockTimeoutCodes, nextRequest, requestStep, type SqlRequest } from './requests.ts'
 
 /**
  * Builds the scenario for a `transactions` trace.
@@ -85,9 +85,6 @@ function limitWaitsStep(t: number, of: number): PlannedStep {
   return { ...requestStep({ is: 'limitWaits', key: null }, t, of), text: `${actorOf(t)}: set lock timeout` }
 }
 
-/** The lock timeout error codes of MariaDB and PostgreSQL. */
-const timeoutCodes = ['1205', '55P03']
-
 /** Plans a request that blocks on a lock, followed by its timeout. */
 function lockTimeoutSteps(request: SqlRequest, t: number, of: number): readonly PlannedStep[] {
   const actor = actorOf(t)
@@ -97,7 +94,7 @@ function lockTimeoutSteps(request: SqlRequest, t: number, of: number): readonly 
       step: { kind: 'expire', what: actor },
       text: `${actor}: lock wait times out`,
       of,
-      allowed: [{ kind: 'error', codes: timeoutCodes }],
+      allowed: [{ kind: 'error', codes: lockTimeoutCodes }],
     },
   ]
 }

@@ -13,6 +13,9 @@ import type { OutcomePattern, PlannedStep } from '../scenario.ts'
 /** The operations of a database adapter. `write` and `update` take `[key, value]`. */
 export type DatabaseOperation = 'begin' | 'limitWaits' | 'read' | 'fetch' | 'readRows' | 'write' | 'update' | 'commit' | 'rollback'
 
+/** The lock timeout error codes of MariaDB and PostgreSQL. */
+export const lockTimeoutCodes: readonly string[] = ['1205', '55P03']
+
 export interface SqlRequest {
   readonly is: DatabaseOperation
   readonly key: string | null

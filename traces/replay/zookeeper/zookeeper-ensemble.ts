@@ -171,7 +171,7 @@ function settings(folder: string, port: number): readonly string[] {
   return [
     'tickTime=200',
     'initLimit=10',
-    'syncLimit=100',
+    'syncLimit=600',
     `dataDir=${folder}`,
     `clientPort=${port}`,
     'clientPortAddress=127.0.0.1',

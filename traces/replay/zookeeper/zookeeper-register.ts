@@ -4,6 +4,7 @@
 import type { Json } from '../../../checker/index.ts'
 import { decodeEntry, encodeEntry, RefusedError, type RegisterNodes } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
+import { waitForCluster } from '../servers/wait.ts'
 import { withVersion } from '../versions.ts'
 import { ZookeeperConnection, ZookeeperError } from './zookeeper-connection.ts'
 import { queryServerState, type ZookeeperEnsemble } from './zookeeper-ensemble.ts'
@@ -58,6 +59,13 @@ export class ZookeeperRegister implements RegisterNodes {
     return this.#ensemble.catchUp(server)
   }
 
+  /** A follower stops serving as soon as it notices that the connection to its leader is closed. */
+  async awaitIsolation(server: number): Promise<void> {
+    if (server === 0) return
+    const port = this.#ensemble.ports[server] ?? 0
+    await waitForCluster(`server ${server} to stop serving`, async () => (await queryServerState(port)).mode === null)
+  }
+
   rejoin(server: number): Promise<void> {
     return this.#ensemble.catchUp(server)
   }
@@ -70,6 +78,11 @@ export class ZookeeperRegister implements RegisterNodes {
     const connection = this.#connectionOf(actor, server)
     if (this.#options.reads === 'after sync') await mapRefusal(connection.sync(this.#path))
     return decodeEntry((await mapRefusal(connection.get(this.#path))).data)
+  }
+
+  /** A server may queue a local read behind an uncommitted write. */
+  canReadBlock(hasPendingOperations: boolean): boolean {
+    return hasPendingOperations || this.#options.reads === 'after sync'
   }
 
   async probe(server: number): Promise<void> {

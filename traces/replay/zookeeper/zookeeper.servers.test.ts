@@ -6,7 +6,7 @@ import { LockAdapter } from '../locks/lock-adapter.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { checkRegister } from '../registers/register-plan.ts'
 import { actorsOf, lateHolders, lateRenewal, staleReads, traceOf } from '../registers/testing/cluster-traces.ts'
-import { blockingReadStep, readStep, scenario, writeStep } from '../registers/testing/plain-scenario.ts'
+import { blockingReadStep, catchUpStep, readStep, scenario, writeStep } from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
@@ -17,6 +17,9 @@ import { ZookeeperLock } from './zookeeper-lock.ts'
 import { type ZookeeperReads, ZookeeperRegister } from './zookeeper-register.ts'
 import { zookeeperRegisterPlan } from './zookeeper-target.ts'
 
+// Search before the servers start. Their links pass through this thread, so a long search would partition them.
+const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
+const deposed = traceOf(raftClients, 'linearizable', { bugs: ['stale-read-from-deposed-leader'] })
 const stale = staleReads(zookeeperRegisterPlan)
 const programs = zookeeperPrograms()
 
@@ -59,7 +62,7 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     { kind: 'link', from: '0', to: '1', mode },
     { kind: 'ok' },
   ]
-  const settled = ['1: catches up', { kind: 'settle', node: '1' }, { kind: 'ok' }] as const
+  const settled = catchUpStep(1)
   const linearizable: Scenario['judge'] = (history) => checkRegister(history, 'linearizable')
 
   it("a follower is stale while its leader's messages are held, and sync blocks until they arrive", { repeats }, async () => {
@@ -77,7 +80,6 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
   })
 
   it('a delayed retry overwrites a later write', { repeats }, async () => {
-    const retried = traceOf(raftClients, 'linearizable', { bugs: ['duplicated-command-on-retry'], constants: { servers: 3 } })
     expect(await run(zookeeperRegisterPlan(retried), 'as the server has it')).toMatchObject({
       verdict: 'reproduced',
       reason: expect.stringContaining('client 0 read 1, but client 0 had already overwritten 1 with 2'),
@@ -97,7 +99,6 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
   })
 
   it('rejects a trace that elects a different leader', () => {
-    const deposed = traceOf(raftClients, 'linearizable', { bugs: ['stale-read-from-deposed-leader'] })
     expect(() => zookeeperRegisterPlan(deposed)).toThrow('ZooKeeper chooses its own leader, but this trace elects server 1')
   })
 

@@ -41,12 +41,13 @@ export function electStep(node: number): StepSpec {
   return [`${node}: is elected`, { kind: 'timer', node: String(node), timer: 'election' }, ok]
 }
 
+export function catchUpStep(node: number): StepSpec {
+  return [`${node}: catches up`, { kind: 'settle', node: String(node) }, ok]
+}
+
 /** Plans the steps that reconnect a partitioned server and let it catch up. */
 export function rejoinSteps(node: number): readonly StepSpec[] {
-  return [
-    [`${node}: is back`, { kind: 'link', from: String(node), to: allOtherServers, mode: 'pass' }, ok],
-    [`${node}: catches up`, { kind: 'settle', node: String(node) }, ok],
-  ]
+  return [[`${node}: is back`, { kind: 'link', from: String(node), to: allOtherServers, mode: 'pass' }, ok], catchUpStep(node)]
 }
 
 export function scenario(name: string, steps: readonly StepSpec[], judge: Scenario['judge']): Scenario {
