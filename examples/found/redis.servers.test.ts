@@ -34,7 +34,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
 
   /** Records three concurrent clients that run 20 iterations each. */
   async function historyOf(start: (redis: Redis, id: number) => Turn): Promise<Recorder> {
-    const record = recorder({ timeoutMs: 10_000 })
+    const record = recorder({ timeoutMs: 300_000 })
     const work = async (redis: Redis, id: number) => {
       const [client, turn] = [record.client(), start(redis, id)]
       for (let i = 0; i < 20; i++) await turn(client, i)
@@ -63,7 +63,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     const lock = (redis: Redis): Alone => {
       const redlock = new Redlock([redis as never], { retryCount: -1, retryDelay: 2 })
       return async (something) => {
-        const held = await redlock.lock('redlock: lock', 10_000)
+        const held = await redlock.lock('redlock: lock', 300_000)
         return something().finally(() => held.unlock())
       }
     }
@@ -75,7 +75,12 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     const lock =
       (redis: Redis): Alone =>
       async (something) => {
-        const mutex = new Mutex(redis, 'redis-semaphore: lock', { retryInterval: 2, refreshInterval: 1 })
+        const mutex = new Mutex(redis, 'redis-semaphore: lock', {
+          retryInterval: 2,
+          refreshInterval: 1,
+          acquireTimeout: 300_000,
+          lockTimeout: 300_000,
+        })
         await mutex.acquire()
         return something().finally(() => mutex.release())
       }

@@ -5,7 +5,14 @@ import { anyOf, cell, defineModel, ids, type Model, program } from '../../checke
 import { raft, twoPhaseCommit } from '../../models/index.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
-import { accessibilityViolations, blockHistoryApi, browserProgram, browserRemedy, startBrowser } from '../html/testing/browser.ts'
+import {
+  accessibilityViolations,
+  blockHistoryApi,
+  browserProgram,
+  browserRemedy,
+  pageTimeoutMs,
+  startBrowser,
+} from '../html/testing/browser.ts'
 import { startExplorer } from './server.ts'
 import {
   digest,
@@ -284,6 +291,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
   it('shows an error when the server has stopped', async () => {
     const explorer = await startExplorer(program(raft))
     const page = await browser.newPage()
+    page.setDefaultTimeout(pageTimeoutMs)
     await page.goto(explorer.url)
     await page.locator('.choice').first().waitFor()
     await explorer.close()

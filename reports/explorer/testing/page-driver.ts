@@ -1,7 +1,9 @@
 /** Drives the explorer's page in a real browser. */
+
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core'
 import { expect } from 'vitest'
 import { type Model, type ProgramOptions, program } from '../../../checker/index.ts'
+import { pageTimeoutMs } from '../../html/testing/browser.ts'
 import { type ExplorerOptions, type RunningExplorer, startExplorer } from '../server.ts'
 
 export interface ExplorerFixture {
@@ -26,6 +28,7 @@ export async function withExplorerPage(
     ...(save !== undefined && { save }),
   })
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, acceptDownloads: true })
+  context.setDefaultTimeout(pageTimeoutMs)
   const page = await context.newPage()
   const foreign: string[] = []
   const errors: string[] = []

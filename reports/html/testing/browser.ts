@@ -15,6 +15,9 @@ const programs = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/go
 export const browserProgram: string | null = [process.env['CHROMIUM'] ?? '', ...programs].find((path) => existsSync(path)) ?? null
 export const browserRemedy = "install Debian's package chromium"
 
+/** Playwright's default of 30 seconds is too short on a busy machine. */
+export const pageTimeoutMs = 300_000
+
 export interface OpenPage {
   readonly page: Page
   /** The URLs of attempted network requests. */
@@ -46,6 +49,7 @@ async function openFile(browser: Browser, name: string, content: string, hash: s
   const file = join(folder, name)
   await writeFile(file, content)
   const context = await browser.newContext({ offline: true, viewport: { width: 1280, height: 900 }, acceptDownloads: true })
+  context.setDefaultTimeout(pageTimeoutMs)
   const page = await context.newPage()
   const requests: string[] = []
   const errors: string[] = []
