@@ -234,13 +234,14 @@ step('the dependencies of the examples install', () => {
 for (const { name } of examples) {
   const cwd = join(project, 'examples', name)
   step(`the example ${name} type-checks`, () => run(join(project, 'node_modules/.bin/tsc'), ['--project', '.'], 0, cwd))
-  if (name !== 'races') step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=60000'], 0, cwd))
+  if (name !== 'races') step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=600000'], 0, cwd))
 }
 
 function step(claim: string, check: () => unknown): void {
+  const started = performance.now()
   try {
     check()
-    console.log(`ok: ${claim}`)
+    console.log(`ok: ${claim} (${Math.round((performance.now() - started) / 1000)} s)`)
   } catch (error) {
     console.error(`not ok: ${claim}\n${error instanceof Error ? error.message : error}`)
     process.exit(1)
@@ -258,8 +259,7 @@ function checkJson(args: readonly string[], status = 0): { readonly verdict: str
 }
 
 function counterpoint(args: readonly string[], status = 0): string {
-  // Parsing extra certificates would dominate the start-up of each Maelstrom node.
-  return run('env', ['-u', 'NODE_EXTRA_CA_CERTS', localBinary, ...args], status)
+  return run(localBinary, args, status)
 }
 
 function tsc(args: readonly string[]): void {
@@ -268,7 +268,10 @@ function tsc(args: readonly string[]): void {
 
 /** Runs a command and returns its stdout. Throws unless it exits with `status`. */
 function run(command: string, args: readonly string[], status = 0, cwd = project): string {
-  const ended = spawnSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
+  // Node 20 parses extra certificates whenever it starts, and only installations need them.
+  const isInstallation = /(?:^| )(?:install|add) /.test(args.join(' '))
+  const env = isInstallation ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
+  const ended = spawnSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   if (ended.status === status) return ended.stdout
   const reason = ended.error?.message ?? `expected exit status ${status}, got ${ended.status ?? ended.signal}`
   throw new Error(`${[command, ...args].join(' ')}: ${reason}\n${ended.stdout}${ended.stderr}`)

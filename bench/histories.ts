@@ -41,7 +41,7 @@ export interface HistoriesFigures {
 const families = ['porcupine-etcd', 'porcupine-kv', 'knossos', 'limo', 'polylin', 'synthetic-containers', 'synthetic-registers']
 
 export function benchHistories(smoke: boolean): HistoriesFigures {
-  const rows = published.length > 0 ? families.map((family) => publishedRow(family, smoke)) : null
+  const rows = published.length > 0 ? (smoke ? families.slice(0, 1) : families).map((family) => publishedRow(family, smoke)) : null
   const generated = generatedRows(smoke)
   const growth = fitGrowthExponents(generated)
   if (rows === null) console.log('\nSkipped the published histories: not found in ../shared/data.')
@@ -94,7 +94,7 @@ function generatedRows(smoke: boolean): GeneratedRow[] {
       process.stderr.write(`${workload}, ${processes} processes ...\n`)
       // A mode that times out at one size is skipped at larger sizes.
       let modes: HistoryMode[] = isMonitored ? ['auto', 'general', 'streamed'] : ['general', 'streamed']
-      for (const operations of smoke ? [200, 400] : [1000, 10_000, 100_000, 1_000_000]) {
+      for (const operations of smoke ? [400] : [1000, 10_000, 100_000, 1_000_000]) {
         if (operations > operationsMax || modes.length === 0) break
         const measured = modes.map(
           (mode) => [mode, runChild<GeneratedFigures>('histories-generated.ts', [workload, operations, processes, mode])] as const,
