@@ -19,7 +19,7 @@ type KeyNames<T> = T extends unknown ? (string extends keyof T ? string : `${key
  * export default defineModel({
  *   name: 'lock',
  *   about: 'Two clients and a test-and-set lock',
- *   state: () => ({ holder: cell<number | null>(null) }),
+ *   state: () => ({ holder: null as number | null }),
  *   actions: (on) => ({
  *     acquire: on.action({ each: ids(2), when: (s) => s.holder === null, then: (s, i) => { s.holder = i } }),
  *     release: on.action({ each: ids(2), when: (s, i) => s.holder === i, then: (s) => { s.holder = null } }),
@@ -30,7 +30,7 @@ type KeyNames<T> = T extends unknown ? (string extends keyof T ? string : `${key
 export function defineModel<
   const C extends ConstantDecls = Record<never, never>,
   const B extends Readonly<Record<string, string | Bug>> = Record<never, never>,
-  L extends Layout = Layout,
+  L extends object = Layout,
   P extends PropertyRecord = PropertyRecord,
 >(
   spec: ModelSpec<C, B, L, P>,
@@ -75,7 +75,7 @@ function requireParts(spec: {
 }
 
 /** Returns the model's `properties` function, extended by a step property named `refines`. */
-function withRefinementProperty<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends Layout>(
+function withRefinementProperty<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends object>(
   { name, properties }: ModelSpec<C, B, L>,
   refines: RefinedModel<C, L>,
 ): ErasedSpec['properties'] {

@@ -53,7 +53,10 @@ export class Machine {
   constructor(given: Program, { checkPurity, memoize, settings = defaultSettings }: MachineOptions) {
     this.given = given
     this.settings = settings
-    this.#audit = checkPurity && given.tlc === null ? new IdentityAudit(given) : null
+    this.#audit =
+      checkPurity && given.tlc === null && !given.shape.slots.some(({ slot }) => slot.kind === 'cell' && slot.isPlain)
+        ? new IdentityAudit(given)
+        : null
     this.#shape = expandSets(given.shape)
     const { symmetry } = given
     const program = {

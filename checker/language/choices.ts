@@ -3,6 +3,8 @@
  * aborted, and the caller runs it again for each candidate.
  */
 import { canonicalKey, type Reveal, revealed } from '../../core/json.ts'
+import type { Classifier } from '../values/classes.ts'
+import { LabelledArguments } from '../values/summary.ts'
 import { ambiguityText, sortKeys } from './arguments.ts'
 import { calls, errorWithCallers, fail, pickAmongEqual } from './call.ts'
 import { membersOf } from './collection-views.ts'
@@ -16,6 +18,8 @@ interface EffectRun {
   /** The candidates of the `choose` call that aborted the effect, or `null`. */
   offered: readonly unknown[] | null
   readonly reveal: Reveal | undefined
+  /** Set if the arguments are labels; see `labelChoices`. */
+  classes: Classifier | null
 }
 
 /** The limit on choices per step, which stops an endless loop. */
@@ -38,12 +42,21 @@ const running = shared[key]
 export function choose<const T>(from: Iterable<T>): T {
   const { run } = running
   if (run === null) return fail('bad-operation', 'choose(...) selects the outcome of a step and can be called only in `then`')
-  if (run.offered === null && run.next < run.args.length) return findChosen(from, run.args[run.next++], run.reveal) as T
+  const labelled = run.classes !== null && domainOf(from) === undefined ? new LabelledArguments(from, run.classes) : null
+  if (run.offered === null && run.next < run.args.length) {
+    const chosen = run.args[run.next++]
+    return (labelled === null ? findChosen(from, chosen, run.reveal) : labelled.find(chosen)) as T
+  }
   if (run.args.length >= choicesMax)
     fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
-  run.offered ??= elementsOf(from)
+  run.offered ??= labelled?.labels ?? elementsOf(from)
   if (calls.current !== null) calls.current.isAborted = true
   throw stopped
+}
+
+/** Lets the running effect choose among any values, which steps then name by their labels. */
+export function labelChoices(classes: Classifier): void {
+  if (running.run !== null) running.run.classes = classes
 }
 
 function elementsOf(from: Iterable<unknown>): readonly unknown[] {
@@ -69,7 +82,7 @@ const stopped = new Error('choose(...) restarts `then` for each element; do not 
  */
 export function withChoices(args: readonly unknown[], first: number, effect: () => void, reveal?: Reveal): readonly unknown[] | null {
   const outer = running.run
-  const run: EffectRun = { args, next: first, offered: null, reveal }
+  const run: EffectRun = { args, next: first, offered: null, reveal, classes: null }
   running.run = run
   try {
     effect()

@@ -39,6 +39,8 @@ const dataKeys = [
   'internal',
   'isReduced',
   'refines',
+  'codecs',
+  'valueSemantics',
 ]
 
 /** Models that passed validation. A table creates hundreds of programs from one model. */
@@ -55,6 +57,14 @@ export function requireKnownKeys(model: Model): void {
   requireOptions(`\`internal\` ${of}`, spec.internal ?? {}, ['slots', 'fields'], badModel)
   for (const [key, names] of Object.entries(spec.internal ?? {}))
     if (!Array.isArray(names)) throw badModel(`\`internal.${key}\` ${of} is ${kindOf(names)}; it must be a list of names`)
+  if (spec.valueSemantics !== undefined && typeof spec.valueSemantics !== 'boolean')
+    throw badModel(`\`valueSemantics\` ${of} is ${kindOf(spec.valueSemantics)}; it must be true or false`)
+  for (const [name, codec] of Object.entries(spec.codecs ?? {})) {
+    const functions = ['is', 'encode', 'decode'] as const
+    if (functions.some((key) => typeof codec?.[key] !== 'function'))
+      throw badModel(`codec ${name} ${of} needs the functions is, encode and decode`)
+    requireOptions(`codec ${name} ${of}`, codec, functions, badModel)
+  }
   for (const [name, constant] of Object.entries(constants)) {
     if (typeof constant === 'object')
       requireOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about'], badModel)

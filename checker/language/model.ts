@@ -2,6 +2,7 @@
  * The types of a model definition. A model is a pure state machine with named slots, guarded actions, properties, constants and known bugs.
  */
 import type { Json } from '../../core/json.ts'
+import type { ValueCodec } from '../values/classes.ts'
 import type { ActionBuilder, ActionRecord } from './actions.ts'
 import type { ConstantDecls, Constants } from './constants.ts'
 import type { DirectEvaluator, ValueIds } from './direct-evaluator.ts'
@@ -118,7 +119,7 @@ export interface InternalState {
 }
 
 /** The abstract model that a model implements, and the refinement mapping. */
-export interface RefinedModel<C extends ConstantDecls, L extends Layout> {
+export interface RefinedModel<C extends ConstantDecls, L extends object> {
   readonly model: Model
   /** Maps a state to the abstract model's slot values, by slot name. */
   readonly view: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
@@ -130,7 +131,7 @@ export interface RefinedModel<C extends ConstantDecls, L extends Layout> {
 export interface ModelSpec<
   C extends ConstantDecls,
   B extends Readonly<Record<string, string | Bug>>,
-  L extends Layout,
+  L extends object,
   P extends PropertyRecord = PropertyRecord,
 > {
   readonly name: string
@@ -143,12 +144,21 @@ export interface ModelSpec<
   /** Known bugs by name. The model calls `bug(name)` to test whether one is enabled. */
   readonly bugs?: B
   /**
-   * Returns the slots of the state, by name.
+   * Returns the initial state. Its fields are ordinary values, or slots such as `network` and `set`.
    *
    * @example
-   * state: (c) => ({ holder: cell<number | null>(null), isWaiting: cells<boolean>(c.clients, false) })
+   * state: (c) => ({ free: c.connections, waiters: [] as Waiter[], cache: new Map<string, number>() })
    */
   readonly state: (c: Constants<C>, bug: BugSwitch<B>) => L
+  /**
+   * Converts values whose state is not in their properties, such as instances with private fields and objects of closures.
+   *
+   * @example
+   * codecs: { Counter: { is: (x) => x instanceof Counter, encode: (x: Counter) => x.value, decode: (n: number) => new Counter(n) } }
+   */
+  readonly codecs?: Readonly<Record<string, ValueCodec>>
+  /** Declares that the model relies on slots having no identity or insertion order. Turns off the warnings about that difference. */
+  readonly valueSemantics?: boolean
   /** Restricts the initial states, which by default are all combinations of the slots' initial values. */
   readonly initially?: (s: StateView<L>, c: Constants<C>) => boolean
   /** Returns the actions by name. Define them with `on.action` and `on.receive`. */
@@ -257,6 +267,8 @@ export interface Model<Names extends ModelNames = ModelNames> {
 
 export interface ErasedSpec {
   readonly state: (c: object, bug: (name: string) => boolean) => Layout
+  readonly codecs?: Readonly<Record<string, ValueCodec>>
+  readonly valueSemantics?: boolean
   readonly initially?: (s: StateObject, c: object) => boolean
   readonly actions: (on: object, c: object, bug: (name: string) => boolean) => ActionRecord
   readonly properties: (on: object, c: object, bug: (name: string) => boolean) => PropertyRecord

@@ -5,7 +5,7 @@
 import { UserError } from '../../core/errors.ts'
 import { kindOf, requireFunction } from './actions.ts'
 import type { FamilySlot } from './slots.ts'
-import type { Layout, StateObject, StateView } from './state.ts'
+import type { FieldType, Layout, PlainKey, StateObject, StateView } from './state.ts'
 import type { TemporalFormula } from './temporal.ts'
 
 /**
@@ -18,7 +18,7 @@ export type Check<S> = (s: S) => Judgement
 export type StepCheck<S> = (before: S, after: S) => Judgement
 
 /** The `on` argument of a model's `properties`. `sentence` states the property in words, for reports. */
-export interface PropertyBuilder<L extends Layout> {
+export interface PropertyBuilder<L extends object> {
   /**
    * An invariant: the check must hold in every reachable state. With a record of checks, a violation names the part that failed.
    *
@@ -78,9 +78,9 @@ export interface PropertyBuilder<L extends Layout> {
   stabilizes(sentence: string, check: StateTest<L>, step?: StepTest<L>): Property
 }
 
-type StateTest<L extends Layout> = (s: StateView<L>) => boolean
+type StateTest<L extends object> = (s: StateView<L>) => boolean
 /** Evaluated only on steps that change the state. */
-type StepTest<L extends Layout> = (before: StateView<L>, after: StateView<L>) => boolean
+type StepTest<L extends object> = (before: StateView<L>, after: StateView<L>) => boolean
 
 type CellValue<S> = S extends { kind: 'cell'; alternatives: readonly (infer T)[] }
   ? T
@@ -88,8 +88,8 @@ type CellValue<S> = S extends { kind: 'cell'; alternatives: readonly (infer T)[]
     ? V extends { readonly [index: number]: infer T }
       ? T
       : never
-    : never
-type StepKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' | 'family' } ? K : never }[keyof L] & string
+    : FieldType<S>
+type StepKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' | 'family' } ? K : PlainKey<K, L[K]> }[keyof L] & string
 
 export interface StateProperty {
   readonly kind: 'always' | 'sometimes'

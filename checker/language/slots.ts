@@ -35,6 +35,8 @@ export interface CellSlot<T> extends Slot<T, T> {
   /** The possible initial values. */
   readonly alternatives: readonly T[]
   readonly codec?: SlotCodec
+  /** Whether the cell holds the encoding of a plain field. */
+  readonly isPlain?: boolean
 }
 
 export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
@@ -198,17 +200,17 @@ export interface AnyOf<T> {
 }
 
 /**
- * Gives a cell several initial values. The model starts in every combination of the cells' initial values.
+ * Gives a field or cell several initial values. The model starts in every combination of them.
  *
  * @example
- * state: () => ({ coin: cell(anyOf(['heads', 'tails'])) })
+ * state: () => ({ coin: anyOf(['heads', 'tails']) })
  */
 export function anyOf<const T>(values: Iterable<T>): AnyOf<T> {
   return { '~anyOf': [...values] }
 }
 
 /**
- * Creates a slot that holds one plain JSON value. In `then`, assign it or mutate it in place.
+ * Creates a slot that holds one value without identity or key order. In `then`, assign it or mutate it in place.
  *
  * @example
  * state: () => ({ counter: cell(0), leader: cell<number | null>(null) })
@@ -350,8 +352,23 @@ export function id(number: number): Id {
   return fail('bad-model', `id(${number}): an id must be a non-negative integer`)
 }
 
-function isAnyOf<T>(value: T | AnyOf<T>): value is AnyOf<T> {
-  return typeof value === 'object' && value !== null && Array.isArray((value as Partial<AnyOf<T>>)['~anyOf'])
+/** By kind of slot, a member that ordinary data with such a `kind` is unlikely to have. */
+const slotMembers: ReadonlyMap<unknown, string> = new Map([
+  ['cell', 'alternatives'],
+  ['accumulator', 'handle'],
+  ['family', 'members'],
+  ['composite', 'view'],
+])
+
+export function isSlot(value: unknown): value is Slot<unknown, unknown> {
+  if (typeof value !== 'object' || value === null || !('kind' in value)) return false
+  const member = slotMembers.get(value.kind)
+  if (member === undefined || !(member in value)) return false
+  return value.kind !== 'family' || Object.values((value as FamilySlot<unknown, unknown>).members ?? [null]).every(isSlot)
+}
+
+export function isAnyOf<T>(value: T | AnyOf<T>): value is AnyOf<T> {
+  return typeof value === 'object' && value !== null && '~anyOf' in value && Array.isArray((value as Partial<AnyOf<T>>)['~anyOf'])
 }
 
 function elementsOfSet(initial: Iterable<unknown>): Elements {

@@ -6,7 +6,8 @@ import { suggest } from '../../core/names.ts'
 import { calls, fail, rethrow } from './call.ts'
 import { slotAccessKey } from './codecs.ts'
 import { watchForMessages } from './mistakes.ts'
-import type { AccumulatorSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
+import { copyArgument, heapKey, type PlainHeap } from './plain-heap.ts'
+import type { AccumulatorSlot, CellSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
 import { readUnknown } from './strict-members.ts'
 import { arrayKeys, indexOfKey, View } from './view.ts'
 
@@ -31,13 +32,19 @@ export class StateObjects implements SlotAccess {
   /** By node id. */
   readonly #objects: (object | undefined)[] = []
 
-  constructor(access: SlotAccess) {
+  /** Present if the state has plain fields. */
+  readonly heap: PlainHeap | undefined
+
+  constructor(access: SlotAccess, heap: PlainHeap | undefined) {
+    this.heap = heap
     this.#access = access
   }
 
   /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
-  record(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
-    return new StateHandle(this, nodes, isOptional).proxy as Record<string, unknown>
+  createRoot(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
+    const root = new StateHandle(this, nodes, isOptional).proxy as Record<string, unknown>
+    if (this.heap !== undefined) this.heap.root = root
+    return root
   }
 
   get access(): SlotAccess {
@@ -45,13 +52,15 @@ export class StateObjects implements SlotAccess {
   }
 
   read(node: SlotNode): unknown {
+    if (this.heap !== undefined && (node.slot as CellSlot<unknown>).isPlain) return this.heap.read(node.from)
     if (node.slot.kind === 'cell') return this.#access.get(node.from)
     this.#objects[node.id] ??= this.#fromTwin(node) ?? this.#create(node)
     return this.#objects[node.id]
   }
 
   write(node: SlotNode, value: unknown): void {
-    if (node.slot.kind === 'cell') this.set(node.from, value)
+    if (this.heap !== undefined && (node.slot as CellSlot<unknown>).isPlain) this.heap.write(node.from, value)
+    else if (node.slot.kind === 'cell') this.set(node.from, value)
     // As in `s.seen = s.seen.add(x)`.
     else if (value !== this.read(node)) {
       const remedy = node.slot.kind === 'family' ? `change its members instead, as in s.${node.name}[i]` : 'call its operations instead'
@@ -75,7 +84,7 @@ export class StateObjects implements SlotAccess {
 
   operate(slot: number, operation: string, argument: unknown): void {
     try {
-      this.#access.operate(slot, operation, argument)
+      this.#access.operate(slot, operation, this.heap === undefined ? argument : copyArgument(argument))
       calls.version++
     } catch (error) {
       rethrow(error)
@@ -84,7 +93,9 @@ export class StateObjects implements SlotAccess {
 
   query(slot: number, query: string, argument: unknown): ReturnType<SlotAccess['query']> {
     try {
-      return this.#access.query(slot, query, argument)
+      const answer = this.#access.query(slot, query, this.heap === undefined ? argument : copyArgument(argument))
+      this.heap?.markElements(answer)
+      return answer
     } catch (error) {
       return rethrow(error)
     }
@@ -102,7 +113,9 @@ export class StateObjects implements SlotAccess {
     const { slot } = node
     if (slot.kind === 'family') return new FamilyHandle(this, node).proxy
     if (slot.kind === 'accumulator') return (slot as AccumulatorSlot<unknown, unknown>).handle(this, node.from)
-    return (slot as CompositeSlot<unknown, unknown>).view(this.record(node.parts, isAlwaysOptional))
+    return (slot as CompositeSlot<unknown, unknown>).view(
+      new StateHandle(this, node.parts, isAlwaysOptional).proxy as Record<string, unknown>,
+    )
   }
 }
 
@@ -123,11 +136,16 @@ class StateHandle extends View {
   protected read(key: string): unknown {
     const node = this.#nodes.get(key)
     if (node !== undefined) return this.#objects.read(node)
-    if (key in Object.prototype) return Reflect.get(Object.prototype, key, this.proxy)
+    if (key in this.getPrototypeOf()) return Reflect.get(this.getPrototypeOf(), key, this.proxy)
     return this.#isOptional(key) ? undefined : readUnknown(key, this.get, () => this.#unknownText(key))
   }
 
+  override getPrototypeOf(): object {
+    return this.#objects.heap?.fields.prototype ?? Object.prototype
+  }
+
   protected override readSymbol(key: symbol): unknown {
+    if (key === heapKey) return this.#objects.heap
     return key === slotAccessKey ? this.#objects.access : super.readSymbol(key)
   }
 
@@ -148,7 +166,7 @@ class StateHandle extends View {
   }
 
   #unknownText(key: string): string {
-    return `unknown slot "${key}"${suggest(key, this.keys())}`
+    return `unknown ${this.#objects.heap === undefined ? 'slot' : 'field'} "${key}"${suggest(key, this.keys())}`
   }
 }
 

@@ -1,18 +1,25 @@
 /** The types of the state object that model functions receive, and the flattening of a layout into numbered slots. */
-import type { AccumulatorSlot, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
+
+import type { ValueRegistry } from '../values/registry.ts'
+import { PlainFields } from './plain-heap.ts'
+import type { AccumulatorSlot, AnyOf, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
 import { type SlotNode, StateObjects } from './state-view.ts'
 
-/** The slots of a model by name, as its `state` function returns them. */
+/** The slots of a model by name, with a cell for each plain field. */
 export type Layout = Readonly<Record<string, Slot<unknown, unknown>>>
 
-type View<S> = S extends Slot<infer V, unknown> ? V : never
-type Draft<S> = S extends Slot<unknown, infer D> ? D : never
-type CellKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' } ? K : never }[keyof L]
+export type FieldType<F> = F extends AnyOf<infer T> ? T : F
+type View<S> = S extends Slot<infer V, unknown> ? V : FieldType<S>
+type Draft<S> = S extends Slot<unknown, infer D> ? D : FieldType<S>
+/** The names of cells and plain fields. */
+type CellKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' } ? K : PlainKey<K, L[K]> }[keyof L]
+/** `K` if a member of type `F` is a plain field, and otherwise `never`. */
+export type PlainKey<K, F> = F extends Slot<unknown, unknown> | undefined ? never : K
 
 /** The read-only state that guards, `over` and properties receive. A write stops the check. */
 export type StateView<L> = { readonly [K in keyof L]: View<L[K]> }
 
-/** The mutable state that `then` receives. Assign cells or mutate them in place; change accumulators through their operations. */
+/** The mutable state that `then` receives. Assign fields and cells or mutate them in place; change accumulators through their operations. */
 export type StateDraft<L> = { [K in CellKeys<L>]: Draft<L[K]> } & { readonly [K in Exclude<keyof L, CellKeys<L>>]: Draft<L[K]> }
 
 /** A state object with its types erased. */
@@ -38,8 +45,15 @@ export interface StateShape {
   buildStep(before: SlotAccess, after: SlotAccess, isUnchanged: (slot: number) => boolean): readonly [StateObject, StateObject]
 }
 
-/** @param isOptional whether a slot that is missing here exists with other constants or bugs */
-export function stateShape(layout: Layout, isOptional: (name: string) => boolean): StateShape {
+/**
+ * @param isOptional whether a slot that is missing here exists with other constants or bugs
+ * @param plain present if the state has plain fields
+ */
+export function stateShape(
+  layout: Layout,
+  isOptional: (name: string) => boolean,
+  plain?: { readonly registry: ValueRegistry; readonly prototype: object },
+): StateShape {
   const slots: FlatSlot[] = []
   let nodes = 0
   const add = (name: string, family: string, index: number | null, slot: Slot<unknown, unknown>): SlotNode => {
@@ -58,14 +72,18 @@ export function stateShape(layout: Layout, isOptional: (name: string) => boolean
     }
   }
   const root = new Map(Object.entries(layout).map(([name, slot]) => [name, add(name, name, null, slot)]))
+  const plainSlots = new Map(slots.flatMap(({ name, slot }, at) => (slot.kind === 'cell' && slot.isPlain ? [[name, at]] : [])))
+  const fields = plain && new PlainFields(plain.registry, plain.prototype, plainSlots)
   return {
     slots,
-    build: (access) => new StateObjects(access).record(root, isOptional),
+    build: (access) => new StateObjects(access, fields?.createHeap(access)).createRoot(root, isOptional),
     buildStep: (before, after, isUnchanged) => {
-      const [one, other] = [new StateObjects(before), new StateObjects(after)]
+      const one = new StateObjects(before, fields?.createHeap(before))
+      const other = new StateObjects(after, fields?.createHeap(after, one.heap))
+      if (one.heap && other.heap) one.heap.step = other.heap.step = [one.heap, other.heap]
       one.twin = { objects: other, isUnchanged }
       other.twin = { objects: one, isUnchanged }
-      return [one.record(root, isOptional), other.record(root, isOptional)]
+      return [one.createRoot(root, isOptional), other.createRoot(root, isOptional)]
     },
   }
 }

@@ -36,7 +36,7 @@ export interface PerId {
   readonly side?: number
 }
 
-export interface SymmetrySpec<L extends Layout> {
+export interface SymmetrySpec<L extends object> {
   /** The interchangeable processes, or several lists of them if processes are interchangeable only within a list. */
   readonly ids: readonly number[] | readonly (readonly number[])[]
   /** Annotations by slot. For a collection, the annotation describes its elements; for a network, its messages. */

@@ -1,0 +1,269 @@
+/**
+ * The real objects of plain fields during one call of a model function. A field is decoded when it is first used, so a call depends only on
+ * the fields that it uses and on those that share objects with them.
+ */
+import { isPlainContainer } from '../../core/canonical-key.ts'
+import { isReference } from '../values/classes.ts'
+import { type FieldOwner, GraphDecoder } from '../values/decoder.ts'
+import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
+import { FormTable, ScratchForms } from '../values/forms.ts'
+import type { ValueRegistry } from '../values/registry.ts'
+import { Snapshot } from '../values/snapshot.ts'
+import type { TermTable } from '../values/terms.ts'
+import { type DecodedState, pairUnchangedObjects } from '../values/unchanged-objects.ts'
+import { calls, fail, rethrow, verifyAfterCall } from './call.ts'
+import type { SlotAccess, TermAccess } from './collections.ts'
+
+/** The value of a field that shares no object with others. Guards and properties use it in turn for as long as the field keeps its term. */
+interface SharedCopy {
+  readonly term: number
+  readonly value: unknown
+  /** `null` if the field refers to objects outside it, or the other way round. */
+  readonly verify: (() => void) | null
+  /** Set from the start of a call until the copy has been found unchanged. */
+  isInUse: boolean
+}
+
+interface TableCaches {
+  readonly forms: FormTable
+  /** By slot. */
+  readonly copies: (SharedCopy | undefined)[]
+}
+
+/** The plain fields of a program. */
+export class PlainFields {
+  readonly registry: ValueRegistry
+  /** The prototype of the state object, which may be an instance of a class. */
+  readonly prototype: object
+  readonly slotsByName: ReadonlyMap<string, number>
+  /** By slot. */
+  readonly names: string[] = []
+  readonly #caches: WeakMap<TermTable, TableCaches> = new WeakMap()
+  readonly #scratch: ScratchForms
+
+  constructor(registry: ValueRegistry, prototype: object, slotsByName: ReadonlyMap<string, number>) {
+    this.registry = registry
+    this.prototype = prototype
+    this.slotsByName = slotsByName
+    this.#scratch = new ScratchForms(registry)
+    for (const [name, slot] of slotsByName) this.names[slot] = name
+  }
+
+  /** @param like a heap whose terms the new one must be able to compare */
+  createHeap(access: SlotAccess, like?: PlainHeap): PlainHeap {
+    const { terms } = access
+    if (terms === undefined) {
+      const forms = like?.forms ?? this.#scratch.get()
+      const table = forms.terms
+      const converting: TermAccess = {
+        table,
+        get: (slot) => table.of(access.get(slot)),
+        set: (slot, term) => access.set(slot, table.value(term)),
+      }
+      return new PlainHeap(this, converting, { forms, copies: [] })
+    }
+    let caches = this.#caches.get(terms.table)
+    if (caches === undefined) {
+      caches = { forms: new FormTable(terms.table, this.registry), copies: [] }
+      this.#caches.set(terms.table, caches)
+    }
+    return new PlainHeap(this, terms, caches)
+  }
+}
+
+interface LoadedField extends FieldValue {
+  readonly slot: number
+  value: unknown
+}
+
+export class PlainHeap implements FieldOwner {
+  root: object | null = null
+  /** Set by an effect before it uses the state. */
+  isWritable = false
+  /** In a step property, the heaps of both states. */
+  step: readonly [before: PlainHeap, after: PlainHeap] | null = null
+  readonly fields: PlainFields
+  readonly forms: FormTable
+  readonly #access: TermAccess
+  readonly #copies: TableCaches['copies']
+  /** By slot. */
+  readonly #loaded: (LoadedField | undefined)[]
+  #decoder: GraphDecoder | null = null
+
+  constructor(fields: PlainFields, access: TermAccess, { forms, copies }: TableCaches) {
+    this.fields = fields
+    this.forms = forms
+    this.#access = access
+    this.#copies = copies
+    this.#loaded = new Array(fields.names.length)
+  }
+
+  read(slot: number): unknown {
+    const loaded = this.#loaded[slot]
+    if (loaded !== undefined) return loaded.value
+    const term = this.#access.get(slot)
+    if (term < 0) return this.forms.terms.primitives[~term]
+    try {
+      if (this.isWritable) this.#load(slot)
+      else if (this.step !== null) this.#loadInStep(slot, ...this.step)
+      else if (!this.#tryBorrow(slot, term)) this.#loadReadOnly(slot)
+    } catch (error) {
+      rethrow(error)
+    }
+    return this.#loaded[slot]?.value
+  }
+
+  write(slot: number, value: unknown): void {
+    if (!this.isWritable) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
+    // The old value is needed too, because other fields may refer to its objects.
+    this.#load(slot).value = value
+  }
+
+  loadField(name: string): void {
+    this.#load(this.fields.slotsByName.get(name) as number)
+  }
+
+  /** Whether an effect got an object from a plain field or, after `commit`, stored it in one. */
+  holds(value: object): boolean {
+    return this.#decoder?.objects.includes(value) === true || this.fields.registry.constants.has(value)
+  }
+
+  /** Stores the changes of an effect, or has it repeated first if it may have stored new constants. Returns whether a field has changed. */
+  commit(): boolean {
+    const call = calls.current
+    if (call === null || call.isAborted) return false
+    this.fields.registry.requireUnchangedConstants()
+    for (const name of this.#decoder?.referrers ?? []) this.loadField(name)
+    const fields = this.#loaded.filter((field) => field !== undefined)
+    const encoder = new GraphEncoder(this.forms, this.root, this.#decoder, call.previousRun as GraphEncoder | null)
+    const terms = encoder.encodeFields(fields)
+    if (encoder.hasForeignValues && call.previousRun === null) {
+      call.repeatWith = encoder
+      return true
+    }
+    if (encoder.error !== null) throw encoder.error
+    let isChanged = false
+    for (let i = 0; i < fields.length; i++) {
+      const { slot, term } = fields[i] as LoadedField
+      if (terms[i] === term) continue
+      this.#access.set(slot, terms[i] as number)
+      isChanged = true
+    }
+    return isChanged
+  }
+
+  /** Records that the objects in a value come from a collection or monitor. */
+  markElements(value: unknown): void {
+    const { elements } = this.fields.registry
+    if (!this.isWritable || !isReference(value) || elements.has(value)) return
+    elements.add(value)
+    for (const member of Object.values(value)) this.markElements(member)
+  }
+
+  #load(slot: number): LoadedField {
+    const loaded = this.#loaded[slot]
+    if (loaded !== undefined) return loaded
+    const field = this.#keep(slot, this.#access.get(slot), undefined)
+    this.#decoder ??= new GraphDecoder(this.forms, this)
+    field.value = this.#decoder.decode(field.term)
+    return field
+  }
+
+  #keep(slot: number, term: number, value: unknown): LoadedField {
+    const field = { slot, name: this.fields.names[slot] as string, term, value }
+    this.#loaded[slot] = field
+    return field
+  }
+
+  #loadReadOnly(slot: number): void {
+    const known = this.#decoder?.objects.length
+    const { name } = this.#load(slot)
+    verifyAfterCall(createWriteCheck((this.#decoder as GraphDecoder).objects.slice(known), name, this.fields.registry))
+  }
+
+  /** Loads a field's shared copy, and returns false if it cannot have one. */
+  #tryBorrow(slot: number, term: number): boolean {
+    let copy = this.#copies[slot]
+    if (copy === undefined || copy.term !== term || copy.isInUse) {
+      copy = createSharedCopy(this.forms, term, this.fields.names[slot] as string)
+      this.#copies[slot] = copy
+    }
+    if (copy.verify === null) return false
+    copy.isInUse = true
+    verifyAfterCall(copy.verify)
+    this.#keep(slot, term, copy.value)
+    return true
+  }
+
+  /** Loads a field on both sides of a step. If it has changed, loads all fields, because objects may have moved between them. */
+  #loadInStep(wanted: number, before: PlainHeap, after: PlainHeap): void {
+    const tryShare = (slot: number): boolean => {
+      const term = before.#access.get(slot)
+      if (term !== after.#access.get(slot) || (before.#loaded[slot] === undefined && !before.#tryBorrow(slot, term))) return false
+      after.#loaded[slot] = before.#loaded[slot]
+      return true
+    }
+    if (tryShare(wanted)) return
+    const { registry, slotsByName } = this.fields
+    const slots = [...slotsByName.values()].filter((slot) => !tryShare(slot))
+    const old = before.#reload(slots, null)
+    const now = after.#reload(slots, pairUnchangedObjects(old, after.#reload(slots, null), registry))
+    verifyAfterCall(createWriteCheck([...old.objects, ...now.objects], 'a field', registry))
+  }
+
+  #reload(slots: readonly number[], substitutes: GraphDecoder['substitutes']): DecodedState {
+    for (const slot of slots) this.#loaded[slot] = undefined
+    this.#decoder = new GraphDecoder(this.forms, this)
+    this.#decoder.substitutes = substitutes
+    return { root: this.root, values: slots.map((slot) => this.#load(slot).value), objects: this.#decoder.objects }
+  }
+}
+
+/** Aborts the decoding of a shared copy. It is not an `Error`, because capturing a stack is slow. */
+const needsState: unique symbol = Symbol('needs the state')
+
+const noOwner: FieldOwner = {
+  get root(): never {
+    throw needsState
+  },
+  loadField: () => {
+    throw needsState
+  },
+}
+
+function createSharedCopy(forms: FormTable, term: number, name: string): SharedCopy {
+  const decoder = new GraphDecoder(forms, noOwner)
+  try {
+    const value = decoder.decode(term)
+    if (decoder.referrers.length === 0) {
+      const check = createWriteCheck(decoder.objects, name, forms.registry)
+      const verify = (): void => {
+        check()
+        copy.isInUse = false
+      }
+      const copy: SharedCopy = { term, value, verify, isInUse: false }
+      return copy
+    }
+  } catch (error) {
+    if (error !== needsState) throw error
+  }
+  return { term, value: undefined, verify: null, isInUse: false }
+}
+
+function createWriteCheck(objects: readonly object[], name: string, { classes }: ValueRegistry): () => void {
+  const snapshot = new Snapshot(objects, classes)
+  return () => {
+    if (!snapshot.isIntact) fail('bad-operation', `changes ${name} in place; only \`then\` may change the state`)
+  }
+}
+
+/** Copies the argument of an operation or query, which the slot would freeze. Leaves whatever is not JSON for the slot to reject. */
+export function copyArgument(value: unknown, ancestors: readonly unknown[] = []): unknown {
+  if (typeof value !== 'object' || value === null || !isPlainContainer(value) || ancestors.includes(value)) return value
+  const copy = (Array.isArray(value) ? [...value] : { ...value }) as Record<string, unknown>
+  for (const key of Object.keys(copy)) if (isReference(copy[key])) copy[key] = copyArgument(copy[key], [...ancestors, value])
+  return copy
+}
+
+/** The key under which a state object with plain fields exposes its heap. */
+export const heapKey: unique symbol = Symbol('heap')

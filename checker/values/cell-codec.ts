@@ -1,0 +1,40 @@
+/** Stores the values of cells that are not JSON. Like any value of a cell, they are trees, and the keys of their records are sorted. */
+import { type Json, plain } from '../../core/json.ts'
+import { GraphDecoder } from './decoder.ts'
+import { GraphEncoder } from './encoder.ts'
+import { ScratchForms } from './forms.ts'
+import type { ValueRegistry } from './registry.ts'
+import { Snapshot } from './snapshot.ts'
+import { tags } from './tags.ts'
+import { noTerm } from './terms.ts'
+
+/** Whether the value of a cell is a result of `CellCodec.encode`. */
+export function isEncoded(data: Json): boolean {
+  return typeof data === 'object' && data !== null && tags.cell in data
+}
+
+export class CellCodec {
+  readonly #scratch: ScratchForms
+
+  constructor(registry: ValueRegistry) {
+    this.#scratch = new ScratchForms(registry)
+  }
+
+  /** @throws UserError `not-plain-data`, naming the path inside the cell `name` */
+  encode(value: unknown, name: string): Json {
+    const forms = this.#scratch.get()
+    const encoder = new GraphEncoder(forms, null, null, null)
+    encoder.isByValue = true
+    const [term = noTerm] = encoder.encodeFields([{ name, value, term: noTerm }])
+    if (encoder.error !== null) throw encoder.error
+    return plain({ [tags.cell]: forms.terms.value(term) })
+  }
+
+  /** Returns new objects, and a snapshot that detects changes to them. */
+  decode(data: Json): { readonly value: unknown; readonly snapshot: Snapshot } {
+    const forms = this.#scratch.get()
+    const decoder = new GraphDecoder(forms, { root: null, loadField: () => {} })
+    const value = decoder.decode(forms.terms.of((data as Readonly<Record<string, Json>>)[tags.cell]))
+    return { value, snapshot: new Snapshot(decoder.objects, forms.registry.classes) }
+  }
+}

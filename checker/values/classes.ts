@@ -1,0 +1,109 @@
+/** Classifies objects by the state that they have besides their own properties. */
+import { getOrMake } from '../../core/get-or-make.ts'
+
+/** Stores values whose state is not in their properties, such as instances with private fields. `decode` must undo `encode`. */
+// biome-ignore lint/suspicious/noExplicitAny: each codec of a model has its own types, which its functions declare
+export interface ValueCodec<T = any, Data = any> {
+  /** Whether the codec applies to an object or function. */
+  readonly is: (value: object) => boolean
+  /** Returns all of the value's state, as anything that a plain field can hold. */
+  readonly encode: (value: T) => Data
+  /** Creates a new value with that state. */
+  readonly decode: (data: Data) => T
+}
+
+export type ObjectKind = 'record' | 'array' | 'map' | 'set' | 'date' | 'error' | 'codec'
+
+export interface ObjectClass {
+  /** Empty for plain objects, arrays, maps, sets and dates. */
+  readonly name: string
+  readonly kind: ObjectKind
+  readonly prototype: object | null
+  readonly codec: ValueCodec | null
+  /** Describes an instance, if its state cannot be read. */
+  readonly hidden: string | null
+}
+
+function createBuiltIn(kind: ObjectKind, prototype: object): ObjectClass {
+  return { name: '', kind, prototype, codec: null, hidden: null }
+}
+
+/** By constructor name, because a test runner such as Jest has several realms. */
+export const builtInClasses: ReadonlyMap<string, ObjectClass> = new Map([
+  ['Object', createBuiltIn('record', Object.prototype)],
+  ['Array', createBuiltIn('array', Array.prototype)],
+  ['Map', createBuiltIn('map', Map.prototype)],
+  ['Set', createBuiltIn('set', Set.prototype)],
+  ['Date', createBuiltIn('date', Date.prototype)],
+])
+
+const dictionary: ObjectClass = { name: 'Object', kind: 'record', prototype: null, codec: null, hidden: null }
+
+/** Matches the use of private members, also as compilers translate it to a `WeakMap`. Reflection cannot see them. */
+const privateMember = /[\w$)\]?]\.#[\w$]|__privateAdd|[cC]lassPrivateField|(?<![\w$.])[\w$]+\.set\(this,/
+
+export class Classifier {
+  readonly #byPrototype: Map<object, ObjectClass> = new Map()
+  readonly #withCodecs: readonly ObjectClass[]
+
+  constructor(codecs: Readonly<Record<string, ValueCodec>>) {
+    this.#withCodecs = Object.entries(codecs).map(([name, codec]) => ({ name, kind: 'codec', prototype: null, codec, hidden: null }))
+  }
+
+  classify(value: object): ObjectClass {
+    for (const known of this.#withCodecs) if (known.codec?.is(value)) return known
+    return this.#classifyPrototype(Object.getPrototypeOf(value))
+  }
+
+  #classifyPrototype(prototype: object | null): ObjectClass {
+    if (prototype === null) return dictionary
+    return this.#byPrototype.get(prototype) ?? getOrMake(this.#byPrototype, prototype, () => this.#inspect(prototype))
+  }
+
+  #inspect(prototype: object): ObjectClass {
+    const owner: unknown = Object.getOwnPropertyDescriptor(prototype, 'constructor')?.value
+    if (typeof owner !== 'function') return { ...dictionary, prototype, hidden: 'an object whose prototype belongs to no class' }
+    const name = String(owner.name) || 'anonymous'
+    const derived = { ...this.#classifyPrototype(Object.getPrototypeOf(prototype)), name, prototype }
+    const source = Function.prototype.toString.call(owner)
+    if (!source.endsWith('[native code] }'))
+      return privateMember.test(source) ? { ...derived, hidden: `an instance of ${name}, which has private fields` } : derived
+    if (name.endsWith('Error')) return { ...derived, kind: 'error' }
+    return builtInClasses.get(name) ?? { ...derived, hidden: `an instance of ${name}, which has internal state` }
+  }
+}
+
+/** Whether a value has an identity. */
+export function isReference(value: unknown): value is object {
+  return (typeof value === 'object' && value !== null) || typeof value === 'function'
+}
+
+export function isArrayIndex(key: PropertyKey): boolean {
+  return typeof key === 'string' && key.charCodeAt(0) <= 57 && String(Number(key) >>> 0) === key && key !== '4294967295'
+}
+
+/** Returns the own keys of an object, except for those of its contents and the stack of an error, which depends on the checker. */
+export function listKeys(object: object, kind: ObjectKind): (string | symbol)[] {
+  if (kind === 'codec') return []
+  const keys = Reflect.ownKeys(object)
+  if (kind === 'array') return keys.slice(keys.indexOf('length') + 1)
+  return kind === 'error' ? keys.filter((key) => key !== 'stack') : keys
+}
+
+/** Returns the state that is not in an object's properties. Keys and values of a map alternate. Ignores methods that a subclass overrides. */
+export function listContents(object: object, { kind, codec }: ObjectClass): readonly unknown[] {
+  if (kind === 'array') return object as unknown[]
+  if (kind === 'date') return [Number.isNaN(Date.prototype.getTime.call(object)) ? null : Date.prototype.toISOString.call(object)]
+  if (codec !== null) return [codec.encode(object)]
+  const contents: unknown[] = []
+  if (kind === 'set') Set.prototype.forEach.call(object, (element) => contents.push(element))
+  if (kind === 'map') Map.prototype.forEach.call(object, (value, key) => contents.push(key, value))
+  return contents
+}
+
+/** Returns the data properties of an object by key, and its contents by position. Calls no getter. */
+export function listMembers(object: object, type: ObjectClass): Map<PropertyKey, unknown> {
+  const members = new Map<PropertyKey, unknown>(Array.prototype.entries.call(listContents(object, type)))
+  for (const key of listKeys(object, type.kind)) members.set(key, Object.getOwnPropertyDescriptor(object, key)?.value)
+  return members
+}

@@ -1,0 +1,74 @@
+/**
+ * Summaries name values in traces: the arguments of steps, and constants. JSON data is its own summary. A summary cannot be decoded,
+ * because it omits key order, sharing and the objects inside nested class instances.
+ */
+import { canonicalKey, type Json } from '../../core/json.ts'
+import { type Classifier, isReference, listContents, listKeys } from './classes.ts'
+import { escapeKey, formatLiteral, isJsonPrimitive, tags } from './tags.ts'
+import { setMember } from './terms.ts'
+
+/** A graph with cycles has too many paths to unfold. After this many objects, each is expanded only once. */
+const unfoldedMax = 100
+
+export function summarize(root: unknown, classes: Classifier): Json {
+  if (isJsonPrimitive(root)) return root
+  const expanded: object[] = []
+  const ancestors: object[] = []
+  const visit = (value: unknown): Json => {
+    if (isJsonPrimitive(value)) return value
+    if (typeof value === 'symbol') return { [tags.literal]: value.toString() }
+    if (!isReference(value)) return { [tags.literal]: formatLiteral(value) }
+    if ((expanded.length > unfoldedMax ? expanded : ancestors).includes(value)) return { [tags.reference]: null }
+    expanded.push(value)
+    ancestors.push(value)
+    const summary = visitObject(value)
+    ancestors.pop()
+    return summary
+  }
+  const visitObject = (object: object): Json => {
+    const type = classes.classify(object)
+    const { name, kind } = type
+    if (typeof object === 'function' && kind !== 'codec') return { [tags.literal]: `function ${object.name}`.trim() }
+    const isShallow = name !== '' && type.prototype !== null && object !== root
+    const contents = isShallow ? [] : [...listContents(object, type)].map(visit)
+    if (kind === 'array') return contents
+    const summary: Record<string, Json> = name === '' ? {} : { [tags.type]: name }
+    if (kind === 'map') summary[tags.map] = contents.flatMap((key, i) => (i % 2 === 0 ? [[key, contents[i + 1] as Json]] : []))
+    else if (kind === 'set') summary[tags.set] = contents
+    else if (kind === 'date' || kind === 'codec') summary[tags[kind]] = contents[0] ?? null
+    for (const key of listKeys(object, kind)) {
+      const member: unknown = Object.getOwnPropertyDescriptor(object, key)?.value
+      if (typeof key === 'string' && !(isShallow && isReference(member))) setMember(summary, escapeKey(key), visit(member))
+    }
+    return summary
+  }
+  return visit(root)
+}
+
+/** The elements of `each`, `over` or `choose`, each with a label that identifies it in a step. Distinct objects get distinct labels. */
+export class LabelledArguments {
+  readonly labels: Json[] = []
+  readonly #byLabel: Map<string, unknown> = new Map()
+
+  constructor(elements: Iterable<unknown>, classes: Classifier) {
+    for (const element of elements) {
+      const summary = summarize(element, classes)
+      for (let label = summary, count = 2; !this.#tryAdd(label, element); count++)
+        label = { [tags.argument]: summary, [tags.occurrence]: count }
+    }
+  }
+
+  find(label: unknown): unknown {
+    return isReference(label) ? this.#byLabel.get(canonicalKey(label)) : label
+  }
+
+  #tryAdd(label: Json, element: unknown): boolean {
+    if (isReference(label)) {
+      const key = canonicalKey(label)
+      if (this.#byLabel.has(key)) return Object.is(this.#byLabel.get(key), element)
+      this.#byLabel.set(key, element)
+    }
+    this.labels.push(label)
+    return true
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * The encoding of JavaScript values as JSON, in which states and traces hold plain fields. JSON data stands for itself. Anything else is
+ * a record with tags, which are members whose names start with `~`. The properties of an object stay beside its tags.
+ */
+import type { Json } from '../../core/json.ts'
+
+export const tags = {
+  /** A primitive that JSON lacks, as source text such as `undefined` or `12n`. `empty` is a hole in an array, and `state` the state object. */
+  literal: '~literal',
+  /** The order of the keys other than array indexes. Absent if it is their order in the initial state or, failing that, sorted. */
+  keys: '~keys',
+  /** The name of a class or codec. */
+  type: '~type',
+  /** An `Integrity` other than the default. */
+  integrity: '~integrity',
+  /** The elements of an array that has other tags or properties. */
+  array: '~array',
+  /** A list of `[key, value]`. */
+  map: '~map',
+  set: '~set',
+  /** ISO 8601 text, or `null` for an invalid date. */
+  date: '~date',
+  /** The data that a codec returned. */
+  codec: '~data',
+  /** Marks the first occurrence of an object that has several: its path, followed by the other fields that refer to it. */
+  anchor: '~anchor',
+  /** A later occurrence: the path and the field of the first. In a summary, `null`. */
+  reference: '~ref',
+  /** The summary of an object, function or symbol that exists outside the state. */
+  constant: '~constant',
+  /** Numbers equal constants or arguments, from 2. */
+  occurrence: '~occurrence',
+  /** The summary of an argument that has an `occurrence`. */
+  argument: '~argument',
+  /** The only member of the value of a cell that is not JSON. */
+  cell: '~js',
+} as const
+
+export type Integrity = 'extensible' | 'non-extensible' | 'sealed' | 'frozen'
+
+/** Precedes the index of a symbol key among the special properties of its type. */
+export const symbolPrefix = '~@'
+
+export function escapeKey(key: string): string {
+  return key.startsWith('~') ? `~${key}` : key
+}
+
+/** Returns the property that a member stands for, or `null` if it is a tag or a symbol. */
+export function unescapeKey(name: string): string | null {
+  if (!name.startsWith('~')) return name
+  return name.startsWith('~~') ? name.slice(1) : null
+}
+
+/** Stand-ins for the literals that are not primitives. */
+export const arrayHole: unique symbol = Symbol('empty')
+export const stateRoot: unique symbol = Symbol('state')
+
+/** Whether JSON represents a primitive exactly. */
+export function isJsonPrimitive(value: unknown): value is Exclude<Json, object> {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
+  return value === null || typeof value === 'string' || typeof value === 'boolean'
+}
+
+export function formatLiteral(value: unknown): string {
+  if (typeof value === 'symbol') return value.description as string
+  if (typeof value === 'bigint') return `${value}n`
+  return Object.is(value, -0) ? '-0' : String(value)
+}
+
+export function parseLiteral(text: string): unknown {
+  if (text === 'undefined') return undefined
+  return (
+    [arrayHole, stateRoot].find(({ description }) => description === text) ??
+    (text.endsWith('n') ? BigInt(text.slice(0, -1)) : Number(text))
+  )
+}
