@@ -8,7 +8,7 @@ import { type FieldOwner, GraphDecoder } from '../values/decoder.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable, ScratchForms } from '../values/forms.ts'
 import type { ValueRegistry } from '../values/registry.ts'
-import { Snapshot } from '../values/snapshot.ts'
+import { ObjectSnapshot } from '../values/snapshot.ts'
 import type { TermTable } from '../values/terms.ts'
 import { type DecodedState, pairUnchangedObjects } from '../values/unchanged-objects.ts'
 import { calls, fail, rethrow, verifyAfterCall } from './call.ts'
@@ -251,7 +251,7 @@ function createSharedCopy(forms: FormTable, term: number, name: string): SharedC
 }
 
 function createWriteCheck(objects: readonly object[], name: string, { classes }: ValueRegistry): () => void {
-  const snapshot = new Snapshot(objects, classes)
+  const snapshot = new ObjectSnapshot(objects, classes)
   return () => {
     if (!snapshot.isIntact) fail('bad-operation', `changes ${name} in place; only \`then\` may change the state`)
   }

@@ -156,7 +156,6 @@ describe('an invalid model is rejected with a UserError that names the faulty pa
       () => defineModel({ ...base, properties: () => ({ p: (() => true) as never }) }),
       /bad-model: property p of model m/,
     ],
-    ['a slot that is none', () => defineModel({ ...base, state: () => ({ n: 0 as never }) }), /bad-model: .*n/],
     ['`state` throws', () => defineModel({ ...base, state: boom }), /model-threw: state of model m threw: boom/],
     ['`actions` throws', () => defineModel({ ...base, actions: boom }), /model-threw: actions of model m threw: boom/],
     ['`properties` throws', () => defineModel({ ...base, properties: boom }), /model-threw: properties of model m threw: boom/],

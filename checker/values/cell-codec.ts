@@ -4,7 +4,7 @@ import { GraphDecoder } from './decoder.ts'
 import { GraphEncoder } from './encoder.ts'
 import { ScratchForms } from './forms.ts'
 import type { ValueRegistry } from './registry.ts'
-import { Snapshot } from './snapshot.ts'
+import { ObjectSnapshot } from './snapshot.ts'
 import { tags } from './tags.ts'
 import { noTerm } from './terms.ts'
 
@@ -31,10 +31,10 @@ export class CellCodec {
   }
 
   /** Returns new objects, and a snapshot that detects changes to them. */
-  decode(data: Json): { readonly value: unknown; readonly snapshot: Snapshot } {
+  decode(data: Json): { readonly value: unknown; readonly snapshot: ObjectSnapshot } {
     const forms = this.#scratch.get()
     const decoder = new GraphDecoder(forms, { root: null, loadField: () => {} })
     const value = decoder.decode(forms.terms.of((data as Readonly<Record<string, Json>>)[tags.cell]))
-    return { value, snapshot: new Snapshot(decoder.objects, forms.registry.classes) }
+    return { value, snapshot: new ObjectSnapshot(decoder.objects, forms.registry.classes) }
   }
 }

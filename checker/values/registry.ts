@@ -7,7 +7,7 @@ import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { builtInClasses, type Classifier, isReference, listMembers, type ObjectClass, type ObjectKind } from './classes.ts'
-import { Snapshot } from './snapshot.ts'
+import { ObjectSnapshot } from './snapshot.ts'
 import { summarize } from './summary.ts'
 import { tags } from './tags.ts'
 
@@ -36,7 +36,7 @@ export class ValueRegistry {
   readonly #types: Map<ObjectClass, ObjectType[]> = new Map()
   readonly #typesByName: Map<string, ObjectType> = new Map()
   readonly #watched: Set<object> = new Set()
-  readonly #snapshots: { readonly path: string; readonly snapshot: Snapshot }[] = []
+  readonly #snapshots: { readonly path: string; readonly snapshot: ObjectSnapshot }[] = []
   /** Retained, because repeating the offending call may undo its change. */
   #changedPath: string | undefined
 
@@ -112,7 +112,7 @@ export class ValueRegistry {
         if (typeof member === 'object' && member !== null && !this.#watched.has(member)) parts.add(member)
     }
     for (const part of parts) this.#watched.add(part)
-    this.#snapshots.push({ path, snapshot: new Snapshot([...parts], this.classes) })
+    this.#snapshots.push({ path, snapshot: new ObjectSnapshot([...parts], this.classes) })
   }
 }
 

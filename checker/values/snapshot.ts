@@ -6,7 +6,7 @@ import { summarize } from './summary.ts'
  * Detects writes to the contents and enumerable properties of objects. Freezing them would not do: it does not protect a `Map`, and a write
  * to a frozen object goes unnoticed in sloppy mode and inside `try`.
  */
-export class Snapshot {
+export class ObjectSnapshot {
   readonly #classes: Classifier
   readonly #objects: readonly object[]
   readonly #types: readonly ObjectClass[]
