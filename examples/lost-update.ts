@@ -1,4 +1,4 @@
-import { cell, cells, defineModel, ids } from 'counterpoint'
+import { defineModel, ids } from 'counterpoint'
 
 interface Worker {
   at: 'start' | 'read' | 'done'
@@ -10,8 +10,8 @@ export default defineModel({
   about: 'Workers increment a shared counter: read it, add one, write it back',
   constants: { workers: { default: 2, min: 1, max: 6 } },
   state: (c) => ({
-    counter: cell(0),
-    worker: cells<Worker>(c.workers, { at: 'start', seen: 0 }),
+    counter: 0,
+    worker: ids(c.workers).map((): Worker => ({ at: 'start', seen: 0 })),
   }),
   actions: (on, c) => ({
     read: on.action({
@@ -32,8 +32,9 @@ export default defineModel({
   }),
   properties: (on) => ({
     noLostUpdate: on.always('every finished worker is counted', (s) => {
-      const finished = s.worker.count(({ at }) => at === 'done')
-      return s.counter >= finished || `${finished} workers have finished, but the counter is ${s.counter}`
+      const finished = s.worker.filter(({ at }) => at === 'done').length
+      if (s.counter < finished) return `${finished} workers have finished, but the counter is ${s.counter}`
+      return true
     }),
     allFinish: on.sometimes('all workers finish', (s) => s.worker.every(({ at }) => at === 'done')),
   }),

@@ -27,7 +27,7 @@ export function createStarterFiles(project: ProjectSetup): { readonly model: Sta
   return {
     model: {
       name: `${starterName}.${extension}`,
-      text: `${importLine('{ cell, defineModel }', 'counterpoint')}\n${usesRequire ? 'module.exports =' : 'export default'} ${model}`,
+      text: `${importLine('{ defineModel }', 'counterpoint')}\n${usesRequire ? 'module.exports =' : 'export default'} ${model}`,
     },
     test: { name: `${starterName}.${testSuffix}.${extension}`, text: `${testImports.join('')}\n${tests}` },
   }
@@ -45,11 +45,11 @@ const model = `defineModel({
 
   // The initial state, passed below as \`s\`.
   state: () => ({
-    sent: cell(0),
-    requests: cell(0), // in flight to the server
-    replies: cell(0), // in flight to the client
-    charges: cell(0),
-    isConfirmed: cell(false),
+    sent: 0,
+    requests: 0, // in flight to the server
+    replies: 0, // in flight to the client
+    charges: 0,
+    isConfirmed: false,
   }),
 
   // Atomic steps. An action can run if \`when\` is true, and the checker tries every order.
@@ -88,7 +88,10 @@ const model = `defineModel({
 
   properties: (on) => ({
     // Must hold in every reachable state. Returns true, or a description of the violation.
-    chargedOnce: on.always('the customer is charged at most once', (s) => s.charges <= 1 || \`charged \${s.charges} times\`),
+    chargedOnce: on.always('the customer is charged at most once', (s) => {
+      if (s.charges > 1) return \`charged \${s.charges} times\`
+      return true
+    }),
     // Must hold in some state. This catches a model that is safe only because nothing happens.
     canSucceed: on.sometimes('the payment is confirmed', (s) => s.isConfirmed),
   }),
