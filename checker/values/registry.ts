@@ -32,6 +32,8 @@ export class ValueRegistry {
   readonly elements: WeakSet<object> = new WeakSet()
   /** The key orders of the initial state, by the canonical key of the sorted keys. */
   readonly initialOrders: Map<string, readonly string[]> = new Map()
+  /** The registry of another program of the model, whose states this one can then decode. */
+  peer: ValueRegistry = this
   readonly #constantsByKey: Map<string, unknown> = new Map()
   readonly #types: Map<ObjectClass, ObjectType[]> = new Map()
   readonly #typesByName: Map<string, ObjectType> = new Map()
@@ -63,11 +65,14 @@ export class ValueRegistry {
 
   findType(name: string, kind: ObjectKind): ObjectType {
     const builtIn = name === '' ? [...builtInClasses.values()].find((one) => one.kind === kind) : undefined
-    return builtIn === undefined ? (this.#typesByName.get(name) ?? rejectUnknown(`the class ${name}`)) : this.internType(builtIn, [])
+    return builtIn === undefined
+      ? (this.#typesByName.get(name) ?? this.peer.#typesByName.get(name) ?? rejectUnknown(`the class ${name}`))
+      : this.internType(builtIn, [])
   }
 
   findConstant(data: Json): unknown {
-    return this.#constantsByKey.get(canonicalKey(data)) ?? rejectUnknown(`the constant ${canonicalKey(data)}`)
+    const key = canonicalKey(data)
+    return this.#constantsByKey.get(key) ?? this.peer.#constantsByKey.get(key) ?? rejectUnknown(`the constant ${key}`)
   }
 
   /** @param path where the state first held it */

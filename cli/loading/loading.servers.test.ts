@@ -1,11 +1,11 @@
 /** Tests that commands load only the modules they need. Loading all of them takes longer than checking a small model. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { root, shell } from '../testing/process.ts'
+import { root, shell, start } from '../testing/process.ts'
 
 interface Coverage {
   readonly result: readonly { readonly url: string }[]
@@ -81,4 +81,29 @@ it.runIf(process.platform === 'linux')('blames the address space limit, not the 
   // Newer versions of Node load the file despite the limit.
   if (status !== 1) expect([status, stderr]).toEqual([2, expect.stringMatching(/ulimit -v.*NODE_OPTIONS=--disable-wasm-trap-handler/)])
   expect(run('NODE_OPTIONS=--disable-wasm-trap-handler').status).toBe(1)
+})
+
+it('patches no built-in function when the entry points are imported', () => {
+  const script = `
+    import util from 'node:util'
+    import v8 from 'node:v8'
+    const list = () => [structuredClone, util.types.isSet, v8.DefaultSerializer.prototype.writeValue, Date, Date.now, Math.random, [].every]
+    const before = list()
+    for (const entry of ['', '/assert', '/traces', '/models', '/races', '/cluster']) await import('counterpoint' + entry)
+    console.log(list().every((one, i) => one === before[i]))`
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', script], { cwd: root, encoding: 'utf8' }).stdout).toContain('true')
+})
+
+it('replays and reports a trace with classes and constants in a new process', async ({ onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-loading-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const source = readFileSync(join(root, 'traces/testing/plain-model.ts'), 'utf8').replace('../../checker/index.ts', 'counterpoint')
+  writeFileSync(join(folder, 'jobs.ts'), `${source}export default plainJobs`)
+  for (const [command, status] of [
+    ['check jobs.ts --bug retries-twice --out trace.json --html check.html', 1],
+    ['replay trace.json', 1],
+    ['show trace.json --html show.html', 0],
+  ] as const)
+    expect(await start(command.split(' '), folder)).toMatchObject({ status, stdout: expect.not.stringContaining('~') })
+  expect(readFileSync(join(folder, 'show.html'), 'utf8')).toContain('Job {owner: 0, tries: 1n}')
 })

@@ -28,7 +28,8 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
   // Asynchronous code could fail after the call has returned, with no handler.
   const [waiting] = /\b(?:async|await|import|Promise)\b/.exec(text) ?? []
   if (waiting !== undefined) throw fault(`must be synchronous; remove ${waiting}`)
-  const context = createContext({}, { microtaskMode: 'afterEvaluate', codeGeneration: { strings: false, wasm: false } })
+  // The classes of this realm, so that `instanceof` recognizes the values of the state.
+  const context = createContext({ Map, Set, Date }, { microtaskMode: 'afterEvaluate', codeGeneration: { strings: false, wasm: false } })
   const test = compileExpression(text, context, fault)
   const run = new Script('run()')
   return (states) => {

@@ -130,11 +130,13 @@ function partitionsOf({ steps }: TraceTimeline, lanes: ReadonlyMap<number, numbe
 }
 
 /** Evaluates every property along the trace. The trace's own property comes first. */
-function stripsOf({ trace, states, program: { model }, finding }: Replay): PropertyStrip[] {
+function stripsOf({ trace, states, program: { model, registry }, finding }: Replay): PropertyStrip[] {
   // Evaluating the properties could throw the trace's error again.
   if (trace.endsInError) return []
   const { constants, bugs, fairness = true } = trace
   const sim = simulation(program(model, { constants, bugs, fairness }))
+  // A program learns the classes and constants in its states from the steps that store them.
+  if (sim.program.registry.size < registry.size) for (const [i, step] of trace.steps.entries()) sim.take(states[i] as State, step)
   const strips = [...sim.program.properties].map(([name, property]) => {
     const strip = stripOf(sim, states, name, property)
     if (trace.loop === undefined || !isLiveness(property)) return strip

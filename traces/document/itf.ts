@@ -6,13 +6,16 @@
 import type { Json, State } from '../../checker/index.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { displayArguments } from '../drawing/execution.ts'
-import { withoutInternalArguments } from '../drawing/internal-state.ts'
+import { withoutInternalArguments, withoutInternalState } from '../drawing/internal-state.ts'
+import { literal } from '../drawing/literal.ts'
+import { expandReferences, parseContents } from '../drawing/tagged-values.ts'
 import { type Replay, stepText } from './replay.ts'
 
 /** Serializes a trace as an ITF document. */
 export function traceItf(replayed: Replay | Drawable): string {
   const { trace, execution } = drawable(replayed)
-  const { slots, states } = execution
+  const { plain, stored = execution, internal } = execution
+  const { slots, states } = plain === undefined ? execution : withoutInternalState(stored, internal)
   const customEncoding =
     'simulation' in replayed && replayed.program.itf !== null ? { of: replayed.program.itf, view: replayed.simulation.view } : null
   const variables =
@@ -28,7 +31,8 @@ export function traceItf(replayed: Replay | Drawable): string {
       variables.map((variable) => {
         const members = slots.flatMap(({ family, index, type }, at) => {
           if (family !== variable) return []
-          return [{ index, value: type === 'set' ? { '#set': itfElements(state[at] as Json) } : itfValue(state[at] as Json) }]
+          const value = itfValue(expandReferences(state[at] as Json, state))
+          return [{ index, value: type === 'set' ? { '#set': value } : value }]
         })
         const [only] = members
         const isFamily = members.length > 1 || only?.index !== null
@@ -56,16 +60,29 @@ export function traceItf(replayed: Replay | Drawable): string {
   return `${JSON.stringify(document, null, 1)}\n`
 }
 
-function itfElements(value: Json): unknown[] {
-  return (value as readonly Json[]).map(itfValue)
+/** Encodes a value of a state for ITF, which has no fractions, null or references, and reserves field names that start with `#`. */
+function itfValue(value: Json): unknown {
+  const parsed = parseContents(value)
+  switch (parsed.kind) {
+    case 'primitive':
+      return itfPrimitive(parsed.value)
+    case 'literal':
+      return /^-?\d+n$/.test(parsed.text) ? { '#bigint': parsed.text.slice(0, -1) } : { '#unserializable': parsed.text }
+    case 'date':
+      return parsed.text
+    case 'reference':
+      return { '#unserializable': literal(value) }
+    case 'record':
+      return Object.fromEntries(parsed.properties.map(([name, part]) => [name.startsWith('#') ? `_${name}` : name, itfValue(part)]))
+    case 'array':
+      return parsed.elements.map(itfValue)
+    default:
+      return { [`#${parsed.kind}`]: parsed.elements.map(itfValue) }
+  }
 }
 
-/** Encodes a JSON value for ITF, which has no fractions or null and reserves field names that start with `#`. */
-function itfValue(value: Json): unknown {
+function itfPrimitive(value: Json): unknown {
   if (typeof value === 'number')
     return Number.isInteger(value) ? { '#bigint': String(BigInt(value)) } : { '#unserializable': String(value) }
-  if (value === null) return { tag: 'None', value: { '#tup': [] } }
-  if (Array.isArray(value)) return value.map(itfValue)
-  if (typeof value !== 'object') return value
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name.startsWith('#') ? `_${name}` : name, itfValue(part as Json)]))
+  return value ?? { tag: 'None', value: { '#tup': [] } }
 }

@@ -4,6 +4,7 @@ import { canonicalKey, sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
 import { alignSequences } from './alignment.ts'
 import { literal, tagOf } from './literal.ts'
+import { isRecord, isTagged, type JsonRecord, type ParsedObject, parseContents } from './tagged-values.ts'
 
 /** A change at a path inside a value. `before` is absent for an addition and `after` for a removal. */
 export interface ValueChange {
@@ -16,6 +17,7 @@ export interface ValueChange {
 export function diff(before: Json, after: Json, path: string): ValueChange[] {
   if (sameJson(before, after)) return []
   if (Array.isArray(before) && Array.isArray(after)) return diffArrays(before, after, path)
+  if (isTagged(before) || isTagged(after)) return diffTagged(before, after, path)
   if (isRecord(before) && isRecord(after)) return diffRecords(before, after, path)
   return [{ path, before, after }]
 }
@@ -41,8 +43,6 @@ function diffArrays(before: readonly Json[], after: readonly Json[], path: strin
   })
 }
 
-type JsonRecord = Readonly<Record<string, Json>>
-
 function diffRecords(before: JsonRecord, after: JsonRecord, path: string): ValueChange[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   const shared = names.filter((name) => Object.hasOwn(before, name) && Object.hasOwn(after, name))
@@ -51,12 +51,47 @@ function diffRecords(before: JsonRecord, after: JsonRecord, path: string): Value
   if (shared.length === 0 || (tag !== undefined && before[tag] !== after[tag] && names.length > 1)) return [{ path, before, after }]
   return names.flatMap((name): ValueChange[] => {
     const inside = /^[\p{L}_$][\p{L}\p{N}_$]*$/u.test(name) ? `${path}.${name}` : `${path}[${visible(JSON.stringify(name))}]`
-    if (!Object.hasOwn(after, name)) return [{ path: inside, before: before[name] as Json }]
-    if (!Object.hasOwn(before, name)) return [{ path: inside, after: after[name] as Json }]
-    return diff(before[name] as Json, after[name] as Json, inside)
+    const [was, is] = [before, after].map((record) => (Object.hasOwn(record, name) ? record[name] : undefined))
+    return diffMember(was, is, inside)
   })
 }
 
-function isRecord(value: Json): value is JsonRecord {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+function diffTagged(before: Json, after: Json, path: string): ValueChange[] {
+  const whole = [{ path, before, after }]
+  const [was, is] = [parseContents(before), parseContents(after)]
+  if (!('elements' in was && 'elements' in is) || was.kind !== is.kind || was.name !== is.name) return whole
+  if (is.kind !== 'record' && Math.max(literal(before).length, literal(after).length) <= maxWholeArrayWidth) return whole
+  const [old, now] = [Object.fromEntries(was.properties), Object.fromEntries(is.properties)]
+  const changes = [
+    ...(sameJson(old, now) ? [] : diffRecords(old, now, path)),
+    ...diffKeyOrder(Object.keys(old), Object.keys(now), path),
+    ...(is.kind === 'map' ? diffMaps(was, is, path) : diff(was.elements, is.elements, path)),
+  ]
+  // A replacement of all properties or elements would lose the name of the class.
+  return changes.length === 0 || changes.some((change) => change.path === path) ? whole : changes
+}
+
+function diffMaps(before: ParsedObject, after: ParsedObject, path: string): ValueChange[] {
+  type Entries = readonly (readonly [Json, Json])[]
+  const [was, is] = [before.elements as Entries, after.elements as Entries]
+  const index = (entries: Entries): Map<string, Json> => new Map(entries.map(([key, value]) => [literal(key), value]))
+  const [old, now] = [index(was), index(is)]
+  // Distinct objects that look alike do not identify their entries.
+  if (old.size < was.length || now.size < is.length) return diff(was, is, path)
+  const changes = [...new Set([...old.keys(), ...now.keys()])].flatMap((key) => diffMember(old.get(key), now.get(key), `${path}[${key}]`))
+  const listKeys = (entries: Entries): Json[] => entries.map(([key]) => key)
+  return [...changes, ...diffKeyOrder(listKeys(was), listKeys(is), path)]
+}
+
+/** Reports a change if the keys that are on both sides are in another order. */
+function diffKeyOrder(before: readonly Json[], after: readonly Json[], path: string): ValueChange[] {
+  const intersect = (keys: readonly Json[], others: readonly Json[]): Json[] =>
+    keys.filter((key) => others.some((one) => sameJson(key, one)))
+  return sameJson(intersect(before, after), intersect(after, before)) ? [] : [{ path: `${path} (key order)`, before, after }]
+}
+
+/** A member is `undefined` on the side that lacks it. */
+function diffMember(before: Json | undefined, after: Json | undefined, path: string): ValueChange[] {
+  if (after === undefined) return [{ path, before: before as Json }]
+  return before === undefined ? [{ path, after }] : diff(before, after, path)
 }

@@ -3,6 +3,7 @@ import type { Json, Program, State } from '../../checker/index.ts'
 import type { InternalState } from '../../checker/language/model.ts'
 import type { StateObject } from '../../checker/language/state.ts'
 import type { Execution } from '../document/execution-types.ts'
+import { describePlainState, simplifyField } from './plain-state.ts'
 
 /** Returns a value without the named fields of its records, at any depth. */
 export function omitFields(value: Json, fields: readonly string[]): Json {
@@ -19,13 +20,11 @@ export function withoutInternalArguments<T extends { readonly args: readonly Jso
 }
 
 /** Returns the slots of a state that drawings show, each with its index in the state and without internal fields. */
-export function listVisibleSlots(
-  { shape, model }: Program,
-  state: State,
-): { readonly slot: number; readonly name: string; readonly value: Json }[] {
-  const { slots: hidden = [], fields } = model.spec.internal ?? {}
-  return shape.slots.flatMap(({ name, family }, slot) => {
-    const value = state[slot] as Json
+export function listVisibleSlots(program: Program, state: State): { readonly slot: number; readonly name: string; readonly value: Json }[] {
+  const { slots: hidden = [], fields } = program.model.spec.internal ?? {}
+  const plain = describePlainState(program)
+  return program.shape.slots.flatMap(({ name, family }, slot) => {
+    const value = simplifyField(name, state[slot] as Json, plain)
     return hidden.includes(family) ? [] : [{ slot, name, value: fields === undefined ? value : omitFields(value, fields) }]
   })
 }

@@ -4,6 +4,7 @@
  */
 import type { Json } from '../../core/json.ts'
 import { wordOf } from './literal.ts'
+import { propertiesOf } from './tagged-values.ts'
 
 /** A state, keyed by slot name. */
 export type StateRecord = Readonly<Record<string, Json>>
@@ -56,7 +57,9 @@ export function laneTables(lanes: readonly OwningLane[], states: readonly StateR
 
 export function fieldValue(state: StateRecord | undefined, { slots, key }: LaneField, column: number): Json | undefined {
   const value = state?.[slots[column] ?? '']
-  return key === null ? value : isRecord(value) && Object.hasOwn(value, key) ? value[key] : undefined
+  if (key === null) return value
+  const properties = propertiesOf(value)
+  return properties !== null && Object.hasOwn(properties, key) ? properties[key] : undefined
 }
 
 /** Tests whether a field is equal in two states for every lane. */
@@ -76,10 +79,10 @@ function fieldsOf(columns: readonly (readonly string[])[], states: readonly Stat
   const fields = (columns[0] ?? []).flatMap((slot, i): LaneField[] => {
     const slots = columns.map((own) => own[i] ?? '')
     const values = states.flatMap((state) => slots.map((name) => state[name]))
-    if (!values.every((value) => isRecord(value) && wordOf(value) === null)) return [{ name: familyOf(slot), slots, key: null }]
+    if (!values.every(hasFields)) return [{ name: familyOf(slot), slots, key: null }]
     // Prefix the keys of all but the first slot, because two records can have the same key.
     const prefix = i === 0 ? '' : `${familyOf(slot)}.`
-    const keys = [...new Set(values.flatMap((value) => Object.keys(value as StateRecord)))]
+    const keys = [...new Set(values.flatMap((value) => Object.keys(propertiesOf(value) ?? {})))]
     return keys.map((key) => ({ name: prefix + key, slots, key }))
   })
   return [...fields.filter(isWord), ...fields.filter((field) => !isWord(field))]
@@ -127,6 +130,7 @@ export function familyOf(slot: string): string {
   return slot.replace(/\[\d+\]$/, '')
 }
 
-function isRecord(value: Json | undefined): value is StateRecord {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+/** Whether a value gets one row per key: it is a record or class instance, but not a variant. */
+export function hasFields(value: Json | undefined): boolean {
+  return propertiesOf(value) !== null && wordOf(value) === null
 }

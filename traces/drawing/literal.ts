@@ -1,6 +1,7 @@
 /** Formats JSON values compactly, such as `requestVote{term: 1, log: [{term: 1}]}`. The output is for display and cannot be parsed back. */
 import type { Json } from '../../core/json.ts'
 import { clip, escapeInvisible } from '../../core/text/characters.ts'
+import { type ParsedObject, parseValue } from './tagged-values.ts'
 
 /**
  * Formats a value on one line. Single words are not quoted, and an object's tag (see `tagOf`) precedes its braces.
@@ -32,26 +33,46 @@ export function kindOf(content: Json): string {
 
 const wordPattern = /^[\p{L}_][\p{L}\p{N}_-]*$/u
 // Strings that must be quoted so that they are not mistaken for other values.
-const reserved = new Set(['true', 'false', 'null'])
+const reserved = new Set(['true', 'false', 'null', 'undefined'])
 
 /** Matches TLA+ values, which are stored as strings in TLA+ notation: `"idle"`, `<<1, 2>>`, `{a, b}`, `[x |-> 1]`, `(a :> 1)`. */
 const tlaValuePattern = /^(?:"[^"\\]*"|<<.*>>|\{.*\}|\[.* \|-> .*\]|\(.* :> .*\))$/su
 
 function formatValue(value: Json): string {
   if (typeof value === 'string') return isWord(value) ? value : escapeInvisible(tlaValuePattern.test(value) ? value : JSON.stringify(value))
-  if (typeof value !== 'object' || value === null) return String(value)
-  if (Array.isArray(value)) return `[${value.map(formatValue).join(', ')}]`
-  return formatRecord(value as Readonly<Record<string, Json>>)
+  const parsed = parseValue(value)
+  switch (parsed.kind) {
+    case 'primitive':
+      return String(value)
+    case 'literal':
+      return parsed.text === 'state' || parsed.text === 'empty' ? `<${parsed.text}>` : escapeInvisible(parsed.text)
+    case 'date':
+      return `Date(${escapeInvisible(parsed.text)})`
+    case 'reference':
+      return parsed.target === null ? '<circular>' : escapeInvisible(`<same as ${parsed.target[0]}>`)
+    case 'wrapper': {
+      const text = parsed.name === '' ? formatValue(parsed.value) : `${escapeInvisible(parsed.name)}(${formatValue(parsed.value)})`
+      return parsed.occurrence === 1 ? text : `${text} #${parsed.occurrence}`
+    }
+    default:
+      return formatObject(parsed)
+  }
 }
 
-function formatRecord(value: Readonly<Record<string, Json>>): string {
-  const tag = tagOf(value)
-  const members = Object.entries(value).filter(([name]) => name !== tag)
-  const inside = members
-    .map(([name, member]) => `${wordPattern.test(name) ? name : escapeInvisible(JSON.stringify(name))}: ${formatValue(member)}`)
-    .join(', ')
-  if (tag === undefined) return `{${inside}}`
-  return members.length === 0 ? String(value[tag]) : `${value[tag]}{${inside}}`
+const builtInNames = { record: '', array: '', set: 'Set', map: 'Map' }
+
+function formatObject({ kind, name, elements, properties }: ParsedObject): string {
+  const record = Object.fromEntries(properties)
+  const tag = kind === 'record' && name === '' ? tagOf(record) : undefined
+  const inside = [
+    ...elements.map((element) => (kind === 'map' ? (element as readonly Json[]).map(formatValue).join(' → ') : formatValue(element))),
+    ...properties
+      .filter(([key]) => key !== tag)
+      .map(([key, member]) => `${wordPattern.test(key) ? key : escapeInvisible(JSON.stringify(key))}: ${formatValue(member)}`),
+  ].join(', ')
+  if (tag !== undefined) return inside === '' ? String(record[tag]) : `${record[tag]}{${inside}}`
+  const prefix = name === '' ? builtInNames[kind] : escapeInvisible(name)
+  return `${prefix && `${prefix} `}${kind === 'array' ? `[${inside}]` : `{${inside}}`}`
 }
 
 function isWord(value: Json | undefined): value is string {

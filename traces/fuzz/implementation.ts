@@ -7,6 +7,7 @@ import { sameJson } from '../../core/json.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { type Replay, stepText } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
+import { removeTags } from '../drawing/tagged-values.ts'
 import { correctStates } from '../replay/correct-model.ts'
 import type { HistoryFinding, Scenario } from '../replay/scenario.ts'
 import { openInProcess, type Target } from '../replay/target.ts'
@@ -165,7 +166,8 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   let differs = trace.bugs.length === 0
   return {
     name: `${trace.property} of ${trace.model}`,
-    steps: transitions.map(({ action, args, process }, i): CallStep => {
+    steps: transitions.map(({ action, args: labels, process }, i): CallStep => {
+      const args: readonly Json[] = labels.map((label) => removeTags(label))
       const resolvedAction = actions.get(action)
       if (resolvedAction === undefined)
         throw new UserError(
@@ -190,7 +192,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
           operation: resolvedAction.call,
           argument: argumentList,
         },
-        text: stepText({ action, args }),
+        text: stepText({ action, args: labels }),
         of: i + 1,
         allowed: [{ kind: 'ok', value }],
         refusals: refusals.map((other) => ({ kind: 'ok', value: other })),

@@ -12,9 +12,12 @@ import type { Replay } from '../document/replay.ts'
  * Returns the states that a correct system may be in after each step: the independently reached state, then the successor of the trace's
  * state if the step is enabled there. The model's slots must not depend on its bugs.
  */
-export function correctStates(model: Model, { trace, states }: Replay): readonly (readonly State[])[] {
+export function correctStates(model: Model, { trace, states, program: { registry } }: Replay): readonly (readonly State[])[] {
   const { constants, steps } = trace
   const correct = simulation(program(model, { constants, bugs: [], properties: propertiesOf(trace) }))
+  // Each program decodes states of the other, which may hold classes and constants that its own steps never store.
+  correct.program.registry.peer = registry
+  registry.peer = correct.program.registry
   let independent = states[0] ?? []
   return steps.map((step, i) => {
     const fromHere = take(correct, states[i] ?? [], step)

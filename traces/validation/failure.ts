@@ -51,7 +51,7 @@ export function failureAt(search: ExplanationSearch, space: Space, constraint: C
   const addStateMismatch = (state: number, step: TraceStep | null): void => {
     const values = space.peek(state)
     for (const check of constraint.checks) {
-      const found = check.mismatch(machine.values.valueOf(check.slot, values[check.slot] as number))
+      const found = search.findStateMismatch(check, values)
       if (found !== null) add({ step, of: 'state', ...found })
     }
   }

@@ -1,6 +1,7 @@
 /** The values of a model as a driver sees them: their JSON form, and the comparison with the JSON that a driver reports. */
 import { canonicalKey, type Json, sameJson } from '../../../core/json.ts'
 import { clip } from '../../../core/text/text.ts'
+import { containsTags, parseContents, removeTags } from '../../drawing/tagged-values.ts'
 import type { JsonObject } from '../protocol.ts'
 
 /** A value with the structure that decides which JSON values match it. */
@@ -16,6 +17,8 @@ export type ExpectedValue =
 /** A TLA+ function, record or sequence. It matches an object, or an array if its domain is 1..n or 0..n. */
 interface TlaFunction {
   readonly kind: 'function'
+  /** Set for a JavaScript object or `Map`, which never is an array. */
+  readonly isObject?: true
   /** In the order of the domain. */
   readonly entries: readonly (readonly [key: ExpectedValue, value: ExpectedValue])[]
 }
@@ -34,6 +37,17 @@ export function decodeItf(itf: unknown): ExpectedValue {
   return { kind: 'function', entries: entries.map(([key, value]) => [decodeItf(key), decodeItf(value)]) }
 }
 
+/** Decodes a JavaScript value from its tagged JSON. */
+export function decodeTagged(json: Json): ExpectedValue {
+  if (!containsTags(json)) return exactValue(json)
+  const parsed = parseContents(json)
+  if (!('elements' in parsed)) return exactValue(removeTags(json))
+  const { kind, elements, properties } = parsed
+  if (kind === 'array' || kind === 'set') return { kind: kind === 'set' ? 'unordered' : 'list', elements: elements.map(decodeTagged) }
+  const entries = kind === 'map' ? (elements as readonly (readonly [Json, Json])[]) : properties
+  return { kind: 'function', isObject: true, entries: entries.map(([key, value]) => [decodeTagged(key), decodeTagged(value)]) }
+}
+
 /** Returns the form in which a value is sent to a driver. */
 export function encodeJson(value: ExpectedValue): Json {
   if (value.kind === 'exact') return value.json
@@ -47,8 +61,8 @@ function encodeKey(key: ExpectedValue): string {
   return typeof json === 'string' ? json : JSON.stringify(json)
 }
 
-function isIndexedFrom(first: number, { entries }: TlaFunction): boolean {
-  return entries.every(([key], i) => key.kind === 'exact' && key.json === first + i)
+function isIndexedFrom(first: number, { entries, isObject }: TlaFunction): boolean {
+  return !isObject && entries.every(([key], i) => key.kind === 'exact' && key.json === first + i)
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Translates the slots, constants and step arguments of a model into the variables and JSON that a driver sees. */
 import type { Json, Simulation, State, Transition } from '../../../checker/index.ts'
 import { collectionOrders } from '../../../checker/language/symmetry.ts'
+import { expandReferences } from '../../drawing/tagged-values.ts'
 import type { JsonObject } from '../protocol.ts'
-import { decodeItf, type ExpectedValue, encodeJson, exactValue } from './expected-value.ts'
+import { decodeItf, decodeTagged, type ExpectedValue, encodeJson, exactValue } from './expected-value.ts'
 
 /** The variables of a state, by name. */
 export type ModelVariables = ReadonlyMap<string, ExpectedValue>
@@ -13,9 +14,9 @@ export function readVariables({ program, view }: Simulation, state: State): Mode
     return new Map(Object.entries(program.itf(view(state))).map(([name, value]) => [name, decodeItf(value)]))
   const variables = new Map<string, ExpectedValue>()
   for (const [i, { family, index, slot }] of program.shape.slots.entries()) {
-    const json = state[i] as Json
+    const json = slot.kind === 'cell' && slot.isPlain ? expandReferences(state[i] as Json, state) : (state[i] as Json)
     const isUnordered = slot.kind === 'accumulator' && collectionOrders[slot.type.name] === 'unordered' && Array.isArray(json)
-    const value: ExpectedValue = isUnordered ? { kind: 'unordered', elements: json.map(exactValue) } : exactValue(json)
+    const value: ExpectedValue = isUnordered ? { kind: 'unordered', elements: json.map(exactValue) } : decodeTagged(json)
     const members = variables.get(family)
     variables.set(
       family,
@@ -43,5 +44,8 @@ export function encodeConstants({ program: { tlc, constants } }: Simulation): Js
 }
 
 export function encodeArguments({ program: { tlc }, view }: Simulation, before: State, step: Transition): readonly Json[] {
-  return tlc?.inputs?.args(view(before), step).map((value) => encodeJson(decodeItf(value))) ?? step.args
+  return (
+    tlc?.inputs?.args(view(before), step).map((value) => encodeJson(decodeItf(value))) ??
+    step.args.map((arg) => encodeJson(decodeTagged(arg)))
+  )
 }

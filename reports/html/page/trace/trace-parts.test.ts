@@ -114,3 +114,11 @@ describe('runs of a strip', () => {
     )
   })
 })
+
+it('shows a map by its keys in the state tree, and whole if only their order changes', () => {
+  const createState = (entries: Record<string, number>) => ({ x: { '~map': Object.entries(entries) } })
+  const before = createState({ a: 1, b: 2 })
+  expect(stateTree(before, createState({ a: 1, b: 3 }))[0]?.children).toMatchObject([{ name: 'a' }, { name: 'b', isChanged: true }])
+  expect(stateTree(before, createState({ b: 2, a: 1 }))).toMatchObject([{ isChanged: true, children: [] }])
+  expect(formatShort(before.x)).toBe('Map {a → 1, b → 2}')
+})

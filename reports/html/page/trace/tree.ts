@@ -1,5 +1,7 @@
 /** Builds a tree of the differences between two states. */
 import type { Json } from '../../../../core/json.ts'
+import { literal } from '../../../../traces/drawing/literal.ts'
+import { containsTags, isTagged, parseContents } from '../../../../traces/drawing/tagged-values.ts'
 
 export interface TreeNode {
   readonly name: string
@@ -20,19 +22,32 @@ export function stateTree(before: Readonly<Record<string, Json>>, after: Readonl
 function node(name: string, before: Json | undefined, after: Json | undefined, above: readonly string[]): TreeNode {
   const names = [...above, name]
   const isChanged = before !== after && JSON.stringify(before) !== JSON.stringify(after)
-  return { name, path: JSON.stringify(names), before, after, isChanged, children: children(before, after, names) }
+  const below = children(before, after, names)
+  // A change of order or class appears in no child.
+  const isWhole = isChanged && [before, after].some(isTagged) && !below.some((child) => child.isChanged)
+  return { name, path: JSON.stringify(names), before, after, isChanged, children: isWhole ? [] : below }
 }
 
 function children(before: Json | undefined, after: Json | undefined, above: readonly string[]): TreeNode[] {
   const [was, is] = [parts(before), parts(after)]
   if (was === null && is === null) return []
   if ((was === null && before !== undefined) || (is === null && after !== undefined)) return []
-  const names = [...new Set([...Object.keys(was ?? {}), ...Object.keys(is ?? {})])]
-  return names.map((name) => node(name, was?.[name], is?.[name], above))
+  const names = [...new Set([...(was?.keys() ?? []), ...(is?.keys() ?? [])])]
+  return names.map((name) => node(name, was?.get(name), is?.get(name), above))
 }
 
-function parts(value: Json | undefined): Readonly<Record<string, Json>> | null {
-  return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, Json>>) : null
+function parts(value: Json | undefined): ReadonlyMap<string, Json> | null {
+  const parsed = parseContents(value ?? null)
+  if (!('elements' in parsed)) return null
+  const { kind, elements, properties } = parsed
+  const entries = elements.map((element, i): readonly [string, Json] => {
+    if (kind !== 'map') return [String(i), element]
+    const [key, member] = element as readonly [Json, Json]
+    return [literal(key), member]
+  })
+  const byName = new Map([...entries, ...properties])
+  // The keys of a map may look alike.
+  return byName.size === elements.length + properties.length ? byName : null
 }
 
 /** Finds a node by its `path`. */
@@ -47,6 +62,7 @@ export function nodeAt(roots: readonly TreeNode[], path: string): TreeNode | nul
 /** Formats a value on one line. Escapes control, bidirectional and invisible characters, which could reorder the surrounding text. */
 export function formatShort(value: Json | undefined, max = 80): string {
   if (value === undefined) return '—'
+  if (containsTags(value)) return literal(value, max)
   const text = JSON.stringify(value)
     .replace(/"([A-Za-z_][\w-]*)":/g, '$1: ')
     .replace(/,/g, ', ')
