@@ -1,4 +1,4 @@
-/** Object identity as docs/reference/model-language.md defines it, and errors that a model cannot swallow. The engine, cached or not, must agree with the interpreter. */
+/** Object identity as docs/reference/slot-values.md defines it, and errors that a model cannot swallow. The engine, cached or not, must agree with the interpreter. */
 import { isDeepStrictEqual } from 'node:util'
 import { compileFunction } from 'node:vm'
 import { produce } from 'immer'
@@ -204,77 +204,6 @@ describe('across a step', () => {
   })
 })
 
-describe('a comparison with an identity that the state does not store', () => {
-  const compileModel = (state: string, actions: string, property: string): Model =>
-    defineModel({
-      name: 'm',
-      about: '',
-      state: () => compile(`(cell, cells, fifo) => ({ n: cell(0), ${state} })`)(cell, cells, fifo),
-      actions: (on: Untyped) => _.mapValues(compile(`({ ${actions} })`), (spec) => on.action(spec)),
-      properties: compile(`(on) => ({ p: on.${property} })`),
-    } as Untyped)
-  const any = 'always(() => true)'
-
-  it.each([
-    ['x: cell(null)', 'go: { each: ALL, then(s, u) { s.x = u; if (s.x === u) s.n = 1 } }', any],
-    ['x: cell(null)', 'go: { each: ALL, then(s, u) { if (s.x === u) s.n = 1; s.x = u } }', any],
-    ['x: cell(null), q: fifo([{ id: 1 }])', 'go: { over: (s) => s.q.front, then(s, j) { s.x = j; s.n = +(s.x === j) } }', any],
-    ['x: cell(null)', 'set: { then(s) { s.x = B } }, go: { when: (s) => s.x === B, then(s) { s.n = 1 } }', any],
-    ['x: cell(null)', 'set: { then(s) { if (s.n < 2000) s.n++; else s.x = B } }, go: { when: (s) => s.x === B, then(s) { s.n = 1 } }', any],
-    [
-      'x: cells(2, null)',
-      'go: { each: [0, 1], then(s, i) { s.x[i] = i ? A : B } }, no: { when: (s) => s.x[0] === B && s.x[1] === A, then() {} }',
-      any,
-    ],
-    ['x: cell(null), l: cell([{ id: 1 }])', 'go: { then(s) { s.x = s.l[0] } }', 'always((s) => s.l.every((node) => node !== s.x))'],
-    [
-      'x: cell(null), q: fifo([{ id: 1 }])',
-      'go: { over: (s) => s.q.front, then(s) { s.x = s.q.shift() } }',
-      "step('p', (a, b) => b.x !== a.q.first)",
-    ],
-  ])('stops the check at its line: %s; %s; %s', (state, actions, property) => {
-    expect(() => check(compileModel(state, actions, property))).toThrow(/^\/models\/user\.js:1:\d+: .* by identity/)
-  })
-
-  describe('by includes() in another cell', () => {
-    const state = 'l: cell([{ id: 1 }]), m: cell([{ id: 1 }])'
-    const property = 'always((s) => !s.m.includes(s.l[0]))'
-
-    it.each(['', 's.m = [{ id: 1 }, { id: 2 }]', 's.n = +s.m.includes(s.l[0])'])('is answered if no object is shared: %s', (effect) => {
-      expect(check(compileModel(state, `go: { then(s) { ${effect} } }`, property)).violations).toEqual([])
-    })
-
-    it.each(['s.m[0] = s.l[0]', 's.m = [...s.l]', 's.m[0] = s.l[0] = { id: 1 }', 's.l = [A]; s.m = [A]'])(
-      'stops the check at its line if an effect shares an object after the answer was cached: %s',
-      (effect) => {
-        const model = compileModel(state, `go: { then(s) { if (s.n < 3) s.n++; else { ${effect} } } }`, property)
-        expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: .*includes\(\) compares by identity/)
-      },
-    )
-  })
-
-  it('stops the check if the constant is an initial value', () => {
-    const red = { name: 'red' }
-    const model = defineModel({
-      name: 'm',
-      about: '',
-      state: () => ({ light: cell(red) }),
-      actions: () => ({}),
-      properties: (on) => ({ p: on.always((s) => ![red].includes(s.light)) }),
-    })
-    expect(() => check(model)).toThrow(/property p of model m compares an object in a cell by identity/)
-  })
-
-  it.each([
-    ['x: cells(2, null)', 'go: { each: [0, 1], then(s, i) { s.x[i] = A } }', 'always((s) => s.x[0] === null || s.x[0] !== s.x[1])'],
-    ['x: cell(null), l: cell([{ id: 1 }])', 'go: { then(s) { s.x = { ...s.l[0] } } }', 'always((s) => s.l[0] !== s.x)'],
-    ['x: cell(null), l: cell([{ id: 1 }])', 'go: { then(s) { s.x = s.l[0] } }, up: { then(s) { s.l[0].id = 2 } }', any],
-    ['x: cell(null)', 'go: { each: ALL, then(s, u) { s.x = u } }', "step('p', (a, b) => a.x !== b.x)"],
-  ])('is not reported for a model that only stores shared objects: %s; %s; %s', (state, actions, property) => {
-    expect(check(compileModel(state, actions, property)).violations).toEqual([])
-  })
-})
-
 describe('an error fails the check at its line even if the model catches it', () => {
   it.each<[string, string, RegExp]>([
     ['then', 's.lsit', /unknown slot "lsit"/],
@@ -290,7 +219,6 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['then', 'while (true) s.queue.shift()', /empty fifo; check its length/],
     ['then', 'for (const x of s.queue) s.queue.shift()', /shifts a fifo while iterating over it; use while/],
     ['then', 's.queue.shift().id++', /changes an argument or an element of a collection in place; change a copy/],
-    ['then', 's.list.includes(s.other.copy)', /its argument is a copy of an element; compare by value/],
     ['then', 's.list.owner = 1', /only its elements are stored; use a record/],
     ['then', 's.other.copy = s.set', /stores a set in a cell; store its elements/],
     ['then', 's.family = []', /change its members instead/],

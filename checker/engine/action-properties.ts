@@ -5,9 +5,10 @@ import { shiftAccess } from '../language/collections.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
-import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
+import { SemanticsCheck } from '../memo/semantics-check.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import type { SlotValues } from './slot-values.ts'
 import type { StepFailure } from './step-checks.ts'
@@ -41,6 +42,9 @@ export class ActionPropertyChecker {
       terms: values.terms,
       nameOf: (slot) => `${values.nameOf(slot % count)} ${slot < count ? 'before' : 'after'} the step`,
       valueOf: (slot, id) => values.valueOf(slot % count, id),
+      cellCodec: values.cellCodec,
+      slotAt: (slot) => values.slotAt(slot % count),
+      isEncoded: (slot, term) => values.isEncoded(slot % count, term),
       intern: impossible,
       decoded: (slot, id) => values.decoded(slot % count, id),
       internDecoded: impossible,
@@ -55,25 +59,32 @@ export class ActionPropertyChecker {
       slots: 2 * count,
       domainOf: (slot) => values.familyOf[slot % count] as number,
       termOf: (slot, id) => values.termOf(slot % count, id),
+      isDistinct: (slot, term) => memo.probes.isDistinct(slot % count, term),
       sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
       ...pairValues,
     })
     const tracker = new Tracker(pairValues, this.#probes, memo.tracker.missing, count)
     const direct = memo.direct && createDirectAccess(pairValues, tracker, count)
-    const pairContext: MemoContext = { ...memo, probes: this.#probes, tracker, direct, runs: 0 }
+    const semantics = memo.semantics && new SemanticsCheck(memo.semantics.findings, pairValues, tracker, count)
+    const pairContext: MemoContext = { ...memo, probes: this.#probes, tracker, direct, semantics, runs: 0 }
     const afterAccess = shiftAccess(tracker, count)
     const [before, after] = [this.#pair.subarray(0, count), this.#pair.subarray(count)]
     this.#memoize = (label, check, kind) => {
       const run = (): Judgement => {
         memo.runs++
         const states =
-          direct !== null && pairContext.isDirect
-            ? direct.statesOfStep(program.shape)
+          pairContext.direct !== null && pairContext.isDirect
+            ? pairContext.direct.statesOfStep(program.shape)
             : program.shape.buildStep(tracker, afterAccess, tracker.isUnchanged)
         return requireJudgement(check(states[0], states[1]), kind)
       }
       const predicate = evaluator?.stepPredicate(check)
-      const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate: predicate ? () => predicate(before, after) : null }
+      const route = {
+        tier: memo.tiers.forFunction(),
+        agree: Object.is,
+        isEquivalent: isSameVerdict,
+        evaluate: predicate ? () => predicate(before, after) : null,
+      }
       return new MemoizedFunction(pairContext, new MemoPolicy(true), nameModelFunction(label, program), run, Object.is, route)
     }
     this.#checks = [...program.properties].flatMap(([property, definition]) => {

@@ -4,17 +4,16 @@
  */
 
 import type { Json } from '../../core/json.ts'
-import { IdentityAudit } from '../interpreter/identity-audit.ts'
-import type { ProgramAction } from '../language/actions.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import { Combinations } from '../language/combinations.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { initialValues, type Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
-import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
+import { createSemanticsCheck } from '../memo/semantics-check.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
 import { Tiers } from '../memo/tiers.ts'
 import { Tracker } from '../memo/tracking.ts'
@@ -47,16 +46,10 @@ export class Machine {
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: ExpandedShape
-  /** `null` without `checkPurity`, which permits extra calls, and for a TLA+ specification, whose values have no identity. */
-  readonly #audit: IdentityAudit | null
 
   constructor(given: Program, { checkPurity, memoize, settings = defaultSettings }: MachineOptions) {
     this.given = given
     this.settings = settings
-    this.#audit =
-      checkPurity && given.tlc === null && !given.shape.slots.some(({ slot }) => slot.kind === 'cell' && slot.isPlain)
-        ? new IdentityAudit(given)
-        : null
     this.#shape = expandSets(given.shape)
     const { symmetry } = given
     const program = {
@@ -66,23 +59,25 @@ export class Machine {
     }
     this.program = program
     this.slots = program.shape.slots.length
-    this.values = new SlotValues(program.shape)
+    this.values = new SlotValues(program.shape, program.cellCodec)
     const probes = new Probes({
       slots: this.slots,
       domainOf: (slot) => this.values.familyOf[slot] as number,
       terms: this.values.terms,
       termOf: (slot, id) => this.values.termOf(slot, id),
       answer: (slot, query, argument, value) => this.values.answer(slot, query, argument, value),
+      isDistinct: (slot, term) => this.values.isEncoded(slot, term) || this.memo.semantics?.isAliased(term) === true,
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
     const tracker = new Tracker(this.values, probes)
     const catches = hasCatch(given)
     const tiers = new Tiers(memoize, this)
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
-    this.memo = { tiers, probes, tracker, direct, isDirect: false, checkPurity, hasCatch: catches, runs: 0 }
+    // Only `checkPurity` permits extra calls of model functions.
+    const semantics = checkPurity ? createSemanticsCheck(given, this.values, tracker) : null
+    this.memo = { tiers, probes, tracker, direct, semantics, isDirect: false, checkPurity, hasCatch: catches, runs: 0 }
     this.memoizes = tiers.memoizes
     this.evaluator = given.direct?.(this.values) ?? null
-    tracker.sharing.record(given.shape.slots.map(({ slot }) => (slot.kind === 'cell' ? slot.alternatives : null)))
     this.actions = new ActionTable(this, memoize)
     this.successors = new Successors(this, this.actions, (trie) => this.lookup(trie))
   }
@@ -110,7 +105,6 @@ export class Machine {
   initialStates(reserve?: (bytes: number) => void): Combinations<number> {
     const { initially, shape } = this.program
     const values = shape.slots.map((slot, at) => initialValues(this.program, slot).map((value) => this.values.intern(at, value)))
-    this.#auditInitial()
     const test = initially && this.predicate('initially', () => initially(this.view) === true)
     const direct = initially && this.program.direct?.(this.values)
     const vector = new Int32Array(this.slots)
@@ -123,27 +117,6 @@ export class Machine {
       return isAccepted
     }
     return new Combinations({ values, accepts, ...(reserve !== undefined && { reserve }) })
-  }
-
-  auditStep(state: Int32Array, action: ProgramAction, each: Json | undefined): boolean {
-    if (!this.#audit?.hasBudget(this.memo.runs)) return false
-    const record = this.record(state)
-    this.#audit.checkStep(
-      this.given.shape.slots.map(({ name }) => record[name] as Json),
-      action,
-      each,
-    )
-    return true
-  }
-
-  /** Audits a few combinations of initial values: the first alternative of every slot, then the second, and so on. */
-  #auditInitial(): void {
-    if (this.#audit === null) return
-    const values = this.given.shape.slots.map((slot) => initialValues(this.given, slot))
-    if (values.some(({ length }) => length === 0)) return
-    const count = values.reduce((most, { length }) => Math.max(most, length), 0)
-    for (let i = 0; i < Math.min(count, auditedInitialMax) && this.#audit.hasBudget(0); i++)
-      this.#audit.checkInitial(values.map((all) => all[i % all.length] as Json))
   }
 
   /** Decodes a state into the values of the model's slots, by slot name. */
@@ -184,7 +157,7 @@ export class Machine {
       memo.runs++
       return run()
     }
-    const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate }
+    const route = { tier: memo.tiers.forFunction(), agree: Object.is, isEquivalent: isSameVerdict, evaluate }
     return new MemoizedFunction(memo, new MemoPolicy(true), nameModelFunction(name, this.program), counted, Object.is, route)
   }
 
@@ -202,7 +175,6 @@ export class Machine {
   }
 }
 
-const auditedInitialMax = 4
 
 /** Whether the source text of the model's actions or properties contains a `catch`. Helper functions defined elsewhere are not visible. */
 function hasCatch({ model: { spec }, actions }: Program): boolean {

@@ -5,6 +5,7 @@ import { PairMap } from '../../core/pair-map.ts'
 import { blame } from '../language/blame.ts'
 import type { SetCodec } from '../language/codecs.ts'
 import { type AccumulatorKind, isCollection } from '../language/collections.ts'
+import { isPlainField, storeOrEncode } from '../language/decoded-cells.ts'
 import type { ValueIds } from '../language/direct-evaluator.ts'
 import type { FlatSlot, StateShape } from '../language/state.ts'
 import type { DraftChange } from '../memo/drafts.ts'
@@ -12,7 +13,9 @@ import { CollectionInterner, DecodedInterner, PlainInterner, TermInterner } from
 import { TermPatch } from '../memo/patches.ts'
 import type { Query } from '../memo/projections.ts'
 import { patchOperation, type TrackedValues } from '../memo/tracking.ts'
-import { TermTable } from '../values/terms.ts'
+import type { CellCodec } from '../values/cell-codec.ts'
+import { tags } from '../values/tags.ts'
+import { noTerm, type TermKey, TermTable } from '../values/terms.ts'
 import { affects, changesOf, type EngineOperation } from './operations.ts'
 
 interface InternedOperation extends EngineOperation {
@@ -34,6 +37,8 @@ function createInterner(slot: FlatSlot['slot'], terms: TermTable, elements: Plai
  */
 export class SlotValues implements TrackedValues, ValueIds {
   readonly terms: TermTable = new TermTable()
+  readonly cellCodec: CellCodec
+  readonly #encodedKey: TermKey = this.terms.key(tags.cell)
   readonly families: readonly string[]
   /** The index in `families` of each slot's family. */
   readonly familyOf: readonly number[]
@@ -56,7 +61,8 @@ export class SlotValues implements TrackedValues, ValueIds {
   /** For each family, the power of two that covered its values at the last call of `needsMoreBits`. */
   readonly #capacities: number[] = []
 
-  constructor({ slots }: StateShape) {
+  constructor({ slots }: StateShape, cellCodec: CellCodec) {
+    this.cellCodec = cellCodec
     this.#slots = slots
     this.families = [...new Set(slots.map(({ family }) => family))]
     this.familyOf = slots.map(({ family }) => this.families.indexOf(family))
@@ -113,6 +119,14 @@ export class SlotValues implements TrackedValues, ValueIds {
     for (let id = from; id < values.size; id++) yield values.value(id)
   }
 
+  slotAt(slot: number): FlatSlot {
+    return this.#slots[slot] as FlatSlot
+  }
+
+  isEncoded(slot: number, term: number): boolean {
+    return this.terms.member(term, this.#encodedKey) !== noTerm && !isPlainField(this.slotAt(slot))
+  }
+
   nameOf(slot: number): string {
     return this.#slots[slot]?.name ?? ''
   }
@@ -131,7 +145,13 @@ export class SlotValues implements TrackedValues, ValueIds {
   }
 
   intern(slot: number, value: unknown, reveal?: Reveal): number {
-    return this.#internerOf(slot).idOf(value, this.nameOf(slot), reveal)
+    const interner = this.#internerOf(slot)
+    const name = this.nameOf(slot)
+    if (this.slotAt(slot).slot.kind !== 'cell') return interner.idOf(value, name, reveal)
+    return storeOrEncode(
+      () => interner.idOf(value, name, reveal),
+      () => interner.idOf(this.cellCodec.encode(value, name), name),
+    )
   }
 
   /** Returns a value of a slot that has a codec, without converting it to plain data. */

@@ -2,9 +2,10 @@ import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, violationMessage } from '../language/properties.ts'
-import { accessOf, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { accessOf, isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
+import { SemanticsCheck } from '../memo/semantics-check.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import type { SlotValues } from './slot-values.ts'
 
@@ -128,6 +129,9 @@ function createStepCheck(
     nameOf: (slot) => `${property.slot} ${slot === before ? 'before' : 'after'} the step`,
     terms: slotValues.terms,
     valueOf: (_, id) => slotValues.valueOf(member, id),
+    cellCodec: slotValues.cellCodec,
+    slotAt: () => slotValues.slotAt(member),
+    isEncoded: (_, term) => slotValues.isEncoded(member, term),
     intern: impossible,
     decoded: impossible,
     internDecoded: impossible,
@@ -142,12 +146,14 @@ function createStepCheck(
     slots: 2,
     domainOf: () => 0,
     termOf: (_, id) => slotValues.termOf(member, id),
+    isDistinct: (_, term) => memo.probes.isDistinct(member, term),
     sameBefore: () => -1,
     ...values,
   })
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
   const direct = memo.direct && createDirectAccess(values, tracker, after)
-  const pairContext: MemoContext = { ...memo, probes, tracker, direct, runs: 0 }
+  const semantics = memo.semantics && new SemanticsCheck(memo.semantics.findings, values, tracker, after)
+  const pairContext: MemoContext = { ...memo, probes, tracker, direct, semantics, runs: 0 }
   const run = (): Judgement => {
     memo.runs++
     const access = accessOf(pairContext)
@@ -159,7 +165,7 @@ function createStepCheck(
     `property ${name} of model ${program.model.name}`,
     run,
     Object.is,
-    { tier: memo.tiers.forFunction(), agree: Object.is },
+    { tier: memo.tiers.forFunction(), agree: Object.is, isEquivalent: isSameVerdict },
   )
   return { property: name, family: property.slot, sentence: property.sentence, judgement, probes, stateProbes: new PairMap() }
 }

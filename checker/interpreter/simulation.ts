@@ -2,6 +2,8 @@
  * The interpreter: runs a model one step at a time on plain states, for traces, explorers and tests. It is independent of the engine's
  * caches: cells are ordinary objects, and every model function runs on each call.
  */
+
+import { isPlainContainer } from '../../core/canonical-key.ts'
 import { uniqBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -14,13 +16,16 @@ import { withChoices } from '../language/choices.ts'
 import { membersOf } from '../language/collection-views.ts'
 import { type AccumulatorKind, domainOf, isCollection, type SlotAccess } from '../language/collections.ts'
 import { Combinations } from '../language/combinations.ts'
+import { DecodedCells, isPlainField, storeOrEncode } from '../language/decoded-cells.ts'
 import { proxyWrappers } from '../language/native-functions.ts'
+import { findObjects } from '../language/object-contents.ts'
 import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
 import { type Judgement, type LivenessProperty, requireJudgement, violationMessage } from '../language/properties.ts'
-import type { StateObject } from '../language/state.ts'
+import type { FlatSlot, StateObject } from '../language/state.ts'
 import type { PropertyKind, TraceStep } from '../language/trace.ts'
 import { View } from '../language/view.ts'
+import { isEncoded } from '../values/cell-codec.ts'
 
 /** One value per slot, in the order of `Program.shape.slots`. */
 export type State = readonly Json[]
@@ -81,23 +86,6 @@ interface Arguments {
 /** A completed effect, or the elements that it can choose next. */
 type EffectResult = { readonly after: State; readonly effects: readonly Effect[] } | { readonly offered: readonly Json[] }
 
-/** Makes cells keep references to objects, for the identity audit. The values of cells are then neither validated nor frozen. */
-export interface ReferenceHooks {
-  /** Whether functions receive this object itself instead of a copy. */
-  isShared(value: object): boolean
-  /** Returns the value that a cell holds after a frozen object is assigned to it. */
-  assign(value: object): unknown
-  /** Called with the value of a cell whenever a function reads it. */
-  onAccess(value: unknown): void
-  /** Called before each call of a model function. */
-  onCall(): void
-}
-
-export interface Interpreter extends Simulation {
-  /** Returns the transitions of one action for one element of its `each`. */
-  transitionsOf(state: State, action: ProgramAction, each: Json | undefined): Transition[]
-}
-
 /**
  * Creates an interpreter that runs a program one step at a time.
  *
@@ -106,17 +94,15 @@ export interface Interpreter extends Simulation {
  * const firstSteps = initialStates().flatMap(transitions)
  */
 export function simulation(program: Program): Simulation {
-  return createInterpreter(program)
-}
-
-export function createInterpreter(program: Program, references?: ReferenceHooks): Interpreter {
-  const { shape } = program
+  const { shape, cellCodec } = program
   const { slots } = shape
   let reads = new Set<number>()
   /** Interned elements by canonical key. An element is the same object in every collection that contains it. */
   const elements = new Map<string, Json>()
   /** The cell and path that each copied object came from. */
   const cellPaths = new WeakMap<object, CellPath>()
+  const decodedCells = new DecodedCells(cellCodec)
+  const locate = (value: object): CellPath | undefined => cellPaths.get(value) ?? decodedCells.locate(value)
 
   const kindOf = (slot: number): AccumulatorKind => {
     const flat = slots[slot]?.slot
@@ -128,20 +114,39 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   // `plain` freezes its argument, but an effect may go on changing a part of a cell after it has sent it.
   const reveal: Reveal = (value) => {
     const copy = View.of(value)?.snapshot() ?? (cellPaths.has(value) ? (Array.isArray(value) ? [...value] : { ...value }) : undefined)
-    return copy && revealed(copy, 'value', reveal)
+    return copy ? revealed(copy, 'value', reveal) : decodedCells.reveal(value, reveal)
   }
   const runQuery = (slot: number, value: Json, query: string, argument: unknown): Json => {
     const kind = kindOf(slot)
     const result = kind.queries[query]?.(value, plain(argument, `${slots[slot]?.name}.${query}(...)`, reveal)) ?? null
     return Array.isArray(result) && isCollection(kind) ? [...result].map(intern) : result
   }
+  const needsDecoding = (at: State, slot: number): boolean => isEncoded(at[slot] as Json) && !isPlainField(slots[slot] as FlatSlot)
+  const store = (slot: number, value: unknown): Json => {
+    const { name } = slots[slot] as FlatSlot
+    return storeOrEncode(
+      () => plain(value, name, reveal),
+      () => plain(cellCodec.encode(value, name)),
+    )
+  }
   const copyOf = (at: State, slot: number, isFrozen: boolean): unknown =>
-    copyValue(at[slot] as Json, isFrozen, (part, path) => cellPaths.set(part, { slot, path }), references?.isShared)
+    needsDecoding(at, slot)
+      ? decodedCells.decode(slot, (slots[slot] as FlatSlot).name, at[slot] as Json, !isFrozen)
+      : copyValue(at[slot] as Json, isFrozen, (part, path) => cellPaths.set(part, { slot, path }))
+  /** Returns the values of the selected cells before and after a step, by slot. */
+  const copyStep = (before: State, after: State, isSelected: (slot: number) => boolean): [unknown[], unknown[]] => {
+    const cells = (at: State): Json[] => at.map((value, slot) => (isSelected(slot) && !needsDecoding(at, slot) ? value : null))
+    const [old, now]: [unknown[], unknown[]] = copyAcrossStep(cells(before), cells(after))
+    for (const slot of [...slots.keys()].filter(isSelected)) {
+      if (needsDecoding(before, slot)) old[slot] = copyOf(before, slot, true)
+      if (needsDecoding(after, slot)) now[slot] = sameJson(before[slot], after[slot]) ? old[slot] : copyOf(after, slot, true)
+    }
+    return [old, now]
+  }
   const readAccess = (at: State, values: unknown[] = []): SlotAccess => ({
     get: (slot) => {
       reads.add(slot)
       values[slot] ??= copyOf(at, slot, true)
-      references?.onAccess(values[slot])
       return values[slot]
     },
     set: (slot) => {
@@ -159,15 +164,13 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   const writeAccess = (at: State, draft: Map<number, unknown>, effects: Effect[]): SlotAccess => ({
     get: (slot) => {
       if (!draft.has(slot)) draft.set(slot, copyOf(at, slot, false))
-      references?.onAccess(draft.get(slot))
       return draft.get(slot)
     },
     set: (slot, value) => {
       // A cell that is assigned a constant gets a copy, which the effect may change.
-      const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !cellPaths.has(value)
+      const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && isPlainContainer(value) && !locate(value)
       if (!isConstant) draft.set(slot, value)
-      else if (references) draft.set(slot, references.assign(value))
-      else draft.set(slot, copyOf(at.with(slot, plain(value, slots[slot]?.name, reveal)), slot, false))
+      else draft.set(slot, copyOf(at.with(slot, store(slot, value)), slot, false))
     },
     operate: (slot, operation, argument) => {
       const kind = kindOf(slot)
@@ -190,7 +193,6 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   /** Calls a function of the model. `run` must create its state objects itself, because it may be repeated. */
   const call = <T>(what: string, run: () => T, isSame: (one: T, other: T) => boolean = Object.is): T => {
     reads = new Set()
-    references?.onCall()
     try {
       return proxyWrappers.run(() => callModel({ isNative: true, run, rollBack: () => {}, isSame }))
     } catch (error) {
@@ -200,8 +202,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   const look = <T>(at: State, what: string, f: (s: StateObject) => T): T => call(what, () => f(shape.build(readAccess(at))))
   const evaluateStep = <T>(before: State, after: State, what: string, f: (before: StateObject, after: StateObject) => T): T =>
     call(what, () => {
-      const cells = (at: State): Json[] => at.map((value, slot) => (slots[slot]?.slot.kind === 'cell' ? value : null))
-      const [old, now] = copyAcrossStep(cells(before), cells(after), references?.isShared)
+      const [old, now] = copyStep(before, after, (slot) => slots[slot]?.slot.kind === 'cell')
       return f(...shape.buildStep(readAccess(before, old), readAccess(after, now), (slot) => sameJson(before[slot], after[slot])))
     })
   const resolve = ({ over }: ProgramAction, { values, bindings }: Arguments, access: SlotAccess): readonly unknown[] =>
@@ -216,7 +217,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
       for (const element of new Set(listed)) {
         const value = plain(sortKeys(element), 'value', reveal)
         const { bindings } = getOrMake(byValue, canonicalKey(value), () => ({ values: [...first, value], bindings: [] }))
-        bindings.push(bindArgument(element, (part) => cellPaths.get(part), reveal))
+        bindings.push(bindArgument(element, locate, reveal))
       }
       return [...byValue.values()]
     })
@@ -235,13 +236,12 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     let after = at
     const effect = (): void => {
       const returned: unknown = action.then(s, ...resolve(action, args, access))
-      const stored = (slot: number): Json => (references ? (draft.get(slot) as Json) : plain(draft.get(slot), slots[slot]?.name, reveal))
-      after = at.map((value, slot) => (draft.has(slot) ? stored(slot) : value))
+      after = at.map((value, slot) => (draft.has(slot) ? store(slot, draft.get(slot)) : value))
       checkEffectResult(returned, s, {
         get isTouched() {
           return effects.length > 0 || !sameJson(at, after)
         },
-        holds: (value) => cellPaths.has(value) || containsObject([...draft.values()], value),
+        holds: (value) => locate(value) !== undefined || findObjects([...draft.values()]).has(value),
       })
     }
     const offered = withChoices(chosen, 0, effect, reveal)?.map((element, i) => plain(element, `choose(...)[${i}]`, reveal))
@@ -261,7 +261,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   }
   const fire = (at: State, action: ProgramAction, args: Arguments, process: number | null): Transition[] =>
     isEnabled(at, action, args) ? outcomes(at, action, args, process, []) : []
-  const transitionsOf: Interpreter['transitionsOf'] = (at, action, each) =>
+  const transitionsOf = (at: State, action: ProgramAction, each: Json | undefined): Transition[] =>
     domain(at, action, each === undefined ? [] : [each]).flatMap((args) => fire(at, action, args, action.process(each)))
   const transitions = (at: State): Transition[] =>
     program.actions.flatMap((action) => action.each.flatMap((each) => transitionsOf(at, action, each)))
@@ -269,7 +269,6 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   return {
     program,
     transitions,
-    transitionsOf,
     initialStates: () => {
       const accepts = (at: State, read: number[]): boolean => {
         const isAccepted = look(at, 'initially', (s) => program.initially?.(s) ?? true) === true
@@ -332,9 +331,11 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
         if (definition.slot === null) return sameJson(before, after) ? [] : report(evaluateStep(before, after, what, check), '')
         return slots.flatMap((flat, slot) => {
           if (flat.family !== definition.slot || sameJson(before[slot], after[slot])) return []
-          const [[old], [now]] = copyAcrossStep([before[slot] as Json], [after[slot] as Json], references?.isShared)
           return report(
-            call(what, () => check(old, now)),
+            call(what, () => {
+              const [old, now] = copyStep(before, after, (at) => at === slot)
+              return check(old[slot], now[slot])
+            }),
             `${flat.name}: `,
           )
         })
@@ -370,10 +371,4 @@ function isSameOutcome(one: EffectResult, other: EffectResult): boolean {
   const keyOf = (outcome: EffectResult): string =>
     'after' in outcome ? canonicalKey(outcome.after) : `choose ${outcome.offered.map((element) => canonicalKey(element)).sort()}`
   return keyOf(one) === keyOf(other)
-}
-
-function containsObject(value: unknown, part: object): boolean {
-  return (
-    typeof value === 'object' && value !== null && (value === part || Object.values(value).some((member) => containsObject(member, part)))
-  )
 }

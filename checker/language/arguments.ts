@@ -2,10 +2,12 @@
  * The identity of arguments. A step is identified by the values of its arguments, but the functions of an action must receive the very objects that
  * `each`, `over` or `choose` listed: a constant stays that constant, and a part of a cell stays that part.
  */
+
 import { isPlainContainer, isSorted } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { errorWithCallers, pickAmongEqual } from './call.ts'
+import { contentsOf, isObject } from './object-contents.ts'
 import { View } from './view.ts'
 
 /** A position inside the value of a cell. */
@@ -35,7 +37,7 @@ export function bindArgument(element: unknown, locate: (value: object) => CellPa
     const { slot, path } = place
     return {
       key: `${slot}${JSON.stringify(path)}`,
-      resolve: (cell) => path.reduce((value, name) => (value as Record<string, unknown>)[name], cell(slot)),
+      resolve: (cell) => path.reduce(memberOf, cell(slot)),
     }
   }
   if (!containsPart(element, locate)) {
@@ -51,6 +53,21 @@ export function bindArgument(element: unknown, locate: (value: object) => CellPa
       return Object.freeze(isList ? entries.map(([, member]) => member) : Object.fromEntries(entries))
     },
   }
+}
+
+/** Returns the position of each object in a cell's value. The members of maps and sets are named by their index in `contentsOf`. */
+export function locateParts(slot: number, value: unknown): Map<object, CellPath> {
+  const paths = new Map<object, CellPath>(isObject(value) ? [[value, { slot, path: [] }]] : [])
+  for (const [parent, { path }] of paths) {
+    const { names, members } = contentsOf(parent)
+    for (const [i, member] of members.entries())
+      if (isObject(member) && !paths.has(member)) paths.set(member, { slot, path: [...path, names?.[i] ?? String(i)] })
+  }
+  return paths
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  return value instanceof Map || value instanceof Set ? contentsOf(value).members[Number(name)] : (value as Record<string, unknown>)[name]
 }
 
 /** Whether a value is or contains a part of a cell. `value` must not be circular. */

@@ -1,26 +1,23 @@
-/** Copies of the values of cells for the interpreter, with the object identities that docs/reference/model-language.md defines. */
+/** Copies of the values of cells for the interpreter, with the object identities that docs/reference/slot-values.md defines. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 
-/** Copies a value so that each place in it has an object of its own. `visit` is called with each new object and its path. Objects that satisfy `isShared` are not copied. */
+/** Copies a value so that each place in it has an object of its own. `visit` is called with each new object and its path. */
 export function copyValue(
   value: Json,
   isFrozen: boolean,
   visit: (part: object, path: readonly string[]) => void,
-  isShared?: (value: object) => boolean,
   path: readonly string[] = [],
 ): Json {
-  if (!isContainer(value) || isShared?.(value)) return value
-  const copy = mapMembers(value, (member, name) =>
-    isContainer(member) ? copyValue(member, isFrozen, visit, isShared, [...path, name]) : member,
-  )
+  if (!isContainer(value)) return value
+  const copy = mapMembers(value, (member, name) => (isContainer(member) ? copyValue(member, isFrozen, visit, [...path, name]) : member))
   visit(copy, path)
   return isFrozen ? Object.freeze(copy) : copy
 }
 
 /** Copies the values of cells before and after a step. The two lists share the objects that the step left in place or moved. */
-export function copyAcrossStep(before: readonly Json[], after: readonly Json[], isShared?: (value: object) => boolean): [Json[], Json[]] {
-  const old = before.map((value) => copyValue(value, true, () => {}, isShared))
+export function copyAcrossStep(before: readonly Json[], after: readonly Json[]): [Json[], Json[]] {
+  const old = before.map((value) => copyValue(value, true, () => {}))
   /** By canonical key, the objects whose place has another value after the step. */
   const displaced = new Map<string, Json[]>()
   const collect = (value: Json, twin: Json | undefined): void => {
@@ -29,7 +26,7 @@ export function copyAcrossStep(before: readonly Json[], after: readonly Json[], 
     for (const [name, member] of Object.entries(value)) collect(member, memberOf(twin, name))
   }
   const share = (value: Json, twin: Json | undefined): Json => {
-    if (!isContainer(value) || isShared?.(value)) return value
+    if (!isContainer(value)) return value
     if (isEqual(value, twin)) return twin as Json
     return (
       displaced.get(canonicalKey(value))?.shift() ?? Object.freeze(mapMembers(value, (member, name) => share(member, memberOf(twin, name))))

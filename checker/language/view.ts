@@ -3,8 +3,7 @@
  * members; this class makes them indistinguishable from a plain array or record for reflection, `Object.freeze`, `util.inspect` and deep comparison.
  */
 import { inspect } from 'node:util'
-import { canonicalKey } from '../../core/json.ts'
-import { errorWithCallers, fail, rethrow } from './call.ts'
+import { fail } from './call.ts'
 import { isSetHandle } from './collections.ts'
 
 // Symbol.for: a user's model file may load a second copy of this module.
@@ -60,30 +59,13 @@ export abstract class View implements ProxyHandler<object> {
     return this.isArray ? [...(this.proxy as unknown[])] : { ...this.proxy }
   }
 
-  /** Whether the state itself determines if this object is an element of `list`, so that a search by identity has a definite answer. */
-  isTracedIn(_list: View): boolean {
-    return false
-  }
-
-  /** Called on the list and on the wanted object when a search by identity finds nothing, and an equal copy would be an error. */
-  noteFailedSearch(): void {}
-
-  /**
-   * Whether the equal elements of `list` are certainly other objects than this one, given the effects that have run so far.
-   * @param _createError builds the error to throw if a later effect invalidates the answer
-   */
-  isDistinctFromCopies(_list: View, _createError: () => Error): boolean {
-    return false
-  }
-
   protected readSymbol(key: symbol): unknown {
     return Reflect.get(this.getPrototypeOf(), key)
   }
 
   get(_: object, key: string | symbol): unknown {
     if (typeof key === 'symbol') return key === handler ? this : this.readSymbol(key)
-    const member = this.read(key)
-    return typeof member === 'function' && this.isArray ? (checkedSearches.get(member) ?? member) : member
+    return this.read(key)
   }
 
   has(_: object, key: string | symbol): boolean {
@@ -140,55 +122,6 @@ export abstract class View implements ProxyHandler<object> {
     Reflect.deleteProperty(target, inspect.custom)
     Object.setPrototypeOf(target, this.getPrototypeOf())
     return Reflect.preventExtensions(target)
-  }
-}
-
-/**
- * Replacements for the array methods that search by identity. A state does not record which of its objects were once the same one, or the
- * same as a constant. If such an object is missed by identity but found by value, the result on plain data depends on that history, so the
- * call fails unless the view can rule that out.
- */
-const checkedSearches = new Map<unknown, unknown>(
-  (
-    [
-      ['includes', 'some'],
-      ['indexOf', 'findIndex'],
-      ['lastIndexOf', 'findLastIndex'],
-    ] as const
-  ).map(([name, alternative]) => {
-    const search = Array.prototype[name] as (this: unknown[], ...args: unknown[]) => unknown
-    const createError = (): Error =>
-      errorWithCallers(
-        'bad-operation',
-        `${name}() compares by identity, but its argument is a copy of an element; compare by value, as in ${alternative}((x) => x.id === wanted.id)`,
-      )
-    function checked(this: unknown[], ...args: unknown[]): unknown {
-      const found = search.apply(this, args)
-      if ((found === false || found === -1) && hasOnlyCopy(this, args[0], createError)) rethrow(createError())
-      return found
-    }
-    return [search, checked]
-  }),
-)
-
-function hasOnlyCopy(list: unknown[], wanted: unknown, createError: () => Error): boolean {
-  const [view, owner] = [View.of(wanted), View.of(list)]
-  if (typeof wanted !== 'object' || wanted === null || owner === undefined) return false
-  // Constants are frozen when they enter a state, so an object that is not frozen has never been in one.
-  if (view === undefined ? !Object.isFrozen(wanted) : view.isTracedIn(owner)) return false
-  owner.noteFailedSearch()
-  view?.noteFailedSearch()
-  const elements = [...list]
-  const key = keyIfPlain(wanted)
-  if (key === null || elements.includes(wanted) || !elements.some((element) => keyIfPlain(element) === key)) return false
-  return view?.isDistinctFromCopies(owner, createError) !== true
-}
-
-function keyIfPlain(value: unknown): string | null {
-  try {
-    return canonicalKey(value)
-  } catch {
-    return null
   }
 }
 

@@ -34,9 +34,8 @@ export interface DraftReads {
   wasPeeked(place: AccessPath): boolean
   keys(place: AccessPath): void
   whole(place: AccessPath): void
-  /** See `SharingDetector.assumeUnshared`. */
-  assumeUnshared(createError: () => Error): boolean
-  noteSearch(): void
+  /** Returns the keys of a record in the order in which the function sees them. */
+  arrange(names: string[]): string[]
   /** Records the read of a member that the current value does not have. */
   missing(place: AccessPath, name: string, value: object): void
 }
@@ -52,7 +51,7 @@ export class Drafts {
   readonly touched: DraftNode[] = []
   /** Counts runs, so that a draft from an earlier run can be rejected. */
   run = 0
-  /** The objects that were assigned to a cell or to a part of one in this run. */
+  /** The objects that were assigned to a cell or to a part of one, or sent, in this run. */
   readonly stored: object[] = []
   readonly #terms: TermTable
 
@@ -212,18 +211,6 @@ class DraftNode extends View {
     drafts.parts.set(this.copy, this)
   }
 
-  override isTracedIn(list: View): boolean {
-    return this.parent === list
-  }
-
-  override noteFailedSearch(): void {
-    this.drafts.reads.noteSearch()
-  }
-
-  override isDistinctFromCopies(list: View, createError: () => Error): boolean {
-    return list instanceof DraftNode && this.drafts.reads.assumeUnshared(createError)
-  }
-
   protected read(key: string): unknown {
     const value = this.#member(key)
     if (value === undefined) this.drafts.reads.missing(this.place, key, this.copy)
@@ -244,7 +231,7 @@ class DraftNode extends View {
   protected keys(): string[] {
     this.requireCurrent()
     this.drafts.reads.keys(this.place)
-    return Object.getOwnPropertyNames(this.copy)
+    return this.drafts.reads.arrange(Object.getOwnPropertyNames(this.copy))
   }
 
   #look(key: string): void {

@@ -10,7 +10,15 @@ import { Trie } from './trie.ts'
 function createLookup(values: readonly Json[]): { readonly lookup: Lookup; readonly probes: Probes } {
   const terms = new TermTable()
   const termOf = (_: number, id: number): number => terms.of(values[id])
-  const probes = new Probes({ slots: 2, domainOf: () => 0, terms, termOf, answer: () => null, sameBefore: () => -1 })
+  const probes = new Probes({
+    slots: 2,
+    domainOf: () => 0,
+    terms,
+    termOf,
+    isDistinct: () => false,
+    answer: () => null,
+    sameBefore: () => -1,
+  })
   return { probes, lookup: new Lookup(new Trie(), probes, () => values.length, { ...defaultSettings, partLookupFrom: 1 }) }
 }
 

@@ -11,12 +11,14 @@
  * To detect impure functions, the first inputs and a sample of later ones are run twice. If the caller needs no read set, the function's
  * `Tier` may choose to run it directly instead.
  */
+
 import { isUserError, UserError } from '../../core/errors.ts'
 import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
 import { recordFailedCall } from './failed-call.ts'
 import type { Probes } from './projections.ts'
+import type { CheckedFunction, SemanticsCheck } from './semantics-check.ts'
 import type { DirectAccess, StateAccess } from './state-access.ts'
 import { cacheMismatchError, type ReleasableCache, type Tier, type Tiers } from './tiers.ts'
 import type { CoarseSlots, Tracker } from './tracking.ts'
@@ -27,8 +29,9 @@ export interface MemoContext {
   readonly tiers: Tiers
   readonly probes: Probes
   readonly tracker: Tracker
-  /** If `null`, the tracker serves direct runs too. */
-  readonly direct: DirectAccess | null
+  /** If `null`, the tracker serves direct runs too. Replaced during a shadow run. */
+  direct: DirectAccess | null
+  readonly semantics: SemanticsCheck | null
   /** Whether the running function must access the state through `direct` instead of `tracker`. */
   isDirect: boolean
   readonly checkPurity: boolean
@@ -97,6 +100,8 @@ export interface DirectRoute<T> {
   readonly tier: Tier
   /** Whether two results mean the same in a state, even if one is from a tracked run and the other from a direct one. */
   readonly agree: (one: T, other: T, state: Int32Array) => boolean
+  /** Like `agree`, but ignores differences that cannot change a verdict. Defaults to `agree`. */
+  readonly isEquivalent?: (one: T, other: T, state: Int32Array) => boolean
   /** A front end's replacement for the function. */
   readonly evaluate?: ((state: Int32Array) => T) | null
 }
@@ -128,6 +133,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
   readonly #coarse: Set<number> = new Set()
   readonly #frontPolicy: MemoPolicy = new MemoPolicy(true, frontMissRateMax)
   #entries: FunctionEntries<T> | null = null
+  #subject: CheckedFunction<T> | null = null
   #isWatched = false
   /** The state of the current direct run. */
   #state: Int32Array | null = null
@@ -281,7 +287,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
           memo.isDirect = true
           this.#state = state
           memo.direct.begin(state)
-          return callModel(this.#host)
+          return this.#checkSemantics(state, callModel(this.#host), memo.direct)
         }
       } catch {
         throwIfHalted()
@@ -293,7 +299,49 @@ export class MemoizedFunction<T> implements ReleasableCache {
     return this.#runChecked(state, false, everySlot)
   }
 
+  /** Passes the run that has just ended to the semantics check, and returns its result. */
+  #checkSemantics(state: Int32Array, result: T, access: StateAccess): T {
+    const { semantics, tiers } = this.#memo
+    const route = this.#route
+    if (semantics === null || route === null || !access.hasObjects || tiers.isBypassed) return result
+    this.#subject ??= { where: this.#where, runWith: this.#runWith.bind(this), isEquivalent: route.isEquivalent ?? route.agree }
+    semantics.check(this.#subject, state, result, access.storedObjects)
+    return result
+  }
+
+  #runWith(access: DirectAccess, state: Int32Array): T {
+    const memo = this.#memo
+    const { direct, isDirect } = memo
+    memo.direct = access
+    memo.isDirect = true
+    this.#state = state
+    try {
+      access.begin(state)
+      return memo.tiers.bypass(() => callModel(this.#host))
+    } finally {
+      memo.direct = direct
+      memo.isDirect = isDirect
+    }
+  }
+
+  /** Adds the reads that the function makes on reversed keys and elements, so that the semantics check holds for every cache hit too. */
+  #readReversed(): void {
+    const { tracker, tiers } = this.#memo
+    tracker.rollBack()
+    tracker.isReversed = true
+    try {
+      tiers.bypass(() => callModel(this.#host))
+    } catch {
+      // The shadow run fails too, and warns.
+      throwIfHalted()
+    }
+  }
+
   #runChecked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
+    return this.#checkSemantics(state, this.#runTracked(state, twice, coarse), this.#memo.tracker)
+  }
+
+  #runTracked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
     const { tracker } = this.#memo
     if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))) {
       this.#isWatched = true
@@ -311,28 +359,20 @@ export class MemoizedFunction<T> implements ReleasableCache {
       }
       if (!twice) return result
       const reads = tracker.reads.join()
-      const again = this.#attemptLater(state, coarse)
+      const again = this.#attempt(state, coarse)
       if (!this.#same(result, again)) throw this.#impurityError('it returned two different results for the same state')
       if (tracker.reads.join() !== reads) throw this.#impurityError('it read different parts of the same state')
       return result
     }
   }
 
-  /** Runs the function with `Date.now` advanced, because two runs may fall in the same millisecond. */
-  #attemptLater(state: Int32Array, coarse: CoarseSlots): T {
-    const { now } = Date
-    Date.now = () => now() + 1
-    try {
-      return this.#attempt(state, coarse)
-    } finally {
-      Date.now = now
-    }
-  }
-
   #attempt(state: Int32Array, coarse: CoarseSlots): T {
-    this.#memo.tracker.begin(state, coarse)
+    const { tracker, semantics } = this.#memo
+    tracker.begin(state, coarse)
     try {
-      return callModel(this.#host)
+      const result = callModel(this.#host)
+      if (semantics !== null && tracker.hasEnumerated) this.#readReversed()
+      return result
     } catch (error) {
       const blamed = blameModel(error, this.#where, () => this.#describeMissing(state))
       throw recordFailedCall(blamed, state, this.#memo.tracker)
@@ -365,6 +405,11 @@ export class MemoizedFunction<T> implements ReleasableCache {
       `${this.#where} is impure: ${what} (does it use random numbers, the clock, or variables outside the state?)`,
     )
   }
+}
+
+/** Whether two results of a predicate are equal, or are both failures with any message. */
+export function isSameVerdict(one: unknown, other: unknown): boolean {
+  return Object.is(typeof one === 'string' ? false : one, typeof other === 'string' ? false : other)
 }
 
 /** Returns the access through which the running function must reach the state. */

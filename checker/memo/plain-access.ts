@@ -5,6 +5,7 @@
  * - Other functions share one copy of a cell for as long as they run on the same state. The copy is checked for writes after each call.
  * - This class reports no errors. It gives up instead, and the engine repeats the call with the tracker, which names the line.
  */
+
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
@@ -12,6 +13,7 @@ import { PairMap } from '../../core/pair-map.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { calls, rethrow, verifyAfterCall } from '../language/call.ts'
 import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
+import { isObject } from '../language/object-contents.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import { View } from '../language/view.ts'
 import { noTerm, setMember, type TermTable } from '../values/terms.ts'
@@ -30,7 +32,6 @@ export function createDirectAccess(values: TrackedValues, tracker: Tracker, afte
 }
 
 const needsTracker = new Error('the checker is restarting this function with access tracking; do not catch this error')
-const noObjects: readonly object[] = []
 
 function giveUp(): never {
   return rethrow(needsTracker)
@@ -52,8 +53,7 @@ class ReusedList<T> {
 
 class PlainAccess implements DirectAccess {
   readonly isWatching: boolean = false
-  /** The identity audit takes its samples from tracked runs. */
-  readonly storedObjects: readonly object[] = noObjects
+  hasObjects = false
   readonly terms: TermAccess
   readonly #values: TrackedValues
   readonly #tracker: Tracker
@@ -76,6 +76,8 @@ class PlainAccess implements DirectAccess {
   readonly #written: ReusedList<number> = new ReusedList()
   readonly #termWrites: ReusedList<readonly [slot: number, value: number]> = new ReusedList()
   #hasAssigned = false
+  /** The frozen objects that cells received copies of. */
+  readonly #adopted: ReusedList<object> = new ReusedList()
   /** The objects in the effect's copies, and the same as a set that is filled on demand. */
   #parts: object[] = []
   #partSet: Set<object> | null = null
@@ -125,6 +127,7 @@ class PlainAccess implements DirectAccess {
     }
     this.#state = state
     this.#run++
+    this.hasObjects = false
     this.rollBack()
   }
 
@@ -138,6 +141,7 @@ class PlainAccess implements DirectAccess {
     this.#termWrites.length = 0
     this.#operations.length = 0
     this.#sent.length = 0
+    this.#adopted.length = 0
     this.#parts = []
     this.#partSet = null
   }
@@ -156,6 +160,7 @@ class PlainAccess implements DirectAccess {
   }
 
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
+    this.hasObjects ||= isObject(args.at(-1))
     return args
   }
 
@@ -163,8 +168,8 @@ class PlainAccess implements DirectAccess {
     if (this.#cellIn[slot] === this.#attempt) return this.#cells[slot]
     const term = this.#readTerm(slot)
     if (term < 0) return this.#terms.primitives[~term]
-    // Only proxies can reject a search by identity whose result the state does not determine.
-    if (this.#tracker.sharing.isSearched) giveUp()
+    if (this.#values.isEncoded(slot, term)) giveUp()
+    this.hasObjects = true
     if (this.#writing) {
       this.#copier.created = this.#parts
       this.#written.push(slot)
@@ -182,6 +187,8 @@ class PlainAccess implements DirectAccess {
     this.#hasAssigned = true
     if (this.#cellIn[slot] !== this.#attempt) this.#written.push(slot)
     const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !this.#isPart(value) && !View.of(value)
+    this.hasObjects ||= isObject(value)
+    if (isConstant) this.#adopted.push(value)
     this.#keep(slot, isConstant ? this.#adopt(value) : value)
   }
 
@@ -195,11 +202,18 @@ class PlainAccess implements DirectAccess {
       id = this.#values.operation(slot, operation, plain(argument, 'value', this.reveal))
       known.set(slot, key, id)
     }
+    this.hasObjects ||= term > 0
     if (term > 0) this.#sent.push([argument, term])
     this.#operations.push([slot, id])
   }
 
   query(slot: number, query: string, argument: unknown): Json {
+    const answer = this.#answer(slot, query, argument)
+    this.hasObjects ||= isObject(answer)
+    return answer
+  }
+
+  #answer(slot: number, query: string, argument: unknown): Json {
     const term = this.#encode(argument, noTerm)
     let id = this.#argumentIds.get(term)
     if (id === undefined) {
@@ -240,6 +254,12 @@ class PlainAccess implements DirectAccess {
     }
     const operations = this.#operations.length === 0 ? emptyEffect.operations : this.#operations.toArray()
     return { writes, operations, altered: emptyEffect.altered }
+  }
+
+  /** Includes the cells that the effect has only read. */
+  get storedObjects(): readonly unknown[] {
+    if (!this.#writing) return []
+    return [...this.#written.toArray().map((slot) => this.#cells[slot]), ...this.#adopted.toArray(), ...this.#sent.toArray()]
   }
 
   /** Misses changes in place. That can only cause an error, and the tracker then decides. */
@@ -342,6 +362,7 @@ class PlainAccess implements DirectAccess {
     this.#stepCopier.begin()
     for (let slot = 0; slot < offset; slot++) {
       if (state[slot] === state[slot + offset] || this.#stepShape?.slots[slot]?.slot.kind === 'accumulator') continue
+      if (this.#values.isEncoded(slot, this.#readTerm(slot + offset))) giveUp()
       changed.push(slot)
       this.#stepCopier.displace(this.get(slot), this.#readTerm(slot), this.#readTerm(slot + offset))
     }

@@ -1,4 +1,4 @@
-import type { CellPath } from '../language/arguments.ts'
+import { type CellPath, locateParts } from '../language/arguments.ts'
 
 /**
  * The value of a cell for functions that must not change it. Its objects are not frozen, because a write to a frozen object goes unnoticed
@@ -48,13 +48,7 @@ export class ReadOnlyCopy {
 
   /** Returns the position of an object in the value, or `undefined` if it is not a part of it. */
   locate(object: object): CellPath | undefined {
-    if (this.#paths === null) {
-      const paths = new Map<unknown, CellPath>([[this.value, { slot: this.slot, path: [] }]])
-      for (const [parent, { slot, path }] of paths)
-        for (const [name, member] of Object.entries(parent as object))
-          if (typeof member === 'object' && member !== null && !paths.has(member)) paths.set(member, { slot, path: [...path, name] })
-      this.#paths = paths
-    }
+    this.#paths ??= locateParts(this.slot, this.value)
     return this.#paths.get(object)
   }
 }

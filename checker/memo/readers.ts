@@ -1,22 +1,19 @@
 /** The values of cells as guards and properties receive them: read-only proxies that record every read. */
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
-import { type AccessPath, noSlot } from './access-path.ts'
+import type { AccessPath } from './access-path.ts'
 
 /** The tracker's callbacks for readers. */
 export interface ReaderReads {
   /** Counts runs, so that a reader from an earlier run can be rejected. */
   readonly run: number
-  /** Whether the function compares the states before and after a step. */
-  readonly isStep: boolean
   look(kind: 'peek' | 'keys', place: AccessPath): void
   /** Records the read of a member that a value does not have. */
   miss(place: AccessPath, name: string, value: object): void
   /** Returns the reader for a member, on its first use in a run. */
   open(place: AccessPath, value: object): Reader
-  /** See `SharingDetector.assumeUnshared`. */
-  assumeUnshared(createError: () => Error): boolean
-  noteSearch(): void
+  /** Returns the keys of a record in the order in which the function sees them. */
+  arrange(names: string[]): string[]
   rejectWrite(reader: Reader): never
 }
 
@@ -38,18 +35,6 @@ export class Reader extends View {
 
   requireCurrent(): void {
     if (this.#run !== this.reads.run) fail('impure', outdatedText)
-  }
-
-  override isTracedIn(): boolean {
-    return this.reads.isStep
-  }
-
-  override noteFailedSearch(): void {
-    this.reads.noteSearch()
-  }
-
-  override isDistinctFromCopies(list: View, createError: () => Error): boolean {
-    return list instanceof Reader && list.place.slot !== noSlot && this.place.slot !== noSlot && this.reads.assumeUnshared(createError)
   }
 
   protected read(key: string): unknown {
@@ -79,7 +64,7 @@ export class Reader extends View {
   protected keys(): string[] {
     this.requireCurrent()
     this.reads.look('keys', this.place)
-    return Object.getOwnPropertyNames(this.value)
+    return this.reads.arrange(Object.getOwnPropertyNames(this.value))
   }
 
   protected write(): void {

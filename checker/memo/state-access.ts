@@ -8,7 +8,8 @@ import type { RecordedEffect, Tracker } from './tracking.ts'
 export interface StateAccess extends SlotAccess {
   readonly isWatching: boolean
   readonly isTouched: boolean
-  readonly storedObjects: readonly object[]
+  readonly hasObjects: boolean
+  readonly storedObjects: readonly unknown[]
   readonly reveal: Reveal
   readonly locate: Tracker['locate']
   rollBack(): void

@@ -8,6 +8,7 @@
  * - Writes do not read: an assignment, a patch or an operation is valid for every state that agrees on the read set.
  * - The state vector is never modified, and proxies are valid only during their run.
  */
+
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
@@ -16,15 +17,19 @@ import { Occurrences } from '../../core/occurrences.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
-import type { SlotAccess, TermAccess } from '../language/collections.ts'
+import { fifoKind, isCollection, type SlotAccess, type TermAccess } from '../language/collections.ts'
+import { DecodedCells, storeOrEncode } from '../language/decoded-cells.ts'
+import { isObject } from '../language/object-contents.ts'
+import type { FlatSlot } from '../language/state.ts'
 import { probedByTools } from '../language/strict-members.ts'
 import { View } from '../language/view.ts'
+import type { CellCodec } from '../values/cell-codec.ts'
 import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
+import { hasInsertionOrder } from './key-orders.ts'
 import type { Probes, Query } from './projections.ts'
 import { Reader, type ReaderReads } from './readers.ts'
-import { SharingDetector } from './sharing.ts'
 import { StepIdentity, type StepPaths } from './step-identity.ts'
 
 /** The writes of an effect: new value IDs of cells, and operation IDs (see `SlotValues.operation`) in call order, each with its slot. */
@@ -46,6 +51,10 @@ export interface CoarseSlots {
 /** The value tables that the tracker uses. Values, arguments and operations are identified by integer IDs. */
 export interface TrackedValues {
   readonly terms: TermTable
+  readonly cellCodec: CellCodec
+  /** Whether a term of a slot is the encoding of a value that is not JSON. */
+  isEncoded(slot: number, term: number): boolean
+  slotAt(slot: number): FlatSlot
   nameOf(slot: number): string
   valueOf(slot: number, id: number): Json
   intern(slot: number, value: unknown, reveal: Reveal): number
@@ -84,7 +93,6 @@ export class Tracker implements SlotAccess {
   readonly patterns: Map<string, number> = new Map()
   /** The first read of each missing member name, across all runs. */
   readonly missing: Map<string, MissingMember>
-  readonly sharing: SharingDetector = new SharingDetector()
   readonly terms: TermAccess
   readonly #values: TrackedValues
   readonly #probes: Probes
@@ -98,7 +106,7 @@ export class Tracker implements SlotAccess {
   readonly #partsPerSlot: Occurrences = new Occurrences()
   /** The running function's set of slots to track as a whole. The tracker may add to it. */
   #coarse: CoarseSlots = new Set()
-  /** By slot, the effect's current value of a cell: a draft, or an assigned value. */
+  /** By slot, the current value of a cell: a draft, an assigned value, or a decoded one. */
   #drafts: Map<number, unknown> = new Map()
   /** By slot, the draft of the cell's original value. */
   #opened: Map<number, object> = new Map()
@@ -119,6 +127,13 @@ export class Tracker implements SlotAccess {
   #stepIdentity: StepIdentity | null = null
   /** Whether the function tried to change an argument or an element in this run. Only a watching run detects it. */
   hasChangedConstant = false
+  /** Whether the run has received or stored an object, or listed a collection. Plain fields do not count. */
+  hasObjects = false
+  /** Whether the run has listed keys or elements that would have an insertion order in JavaScript. */
+  hasEnumerated = false
+  /** Reverses such lists until the next `begin`. */
+  isReversed = false
+  #decodedCells: DecodedCells | null = null
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
   constructor(values: TrackedValues, probes: Probes, missing: Map<string, MissingMember> = new Map(), afterOffset: number | null = null) {
@@ -145,10 +160,8 @@ export class Tracker implements SlotAccess {
       run: 0,
       look: (kind, place) => this.#readPath(kind, place),
       miss: (place, name, value) => this.#miss(place, name, value),
-      isStep: afterOffset !== null,
       open: (place, value) => this.#open(place, value),
-      assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
-      noteSearch: () => this.sharing.noteSearch(),
+      arrange: (names) => this.#arrangeKeys(names),
       rejectWrite: (reader) => this.#rejectWrite(reader),
     }
     this.#parts = new Drafts(
@@ -157,8 +170,7 @@ export class Tracker implements SlotAccess {
         wasPeeked: ({ peek }) => peek >= 0 && this.#seen.has(peek),
         keys: (place) => this.#readPath('keys', place),
         whole: (place) => this.#readPath('whole', place),
-        assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
-        noteSearch: () => this.sharing.noteSearch(),
+        arrange: (names) => this.#arrangeKeys(names),
         missing: (place, name, value) => this.#miss(place, name, value),
       },
       values.terms,
@@ -174,6 +186,9 @@ export class Tracker implements SlotAccess {
   begin(state: Int32Array, coarse: CoarseSlots, watching: boolean = false): void {
     this.#state = state
     this.hasChangedConstant = false
+    this.hasObjects = false
+    this.hasEnumerated = false
+    this.isReversed = false
     this.#watching = watching
     this.#coarse = coarse
     this.#reads = []
@@ -187,6 +202,7 @@ export class Tracker implements SlotAccess {
     this.#readerCallbacks.run++
     this.#writing = false
     this.#stepIdentity = null
+    this.#decodedCells = null
     this.#operations = []
     if (this.#wholeWrites.length > 0) this.#wholeWrites = []
     // Allocates new tables instead of calling `clear`, after which V8 links the old table to the new one and retains the entries of all
@@ -226,12 +242,19 @@ export class Tracker implements SlotAccess {
     for (const [slot, draft] of this.#drafts) {
       const name = this.#values.nameOf(slot)
       const before = this.#state[slot] as number
-      if (!this.#opened.has(slot) || this.#opened.get(slot) !== draft) {
+      const isInPlace = this.#opened.has(slot) && this.#opened.get(slot) === draft
+      const changes = isInPlace
+        ? storeOrEncode<DraftChanges | null>(
+            () => this.#parts.changes(draft as object, name),
+            () => null,
+          )
+        : null
+      if (changes === null) {
+        if (isInPlace) this.#readWhole(slot)
         const id = this.#values.intern(slot, draft, this.reveal)
         if (id !== before || !this.#seen.has(slot)) writes.push([slot, id])
         continue
       }
-      const changes = this.#parts.changes(draft as object, name)
       if (changes.all.length === 0) continue
       if (this.#seen.has(slot)) writes.push([slot, this.#values.changed(slot, before, changes.all)])
       else operations.push([slot, this.#patch(slot, changes)])
@@ -243,17 +266,19 @@ export class Tracker implements SlotAccess {
 
   /** Whether the effect made any assignment or operation, even one that leaves the state unchanged. */
   get isTouched(): boolean {
-    return this.#assigned.size + this.#operations.length + this.#wholeWrites.length > 0 || this.#parts.isTouched
+    return (
+      this.#assigned.size + this.#operations.length + this.#wholeWrites.length > 0 || this.#parts.isTouched || this.#decodedCells !== null
+    )
   }
 
-  /** The objects that the effect has assigned to cells or to parts of them. Valid until the next run. */
+  /** The objects that the effect has assigned to cells or to parts of them, or sent. Valid until the next run. */
   get storedObjects(): readonly object[] {
     return this.#parts.stored
   }
 
   /** Whether an object is a part of the state or was stored in it. */
   holds(value: object): boolean {
-    return this.#assigned.has(value) || this.#parts.holds(value)
+    return this.#assigned.has(value) || this.#parts.holds(value) || this.#decodedCells?.locate(value) !== undefined
   }
 
   /** Returns the data behind a proxy, and records a read of all of it. */
@@ -264,13 +289,17 @@ export class Tracker implements SlotAccess {
       this.#readPath('whole', view.place)
       return view.value
     }
-    return this.#parts.reveal(value) ?? (view && revealed(view.snapshot(), 'value', this.reveal))
+    return (
+      this.#parts.reveal(value) ??
+      this.#decodedCells?.reveal(value, this.reveal) ??
+      (view && revealed(view.snapshot(), 'value', this.reveal))
+    )
   }
 
   /** Returns the position of an object that a read-only function got from a cell, or `undefined` for any other object. */
   readonly locate = (value: object): CellPath | undefined => {
     const view = View.of(value)
-    return view instanceof Reader && view.place.slot !== noSlot ? view.place : undefined
+    return view instanceof Reader && view.place.slot !== noSlot ? view.place : this.#decodedCells?.locate(value)
   }
 
   /** In a step property, whether a slot has the same value before and after. */
@@ -295,6 +324,7 @@ export class Tracker implements SlotAccess {
 
   /** Returns the arguments to pass to the function. A watching run wraps them in proxies. */
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
+    this.hasObjects ||= isObject(args.at(-1))
     return this.#watching
       ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument')))
       : args
@@ -319,13 +349,15 @@ export class Tracker implements SlotAccess {
     if (known !== undefined) return known.proxy
     const value = this.#values.valueOf(slot, this.#state[slot] as number)
     if (typeof value !== 'object' || value === null) return value
+    this.hasObjects = true
+    if (this.#values.isEncoded(slot, this.termOf(slot, this.#state[slot] as number))) return this.#decode(slot, value)
     return this.#writing ? this.#draft(slot, value) : this.#reader(slot, value)
   }
 
   set(slot: number, value: unknown): void {
     this.#requireWritable(slot, 'assigns')
     this.#assigned.add(value)
-    if (typeof value === 'object' && value !== null) this.#parts.stored.push(value)
+    this.#noteStored(value)
     const constant = this.#constantOf(value)
     this.#drafts.set(slot, constant === undefined ? value : this.#parts.adopt(constant))
   }
@@ -333,6 +365,7 @@ export class Tracker implements SlotAccess {
   operate(slot: number, operation: string, argument: unknown): void {
     this.#requireWritable(slot, `calls ${operation} on`)
     const given = plain(argument, `${this.#values.nameOf(slot)}.${operation}(...)`, this.reveal)
+    this.#noteStored(argument)
     this.#operations.push([slot, this.#values.operation(slot, operation, given)])
   }
 
@@ -344,12 +377,44 @@ export class Tracker implements SlotAccess {
     const part: Query = { kind: 'query', name: query, argument: given }
     if (!this.#coarse.has(slot) && !this.#operations.some(([at, operation]) => at === slot && this.#values.affects(operation, part))) {
       this.#read(slot, this.#probes.of(slot, part))
-      return this.#wrapIfWatching(this.#values.answer(slot, query, given, before), this.#values.nameOf(slot))
+      return this.#present(slot, this.#values.answer(slot, query, given, before))
     }
     this.#readWhole(slot)
     let value = before
     for (const [at, operation] of this.#operations) if (at === slot) value = this.#values.apply(slot, operation, value)
-    return this.#wrapIfWatching(this.#values.answer(slot, query, given, value), this.#values.nameOf(slot))
+    return this.#present(slot, this.#values.answer(slot, query, given, value))
+  }
+
+  /** Returns the answer to a query as the function receives it. */
+  #present(at: number, answer: Json): Json {
+    if (!isObject(answer)) return answer
+    const { slot } = this.#values.slotAt(at)
+    const isSorted = slot.kind === 'accumulator' && slot.type !== fifoKind && isCollection(slot.type) && (answer as Json[]).length > 1
+    this.hasObjects = true
+    this.hasEnumerated ||= isSorted
+    return this.#wrapIfWatching(isSorted && this.isReversed ? (answer as Json[]).toReversed() : answer, this.#values.nameOf(at))
+  }
+
+  #arrangeKeys(names: string[]): string[] {
+    if (!hasInsertionOrder(names)) return names
+    this.hasEnumerated = true
+    return this.isReversed ? names.reverse() : names
+  }
+
+  #noteStored(value: unknown): void {
+    if (!isObject(value)) return
+    this.hasObjects = true
+    this.#parts.stored.push(value)
+  }
+
+  #decode(slot: number, data: Json): unknown {
+    this.#readWhole(slot)
+    const before = slot - (this.#stepPlaces?.offset ?? Number.POSITIVE_INFINITY)
+    if (before >= 0 && this.isUnchanged(before)) return this.get(before)
+    this.#decodedCells ??= new DecodedCells(this.#values.cellCodec)
+    const value = this.#decodedCells.decode(slot, this.#values.nameOf(slot), data, this.#writing)
+    this.#drafts.set(slot, value)
+    return value
   }
 
   /**

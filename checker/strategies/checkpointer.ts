@@ -75,6 +75,7 @@ export class Checkpointer {
       fairSteps: machine.actions.fairSteps,
       modelRuns: machine.memo.runs,
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
+      ...(machine.memo.semantics !== null && { valueSemantics: machine.memo.semantics.findings.save() }),
       findings: this.encodeFindings(),
     })
     this.states.evictParents()

@@ -39,6 +39,13 @@ const found = z.array(
     nth: count.nullable(),
   }),
 )
+const strings = z.array(z.string())
+const pairs = z.array(z.tuple([z.string(), z.string()]))
+const aliasClass = z.object({
+  places: z.array(z.object({ path: strings, isTarget: z.boolean(), changes: pairs })),
+  shared: strings,
+  stored: strings,
+})
 const checkpoint = z.object({
   levels: counts.min(1),
   generated: count,
@@ -52,6 +59,7 @@ const checkpoint = z.object({
   fairSteps: z.array(z.object({ action: count, args: z.array(z.custom<Json>()) })),
   modelRuns: count,
   symmetry: z.enum(['verified', 'trusted']).optional(),
+  valueSemantics: z.object({ warnings: pairs, aliases: z.array(aliasClass) }).optional(),
   findings: z.object({ statesThen: count.nullable(), violations: found, first: found }),
 } satisfies Record<keyof Checkpoint, z.ZodType>)
 

@@ -1,0 +1,181 @@
+import { describe, expect, it } from 'vitest'
+import { isUserError } from '../../core/errors.ts'
+import { finish } from '../../core/generators.ts'
+import { canonicalKey } from '../../core/json.ts'
+import { seeded } from '../../core/random.ts'
+import { effort } from '../../core/testing/effort.ts'
+import { check, runWalkBatches } from '../check.ts'
+import type { Model } from '../language/model.ts'
+import { program } from '../language/program.ts'
+import type { CheckResult } from '../search/result.ts'
+import { MemoryJournal } from '../testing/memory-journal.ts'
+import { referenceExplore } from '../testing/reference.ts'
+import { compileModel, prelude } from '../testing/text-model.ts'
+
+/** Returns the cause and line of each warning of the check. */
+function summarize({ warnings }: CheckResult): string {
+  return warnings
+    .filter((text) => text.includes('valueSemantics: true'))
+    .map((text) => `${/order|same object|changes/.exec(text)} ${/^\/models\/user\.js:(\d+):\d+: /.exec(text)?.[1]}`)
+    .join()
+}
+
+function declareValueSemantics(model: Model): Model {
+  return { ...model, spec: { ...model.spec, valueSemantics: true } }
+}
+
+type Example = readonly [expected: string, state: string, actions: readonly string[], property?: string]
+
+const fill = `{ each: ['a', 'b', 'c'], then(s, k) { s.x[k] = 1 } }`
+const add = `{ each: ['a', 'b', 'c'], then(s, k) { s.x.add(k) } }`
+const pair = 'x: cell(null), l: cell([{ id: 1 }])'
+
+const examples: readonly Example[] = [
+  ['order 3', 'x: cell({})', [fill, 's.n = Object.keys(s.x)[0] ?? 0']],
+  ['order 3', 'x: cell({})', [fill, 'const keys = Object.keys(s.x); if (keys.length === 3) s.n = keys[1]']],
+  ['order 3', 'x: cell({ b: 1, a: 2 })', ['const { a } = { ...s.x }\n s.n = a + Object.values(s.x)[0]\n Object.keys(s.x)']],
+  ['order 3', 'x: set()', [add, 's.n = [...s.x].join()']],
+  ['order 2', 'x: bag([1, 2])', ['s.n = s.x[0]']],
+  ['order 3', 'x: set([0, 1]), up: cells(2, (i) => i === 0)', ['s.up[1] = true', 's.n = [...s.x].find((i) => s.up[i])']],
+  ['order 3', 'x: set()', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, when: (s, m) => Object.keys(m)[0] === "a", then() {} }']],
+  ['order 2', 'x: cell({ a: 1, b: 2 }), y: cell({ b: 2, a: 1 })', [], 'always((s) => JSON.stringify(s.x) === JSON.stringify(s.y))'],
+  ['order 3', 'x: cell({})', [fill], `step('p', 'x', (a, b) => Object.keys(b).join() !== 'b,a')`],
+  ['order 2', 'x: cell(new Map([[1, { b: 1, a: 2 }]]))', ['s.n = Object.keys(s.x.get(1))[0]']],
+  ['', 'x: cell({ a: 1, b: 2 })', ['s.n = JSON.stringify(s.x)']],
+  ['', 'x: cell({})', ['s.x[choose([1, 2])] = 1', 's.n = Object.keys(s.x).join()']],
+  ['', 'x: cell({})', [fill, 's.n = Object.values(s.x).reduce((a, b) => a + b, 0)', 's.n = Object.keys(s.x).sort().join()']],
+  ['', 'x: cell({})', [fill, '{ over: (s) => Object.keys(s.x), then(s, k) { delete s.x[k] } }', 's.n = choose(Object.keys(s.x))']],
+  ['', 'x: set(), y: set()', [add, '{ over: (s) => [...s.x], then(s) { s.n = choose(s.x) } }', 'for (const k of s.x) s.y.add(k)']],
+  ['', 'x: set()', [add], 'always((s) => s.x.size < 3 || [...s.x].join())'],
+
+  ['changes 3', pair, ['s.x = s.l[0]', 's.l[0].id = 2']],
+  ['changes 2', pair, ['s.l[0].id = 2', 'if (s.n < 3) s.n++; else if (s.l[0].id === 1) s.x = s.l[0]']],
+  ['changes 3', 'x: cell([1]), q: set()', ['s.q.add({ rows: s.x })\n s.x.pop()']],
+  ['changes 3', 'x: cell([1]), q: set()', ['s.q.add({ rows: s.x })', 's.x.pop()']],
+  ['changes 2', 'x: cell(Array(2).fill({ n: 0 }))', ['s.x[0].n = 1']],
+  ['changes 3', 'x: cell(null)', ['s.x = A', 'if (s.x) s.x.n = 1']],
+  ['changes 2', 'x: cell(null)', ['s.x = B; s.x.n = 1']],
+  ['changes 3', 'x: cell(new Box()), m: cell(new Map())', ['s.m.set(1, s.x)', 'if (s.x.n < 1) s.x.up()']],
+  ['', pair, ['s.x = s.l[0]', 's.l[0] = { id: 2 }']],
+  ['', pair, ['s.x = { ...s.l[0] }', 's.l[0].id = 2'], 'always((s) => s.l[0] !== s.x)'],
+  ['', pair, ['s.x ??= s.l.pop()', 'if (s.x) s.x.id = 2']],
+  ['', pair, ['s.x = s.l[0]; s.n = 1', 'if (s.n === 0) s.l[0].id = 2']],
+  ['', 'x: cells(2, A)', ['s.x[choose([0, 1])].n = 1']],
+  ['', 'x: cell(null), q: fifo([{ id: 1 }])', ['s.x ??= s.q.shift()', 'if (s.x) s.x.id = 2']],
+  ['', 'x: cell(null)', ['{ over: () => [{ id: 1 }], then(s, job) { s.x = job } }', 'if (s.x) s.x.id = 2']],
+
+  ['same object 2', 'x: cell(A)', [], 'always((s) => ![A].includes(s.x))'],
+  ['same object 2', 'x: cell(A)', ['if (s.x === A) s.x.n++; s.n = A.n']],
+  ['same object 2', 'x: cell(null)', ['{ each: [A, B], then(s, u) { s.x = u; if (s.x === u) s.n = 1 } }']],
+  ['same object 2', 'x: cell(null)', ['{ each: [A, B], then(s, u) { if (s.x === u) s.n = 1; s.x = u } }']],
+  ['same object 2', 'x: cell(null), q: fifo([{ id: 1 }])', ['{ over: (s) => s.q.front, then(s, j) { s.x = j; s.n = +(s.x === j) } }']],
+  ['same object 4', 'x: cells(2, null)', ['s.x[0] = B', 's.x[1] = A'], 'always((s) => !(s.x[0] === B && s.x[1] === A))'],
+  ['same object 3', pair, ['s.x = s.l[0]'], 'always((s) => s.l.every((node) => node !== s.x))'],
+  ['same object 3', 'x: cell(null), l: cell([{}, {}])', ['s.x = s.l[1]'], 'always((s) => s.l[1] !== s.x)'],
+  ['same object 3', 'x: cell([{}]), l: cell([{}])', ['if (s.n < 3) s.n++; else s.x = [...s.l]'], 'always((s) => !s.x.includes(s.l[0]))'],
+  ['same object 3', 'x: cell(null), q: fifo([{ id: 1 }])', ['s.x ??= s.q.shift()'], `step('p', (a, b) => b.x !== a.q.first)`],
+  ['same object 2', 'x: fifo([{}]), q: fifo([{}])', ['s.n = new Set([s.x.first, s.q.first]).size']],
+  ['same object 3', 'x: cell({ box: new Box(), n: 0 })', ['s.x.n = 1'], `step('p', (a, b) => a.x.box !== b.x.box)`],
+  ['', 'x: cell([{}]), l: cell([{}])', ['s.x = [{}, {}]'], 'always((s) => !s.x.includes(s.l[0]))'],
+  ['', 'x: cell(null), l: cell([{}, {}])', ['s.x = s.l[1]'], 'always((s) => s.l[0] !== s.l[1])'],
+  ['', 'x: set([{ id: 1 }, { id: 2 }])', ['{ over: (s) => s.x, then(s, m) { s.n = [...s.x].filter((y) => y !== m).length } }']],
+  ['', 'x: cell(null)', ['{ each: [A, B], then(s, u) { s.x = u } }'], `step('p', (a, b) => a.x !== b.x)`],
+]
+
+describe.each([true, false])('with memoize: %s', (memoize) => {
+  it.each(examples)('warns of "%s" and keeps the result: %s %j', (...[expected, state, actions, property]) => {
+    const create = (): Model => compileModel(`n: cell(0), ${state}`, actions, property)
+    const result = check(create(), { memoize })
+    expect(summarize(result)).toBe(expected)
+    const declared = check(declareValueSemantics(create()), { memoize })
+    expect([summarize(declared), declared.verdict, declared.distinct]).toEqual(['', result.verdict, result.distinct])
+  })
+})
+
+describe('beyond the states that are searched again', { tags: 'slow' }, () => {
+  // Many instances keep the second search short.
+  const idle = '{ each: ids(200), when: () => false, then() {} }'
+  const compileLate = (first: string, second: string): Model =>
+    compileModel('n: cell(0), x: cell({ id: 0 }), y: cell({ id: 1 })', [`if (s.n < 300) s.n++; if (s.n === 200) ${first}`, second, idle])
+
+  it.each([
+    ['s.x = B', '{ when: (s) => s.x === B, then() {} }', 'same object 3'],
+    ['s.x = s.y', '{ when: (s) => s.x === s.y, then() {} }', 'same object 3'],
+    ['s.x = s.y', 's.y.id = 2', 'changes 3'],
+  ])('warns of a function that was cached before %s: %s', (first, second, expected) => {
+    expect(summarize(check(compileLate(first, second)))).toBe(expected)
+  })
+
+  it.each([
+    ['s.x.id = Object.keys(s.y)[0]', 's.y = { b: 1, a: 1 }', 'order 2'],
+    ['s.x = s.y', 'if (s.n === 300) s.y.id = 2', 'changes 3'],
+  ])('warns after resuming a checkpoint that was saved after %s', (first, second, expected) => {
+    const journal = new MemoryJournal()
+    check(compileLate(first, second), { journal, maxDepth: 250 })
+    expect(journal.saved?.checkpoint.levels.length).toBeGreaterThan(210)
+    expect(summarize(check(compileLate(first, second), { journal }))).toBe(expected)
+  })
+})
+
+it('reports the warnings of walks on other threads', () => {
+  const model = compileModel('n: cell(0), x: set()', [add, 's.n = [...s.x].join()'])
+  const options = { strategy: 'random', seed: 1, walks: 5, maxDepth: 9 } as const
+  const queue = [0]
+  const batches = finish(runWalkBatches(model, options, { next: () => queue.pop() ?? null, end: () => {} }))
+  expect(summarize(check(model, { ...options, walked: { threads: [batches], ms: 0 } }))).toBe('order 3')
+})
+
+it('warns or fails whenever a random program reaches other values than in plain JavaScript', { tags: 'slow' }, () => {
+  const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
+  const pick = (choices: readonly string[]): string => choices[random(choices.length)] as string
+  const place = (): string => pick(['s.x', 's.y', 's.l[0]', 's.l[1]'])
+  const object = (): string => pick([place(), place(), place(), 'A', '({ id: 1, n: 0 })', `({ ...${place()} })`, '(s.q[0] ?? s.x)'])
+  const key = (): string => pick(['"a"', '"b"', '"c"'])
+  const statement = (): string =>
+    pick([
+      `${place()} = ${object()}`,
+      `${place()} = ${object()}`,
+      `${place()}.n = ${random(2)}`,
+      `s.out = ${object()} === ${object()}`,
+      pick([`s.out = s.l.indexOf(${object()})`, `s.out = ${object()}.n`, 's.l.reverse()']),
+      pick([`s.q.push(${object()})`, `if (s.q.length > 0) ${place()} = s.q.shift()`]),
+      pick([`s.r[${key()}] = 1`, `delete s.r[${key()}]`, `s.r = { ...s.r, ${key()}: 2 }`, `s.k.add(${key()})`]),
+      `s.out = ${pick(['Object.keys(s.r)', '[...s.k]', `Object.keys(${place()})`])}${pick(['[0]', '[1]', '.length'])} ?? 0`,
+    ])
+  const cells = Object.entries({
+    t: '0',
+    out: '0',
+    x: '{ id: 1, n: 0 }',
+    y: '{ id: 2, n: 0 }',
+    l: '[{ id: 1, n: 0 }, { id: 3, n: 1 }]',
+    r: '{ b: 1 }',
+  })
+  const paths: number[][] = [[]]
+  for (const path of paths) if (path.length < 3) paths.push(...[0, 1, 2].map((action) => [...path, action]))
+  const counts = { differing: 0, silent: 0 }
+  for (let i = 0; i < effort(150); i++) {
+    const bodies = [0, 1, 2].map(() => `s.t++; ${statement()}; ${random(2) === 0 ? statement() : ''}`)
+    const replay = new Function(
+      'path',
+      `${prelude} const s = { ${cells.map((entry) => entry.join(':'))}, q: [], k: new Set(['b']) }
+      for (const action of path) [${bodies.map((body) => `() => { ${body} }`)}][action]()
+      return Object.values({ ...s, k: [...s.k].sort() })`,
+    )
+    const create = (): Model =>
+      compileModel(
+        `${cells.map(([name, value]) => `${name}: cell(${value})`)}, q: fifo(), k: set(['b'])`,
+        bodies.map((body) => `{ when: (s) => s.t < 3, then(s) { ${body} } }`),
+      )
+    const describeAll = (states: readonly unknown[]): string => [...new Set(states.map((state) => canonicalKey(state)))].sort().join()
+    try {
+      const warnings = summarize(check(create(), { memoize: i % 3 > 0 }))
+      if (warnings === '') counts.silent++
+      if (describeAll([...referenceExplore(program(create())).states.values()]) === describeAll(paths.map((path) => replay(path)))) continue
+      counts.differing++
+      expect.soft(warnings, bodies.join(' | ')).not.toBe('')
+    } catch (error) {
+      if (!isUserError(error)) throw error
+    }
+  }
+  expect(Math.min(counts.differing, counts.silent)).toBeGreaterThan(effort(15))
+})

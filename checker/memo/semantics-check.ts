@@ -1,0 +1,335 @@
+/**
+ * The semantics check: finds the model functions whose results would differ on plain data, because slots store values without order or identity.
+ * Every run that used an object or a collection is repeated as a shadow run, and the results are compared. Shadow runs of effects also supply
+ * the facts about order and aliases. See docs/internals/transition-cache.md.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import { throwIfHalted } from '../../core/halt.ts'
+import { isCollection } from '../language/collections.ts'
+import { isPlainField } from '../language/decoded-cells.ts'
+import { contentsOf, findObjects, hasContents, isObject } from '../language/object-contents.ts'
+import type { Program } from '../language/program.ts'
+import { modelLocation } from '../language/source-location.ts'
+import type { FlatSlot } from '../language/state.ts'
+import { View } from '../language/view.ts'
+import type { Place } from './aliases.ts'
+import { type Cause, SemanticsFindings } from './semantics-findings.ts'
+import { baseline, type Interpretation, type Part, ShadowAccess, type Use } from './shadow-access.ts'
+import type { DirectAccess } from './state-access.ts'
+import type { TrackedValues, Tracker } from './tracking.ts'
+
+/** A model function under the check. */
+export interface CheckedFunction<T> {
+  /** Names the function. All instances of an action have the same name. */
+  readonly where: string
+  runWith(access: DirectAccess, state: Int32Array): T
+  /** Whether two results have the same consequences for the search. */
+  isEquivalent(one: T, other: T, state: Int32Array): boolean
+}
+
+/** A completed run of a function. */
+interface Run<T> {
+  readonly subject: CheckedFunction<T>
+  readonly state: Int32Array
+  readonly result: T
+}
+
+/** Reversal shows nearly every dependence on order, so a function gets the other orders only on its first runs and at this interval. */
+const allOrders = { first: 1024, interval: 32 }
+/** Bounds the rotations of one run, and the equal objects that are tried as an alias. */
+const alternativesMax = 4
+
+const findingsByProgram: WeakMap<Program, SemanticsFindings> = new WeakMap()
+
+/** Returns the check for a new machine, or `null` if the program needs none. */
+export function createSemanticsCheck(program: Program, values: TrackedValues, tracker: Tracker): SemanticsCheck | null {
+  if (program.model.spec.valueSemantics === true || program.tlc !== null || program.shape.slots.every(isPlainField)) return null
+  const known = findingsByProgram.get(program)
+  const check = new SemanticsCheck(known ?? new SemanticsFindings(program), values, tracker, null)
+  findingsByProgram.set(program, check.findings)
+  if (known === undefined) check.learnInitial(program)
+  return check
+}
+
+export class SemanticsCheck {
+  readonly findings: SemanticsFindings
+  readonly #values: TrackedValues
+  readonly #shadow: ShadowAccess
+  readonly #isStep: boolean
+  /** By function, the number of runs that had several orders to try. */
+  readonly #orderedRuns: Map<string, number> = new Map()
+  readonly #aliasedTerms: Set<number> = new Set()
+  /** The number of `aliasedValues` that are in `#aliasedTerms`. */
+  #interned = 0
+  /** The error of the last shadow run, or `null`. */
+  #error: unknown = null
+
+  /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
+  constructor(findings: SemanticsFindings, values: TrackedValues, tracker: Tracker, afterOffset: number | null) {
+    this.findings = findings
+    this.#values = values
+    this.#shadow = new ShadowAccess(values, tracker, findings, afterOffset)
+    this.#isStep = afterOffset !== null
+  }
+
+  /** Whether a value has been seen shared, or as a constant. */
+  isAliased(term: number): boolean {
+    const { aliasedValues } = this.findings
+    for (; this.#interned < aliasedValues.length; this.#interned++)
+      this.#aliasedTerms.add(this.#values.terms.of(JSON.parse(aliasedValues[this.#interned] as string)))
+    return this.#aliasedTerms.has(term)
+  }
+
+  /** Learns from the initial values. Their constants are the objects that a second call of `state` returns again. */
+  learnInitial(program: Program): void {
+    for (const object of findObjects(program.actions.flatMap(({ each }) => each))) this.findings.aliases.constants.add(object)
+    try {
+      const { slots } = program.shape
+      if (!slots.flatMap(listInitial).some(isObject)) return
+      const layout = [...findObjects([program.model.spec.state(program.constants, (bug) => program.bugs.includes(bug))])]
+      const constants = findObjects([...layout, ...(layout as FlatSlot['slot'][]).flatMap(listElements)])
+      const earlier = new Map<object, Place>()
+      for (const [at, slot] of slots.entries()) {
+        // The members of a family and the alternatives of a cell are separate, even if they are declared with one object.
+        for (const value of listInitial(slot)) {
+          const own = new Map<object, Place>()
+          this.#walk(value, this.#shadow.placeOf(at), (object, place) => {
+            const other = own.get(object) ?? (earlier.get(object)?.path[0] === slot.family ? undefined : earlier.get(object))
+            if (other !== undefined) this.#learnShared(object, other, place)
+            if (constants.has(object)) this.#learnConstant(object, place, false)
+            // The keys of initial elements are already sorted.
+            if (slot.slot.kind === 'cell') this.#learnOrder(object)
+            own.set(object, place)
+            earlier.set(object, place)
+          })
+        }
+      }
+    } catch {
+      // The search reports invalid initial values.
+      throwIfHalted()
+    }
+  }
+
+  /** Checks a run. `stored` lists the objects that it stored or sent. */
+  check<T>(subject: CheckedFunction<T>, state: Int32Array, result: T, stored: readonly unknown[]): void {
+    if (this.findings.hasWarned(subject.where)) return
+    const run = { subject, state, result }
+    const shadow = this.#shadow
+    const isSame = this.#agrees(run, baseline)
+    const sizes: number[] = []
+    const aliased: Part[] = []
+    for (const open of shadow.open.values()) {
+      for (const size of open.sizes) sizes.push(size)
+      for (const part of open.aliased) aliased.push(part)
+    }
+    const changed = shadow.isFinished ? this.#learnEffect(stored) : []
+    if (shadow.isFinished && this.#checkChanges(run, changed)) return
+    if (!isSame) this.#explainDifference(run)
+    else if (!this.#checkOrders(run, sizes)) this.#checkAliases(run, aliased, changed)
+  }
+
+  #agrees<T>({ subject, state, result }: Run<T>, interpretation: Interpretation): boolean {
+    this.#shadow.interpretation = interpretation
+    this.#error = null
+    try {
+      return subject.isEquivalent(result, subject.runWith(this.#shadow, state), state)
+    } catch (error) {
+      throwIfHalted()
+      this.#error = error
+      return false
+    } finally {
+      this.#shadow.restoreConstants()
+    }
+  }
+
+  #trace<T>(run: Run<T>, interpretation: Interpretation): Use[] {
+    const trace: Use[] = []
+    this.#agrees(run, { ...interpretation, trace })
+    return trace
+  }
+
+  #warn<T>({ subject }: Run<T>, cause: Cause, location: string = ''): true {
+    this.findings.warn(subject.where, cause, location)
+    return true
+  }
+
+  /** Finds out whether the baseline differs because of its order, or because of its identities. */
+  #explainDifference<T>(run: Run<T>): void {
+    if (this.#agrees(run, { order: 'sorted' })) this.#warnOfOrder(run, baseline)
+    else if (this.#error instanceof TypeError && /not extensible|read only property|Cannot delete property/.test(this.#error.message)) {
+      // A cell gets a copy of a frozen object that is assigned to it, but not in a shadow run.
+      if (this.#shadow.computed === null) this.#warn(run, 'change', modelLocation(this.#error))
+    }
+    // The engine pairs the unchanged objects before and after a step, and a shadow run does not.
+    else if (!this.#isStep) this.#warn(run, 'identity', this.#trace(run, { order: 'sorted' }).at(-1)?.location)
+  }
+
+  /** Tries further orders of the records and collections with these sizes. Returns whether it warned. */
+  #checkOrders<T>(run: Run<T>, sizes: readonly number[]): boolean {
+    if (sizes.length === 0) return false
+    const count = this.#orderedRuns.get(run.subject.where) ?? 0
+    const largest = sizes.reduce((one, other) => Math.max(one, other))
+    const orders: Interpretation['order'][] = sizes.length > 1 ? ['alternating'] : []
+    for (let by = 1; largest > 2 && by < largest && by <= alternativesMax; by++) orders.push(by)
+    if (orders.length > 0) this.#orderedRuns.set(run.subject.where, count + 1)
+    if (count >= allOrders.first && count % allOrders.interval !== 0) return false
+    return orders.some((order) => !this.#agrees(run, { order }) && this.#warnOfOrder(run, { order }))
+  }
+
+  #warnOfOrder<T>(run: Run<T>, interpretation: Interpretation): true {
+    const uses = this.#trace(run, interpretation)
+    const sites = [...new Set(uses.filter(({ kind }) => kind === 'enumerate').map(({ location }) => location))]
+    const decisive = sites.find((site) => !this.#agrees(run, { ...interpretation, trace: [], site }))
+    return this.#warn(run, 'order', decisive ?? sites[0] ?? uses.at(-1)?.location)
+  }
+
+  /** Repeats a run with possible aliases as one object. */
+  #checkAliases<T>(run: Run<T>, aliased: readonly Part[], changedParts: readonly Part[]): void {
+    if (aliased.length === 0) return
+    const byKey = new Map<string | null, Part[]>()
+    for (const part of aliased) getOrMake(byKey, part.key, () => []).push(part)
+    const places = new Set<Place>()
+    let occurrences = 0
+    for (const part of aliased) {
+      const { place, key } = part
+      const equal = byKey.get(key) as Part[]
+      if (!place.aliasClass.constants.has(key as string) && !equal.some((other) => (this.#isStep ? other !== part : mayAlias(part, other))))
+        continue
+      places.add(place)
+      occurrences = Math.max(occurrences, place.isTarget ? 1 : equal.filter((other) => other.place === place).length)
+    }
+    const changed = new Set(changedParts.map(({ place }) => place))
+    for (const { parent } of changed) if (parent !== null) changed.add(parent)
+    for (let occurrence = 0; occurrence < Math.min(occurrences, alternativesMax); occurrence++) {
+      const interpretation = { ...baseline, merge: { occurrence, changed } }
+      if (this.#agrees(run, interpretation)) continue
+      const uses = this.#trace(run, interpretation)
+      const use = uses.findLast(({ kind, place }) => kind === 'read' && places.has(place)) ?? uses.at(-1)
+      this.#warn(run, 'identity', use?.location)
+      return
+    }
+  }
+
+  /** Checks the changes in place of the effect that has just run. Returns whether it warned. */
+  #checkChanges<T>(run: Run<T>, changed: readonly Part[]): boolean {
+    const shadow = this.#shadow
+    const { where } = run.subject
+    const sent = shadow.sent.find(({ object, term }) => shadow.termOf(object, term) !== term)
+    if (sent !== undefined) {
+      const inside = findObjects([sent.object])
+      const place = changed.find(({ object }) => inside.has(object))?.place ?? shadow.placeOf(sent.slot)
+      return this.#warn(run, 'change', locateChange(this.#trace(run, baseline), place))
+    }
+    const culprit = this.#findAliased(changed.filter(({ key }) => key !== null))
+    if (culprit !== undefined) return this.#warn(run, 'change', locateChange(this.#trace(run, baseline), culprit.place))
+    let uses: Use[] | undefined
+    for (const { place } of changed) {
+      if (place.changes.has(where)) continue
+      uses ??= this.#trace(run, baseline)
+      place.changes.set(where, locateChange(uses, place))
+    }
+    return false
+  }
+
+  /** Returns a part that may be a stored constant, or an alias of another object that the state holds after the effect. */
+  #findAliased(parts: readonly Part[]): Part | undefined {
+    const constant = parts.find(({ place, key }) => place.aliasClass.stored.has(key as string))
+    const shared = parts.filter(({ place, key }) => place.aliasClass.isShared(key as string))
+    if (constant !== undefined || shared.length === 0) return constant
+    const results: unknown[] = []
+    this.#shadow.openAll()
+    this.#shadow.forEachResult((value) => results.push(value))
+    const held = findObjects(results)
+    const others = [...this.#shadow.open.values()].flatMap(({ aliased }) => aliased).filter(({ object }) => held.has(object))
+    return shared.find((part) => others.some((other) => mayAlias(part, other)))
+  }
+
+  /**
+   * Learns from the effect that has just run, and returns the parts that it changed. An object that the real run stored too is a constant.
+   */
+  #learnEffect(stored: readonly unknown[]): Part[] {
+    const { aliases, orders } = this.findings
+    const shadow = this.#shadow
+    const origins = new Map<object, Place>()
+    const changed: Part[] = []
+    for (const { parts } of shadow.open.values())
+      for (const part of parts) {
+        origins.set(part.object, part.place)
+        if (!hasContents(part.object, part)) changed.push(part)
+      }
+    for (const { object, names } of changed) {
+      if (names === null) continue
+      for (const name of names) if (!Object.hasOwn(object, name)) orders.recordMovable(name)
+      for (const name of Object.keys(object)) if (!names.includes(name)) orders.recordMovable(name)
+    }
+    const visited = new Map<object, Place>()
+    let constants: Set<object> | undefined
+    const visit = (object: object, place: Place): void => {
+      const [origin, other] = [origins.get(object), visited.get(object)]
+      visited.set(object, place)
+      this.#learnOrder(object)
+      if (other !== undefined) this.#learnShared(object, other, place)
+      if (origin === undefined) {
+        constants ??= findObjects(stored)
+        if (constants.has(object)) this.#learnConstant(object, place, true)
+      } else if (origin !== place) {
+        aliases.join(origin, place)
+        place.isTarget = true
+      }
+    }
+    shadow.forEachResult((value, place) => this.#walk(value, place, visit))
+    return changed
+  }
+
+  #learnOrder(object: object): void {
+    if (!Array.isArray(object)) this.findings.orders.record(Object.keys(object))
+  }
+
+  #learnShared(object: object, one: Place, other: Place): void {
+    const { aliases, aliasedValues } = this.findings
+    const key = this.#shadow.keyOf(object)
+    aliases.join(one, other)
+    one.isTarget ||= one === other
+    if (aliases.addValue(one, 'shared', key)) aliasedValues.push(key)
+  }
+
+  #learnConstant(object: object, place: Place, isStored: boolean): void {
+    const { aliases, aliasedValues } = this.findings
+    const key = this.#shadow.keyOf(object)
+    const isComputed = this.#shadow.computed?.has(object) === true
+    if (aliases.addConstant(place, key, object)) aliasedValues.push(key)
+    if (isComputed) return
+    aliases.constants.add(object)
+    place.isTarget ||= isStored
+    if (isStored) aliases.addValue(place, 'stored', key)
+  }
+
+  /** Visits every occurrence of an object in a value. */
+  #walk(value: unknown, place: Place, visit: (object: object, place: Place) => void): void {
+    if (!isObject(value) || View.of(value) !== undefined || this.findings.isOpaque(value)) return
+    visit(value, place)
+    const { names, members } = contentsOf(value)
+    for (let i = 0; i < members.length; i++) if (isObject(members[i])) this.#walk(members[i], place.child(names?.[i]), visit)
+  }
+}
+
+function mayAlias(one: Part, other: Part): boolean {
+  if (one === other || one.key !== other.key) return false
+  return one.place === other.place ? one.place.isTarget : one.place.aliasClass === other.place.aliasClass
+}
+
+/** Changes to maps, sets and class instances are not traced, so the last access to their slot stands in for them. */
+function locateChange(uses: readonly Use[], changed: Place): string {
+  const write = uses.findLast(({ kind, place }) => kind === 'write' && place === changed)
+  return (write ?? uses.findLast(({ place }) => place.path[0] === changed.path[0]) ?? uses.at(-1))?.location ?? ''
+}
+
+/** Returns the initial values of a cell, or the initial elements of a collection. */
+function listInitial(flat: FlatSlot): readonly unknown[] {
+  const { slot } = flat
+  return slot.kind === 'cell' && !isPlainField(flat) ? slot.alternatives : listElements(slot)
+}
+
+function listElements(slot: FlatSlot['slot']): readonly unknown[] {
+  return slot.kind === 'accumulator' && isCollection(slot.type) ? (slot.initial() as unknown[]) : []
+}
