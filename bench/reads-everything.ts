@@ -5,6 +5,7 @@ export const readsEverything: Model = defineModel({
   name: 'reads-everything',
   about: 'Each step updates one cell and reads all cells',
   constants: { cells: { default: 6, min: 1, max: 9 }, values: { default: 6, min: 2, max: 9 } },
+  valueSemantics: true,
   state: (c) => ({ cell: cells(c.cells, 0) }),
   actions: (on, c) => ({
     turn: on.action({

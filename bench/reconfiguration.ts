@@ -34,6 +34,7 @@ export const reconfiguration: Model = defineModel({
   name: 'reconfiguration',
   about: 'Primaries add and remove one server at a time, without a log',
   constants: { servers: { default: 4, min: 1, max: 5 }, maxTerm: { default: 3, min: 1 }, maxVersion: { default: 3, min: 1 } },
+  valueSemantics: true,
   state: (c) => ({
     server: cells<Server>(c.servers, { term: 0, isPrimary: false, configuration: { members: ids(c.servers), term: 0, version: 1 } }),
   }),

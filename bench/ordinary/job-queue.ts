@@ -25,6 +25,7 @@ export const jobQueue: Model = defineModel({
   name: 'job-queue',
   about: 'A queue of jobs whose whole state is one value behind a reducer',
   constants: { jobs: 6, workers: 2 },
+  valueSemantics: true,
   state: (c) => ({ store: cell<Store>({ jobs: ids(c.jobs).map(() => ({ status: 'queued', worker: null, tries: 0 })), finished: 0 }) }),
   actions: (on, c) => ({
     dispatch: on.action({

@@ -32,6 +32,7 @@ export const orSet: Model = defineModel({
   name: 'or-set',
   about: 'Replicas of an add-wins set without tombstones merge their whole states',
   constants: { replicas: 3, adds: 3 },
+  valueSemantics: true,
   state: (c) => ({ at: cells<Replica>(c.replicas, { clock: {}, dots: {} }) }),
   actions: (on, c) => ({
     add: on.action({

@@ -175,7 +175,6 @@ export class Machine {
   }
 }
 
-
 /** Whether the source text of the model's actions or properties contains a `catch`. Helper functions defined elsewhere are not visible. */
 function hasCatch({ model: { spec }, actions }: Program): boolean {
   const functions = [spec.actions, spec.properties, ...actions.flatMap(({ when, then }) => [when, then])]

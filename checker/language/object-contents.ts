@@ -15,10 +15,18 @@ export function isObject(value: unknown): value is object {
 }
 
 export function contentsOf(object: object): Contents {
-  if (Array.isArray(object) || object instanceof Set) return { names: null, members: [...object] }
-  if (object instanceof Map) return { names: null, members: [...object].flat() }
-  if (object instanceof Date) return { names: null, members: [object.getTime()] }
-  return { names: Object.keys(object), members: Object.values(object) }
+  if (Array.isArray(object)) return { names: null, members: [...object] }
+  const names = Object.keys(object)
+  if (object.constructor !== Object) {
+    if (object instanceof Set) return { names: null, members: [...object] }
+    if (object instanceof Map) return { names: null, members: [...object].flat() }
+    if (object instanceof Date) return { names: null, members: [object.getTime()] }
+  }
+  // Faster than `Object.values`.
+  const members = new Array<unknown>(names.length)
+  let count = 0
+  for (const name in object) if (count < names.length) members[count++] = (object as Record<string, unknown>)[name]
+  return { names, members }
 }
 
 /** Whether an object has exactly these members. The order of names does not count. */

@@ -9,6 +9,14 @@ import { indexOfKey } from '../language/view.ts'
 /** Beyond this number of shared values in a class, all of its values count as shared. */
 const valuesMax = 4096
 
+/** A change that a function makes to an object. */
+interface InPlaceChange {
+  readonly where: string
+  readonly location: string
+  /** A named member that it replaces, or '' if there is none. The change cannot apply to values without that member. */
+  readonly field: string
+}
+
 /** A path into the values of a slot or family. All indexes count as one. */
 export class Place {
   readonly path: readonly string[]
@@ -16,8 +24,7 @@ export class Place {
   aliasClass: AliasClass
   /** Whether existing objects are stored here, so that one object may occur at several indexes. */
   isTarget = false
-  /** For each function that changes an object here, the source location of the change. */
-  readonly changes: Map<string, string> = new Map()
+  readonly changes: InPlaceChange[] = []
   readonly children: Map<string, Place> = new Map()
 
   constructor(parent: Place | null, path: readonly string[]) {
@@ -60,7 +67,7 @@ export interface SavedAliasClass {
   readonly places: readonly {
     readonly path: readonly string[]
     readonly isTarget: boolean
-    readonly changes: readonly (readonly [where: string, location: string])[]
+    readonly changes: readonly InPlaceChange[]
   }[]
   readonly shared: readonly string[]
   readonly stored: readonly string[]
@@ -110,7 +117,7 @@ export class Aliases {
 
   save(): SavedAliasClass[] {
     return this.classes
-      .filter(({ hasAliases, places }) => hasAliases || places.length > 1 || places.some(({ changes }) => changes.size > 0))
+      .filter(({ hasAliases, places }) => hasAliases || places.length > 1 || places.some(({ changes }) => changes.length > 0))
       .map(({ places, shared, stored }) => ({
         places: places.map(({ path, isTarget, changes }) => ({ path, isTarget, changes: [...changes] })),
         shared: [...shared],
@@ -123,7 +130,7 @@ export class Aliases {
     for (const { path, isTarget, changes } of saved.places) {
       const place = path.reduce((parent, name) => parent.child(name), this.root)
       place.isTarget ||= isTarget
-      for (const [where, location] of changes) place.changes.set(where, location)
+      place.changes.push(...changes)
       first ??= place
       this.join(first, place)
     }

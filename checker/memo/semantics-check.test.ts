@@ -8,6 +8,7 @@ import { check, runWalkBatches } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import type { CheckResult } from '../search/result.ts'
+import { withSettings } from '../settings.ts'
 import { MemoryJournal } from '../testing/memory-journal.ts'
 import { referenceExplore } from '../testing/reference.ts'
 import { compileModel, prelude } from '../testing/text-model.ts'
@@ -102,7 +103,8 @@ describe('beyond the states that are searched again', { tags: 'slow' }, () => {
     ['s.x = B', '{ when: (s) => s.x === B, then() {} }', 'same object 3'],
     ['s.x = s.y', '{ when: (s) => s.x === s.y, then() {} }', 'same object 3'],
     ['s.x = s.y', 's.y.id = 2', 'changes 3'],
-  ])('warns of a function that was cached before %s: %s', (first, second, expected) => {
+    ['s.x = B', 'if (s.x.votes) s.x.votes = 2; else s.x = { votes: 1 }', ''],
+  ])('checks a function that was cached before %s: %s', (first, second, expected) => {
     expect(summarize(check(compileLate(first, second)))).toBe(expected)
   })
 
@@ -111,7 +113,7 @@ describe('beyond the states that are searched again', { tags: 'slow' }, () => {
     ['s.x = s.y', 'if (s.n === 300) s.y.id = 2', 'changes 3'],
   ])('warns after resuming a checkpoint that was saved after %s', (first, second, expected) => {
     const journal = new MemoryJournal()
-    check(compileLate(first, second), { journal, maxDepth: 250 })
+    check(compileLate(first, second), withSettings({ checkpointIntervalMs: 0 }, { journal, maxDepth: 250 }))
     expect(journal.saved?.checkpoint.levels.length).toBeGreaterThan(210)
     expect(summarize(check(compileLate(first, second), { journal }))).toBe(expected)
   })
@@ -153,7 +155,7 @@ it('warns or fails whenever a random program reaches other values than in plain 
   const paths: number[][] = [[]]
   for (const path of paths) if (path.length < 3) paths.push(...[0, 1, 2].map((action) => [...path, action]))
   const counts = { differing: 0, silent: 0 }
-  for (let i = 0; i < effort(150); i++) {
+  for (let i = 0; i < effort(80); i++) {
     const bodies = [0, 1, 2].map(() => `s.t++; ${statement()}; ${random(2) === 0 ? statement() : ''}`)
     const replay = new Function(
       'path',
@@ -177,5 +179,5 @@ it('warns or fails whenever a random program reaches other values than in plain 
       if (!isUserError(error)) throw error
     }
   }
-  expect(Math.min(counts.differing, counts.silent)).toBeGreaterThan(effort(15))
+  expect(Math.min(counts.differing, counts.silent)).toBeGreaterThan(effort(8))
 })

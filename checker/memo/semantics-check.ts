@@ -223,10 +223,11 @@ export class SemanticsCheck {
     const culprit = this.#findAliased(changed.filter(({ key }) => key !== null))
     if (culprit !== undefined) return this.#warn(run, 'change', locateChange(this.#trace(run, baseline), culprit.place))
     let uses: Use[] | undefined
-    for (const { place } of changed) {
-      if (place.changes.has(where)) continue
+    for (const { place, object, names, members } of changed) {
+      const field = names?.find((name, i) => members[i] !== Reflect.get(object, name) && /^[a-z]+$/i.test(name)) ?? ''
+      if (place.changes.some((known) => known.where === where && known.field === field)) continue
       uses ??= this.#trace(run, baseline)
-      place.changes.set(where, locateChange(uses, place))
+      place.changes.push({ where, field, location: locateChange(uses, place) })
     }
     return false
   }

@@ -50,12 +50,13 @@ export class SemanticsFindings {
     return this.orders.version > 0 || this.aliases.classes.some(({ hasAliases, places }) => hasAliases && places.some(isInCell))
   }
 
-  /** One warning per function. Unless `isExhaustive` is set, every change in a class with shared values counts. */
+  /** One warning per function. Unless `isExhaustive` is set, every change that could apply to a shared value counts. */
   get warnings(): string[] {
-    const suspects = this.isExhaustive ? [] : this.aliases.classes.filter(({ shared, stored }) => shared.size + stored.size > 0)
-    const possible = suspects
-      .flatMap(({ places }) => places.flatMap(({ changes }) => [...changes]))
-      .map(([where, location]) => [where, formatWarning(where, 'possibleChange', location)] as const)
+    const possible = (this.isExhaustive ? [] : this.aliases.classes)
+      .flatMap(({ places, shared, stored }) =>
+        places.flatMap(({ changes }) => changes).filter(({ field }) => [...shared, ...stored].some((key) => key.includes(field))),
+      )
+      .map(({ where, location }) => [where, formatWarning(where, 'possibleChange', location)] as const)
     return [...new Map([...possible, ...this.#warnings]).values()].sort()
   }
 

@@ -40,9 +40,9 @@ const found = z.array(
   }),
 )
 const strings = z.array(z.string())
-const pairs = z.array(z.tuple([z.string(), z.string()]))
+const changes = z.array(z.object({ where: z.string(), location: z.string(), field: z.string() }))
 const aliasClass = z.object({
-  places: z.array(z.object({ path: strings, isTarget: z.boolean(), changes: pairs })),
+  places: z.array(z.object({ path: strings, isTarget: z.boolean(), changes })),
   shared: strings,
   stored: strings,
 })
@@ -59,7 +59,7 @@ const checkpoint = z.object({
   fairSteps: z.array(z.object({ action: count, args: z.array(z.custom<Json>()) })),
   modelRuns: count,
   symmetry: z.enum(['verified', 'trusted']).optional(),
-  valueSemantics: z.object({ warnings: pairs, aliases: z.array(aliasClass) }).optional(),
+  valueSemantics: z.object({ warnings: z.array(z.tuple([z.string(), z.string()])), aliases: z.array(aliasClass) }).optional(),
   findings: z.object({ statesThen: count.nullable(), violations: found, first: found }),
 } satisfies Record<keyof Checkpoint, z.ZodType>)
 

@@ -38,6 +38,7 @@ export const cacheAside: Model = defineModel({
       constants: { readers: 1, writes: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     stored: cell(0),
     cached: cell<number | null>(null),

@@ -41,6 +41,7 @@ export const timeToLive: Model = defineModel({
       constants: { tiers: 1, negative: 0, ttl: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     origin: cell<number | null>(null),
     /** Index 0 is nearest to the client. */

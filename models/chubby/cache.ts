@@ -81,6 +81,7 @@ export const chubbyCache: Model = defineModel({
   bugs: cacheBugs,
   instances: cacheInstances,
   tables: cacheTables,
+  valueSemantics: true,
   state: (c) => {
     sessions.validateSessionConstants(c)
     const client = { cached: null, reads: c.reads, isWaiting: false, mayKeep: false, told: 0, floor: 0, isMisled: false }

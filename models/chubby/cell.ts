@@ -84,6 +84,7 @@ export const chubbyCell: Model = defineModel({
   bugs: cellBugs,
   instances: cellInstances,
   tables: cellTables,
+  valueSemantics: true,
   state: (c) => {
     if (c.candidates > c.replicas)
       throw new UserError(

@@ -80,6 +80,7 @@ export const chubby: Model = defineModel({
   bugs,
   tables,
   instances,
+  valueSemantics: true,
   state: (c) => {
     sessions.validateSessionConstants(c)
     return {

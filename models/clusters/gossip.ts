@@ -44,6 +44,7 @@ export const gossip: Model = defineModel({
       constants: { members: 3, misses: 1, crashes: 0 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     isUp: cells(c.members, true as boolean),
     crashes: cell(c.crashes),

@@ -32,6 +32,7 @@ export const partitioning: Model = defineModel({
     points: { default: 32, min: 1, max: 64, about: 'ring points (virtual nodes) per node' },
     nodes: { default: 4, min: 2, max: 8 },
   },
+  valueSemantics: true,
   state: () => ({
     nodes: set<number>(),
     /** For the last membership change: the number of keys moved, and (`shares`) the larger of the cluster sizes before and after. */

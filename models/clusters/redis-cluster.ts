@@ -53,6 +53,7 @@ export const redisCluster: Model = defineModel({
       violates: 'linearizable',
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     /** `value[node][key]` for two keys of the slot. Only key 0 is ever written. */
     value: cells<(number | null)[]>(2, [null, null]),

@@ -48,6 +48,7 @@ export const revisionTree: Model = defineModel({
       constants: { purges: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     /** Each replica's revisions, sorted by ID, or in arrival order with the bug `newest-arrival-wins`. */
     tree: cells<Tree>(c.replicas, [rootRevision]),

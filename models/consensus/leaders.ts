@@ -63,6 +63,7 @@ export const leaders: Model = defineModel({
     losses: { default: 0, min: 0, max: 1, about: 'diskless replicas that lose their state' },
   },
   bugs,
+  valueSemantics: true,
   state: (c) => ({
     replica: cells(3, follower(0, [])),
     leader: cell<Id | null>(null),

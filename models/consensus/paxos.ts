@@ -51,6 +51,7 @@ export const paxos: Model = defineModel({
     },
     'half-is-enough': { about: 'Two of four acceptors count as a majority', violates: 'agreement', constants: { acceptors: 4 } },
   },
+  valueSemantics: true,
   state: (c) => ({
     acceptor: cells<Acceptor>(c.acceptors, { promised: -1, vote: null }),
     sent: set<Message>(),

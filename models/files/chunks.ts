@@ -45,6 +45,7 @@ export const chunks: Model = defineModel({
     crashes: { default: 0, min: 0, max: 1 },
   },
   bugs,
+  valueSemantics: true,
   state: (c) => ({
     replica: cells<{ isUp: boolean; version: number; records: (number | null)[] }>(c.replicas, { isUp: true, version: 1, records: [] }),
     /** The chunk version at the master. Each new lease increments it, and replicas that are down keep the old one. */

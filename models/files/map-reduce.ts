@@ -33,6 +33,7 @@ export const mapReduce: Model = defineModel({
       constants: { crashes: 0, attempts: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     attempt: cells<AttemptPhase>(c.attempts, 'idle'),
     /** Number of files that each attempt has renamed. */

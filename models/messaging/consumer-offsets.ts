@@ -37,6 +37,7 @@ export const consumerOffsets: Model = defineModel({
       constants: { crashes: 0, records: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     log: cell<number[]>([]),
     written: cell(0),

@@ -46,6 +46,7 @@ export const rpc: Model = defineModel({
     restarts: { default: 0, min: 0, max: 1 },
   },
   bugs,
+  valueSemantics: true,
   state: (c) => ({
     /** IDs of the last call made and the last call answered. */
     asked: cell(0),

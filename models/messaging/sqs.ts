@@ -40,6 +40,7 @@ export const sqs: Model = defineModel({
       constants: { messages: 1, workers: 1, resends: 0 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     sent: cell(0),
     resends: cell(c.resends),

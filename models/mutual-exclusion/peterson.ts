@@ -46,6 +46,7 @@ export const peterson: Model = defineModel({
       violates: 'process0GetsIn',
     },
   },
+  valueSemantics: true,
   state: () => ({
     /** The program counter of each process. */
     at: cells<PetersonPhase>(2, 'outside'),

@@ -34,6 +34,7 @@ export const tokenRing: Model = defineModel({
       constants: { nodes: 2 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     /** The node that holds the token. */
     token: cell<number>(0),

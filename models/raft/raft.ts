@@ -58,6 +58,7 @@ export const raft: Model = defineModel({
   },
   bugs,
   instances,
+  valueSemantics: true,
   state: (c) => ({
     /** The persistent and volatile state of each server. */
     server: cells<Server>(c.servers, newServer),

@@ -85,6 +85,7 @@ export const abdRegister: Model = defineModel({
       constants: { replicas: 2, writers: 1, readers: 1, reads: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => {
     if (c.writers + c.readers > c.replicas)
       throw new Error('writers + readers must not exceed replicas, because each client runs on its own replica')

@@ -48,6 +48,7 @@ export const cachedRegister: Model = defineModel({
       constants: { clients: 2, reads: 1 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     database: cell<Content>(null),
     cached: cell<{ readonly value: Content } | null>(null),

@@ -52,6 +52,7 @@ export const growOnlyCounter: Model = defineModel({
       constants: { replicas: 2, increments: 1, partitions: 0 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     replica: cells<Replica>(c.replicas, { counts: ids(c.replicas).map(() => 0), acknowledged: 0, left: c.increments, untold: [] }),
     net: network<Counts>({ nodes: c.replicas, partitions: c.partitions, duplicates: c.duplicates, heals: true }),

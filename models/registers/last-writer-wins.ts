@@ -67,6 +67,7 @@ export const lastWriterWinsRegister: Model = defineModel({
       constants: { replicas: 2, writes: 1, partitions: 0 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     replica: cells<Replica>(c.replicas, { clock: 0, version: { clock: 0, replica: 0, value: null }, left: c.writes, untold: [] }),
     /** Values overwritten by a local write. None of them may win in the end. */

@@ -56,6 +56,7 @@ export const primaryBackupRegister: Model = defineModel({
       constants: { reads: 1 },
     },
   },
+  valueSemantics: true,
   state: (c, bug) => ({
     replica: cells<Content>(c.replicas, null),
     client: cells<Client>(c.clients, idle),

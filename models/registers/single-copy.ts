@@ -35,6 +35,7 @@ export const singleCopyRegister: Model = defineModel({
       constants: { clients: 1, reads: 1 },
     },
   },
+  valueSemantics: true,
   state: (c, bug) => ({
     copy: cells<Content>(bug('two-copies') ? 2 : 1, null),
     client: cells<Client>(c.clients, idle),

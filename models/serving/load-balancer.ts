@@ -47,6 +47,7 @@ export const loadBalancer: Model = defineModel({
     misses: { default: 0, min: 0, max: 1, about: 'heartbeats from the live active balancer that the standby misses' },
   },
   bugs,
+  valueSemantics: true,
   state: (c) => ({
     server: cells(c.servers, { isUp: true as boolean, sessions: [] as number[] }),
     turn: cell(0),

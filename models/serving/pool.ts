@@ -45,6 +45,7 @@ export const pool: Model = defineModel({
       constants: { connections: 2, requests: 2, needs: 2 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     connection: cells<Connection>(c.connections, { user: null, answers: [] }),
     request: cells<Request>(c.requests, { at: 'waiting', got: null }),

@@ -24,6 +24,7 @@ export const rateLimit: Model = defineModel({
       constants: { nodes: 2, limit: 1, ticks: 2 },
     },
   },
+  valueSemantics: true,
   state: (c) => ({
     now: cell(0),
     /** Times of the requests admitted in the last window. */

@@ -68,6 +68,7 @@ export const stores: Model = defineModel({
   bugs,
   instances,
   tables,
+  valueSemantics: true,
   state: (c) => ({
     server: cells<StoreServer>(3, (i) => ({ isUp: true, leads: i === 0 && c.failover !== 'peers', epoch: 0, held: [] })),
     client: cells<Client>(c.clients.split(' ').length, idle),

@@ -39,6 +39,7 @@ export const threads: Model = defineModel({
     },
   },
   bugs,
+  valueSemantics: true,
   state: (c) => ({
     memory: cell(programOf(c).memory(c.threads)),
     thread: cells<Thread>(c.threads, { at: 0, sleepsFor: null, own: programOf(c).own ?? {} }),

@@ -81,6 +81,7 @@ export const transactions: Model = defineModel({
     },
   },
   bugs,
+  valueSemantics: true,
   state: (c) => ({
     /** These four slots form the `Database`. */
     versions: cell<VersionsByKey>(unwritten),

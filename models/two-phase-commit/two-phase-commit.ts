@@ -23,6 +23,7 @@ export const twoPhaseCommit: Model = defineModel({
     'blocking after a crash of the transaction manager': 'the protocol does not guarantee that the resource managers ever decide',
   },
   constants: { resourceManagers: { default: 5, min: 1, max: 12, about: 'participants of the transaction' } },
+  valueSemantics: true,
   state: (c) => ({
     /** The state of each resource manager. */
     rm: cells<'working' | 'prepared' | 'committed' | 'aborted'>(c.resourceManagers, 'working'),

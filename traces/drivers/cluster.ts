@@ -136,6 +136,7 @@ export function defineCluster<const C extends ConstantDecls, State, Memory, Extr
     constants: { ...spec.constants, ...Object.fromEntries(Object.entries(sharedBudgets).filter(([key]) => !(key in spec.constants))) },
     internal: { slots: ['spent', 'stage', ...(spec.internalSlots ?? [])], fields: [bookkeeping, 'wire'] },
     roles: (c) => ({ node: spec.nodeCount(c) }),
+    valueSemantics: true,
     state: (c) => {
       const { cells: initial, inFlight } = nodes.start(c)
       const [drops, duplicates] = [Number(c['drops']), Number(c['duplicates'])]

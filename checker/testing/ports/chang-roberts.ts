@@ -16,6 +16,7 @@ export const changRoberts: Model = defineModel({
   name: 'chang-roberts',
   about: 'The initiator with the smallest identity wins',
   constants: { nodes: { default: 3, min: 2 } },
+  valueSemantics: true,
   state: (c) => ({ node: cells<Node>(c.nodes, anyOf(starts)), messages: sets<number>(c.nodes) }),
   actions: (on, c) => {
     const next = (i: Id): Id => ((i + 1) % c.nodes) as Id

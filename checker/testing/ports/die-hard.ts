@@ -4,6 +4,7 @@ import { cell, defineModel, type Model } from '../../index.ts'
 export const dieHard: Model = defineModel({
   name: 'die-hard',
   about: 'Measure four gallons with a jug of three and a jug of five',
+  valueSemantics: true,
   state: () => ({ small: cell(0), big: cell(0) }),
   actions: (on) => ({
     fillSmall: on.action({ then: (s) => void (s.small = 3) }),

@@ -7,6 +7,7 @@ export const ewd840: Model = defineModel({
   name: 'ewd840',
   about: 'A token travels the ring and tells node 0 whether everyone is idle',
   constants: { nodes: { default: 3, min: 2 } },
+  valueSemantics: true,
   state: (c) => ({
     node: cells(c.nodes, anyOf(starts)),
     token: cell(anyOf(ids(c.nodes).map((at) => ({ at, black: true })))),

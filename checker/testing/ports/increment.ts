@@ -5,6 +5,7 @@ export const increment: Model = defineModel({
   name: 'increment',
   about: 'Threads increment a shared counter without a lock',
   constants: { threads: { default: 2, min: 1 } },
+  valueSemantics: true,
   state: (c) => ({ counter: cell(0), thread: cells(c.threads, { read: 0, pc: 1 }) }),
   actions: (on, c) => ({
     read: on.action({
@@ -32,6 +33,7 @@ export const incrementLock: Model = defineModel({
   name: 'increment-lock',
   about: 'Threads increment a shared counter under a lock',
   constants: { threads: { default: 2, min: 1 } },
+  valueSemantics: true,
   state: (c) => ({ counter: cell(0), locked: cell(false as boolean), thread: cells(c.threads, { read: 0, pc: 0 }) }),
   actions: (on, c) => ({
     lock: on.action({

@@ -9,6 +9,7 @@ export const keyValueStore: Model = defineModel({
   name: 'key-value-store',
   about: 'Transactions work on snapshots and merge what they wrote',
   constants: { keys: { default: 1, min: 1 }, values: { default: 1, min: 1 }, transactions: { default: 1, min: 1 } },
+  valueSemantics: true,
   state: (c) => ({
     store: cell<Values>(empty(c.keys)),
     /** Per transaction: whether it is open, its snapshot, the keys it wrote, and the keys that others committed since it opened. */

@@ -21,6 +21,7 @@ export const kvSnap: Model = defineModel({
   name: 'kv-snap',
   about: 'Snapshot isolation permits write skew',
   constants: { keys: { default: 2, min: 1 }, transactions: { default: 2, min: 1 } },
+  valueSemantics: true,
   state: (c) => {
     const unborn: Transaction = {
       pc: 'start',

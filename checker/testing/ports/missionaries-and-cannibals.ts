@@ -12,6 +12,7 @@ const boatLoads: readonly (readonly Id[])[] = people.flatMap((a) => [[a], ...peo
 export const missionariesAndCannibals: Model = defineModel({
   name: 'missionaries-and-cannibals',
   about: 'Nowhere may the cannibals outnumber the missionaries',
+  valueSemantics: true,
   state: () => ({ boat: cell<Bank>('east'), person: cells<Bank>(people.length, 'east') }),
   actions: (on) => ({
     cross: on.action({

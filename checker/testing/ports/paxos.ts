@@ -19,6 +19,7 @@ export const paxos: Model = defineModel({
   name: 'paxos-tla',
   about: 'Three acceptors choose at most one value',
   constants: { values: { default: 2, min: 1 }, maxBallot: 1 },
+  valueSemantics: true,
   state: () => ({
     acceptor: cells(acceptors.length, { maxBal: -1, maxVBal: -1, maxVal: null as number | null }),
     messages: set<Message>(),

@@ -60,6 +60,7 @@ export function registerActors<S, M extends { kind: string; req?: number }>(serv
       clients: { default: 1, min: 1 },
       network: { default: 'unordered', oneOf: ['unordered', 'ordered', 'duplicating'] },
     },
+    valueSemantics: true,
     state: ({ servers, clients, network: kind }) => {
       const first = ids(clients).map((k) => ({
         from: (servers + k) as Id,

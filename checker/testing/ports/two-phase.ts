@@ -10,6 +10,7 @@ export const twoPhase: Model = defineModel({
     resourceManagers: { default: 3, min: 1 },
     selfLoops: { default: true, about: 'whether messages may be received again, to no effect' },
   },
+  valueSemantics: true,
   state: (c) => ({
     rm: cells<'working' | 'prepared' | 'committed' | 'aborted'>(c.resourceManagers, 'working'),
     tm: cell<'init' | 'committed' | 'aborted'>('init'),

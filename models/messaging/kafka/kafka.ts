@@ -55,6 +55,7 @@ export const kafka: Model = defineModel({
   bugs,
   instances,
   tables,
+  valueSemantics: true,
   state,
   actions: (on, c, bug) => ({
     produce: on.action({

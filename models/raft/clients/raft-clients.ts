@@ -76,6 +76,7 @@ export const raftClients: Model = defineModel({
   bugs,
   instances,
   tables,
+  valueSemantics: true,
   state: (c) => ({
     server: cells<Server>(c.servers, (i) =>
       c.isElected ? afterFirstElection(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer,

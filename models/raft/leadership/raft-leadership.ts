@@ -62,6 +62,7 @@ export const raftLeadership: Model = defineModel({
   bugs,
   instances,
   tables,
+  valueSemantics: true,
   state: (c) => ({
     server: cells<Server>(c.servers, (i) => (c.isElected ? afterFirstElection(i, c.servers) : newServer)),
     net: network<LeadershipMessage>({ nodes: c.servers }),

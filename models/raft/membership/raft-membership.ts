@@ -61,6 +61,7 @@ export const raftMembership: Model = defineModel({
   },
   bugs,
   instances,
+  valueSemantics: true,
   state: (c) => {
     if (c.members > c.servers)
       throw new UserError(

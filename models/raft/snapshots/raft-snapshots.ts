@@ -55,6 +55,7 @@ export const raftSnapshots: Model = defineModel({
   },
   bugs,
   instances,
+  valueSemantics: true,
   state: (c) => ({
     server: cells<CompactedServer>(c.servers, (i) => ({
       ...(c.isElected ? afterFirstElection(i, c.servers) : newServer),
