@@ -11,6 +11,7 @@ it.each<[string, string[], string, number]>([
   ['x: cell(null)', ['(s.x ??= new Set()).add(choose([1, 2]))', 's.x = null'], 'always((s) => s.x?.size !== 0)', 5],
   ['x: cell(null)', ['s.x ??= new Box(); if (s.x.n < 2) s.x.up()'], 'always((s) => !s.x || s.x instanceof Box)', 3],
   ['x: cell(0)', ['s.x = [undefined, NaN, Infinity, -Infinity, 1n][choose(ids(5))]'], `always((s) => typeof s.x !== 'object')`, 6],
+  ['x: cell([1])', ['s.x[2] = 1', 'delete s.x[0]', 's.x.length = 3'], 'always((s) => !(1 in s.x))', 6],
   ['x: cell(new Date(0))', ['s.x.setTime(5)'], `step('p', 'x', (a, b) => b - a === 5)`, 2],
   ['x: cell({ n: 0 })', ['s.x.n = 1', 's.x.u = undefined', 'delete s.x.u'], 'always((s) => s.x.n < 2)', 4],
   ['x: cell({ n: 0 })', ['s.x.n = Infinity'], `step('p', 'x', (a, b) => a.n < b.n)`, 2],

@@ -214,11 +214,11 @@ describe('a simulation', () => {
     expect(
       wrong(
         (s) => {
-          s.n = { a: new Map() }
+          s.n = { a: new WeakMap() }
         },
         () => true,
       ),
-    ).toThrow(/n.*action go.*\.a is a Map|action go.*n\.a is a Map/)
+    ).toThrow(/n.*action go.*\.a is an instance of WeakMap|action go.*n\.a is an instance of WeakMap/)
   })
 
   it('rejects a property that returns neither a boolean nor a string, as the engine does', () => {

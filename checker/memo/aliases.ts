@@ -82,7 +82,7 @@ export class Aliases {
   readonly constants: WeakSet<object> = new WeakSet()
 
   get classes(): AliasClass[] {
-    const places = [this.root]
+    const places = [...this.root.children.values()]
     for (const place of places) for (const child of place.children.values()) places.push(child)
     return [...new Set(places.map(({ aliasClass }) => aliasClass))]
   }
@@ -116,13 +116,11 @@ export class Aliases {
   }
 
   save(): SavedAliasClass[] {
-    return this.classes
-      .filter(({ hasAliases, places }) => hasAliases || places.length > 1 || places.some(({ changes }) => changes.length > 0))
-      .map(({ places, shared, stored }) => ({
-        places: places.map(({ path, isTarget, changes }) => ({ path, isTarget, changes: [...changes] })),
-        shared: [...shared],
-        stored: [...stored],
-      }))
+    return this.classes.map(({ places, shared, stored }) => ({
+      places: places.map(({ path, isTarget, changes }) => ({ path, isTarget, changes: [...changes] })),
+      shared: [...shared],
+      stored: [...stored],
+    }))
   }
 
   restore(saved: SavedAliasClass): void {

@@ -374,27 +374,6 @@ describe('in-place mutation of', () => {
     })
     expect(check(model).violations[0]?.message).toBe('[{"x":1,"y":0},{"x":2,"y":2}]')
   })
-
-  it.each<[string, (list: number[]) => void]>([
-    ['an array beyond its end', (list) => Object.assign(list, { 4: 1 })],
-    ['an array by `delete`', (list) => delete list[1]],
-    ['the length of an array to more', (list) => Object.assign(list, { length: 3 })],
-  ])('%s is rejected, because it leaves a hole', (_, change) => {
-    const model = defineModel({
-      name: 'm',
-      about: '',
-      state: () => ({ v: cell([1, 1]) }),
-      actions: (on) => ({
-        go: on.action({
-          then: (s) => {
-            change(s.v)
-          },
-        }),
-      }),
-      properties: () => ({}),
-    })
-    expect(() => check(model)).toThrow(/action go of model m.*v\[[12]\] is undefined/)
-  })
 })
 
 describe('an action', () => {

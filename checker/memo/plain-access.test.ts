@@ -147,8 +147,8 @@ describe('a direct call', () => {
     ['s.a.z = 1; s.a.c = 2; s.b = Object.keys(s.a).join()', /"b":"list,n,z,c"/],
     ['s.sent.add({ id: 1 }); s.b = s.sent.count(s.a.list[0])', /"b":1/],
     ['s.b = 1; s.a.list[null] = 1', /assigns "null" of an array/],
-    ['s.b = 1; s.a.list[3] = 1', /a.list\[2\] is undefined/],
-    ['s.b = new Map()', /b is a Map/],
+    ['s.b = 1; s.a.list[3] = 1', /,null,1\]/],
+    ['s.b = new WeakMap()', /b is an instance of WeakMap/],
     ['s.b = 1; s.a.self = s.a', /contains itself/],
   ])('gives the same outcome as the cache for the effect %s', (code, outcome) => {
     const model = modelOf({ then: compile(code) })

@@ -359,46 +359,37 @@ describe('non-plain data is reported with its path in', () => {
       'a cell',
       {
         then: (s) => {
-          s.n = { a: [0, undefined] }
+          s.n = { a: [0, new WeakMap()] }
         },
       },
-      /action go of model m: n\.a\[1\] is undefined/,
+      /action go of model m: n\.a\[1\] is an instance of WeakMap/,
     ],
     [
       'a cell of a family',
       {
         then: (s) => {
-          s.node[1] = { term: Number.NaN }
+          s.node[1] = { term: new WeakMap() }
         },
       },
-      /action go of model m: node\[1\]\.term is NaN/,
+      /action go of model m: node\[1\]\.term is an instance of WeakMap/,
     ],
     [
       'a member of a cell',
       {
         then: (s) => {
-          s.node[1].tag = new Map()
+          s.node[1].tag = new WeakMap()
         },
       },
-      /action go of model m: node\[1\]\.tag is a Map/,
+      /action go of model m: node\[1\]\.tag is an instance of WeakMap/,
     ],
     [
       'a member deep in a cell',
       {
         then: (s) => {
-          s.rec.in.y[0] = Number.POSITIVE_INFINITY
+          s.rec.in.y[0] = new WeakMap()
         },
       },
-      /action go of model m: rec\.in\.y(\[0\]|\.0) is Infinity/,
-    ],
-    [
-      'a member that is set to undefined',
-      {
-        then: (s) => {
-          s.node[0].tag = undefined
-        },
-      },
-      /action go of model m: node\[0\]\.tag is undefined.*null/,
+      /action go of model m: rec\.in\.y(\[0\]|\.0) is an instance of WeakMap/,
     ],
     [
       'a message',
@@ -451,7 +442,7 @@ describe('non-plain data is reported with its path in', () => {
     expect(
       failure({
         then: (s) => {
-          s.n = undefined
+          s.n = new WeakMap()
         },
       }).split('model m'),
     ).toHaveLength(2)
@@ -461,8 +452,8 @@ describe('non-plain data is reported with its path in', () => {
   it('an initial value', () => {
     const model = (n: unknown) =>
       defineModel({ name: 'm', about: '', state: () => ({ n: cell(n) }), actions: () => ({}), properties: () => ({}) })
-    expect(() => check(model({ a: [undefined] }))).toThrow('model m: initial value of n.a[0] is undefined')
-    expect(() => check(model(anyOf([0, { d: new Date(0) }])))).toThrow('model m: initial value of n.d is a Date')
+    expect(() => check(model({ a: [new WeakMap()] }))).toThrow('model m: initial value of n.a[0] is an instance of WeakMap')
+    expect(() => check(model(anyOf([0, { d: new WeakMap() }])))).toThrow('model m: initial value of n.d is an instance of WeakMap')
   })
 
   it('an initial value of a bag', () => {

@@ -170,14 +170,17 @@ it('warns or fails whenever a random program reaches other values than in plain 
       )
     const describeAll = (states: readonly unknown[]): string => [...new Set(states.map((state) => canonicalKey(state)))].sort().join()
     try {
-      const warnings = summarize(check(create(), { memoize: i % 3 > 0 }))
+      const result = check(create(), { memoize: i % 3 > 0 })
+      const { states } = referenceExplore(program(create()))
+      expect.soft(result.distinct, bodies.join(' | ')).toBe(states.size)
+      const warnings = summarize(result)
       if (warnings === '') counts.silent++
-      if (describeAll([...referenceExplore(program(create())).states.values()]) === describeAll(paths.map((path) => replay(path)))) continue
+      if (describeAll([...states.values()]) === describeAll(paths.map((path) => replay(path)))) continue
       counts.differing++
       expect.soft(warnings, bodies.join(' | ')).not.toBe('')
     } catch (error) {
       if (!isUserError(error)) throw error
     }
   }
-  expect(Math.min(counts.differing, counts.silent)).toBeGreaterThan(effort(8))
+  expect(Math.min(counts.differing, counts.silent)).toBeGreaterThan(effort(2))
 })

@@ -9,6 +9,7 @@ export const pinnedModels: Readonly<Record<string, Model>> = {
   'asks for a key that may not be there': defineModel({
     name: 'absent-key',
     about: '',
+    valueSemantics: true,
     state: () => ({ map: cell<Record<string, number>>({}), seen: cell(false as boolean) }),
     actions: (on) => ({
       add: on.action({ over: (s) => [0, Object.hasOwn(s.map, 'x') ? 1 : 0], then: (s, value) => void (s.map['x'] = value) }),
@@ -19,6 +20,7 @@ export const pinnedModels: Readonly<Record<string, Model>> = {
   'moves parts of cells to other cells': defineModel({
     name: 'moved-parts',
     about: '',
+    valueSemantics: true,
     state: () => ({ row: cells<{ inner: Row }>(2, (i) => ({ inner: { v: i } })), kept: cell<Row | null>(null) }),
     actions: (on) => ({
       keep: on.action({ each: ids(2), then: (s, i) => void (s.kept = s.row[i].inner) }),
@@ -42,6 +44,7 @@ export const pinnedModels: Readonly<Record<string, Model>> = {
   'offers every element of a queue that holds equal ones': defineModel({
     name: 'equal-elements',
     about: '',
+    valueSemantics: true,
     state: () => ({ queue: fifo([1, 2, 1]), taken: cell(0) }),
     actions: (on) => ({ take: on.action({ over: (s) => s.queue, then: (s, element) => void (s.taken = element) }) }),
     properties: () => ({}),
@@ -49,6 +52,7 @@ export const pinnedModels: Readonly<Record<string, Model>> = {
   'assigns one object to two places and later changes one of them': defineModel({
     name: 'shared-object',
     about: '',
+    valueSemantics: true,
     state: () => ({ rows: cell<Row[]>([{ v: 0 }, { v: 1 }]) }),
     actions: (on) => ({
       share: on.action({
@@ -70,6 +74,7 @@ export const pinnedModels: Readonly<Record<string, Model>> = {
   'is violated next to its boundary': defineModel({
     name: 'boundary',
     about: '',
+    valueSemantics: true,
     state: () => ({ n: cell(anyOf([0, 5])), jobs: bag<number>() }),
     boundary: (s) => s.n <= 2 && s.jobs.size <= 2,
     actions: (on) => ({
@@ -85,6 +90,7 @@ export const pinnedModels: Readonly<Record<string, Model>> = {
   'watches a cell that no action reads': defineModel({
     name: 'unread',
     about: '',
+    valueSemantics: true,
     state: () => ({ n: cell(0), node: cells(2, 0) }),
     actions: (on) => ({
       set: on.action({ each: [0, 1, 2], then: (s, value) => void (s.n = value) }),

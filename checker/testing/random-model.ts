@@ -65,7 +65,7 @@ function definition(slots: readonly SlotName[]): Code {
     const inside = all.map((each) => each.boundary).reduce(conjoin, d.boundary)
     return [
       'defineModel({',
-      "  name: 'random', about: '',",
+      "  name: 'random', about: '', valueSemantics: true,",
       `  constants: { m: ${d.m} },`,
       `  state: (c) => ({ ${layout.join(', ')} }),`,
       ...(d.initially ? [`  initially: (s, c) => ${d.initially},`] : []),

@@ -154,7 +154,7 @@ function definition(drawn: RandomSymmetricModel['lists'], allowAsymmetry: boolea
     .map((d) =>
       [
         'defineModel({',
-        "  name: 'random', about: '',",
+        "  name: 'random', about: '', valueSemantics: true,",
         '  state: () => ({',
         `    at: cells(${n}, ${d.at}), peer: cells(${n}, null), owner: cell(null), seen: cells(${n}, []),`,
         `    view: cells(${n}, () => ids(${n}).map(() => 0)), sent: ${d.sent}, last: fifo(), net: network({ nodes: ${n}${d.net} }),`,

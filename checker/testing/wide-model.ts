@@ -8,6 +8,7 @@ export const wideModel: Model = defineModel({
   name: 'wide',
   about: 'Digits that may change as the sum of all of them allows',
   constants: { base: 4 },
+  valueSemantics: true,
   state: () => ({
     digit: cells(digits, 0),
     /** Has too many elements for their reads to be tracked individually. */
