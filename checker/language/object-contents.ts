@@ -3,7 +3,7 @@ import { setMember } from '../values/terms.ts'
 import { View } from './view.ts'
 
 /** A shallow copy of an object's members. */
-export interface Contents {
+export interface ObjectContents {
   /** `null` for an array, a map, a set or a date. */
   readonly names: readonly string[] | null
   /** For a map, keys and values alternate. */
@@ -14,7 +14,7 @@ export function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null
 }
 
-export function contentsOf(object: object): Contents {
+export function contentsOf(object: object): ObjectContents {
   if (Array.isArray(object)) return { names: null, members: [...object] }
   const names = Object.keys(object)
   if (object.constructor !== Object) {
@@ -30,13 +30,13 @@ export function contentsOf(object: object): Contents {
 }
 
 /** Whether an object has exactly these members. The order of names does not count. */
-export function hasContents(object: object, { names, members }: Contents): boolean {
+export function hasContents(object: object, { names, members }: ObjectContents): boolean {
   const now = contentsOf(object).members
   if (now.length !== members.length) return false
   return members.every((member, i) => Object.is(member, names === null ? now[i] : (object as Record<string, unknown>)[names[i] as string]))
 }
 
-export function replaceContents(object: object, { names, members }: Contents): void {
+export function replaceContents(object: object, { names, members }: ObjectContents): void {
   const isInOrder = names === null || Object.keys(object).every((name, i) => name === names[i])
   if (isInOrder && hasContents(object, { names, members })) return
   if (names !== null) {

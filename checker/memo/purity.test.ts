@@ -368,7 +368,7 @@ describe('non-plain data is reported with its path in', () => {
       'a cell of a family',
       {
         then: (s) => {
-          s.node[1] = { term: new WeakMap() }
+          s.node[1] = { term: new WeakMap() as never }
         },
       },
       /action go of model m: node\[1\]\.term is an instance of WeakMap/,
@@ -386,7 +386,7 @@ describe('non-plain data is reported with its path in', () => {
       'a member deep in a cell',
       {
         then: (s) => {
-          s.rec.in.y[0] = new WeakMap()
+          s.rec.in.y[0] = new WeakMap() as never
         },
       },
       /action go of model m: rec\.in\.y(\[0\]|\.0) is an instance of WeakMap/,

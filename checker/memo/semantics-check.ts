@@ -23,7 +23,8 @@ export interface CheckedFunction<T> {
   /** Names the function. All instances of an action have the same name. */
   readonly where: string
   runWith(access: DirectAccess, state: Int32Array): T
-  /** Whether two results have the same consequences for the search. */
+  /** See `DirectRoute`. */
+  agree(one: T, other: T, state: Int32Array): boolean
   isEquivalent(one: T, other: T, state: Int32Array): boolean
 }
 
@@ -38,6 +39,7 @@ interface Run<T> {
 const allOrders = { first: 1024, interval: 32 }
 /** Bounds the rotations of one run, and the equal objects that are tried as an alias. */
 const alternativesMax = 4
+const strict: Interpretation = { ...baseline, isStrict: true }
 
 const findingsByProgram: WeakMap<Program, SemanticsFindings> = new WeakMap()
 
@@ -132,7 +134,7 @@ export class SemanticsCheck {
     this.#shadow.interpretation = interpretation
     this.#error = null
     try {
-      return subject.isEquivalent(result, subject.runWith(this.#shadow, state), state)
+      return (interpretation.isStrict ? subject.agree : subject.isEquivalent)(result, subject.runWith(this.#shadow, state), state)
     } catch (error) {
       throwIfHalted()
       this.#error = error
@@ -167,6 +169,7 @@ export class SemanticsCheck {
   /** Tries further orders of the records and collections with these sizes. Returns whether it warned. */
   #checkOrders<T>(run: Run<T>, sizes: readonly number[]): boolean {
     if (sizes.length === 0) return false
+    if (this.findings.hasPlainFields && this.#shadow.isFinished && !this.#agrees(run, strict)) return this.#warnOfOrder(run, strict)
     const count = this.#orderedRuns.get(run.subject.where) ?? 0
     const largest = sizes.reduce((one, other) => Math.max(one, other))
     const orders: Interpretation['order'][] = sizes.length > 1 ? ['alternating'] : []

@@ -1,4 +1,5 @@
 /** The facts and warnings of the semantics check. All machines of a program share them. */
+import { isPlainField } from '../language/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import { Aliases, type Place, type SavedAliasClass } from './aliases.ts'
 import { KeyOrders } from './key-orders.ts'
@@ -29,11 +30,13 @@ export class SemanticsFindings {
   isExhaustive = false
   /** Whether an object has a codec. Its members may belong to a library, and are left alone. */
   readonly isOpaque: (object: object) => boolean
+  readonly hasPlainFields: boolean
   /** By function name. */
   readonly #warnings: Map<string, string> = new Map()
   readonly #cellFamilies: ReadonlySet<string | undefined>
 
   constructor({ shape, model }: Program) {
+    this.hasPlainFields = shape.slots.some(isPlainField)
     const codecs = Object.values(model.spec.codecs ?? {})
     this.isOpaque = (object) => codecs.some((codec) => codec.is(object))
     this.#cellFamilies = new Set(shape.slots.filter(({ slot }) => slot.kind === 'cell').map(({ family }) => family))

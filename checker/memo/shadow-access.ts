@@ -10,7 +10,7 @@ import { type CellPath, locateParts } from '../language/arguments.ts'
 import { errorWithCallers } from '../language/call.ts'
 import { type AccumulatorKind, fifoKind, isCollection, type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
 import { isPlainField } from '../language/decoded-cells.ts'
-import { type Contents, contentsOf, findObjects, isObject, replaceContents } from '../language/object-contents.ts'
+import { contentsOf, findObjects, isObject, type ObjectContents, replaceContents } from '../language/object-contents.ts'
 import { modelLocation } from '../language/source-location.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import { isEncoded } from '../values/cell-codec.ts'
@@ -28,6 +28,11 @@ export interface Interpretation {
    * `sorted`, all other records have the order in which the model creates them.
    */
   readonly order: 'sorted' | 'reversed' | 'alternating' | number
+  /**
+   * Whether the key order that an effect gives to a plain field counts as a part of its result. Records then stay sorted unless their order
+   * varies, so that storing a message causes no warning.
+   */
+  readonly isStrict?: boolean
   /** If present, equal objects that may be aliases are one object. Otherwise every position has its own. */
   readonly merge?: {
     /** Which of the equal objects in a place is the alias, unless all of them may be. */
@@ -49,7 +54,7 @@ export interface Use {
 }
 
 /** An object that the function received, with its original contents. */
-export interface Part extends Contents {
+export interface Part extends ObjectContents {
   readonly object: object
   readonly place: Place
   /** The canonical key of its original value, or `null` if it has no aliases. */
@@ -111,7 +116,7 @@ export class ShadowAccess implements DirectAccess {
   /** The interned element that is the function's argument, and its object, which stands for it in every collection. */
   #argument: readonly [unknown, unknown] | null = null
   #merged: Map<AliasClass, Map<string, { object: object | undefined; readonly places: Place[] }>> | null = null
-  #lent: (readonly [constant: object, original: Contents])[] = []
+  #lent: (readonly [constant: object, original: ObjectContents])[] = []
   #paths: Map<object, CellPath> | null = null
   /** Whether the run is a step property that has read an encoded cell, whose parts keep no identity across the step. */
   #isEncodedStep = false
@@ -373,7 +378,8 @@ export class ShadowAccess implements DirectAccess {
   }
 
   #arrange(sorted: readonly string[], open: OpenSlot): readonly string[] {
-    if (this.interpretation.order === 'sorted') return sorted
+    const { order, isStrict } = this.interpretation
+    if (order === 'sorted' || (isStrict && !this.#findings.orders.isKnownToVary(sorted))) return sorted
     return this.#findings.orders.orderOf(sorted) ?? this.#permute([...sorted], open, this.#permuted++)
   }
 
