@@ -1,18 +1,15 @@
-/** The search that a user would write by hand: `JSON.stringify` and a `Set`. It supports only cells, families of cells and safety properties. */
+/** The search that a user would write by hand: `JSON.stringify` and a `Set`. It supports only plain fields of JSON data and safety properties. */
+import { actionBuilder } from '../checker/language/actions.ts'
 import type { Program } from '../checker/language/program.ts'
 
 type PlainState = Record<string, unknown>
 
-export function searchNaively({ shape, actions, properties }: Program): { readonly distinct: number; readonly generated: number } {
-  const initial: PlainState = {}
-  for (const { name, family, slot } of shape.slots) {
-    if (slot.kind !== 'cell') throw new Error(`the naive search cannot store ${name}`)
-    const [value] = slot.alternatives
-    initial[family] = name === family ? value : [...((initial[family] as unknown[] | undefined) ?? []), value]
-  }
+export function searchNaively({ model: { spec }, constants, properties }: Program): { readonly distinct: number; readonly generated: number } {
+  const initial = spec.state(constants, () => false)
+  const actions = Object.values(spec.actions(actionBuilder({}), constants, () => false))
   const invariants = [...properties.values()].flatMap((property) => (property.kind === 'always' ? Object.values(property.parts) : []))
   const stepChecks = [...properties.values()].flatMap((property) => (property.kind === 'step' ? [property.check] : []))
-  const members = actions.flatMap((action) => action.each.map((each) => ({ ...action, own: each === undefined ? [] : [each] })))
+  const members = actions.flatMap((action) => (action.each ?? [undefined]).map((each) => ({ ...action, own: each === undefined ? [] : [each] })))
   const visited = new Set([JSON.stringify(initial)])
   let generated = 1
   // Iterating over a Set also visits the states that are added during the loop.

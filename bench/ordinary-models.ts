@@ -1,4 +1,4 @@
-/** `npm run bench:ordinary`: compares the engine with the naive search on models that the transition cache cannot help. `--smoke` uses tiny sizes. */
+/** `npm run bench:ordinary`: compares the engine with the naive search on models with plain state. `--smoke` uses tiny sizes. */
 import { runChild } from './child.ts'
 import type { Measurement } from './measurement.ts'
 import { median } from './statistics.ts'
@@ -16,8 +16,7 @@ const rows = Object.entries(ordinaryWorkloads(smoke)).map(([name, { title }]) =>
     seconds: median(runs.map((run) => run[i]?.cpuSeconds ?? 0)),
     bytes: median(runs.map((run) => run[i]?.peakBytes ?? 0)),
   })) as [Figures, Figures]
-  // The naive search counts states twice if they differ only in key order.
-  if (naive.distinct < engine.distinct)
+  if (naive.distinct !== engine.distinct)
     throw new Error(`${title}: the engine found ${engine.distinct} states, but the naive search ${naive.distinct}`)
   const columns = [engine, naive].flatMap(({ distinct, seconds, bytes }) => [
     formatCount(distinct),

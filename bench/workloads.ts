@@ -2,6 +2,8 @@
 import type { CheckOptions, Model } from 'counterpoint'
 import { abdRegister, raft, raftMembership, singleCopyRegister, twoPhaseCommit } from 'counterpoint/models'
 import { fairRaft } from './fair-raft.ts'
+import { commit } from './ordinary/commit.ts'
+import { rowSync } from './ordinary/row-sync.ts'
 import { jobQueue } from './ordinary/job-queue.ts'
 import { orSet } from './ordinary/or-set.ts'
 import { readsEverything } from './reads-everything.ts'
@@ -97,6 +99,8 @@ export function workloads(smoke: boolean): Record<string, Workload> {
 export function ordinaryWorkloads(smoke: boolean): Record<string, Workload> {
   return {
     'job-queue': { title: 'a reducer over one value', model: jobQueue, options: { constants: { jobs: smoke ? 2 : 6 } } },
+    commit: { title: 'two-phase commit', model: commit, options: { constants: { participants: smoke ? 2 : 7 } } },
+    'row-sync': { title: 'rows changed in place', model: rowSync, options: { constants: { rows: smoke ? 1 : 3 } } },
     'or-set': { title: 'an add-wins set', model: orSet, options: { constants: { adds: smoke ? 1 : 3 } } },
   }
 }

@@ -1,5 +1,5 @@
 /** A reducer over one immutable value. Almost every input of its functions is new, so the transition cache cannot help. */
-import { cell, defineModel, ids, type Model } from 'counterpoint'
+import { defineModel, ids, type Model } from 'counterpoint'
 
 type Job = { readonly status: 'queued' | 'running' | 'done' | 'dead'; readonly worker: number | null; readonly tries: number }
 type Store = { readonly jobs: readonly Job[]; readonly finished: number }
@@ -25,8 +25,7 @@ export const jobQueue: Model = defineModel({
   name: 'job-queue',
   about: 'A queue of jobs whose whole state is one value behind a reducer',
   constants: { jobs: 6, workers: 2 },
-  valueSemantics: true,
-  state: (c) => ({ store: cell<Store>({ jobs: ids(c.jobs).map(() => ({ status: 'queued', worker: null, tries: 0 })), finished: 0 }) }),
+  state: (c) => ({ store: { jobs: ids(c.jobs).map(() => ({ status: 'queued', worker: null, tries: 0 })), finished: 0 } as Store }),
   actions: (on, c) => ({
     dispatch: on.action({
       each: (['claim', 'finish', 'fail'] as const).flatMap((type) =>
@@ -34,7 +33,7 @@ export const jobQueue: Model = defineModel({
       ),
       when: (s, event) => allows(s.store, event),
       then: (s, event) => {
-        s.store = reduce(s.store, event) as typeof s.store
+        s.store = reduce(s.store, event)
       },
     }),
   }),

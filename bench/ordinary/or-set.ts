@@ -1,5 +1,5 @@
 /** A state-based CRDT. Its effects and properties read whole replicas, and its records have dynamic keys. */
-import { cells, defineModel, ids, type Model } from 'counterpoint'
+import { defineModel, ids, type Model } from 'counterpoint'
 
 type Clock = Record<string, number>
 type Replica = { clock: Clock; dots: Record<string, Clock> }
@@ -32,8 +32,7 @@ export const orSet: Model = defineModel({
   name: 'or-set',
   about: 'Replicas of an add-wins set without tombstones merge their whole states',
   constants: { replicas: 3, adds: 3 },
-  valueSemantics: true,
-  state: (c) => ({ at: cells<Replica>(c.replicas, { clock: {}, dots: {} }) }),
+  state: (c) => ({ at: ids(c.replicas).map((): Replica => ({ clock: {}, dots: {} })) }),
   actions: (on, c) => ({
     add: on.action({
       each: ids(c.replicas),
