@@ -9,6 +9,8 @@ import { requireOptions } from '../core/options.ts'
 import { type Simulation, type State, simulation } from './interpreter/simulation.ts'
 import { kindOf } from './language/actions.ts'
 import type { Model } from './language/model.ts'
+import { isPlainField } from './language/decoded-cells.ts'
+import { encodeFields } from './language/plain-fields.ts'
 import { checkOptionNames } from './language/options.ts'
 import { type Program, type ProgramOptions, program } from './language/program.ts'
 import type { Judgement } from './language/properties.ts'
@@ -61,18 +63,24 @@ class AbstractModel {
 
   checkStep(from: Readonly<Record<string, unknown>>, to: Readonly<Record<string, unknown>>): Judgement {
     const [before, after] = [this.#toAbstractState(from), this.#toAbstractState(to)]
-    if (sameJson(before, after)) return true
+    if (this.#keyOf(before) === this.#keyOf(after)) return true
     const key = canonicalKey(before)
-    const successors = this.#successors.get(key) ?? new Set(this.#interpreter.transitions(before).map((step) => canonicalKey(step.after)))
+    const successors = this.#successors.get(key) ?? new Set(this.#interpreter.transitions(before).map((step) => this.#keyOf(step.after)))
     this.#successors.set(key, successors)
-    if (successors.has(canonicalKey(after))) return true
+    if (successors.has(this.#keyOf(after))) return true
     return `no step of ${this.#model.name} leads from ${this.#format(before, after)} to ${this.#format(after, before)}`
   }
 
   checkInitial(mapped: Readonly<Record<string, unknown>>): Judgement {
     const start = this.#toAbstractState(mapped)
-    if (this.#interpreter.initialStates().some((state) => sameJson(state, start))) return true
+    if (this.#interpreter.initialStates().some((state) => this.#keyOf(state) === this.#keyOf(start))) return true
     return `${this.#model.name} has no initial state with ${this.#format(start)}`
+  }
+
+  /** Compares plain fields by value, because a mapping builds new objects and cannot be expected to reproduce key order or sharing. */
+  #keyOf(state: State): string {
+    const { view, program } = this.#interpreter
+    return canonicalKey(this.#slots.map((flat, i) => (isPlainField(flat) ? program.cellCodec.encode(view(state)[flat.name], flat.name) : state[i])))
   }
 
   get #interpreter(): Simulation {
@@ -87,7 +95,10 @@ class AbstractModel {
   #toAbstractState(mapped: Readonly<Record<string, unknown>>): State {
     const view = `the view of ${this.#model.name}`
     if (kindOf(mapped) !== 'an object') throw badModel(`${view} returned ${kindOf(mapped)}; return its slots, as in (s) => ({ ... })`)
+    const names = this.#slots.flatMap((flat) => (isPlainField(flat) && flat.name in mapped ? [flat.name] : []))
+    const fields = names.length === 0 ? [] : encodeFields(mapped, names, this.#interpreter.program.registry)
     return this.#slots.map(({ name, family, index, slot }, i) => {
+      if (names.includes(name)) return fields[names.indexOf(name)] as Json
       const familyValue = mappedValueOf(mapped, family)
       const value = index === null || familyValue === undefined ? familyValue : (familyValue as readonly unknown[])[index]
       if (value === undefined) {

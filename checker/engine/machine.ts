@@ -23,6 +23,7 @@ import { ActionTable } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
 import { SlotValues } from './slot-values.ts'
+import { splitArrays } from './split-arrays.ts'
 import { Successors } from './successors.ts'
 
 export interface MachineOptions {
@@ -50,7 +51,8 @@ export class Machine {
   constructor(given: Program, { checkPurity, memoize, settings = defaultSettings }: MachineOptions) {
     this.given = given
     this.settings = settings
-    this.#shape = expandSets(given.shape)
+    // Symmetries and views are defined on the model's own slots.
+    this.#shape = given.symmetry === null && given.alikeBy === null ? splitArrays(expandSets(given.shape)) : expandSets(given.shape)
     const { symmetry } = given
     const program = {
       ...given,

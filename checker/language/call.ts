@@ -114,8 +114,8 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
       result = host.run()
       verify(call)
     } catch (error) {
-      // As in `Set.prototype.has.call(s.seen, x)`.
-      call.needsNative ||= !call.isNative && error instanceof TypeError && error.message.includes('incompatible receiver')
+      // As in `Set.prototype.has.call(s.seen, x)`, or when a proxy reaches the original `structuredClone`.
+      call.needsNative ||= !call.isNative && error instanceof Error && /incompatible receiver|could not be cloned/.test(error.message)
       if (!call.needsNative) call.failure ??= { error }
     }
     throwIfHalted()

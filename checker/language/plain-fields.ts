@@ -43,6 +43,15 @@ export function createLayout(state: object, createState: () => object, registry:
   return Object.fromEntries(Object.entries(state).map(([name, value]) => [name, isSlot(value) ? value : createCell(name)]))
 }
 
+/** Returns the cell values of the plain fields of a state that no effect has produced. It can refer only to known constants. */
+export function encodeFields(state: object, names: readonly string[], registry: ValueRegistry): Json[] {
+  const forms = new FormTable(new TermTable(), registry)
+  const encoder = new GraphEncoder(forms, state, null, null)
+  const terms = encoder.encodeFields(names.map((name) => ({ name, value: Reflect.get(state, name), term: noTerm })))
+  if (encoder.error !== null) throw encoder.error
+  return terms.map((term) => forms.terms.value(term))
+}
+
 /** Lists each initial value of each plain field. */
 function listInitialValues(state: object): FieldValue[] {
   return Object.entries(state).flatMap(([name, given]) => {
@@ -66,7 +75,7 @@ function requireSeparateAlternatives(state: object, fields: readonly FieldValue[
       if (owner !== undefined && (isAlternative(owner) || isAlternative(field)))
         throw badModel(`a value of anyOf(...) shares an object with ${field.name}; give it its own objects, or pick it in a first step`)
       owners.set(part, field)
-      for (const member of listMembers(part, classes.classify(part)).values()) parts.add(member)
+      for (const member of listMembers(part, classes.classify(part)).values) parts.add(member)
     }
   }
 }

@@ -9,7 +9,8 @@ import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable, ScratchForms } from '../values/forms.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { ObjectSnapshot } from '../values/snapshot.ts'
-import type { TermTable } from '../values/terms.ts'
+import { watchArray } from './watched-array.ts'
+import { noTerm, type TermTable } from '../values/terms.ts'
 import { type DecodedState, pairUnchangedObjects } from '../values/unchanged-objects.ts'
 import { calls, fail, rethrow, verifyAfterCall } from './call.ts'
 import type { SlotAccess, TermAccess } from './collections.ts'
@@ -74,6 +75,8 @@ export class PlainFields {
 interface LoadedField extends FieldValue {
   readonly slot: number
   value: unknown
+  /** The result of `watchArray` that the function gets in place of the value. */
+  watched: object | null
 }
 
 export class PlainHeap implements FieldOwner {
@@ -100,23 +103,28 @@ export class PlainHeap implements FieldOwner {
 
   read(slot: number): unknown {
     const loaded = this.#loaded[slot]
-    if (loaded !== undefined) return loaded.value
-    const term = this.#access.get(slot)
+    if (loaded !== undefined) return loaded.watched ?? loaded.value
+    const array = this.step === null && calls.current?.isNative === false ? (this.#access.openArray?.(slot) ?? noTerm) : noTerm
+    const term = array === noTerm ? this.#access.get(slot) : array
     if (term < 0) return this.forms.terms.primitives[~term]
     try {
-      if (this.isWritable) this.#load(slot)
+      if (this.isWritable) this.#load(slot, term)
       else if (this.step !== null) this.#loadInStep(slot, ...this.step)
       else if (!this.#tryBorrow(slot, term)) this.#loadReadOnly(slot)
     } catch (error) {
       rethrow(error)
     }
-    return this.#loaded[slot]?.value
+    const field = this.#loaded[slot] as LoadedField
+    if (array !== noTerm) field.watched = watchArray(field.value as unknown[], slot, this.#access)
+    return field.watched ?? field.value
   }
 
   write(slot: number, value: unknown): void {
     if (!this.isWritable) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
     // The old value is needed too, because other fields may refer to its objects.
-    this.#load(slot).value = value
+    const field = this.#load(slot, this.#access.get(slot))
+    field.value = value
+    field.watched = null
   }
 
   loadField(name: string): void {
@@ -160,17 +168,17 @@ export class PlainHeap implements FieldOwner {
     for (const member of Object.values(value)) this.markElements(member)
   }
 
-  #load(slot: number): LoadedField {
+  #load(slot: number, term?: number): LoadedField {
     const loaded = this.#loaded[slot]
     if (loaded !== undefined) return loaded
-    const field = this.#keep(slot, this.#access.get(slot), undefined)
+    const field = this.#keep(slot, term ?? this.#access.get(slot), undefined)
     this.#decoder ??= new GraphDecoder(this.forms, this)
     field.value = this.#decoder.decode(field.term)
     return field
   }
 
   #keep(slot: number, term: number, value: unknown): LoadedField {
-    const field = { slot, name: this.fields.names[slot] as string, term, value }
+    const field = { slot, name: this.fields.names[slot] as string, term, value, watched: null }
     this.#loaded[slot] = field
     return field
   }

@@ -9,6 +9,8 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { requireOptions } from '../../core/options.ts'
+import { isEncoded } from '../values/cell-codec.ts'
+import { containsTag, tags } from '../values/tags.ts'
 import { kindOf } from './actions.ts'
 import type { FlatSlot, Layout } from './state.ts'
 import type { ValueSymmetry } from './value-symmetry.ts'
@@ -106,6 +108,9 @@ export function symmetryOf(model: string, layout: Layout, slots: readonly FlatSl
   }
 }
 
+/** Annotations describe trees of arrays and records. */
+const unpermutable = [tags.map, tags.set, tags.array, tags.codec, tags.anchor, tags.reference]
+
 function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmetry['ids'], byFamily: ReadonlyMap<string, Names>): Symmetry {
   const members = new Map(slots.map(({ family, index }, slot) => [`${family} ${index}`, slot]))
   const annotations = new Map<string, Annotation>()
@@ -129,7 +134,14 @@ function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmet
       const isUnmoved = ids.flat().length > 0 && !ids.flat().some((id) => members.has(`${family} ${id - names.first}`))
       return isUnmoved ? [describeUnmoved(where, family)] : []
     })
-  const of: Symmetry['value'] = (slot, value, to) => (named[slot] as (typeof named)[number]).annotation.rename(value, to)
+  const of: Symmetry['value'] = (slot, value, to) => {
+    const { family, slot: declared } = slots[slot] as FlatSlot
+    if (declared.kind === 'cell' && byFamily.has(family) && (isEncoded(value) || (declared.isPlain && containsTag(value, unpermutable))))
+      throw badModel(
+        `${where}: ids cannot be permuted in ${family}, because it holds a Map, a Set, or a shared, frozen or encoded object; keep them in arrays, records or slots such as set(), or check without symmetry`,
+      )
+    return (named[slot] as (typeof named)[number]).annotation.rename(value, to)
+  }
   return {
     ids,
     nameOf: String,
@@ -232,7 +244,7 @@ class Annotation {
   rename(value: Json, to: Renaming): Json {
     const names = this.#names
     if (typeof names === 'function') return names(value, to)
-    if (value === null) return value
+    if (value === null || (typeof value === 'object' && tags.literal in value)) return value
     if (isPerId(names)) return this.#move(value, names, to)
     if (Array.isArray(value)) {
       const elements = value.map((element: Json) => this.rename(element, to))

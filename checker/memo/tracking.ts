@@ -154,6 +154,7 @@ export class Tracker implements SlotAccess {
         this.#readWhole(slot)
         return this.termOf(slot, this.#state[slot] as number)
       },
+      peek: (slot) => this.termOf(slot, this.#state[slot] as number),
       set: (slot, term) => void this.#wholeWrites.push([slot, values.idOfTerm?.(slot, term) as number]),
     }
     this.#readerCallbacks = {

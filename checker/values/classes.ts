@@ -85,9 +85,16 @@ export function isArrayIndex(key: PropertyKey): boolean {
 /** Returns the own keys of an object, except for those of its contents and the stack of an error, which depends on the checker. */
 export function listKeys(object: object, kind: ObjectKind): (string | symbol)[] {
   if (kind === 'codec') return []
-  const keys = Reflect.ownKeys(object)
+  // These shortcuts are several times as fast as `Reflect.ownKeys`.
+  const hasSymbols = Object.getOwnPropertySymbols(object).length > 0
+  if (kind === 'array' && !hasSymbols && hasOnlyElements(object as unknown[])) return []
+  const keys = hasSymbols ? Reflect.ownKeys(object) : Object.getOwnPropertyNames(object)
   if (kind === 'array') return keys.slice(keys.indexOf('length') + 1)
   return kind === 'error' ? keys.filter((key) => key !== 'stack') : keys
+}
+
+function hasOnlyElements(array: readonly unknown[]): boolean {
+  return array.constructor === Array && Object.values(array).length === array.length && !array.includes(undefined)
 }
 
 /** Returns the state that is not in an object's properties. Keys and values of a map alternate. Ignores methods that a subclass overrides. */
@@ -101,9 +108,19 @@ export function listContents(object: object, { kind, codec }: ObjectClass): read
   return contents
 }
 
-/** Returns the data properties of an object by key, and its contents by position. Calls no getter. */
-export function listMembers(object: object, type: ObjectClass): Map<PropertyKey, unknown> {
-  const members = new Map<PropertyKey, unknown>(Array.prototype.entries.call(listContents(object, type)))
-  for (const key of listKeys(object, type.kind)) members.set(key, Object.getOwnPropertyDescriptor(object, key)?.value)
-  return members
+/** The contents of an object with their positions as keys, followed by its properties. */
+export interface ObjectMembers {
+  readonly keys: readonly PropertyKey[]
+  readonly values: readonly unknown[]
+}
+
+/** Calls no getter. */
+export function listMembers(object: object, type: ObjectClass): ObjectMembers {
+  const values = [...listContents(object, type)]
+  const keys: PropertyKey[] = values.map((_, index) => index)
+  for (const key of listKeys(object, type.kind)) {
+    keys.push(key)
+    values.push(Object.getOwnPropertyDescriptor(object, key)?.value)
+  }
+  return { keys, values }
 }

@@ -44,6 +44,8 @@ export class GraphEncoder {
   readonly #previous: GraphEncoder | null
   /** By index in `#objects`, the field in which this pass has met the object. */
   #owners: (string | undefined)[] = []
+  /** By index in `#objects`. A second run inherits them, since it builds the same graph, until a constant shifts the indexes. */
+  #shapes: (ObjectForm | undefined)[]
   /** The index after that of the last decoded object that was met. Most objects are still in preorder. */
   #next = 0
   #shared: Map<number, SharedObject> | null = null
@@ -59,6 +61,7 @@ export class GraphEncoder {
     this.#objects = decoder?.objects ?? []
     this.#objectTerms = decoder?.objectTerms ?? []
     this.#previous = previous
+    this.#shapes = previous !== null && previous.#forms === forms ? previous.#shapes : []
   }
 
   /** Whether the fields hold anything that may be an unknown constant. */
@@ -115,8 +118,9 @@ export class GraphEncoder {
     if (isDecoded) this.#next = index + 1
     const old = isDecoded ? (this.#objectTerms[index] as number) : similar
     const oldForm = old > 0 ? forms.at(old) : null
-    const shape = isDecoded && hasShape(value, oldForm as ObjectForm) ? (oldForm as ObjectForm) : this.#inspect(value, depth)
+    const shape = this.#shapes[index] ?? (isDecoded && hasShape(value, oldForm as ObjectForm) ? (oldForm as ObjectForm) : this.#inspect(value, depth))
     if (shape === null) return noTerm
+    if (isDecoded || shape.type.name === '') this.#shapes[index] = shape
     const anchor = this.#isSecondPass ? this.#placeAnchor(index, depth) : null
     const form = anchor === shape.anchor ? shape : forms.intern(shape, anchor)
     const comparable = form === oldForm ? old : noTerm
@@ -130,6 +134,7 @@ export class GraphEncoder {
     if (registry.constants.size > 0 && registry.constants.has(value)) return true
     if (this.#previous === null || !this.#previous.#objects.includes(value)) return false
     if (typeof value !== 'symbol' && (registry.elements.has(value) || registry.classes.classify(value).codec !== null)) return false
+    this.#shapes = []
     registry.addConstant(value, this.#formatPath(depth))
     return true
   }
@@ -273,14 +278,16 @@ function findIntegrity(object: object): Integrity {
   return Object.isSealed(object) ? 'sealed' : 'non-extensible'
 }
 
-/** Whether an object certainly still has the shape that it was decoded with. Much faster than reading its descriptors. */
+/** Whether an object certainly still has the shape that it was decoded with. */
 function hasShape(object: object, { type, integrity, keys }: ObjectForm): boolean {
   if (integrity === 'frozen') return true
   if (type.special.length > 0 || !Object.isExtensible(object) || Object.getPrototypeOf(object) !== type.prototype) return false
-  if (Object.getOwnPropertySymbols(object).length > 0) return false
-  if (Array.isArray(object)) return keys.length === 0 && Object.values(object).length === object.length && !object.includes(undefined)
-  const names = Object.getOwnPropertyNames(object)
+  if (Array.isArray(object)) return keys.length === 0 && listKeys(object, 'array').length === 0
+  const names = listKeys(object, 'record')
   if (names.length !== keys.length) return false
-  for (let i = 0; i < names.length; i++) if (names[i] !== keys[i]) return false
+  for (let i = 0; i < names.length; i++) {
+    const descriptor = names[i] === keys[i] ? Object.getOwnPropertyDescriptor(object, keys[i] as string) : undefined
+    if (!(descriptor?.writable && descriptor.enumerable && descriptor.configurable)) return false
+  }
   return true
 }

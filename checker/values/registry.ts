@@ -84,7 +84,7 @@ export class ValueRegistry {
       if (this.constants.has(part)) continue
       this.#nameConstant(part)
       if (typeof part !== 'object' || this.classes.classify(part).name !== '') continue
-      for (const member of listMembers(part, this.classes.classify(part)).values()) if (isReference(member)) parts.add(member)
+      for (const member of listMembers(part, this.classes.classify(part)).values) if (isReference(member)) parts.add(member)
     }
   }
 
@@ -113,7 +113,7 @@ export class ValueRegistry {
       const type = this.classes.classify(part)
       if (type.hidden !== null && !types.isRegExp(part))
         throw createCodecError(`${path} ${part === constant ? 'is' : 'contains'} ${type.hidden}`, type.name)
-      for (const member of listMembers(part, type).values())
+      for (const member of listMembers(part, type).values)
         if (typeof member === 'object' && member !== null && !this.#watched.has(member)) parts.add(member)
     }
     for (const part of parts) this.#watched.add(part)

@@ -51,6 +51,12 @@ export function unescapeKey(name: string): string | null {
   return name.startsWith('~~') ? name.slice(1) : null
 }
 
+/** Whether an encoding has one of these tags at any depth. */
+export function containsTag(value: Json, wanted: readonly string[]): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return Object.entries(value).some(([name, member]: [string, Json]) => wanted.includes(name) || containsTag(member, wanted))
+}
+
 /** Stand-ins for the literals that are not primitives. */
 export const arrayHole: unique symbol = Symbol('empty')
 export const stateRoot: unique symbol = Symbol('state')

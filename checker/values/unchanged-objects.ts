@@ -1,6 +1,6 @@
 /** Decides which objects a step property sees as the same before and after the step: those that are unchanged, in place or moved. */
 import { getOrMake } from '../../core/get-or-make.ts'
-import { isReference, listMembers } from './classes.ts'
+import { isReference, listMembers, type ObjectMembers } from './classes.ts'
 import type { ValueRegistry } from './registry.ts'
 
 export interface DecodedState {
@@ -17,19 +17,21 @@ export function pairUnchangedObjects(before: DecodedState, after: DecodedState, 
   const partners = new Map<unknown, unknown>([[after.root, before.root]])
   const taken = new Set<unknown>([before.root])
   const isOwn = (value: unknown): value is object => isReference(value) && !constants.has(value)
-  const members = new Map<object, Map<PropertyKey, unknown>>()
-  const getMembers = (object: object): Map<PropertyKey, unknown> =>
-    getOrMake(members, object, () => listMembers(object, classes.classify(object)))
+  const known = new Map<object, ObjectMembers>()
+  const getMembers = (object: object): ObjectMembers => getOrMake(known, object, () => listMembers(object, classes.classify(object)))
 
   const match = (now: unknown, old: unknown, added: unknown[]): boolean => {
     if (!isOwn(now) || !isOwn(old)) return Object.is(now, old)
     if (partners.has(now)) return partners.get(now) === old
-    if (taken.has(old) || classes.classify(now) !== classes.classify(old) || getMembers(now).size !== getMembers(old).size) return false
+    if (taken.has(old)) return false
+    const [members, others] = [getMembers(now), getMembers(old)]
+    if (members.keys.length !== others.keys.length || classes.classify(now) !== classes.classify(old)) return false
     partners.set(now, old)
     taken.add(old)
     added.push(now)
-    const others = [...getMembers(old)]
-    return [...getMembers(now)].every(([key, member], i) => key === others[i]?.[0] && match(member, others[i]?.[1], added))
+    for (let i = 0; i < members.keys.length; i++)
+      if (members.keys[i] !== others.keys[i] || !match(members.values[i], others.values[i], added)) return false
+    return true
   }
   const tryPair = (now: unknown, old: unknown): boolean => {
     const added: unknown[] = []
@@ -45,7 +47,8 @@ export function pairUnchangedObjects(before: DecodedState, after: DecodedState, 
   const pairInPlace = (now: unknown, old: unknown): void => {
     if (!isOwn(now) || !isOwn(old) || old === before.root || visited.has(now) || tryPair(now, old)) return
     visited.add(now)
-    for (const [key, member] of getMembers(now)) pairInPlace(member, getMembers(old).get(key))
+    const [members, others] = [getMembers(now), getMembers(old)]
+    for (const [i, key] of members.keys.entries()) pairInPlace(members.values[i], others.values[others.keys.indexOf(key)])
   }
   for (const [i, value] of after.values.entries()) pairInPlace(value, before.values[i])
   return after.objects.map((now) => (partners.get(now) as object | undefined) ?? before.objects.find((old) => tryPair(now, old)))

@@ -1,0 +1,125 @@
+/**
+ * Stores a plain field that starts as a short array, typically with one element per process, in one slot per element. A step then depends
+ * only on the elements that it uses, as with a family of cells.
+ *
+ * Invariant: a value is split exactly if it is an ordinary array of the initial length that holds no shared object. The field's own slot then
+ * holds `splitMarker`. Otherwise it holds the whole value, and the slots of the elements hold `null`.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import { type Json, sameJson } from '../../core/json.ts'
+import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
+import type { FlatSlot } from '../language/state.ts'
+import { containsTag, tags } from '../values/tags.ts'
+import { noTerm, type TermTable } from '../values/terms.ts'
+import type { ExpandedShape } from './elements.ts'
+
+const splitMarker: Json = { '~split': true }
+const lengthMax = 16
+
+/** By the slot of a field, the slots of its elements. */
+type ElementSlots = readonly (readonly number[] | undefined)[]
+
+export function splitArrays(shape: ExpandedShape): ExpandedShape {
+  const slots: FlatSlot[] = [...shape.slots]
+  const arrays: ElementSlots = shape.slots.map((flat, at) => {
+    const { slot, name } = flat
+    if (slot.kind !== 'cell' || !slot.isPlain || slot.alternatives.length !== 1) return undefined
+    const initial = slot.alternatives[0] as Json
+    if (!Array.isArray(initial) || initial.length < 2 || initial.length > lengthMax || hasSharing(initial)) return undefined
+    slots[at] = { ...flat, slot: { ...slot, alternatives: [splitMarker] } }
+    return initial.map((value, index) => slots.push({ ...flat, name: `${name}[${index}]`, index, slot: { ...slot, alternatives: [value] } }) - 1)
+  })
+  if (slots.length === shape.slots.length) return shape
+
+  const accesses = new WeakMap<SlotAccess, SlotAccess>()
+  const join = (access: SlotAccess): SlotAccess => accesses.get(access) ?? createAccess(access)
+  const createAccess = (access: SlotAccess): SlotAccess => {
+    const joined: SlotAccess = { ...shiftAccess(access, 0), terms: new SplitTerms(access.terms as TermAccess, arrays) }
+    accesses.set(access, joined)
+    return joined
+  }
+  return {
+    ...shape,
+    slots,
+    build: (access) => shape.build(join(access)),
+    buildStep: (before, after, isUnchanged) => shape.buildStep(join(before), join(after), isUnchanged),
+    gather: (slot, valueOf) => (arrays[slot] && sameJson(valueOf(slot), splitMarker) ? arrays[slot].map(valueOf) : shape.gather(slot, valueOf)),
+    scatter: (values) => {
+      const all = [...shape.scatter(values)]
+      for (const [slot, elements] of arrays.entries()) {
+        const value = all[slot] as Json
+        const isSplit = Array.isArray(value) && value.length === elements?.length && !hasSharing(value)
+        for (const [index, element] of elements?.entries() ?? []) all[element] = isSplit ? value[index] : null
+        if (isSplit) all[slot] = splitMarker
+      }
+      return all
+    },
+  }
+}
+
+function hasSharing(value: Json): boolean {
+  return containsTag(value, [tags.anchor, tags.reference])
+}
+
+class SplitTerms implements TermAccess {
+  readonly table: TermTable
+  readonly #access: TermAccess
+  readonly #arrays: ElementSlots
+  readonly #marker: number
+  /** By the term of an element. */
+  readonly #hasSharing: Map<number, boolean> = new Map()
+
+  constructor(access: TermAccess, arrays: ElementSlots) {
+    this.table = access.table
+    this.#access = access
+    this.#arrays = arrays
+    this.#marker = access.table.of(splitMarker)
+  }
+
+  get(slot: number): number {
+    const term = this.#access.get(slot)
+    return term === this.#marker ? this.#join(slot, this.#access.get) : term
+  }
+
+  openArray(slot: number): number {
+    const { peek } = this.#access
+    return peek !== undefined && this.#access.get(slot) === this.#marker ? this.#join(slot, peek) : noTerm
+  }
+
+  readElement(slot: number, index: number): void {
+    const element = this.#arrays[slot]?.[index]
+    if (element !== undefined) this.#access.get(element)
+  }
+
+  set(slot: number, term: number): void {
+    const { table } = this
+    const elements = this.#arrays[slot] ?? []
+    const isSplit = elements.length > 0 && this.#canSplit(term, elements.length)
+    // The whole value depends on the elements that the effect has not used, too.
+    if (!isSplit) this.get(slot)
+    this.#update(slot, isSplit ? this.#marker : term)
+    for (let i = 0; i < elements.length; i++) this.#update(elements[i] as number, isSplit ? (table.words[term + 1 + i] as number) : table.ofPrimitive(null))
+  }
+
+  #update(slot: number, term: number): void {
+    const access = this.#access
+    if ((access.peek ?? access.get)(slot) !== term && access.get(slot) !== term) access.set(slot, term)
+  }
+
+  #canSplit(term: number, length: number): boolean {
+    const { table } = this
+    if (!table.isList(term) || table.length(term) !== length) return false
+    for (let i = 1; i <= length; i++) {
+      const element = table.words[term + i] as number
+      if (element > 0 && getOrMake(this.#hasSharing, element, () => hasSharing(table.value(element)))) return false
+    }
+    return true
+  }
+
+  #join(slot: number, termOf: (slot: number) => number): number {
+    const { stack } = this.table
+    const from = stack.length
+    for (const element of this.#arrays[slot] as readonly number[]) stack.push(termOf(element))
+    return this.table.internTop(from, 1)
+  }
+}
