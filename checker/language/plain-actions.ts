@@ -9,12 +9,13 @@ import { labelChoices } from './choices.ts'
 import { domainOf } from './collections.ts'
 import { heapKey, type PlainHeap } from './plain-heap.ts'
 import type { Property } from './properties.ts'
+import type { RunningAction } from './slot-boundary.ts'
 import type { CellSlot } from './slots.ts'
 import type { Layout, StateObject } from './state.ts'
 
 type ActionFunction = Action['then']
 
-export function adaptAction(action: Action, classes: Classifier): Action {
+export function adaptAction(name: string, action: Action, classes: Classifier): Action {
   const { over, when, by } = action
   const each = action.each && new LabelledArguments(action.each, classes)
   const hasObjects = each?.labels.some(isReference) === true
@@ -26,7 +27,7 @@ export function adaptAction(action: Action, classes: Classifier): Action {
     const label = args.at(-1)
     const listed = hasOwnList ? over(s, ...args.slice(0, -1)) : null
     if (listed !== null && domainOf(listed) === undefined) return new LabelledArguments(requireList(listed), classes).find(label)
-    findHeap(s).markElements(label)
+    findHeap(s).slots.receive(domainOf(listed)?.slot ?? -1, label)
     return label
   }
   const count = each === null ? 1 : 2
@@ -41,6 +42,7 @@ export function adaptAction(action: Action, classes: Classifier): Action {
     return domainOf(listed) === undefined ? new LabelledArguments(requireList(listed), classes).labels : listed
   }
 
+  const running: RunningAction = { name, locations: new Map() }
   const effect = withArguments(action.then)
   return {
     ...action,
@@ -49,7 +51,7 @@ export function adaptAction(action: Action, classes: Classifier): Action {
     when: when && describeAs(when, withArguments(when)),
     then: (s, ...args) => {
       const heap = findHeap(s)
-      heap.isWritable = true
+      heap.slots.action = running
       labelChoices(classes)
       const result = effect(s, ...args)
       const isTouched = heap.commit()

@@ -2,8 +2,7 @@
  * The real objects of plain fields during one call of a model function. A field is decoded when it is first used, so a call depends only on
  * the fields that it uses and on those that share objects with them.
  */
-import { isPlainContainer } from '../../core/canonical-key.ts'
-import { isReference } from '../values/classes.ts'
+import { type BoundaryRules, SlotBoundary } from './slot-boundary.ts'
 import { type FieldOwner, GraphDecoder } from '../values/decoder.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable, ScratchForms } from '../values/forms.ts'
@@ -40,9 +39,12 @@ export class PlainFields {
   /** By slot. */
   readonly names: string[] = []
   readonly #caches: WeakMap<TermTable, TableCaches> = new WeakMap()
+  readonly #rules: BoundaryRules
   readonly #scratch: ScratchForms
 
-  constructor(registry: ValueRegistry, prototype: object, slotsByName: ReadonlyMap<string, number>) {
+  constructor(rules: BoundaryRules, prototype: object, slotsByName: ReadonlyMap<string, number>) {
+    const { registry } = rules
+    this.#rules = rules
     this.registry = registry
     this.prototype = prototype
     this.slotsByName = slotsByName
@@ -53,6 +55,7 @@ export class PlainFields {
   /** @param like a heap whose terms the new one must be able to compare */
   createHeap(access: SlotAccess, like?: PlainHeap): PlainHeap {
     const { terms } = access
+    const slots = new SlotBoundary(access, this.#rules)
     if (terms === undefined) {
       const forms = like?.forms ?? this.#scratch.get()
       const table = forms.terms
@@ -61,14 +64,14 @@ export class PlainFields {
         get: (slot) => table.of(access.get(slot)),
         set: (slot, term) => access.set(slot, table.value(term)),
       }
-      return new PlainHeap(this, converting, { forms, copies: [] })
+      return new PlainHeap(this, slots, converting, { forms, copies: [] })
     }
     let caches = this.#caches.get(terms.table)
     if (caches === undefined) {
       caches = { forms: new FormTable(terms.table, this.registry), copies: [] }
       this.#caches.set(terms.table, caches)
     }
-    return new PlainHeap(this, terms, caches)
+    return new PlainHeap(this, slots, terms, caches)
   }
 }
 
@@ -81,11 +84,11 @@ interface LoadedField extends FieldValue {
 
 export class PlainHeap implements FieldOwner {
   root: object | null = null
-  /** Set by an effect before it uses the state. */
-  isWritable = false
   /** In a step property, the heaps of both states. */
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
   readonly fields: PlainFields
+  /** An effect sets its `action` before it uses the state, which permits writes. */
+  readonly slots: SlotBoundary
   readonly forms: FormTable
   readonly #access: TermAccess
   readonly #copies: TableCaches['copies']
@@ -93,8 +96,9 @@ export class PlainHeap implements FieldOwner {
   readonly #loaded: (LoadedField | undefined)[]
   #decoder: GraphDecoder | null = null
 
-  constructor(fields: PlainFields, access: TermAccess, { forms, copies }: TableCaches) {
+  constructor(fields: PlainFields, slots: SlotBoundary, access: TermAccess, { forms, copies }: TableCaches) {
     this.fields = fields
+    this.slots = slots
     this.forms = forms
     this.#access = access
     this.#copies = copies
@@ -108,7 +112,7 @@ export class PlainHeap implements FieldOwner {
     const term = array === noTerm ? this.#access.get(slot) : array
     if (term < 0) return this.forms.terms.primitives[~term]
     try {
-      if (this.isWritable) this.#load(slot, term)
+      if (this.slots.action !== null) this.#load(slot, term)
       else if (this.step !== null) this.#loadInStep(slot, ...this.step)
       else if (!this.#tryBorrow(slot, term)) this.#loadReadOnly(slot)
     } catch (error) {
@@ -120,7 +124,7 @@ export class PlainHeap implements FieldOwner {
   }
 
   write(slot: number, value: unknown): void {
-    if (!this.isWritable) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
+    if (this.slots.action === null) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
     // The old value is needed too, because other fields may refer to its objects.
     const field = this.#load(slot, this.#access.get(slot))
     field.value = value
@@ -150,6 +154,7 @@ export class PlainHeap implements FieldOwner {
       return true
     }
     if (encoder.error !== null) throw encoder.error
+    if (this.#decoder?.objects.length) this.slots.reportSharing(encoder)
     let isChanged = false
     for (let i = 0; i < fields.length; i++) {
       const { slot, term } = fields[i] as LoadedField
@@ -158,14 +163,6 @@ export class PlainHeap implements FieldOwner {
       isChanged = true
     }
     return isChanged
-  }
-
-  /** Records that the objects in a value come from a collection or monitor. */
-  markElements(value: unknown): void {
-    const { elements } = this.fields.registry
-    if (!this.isWritable || !isReference(value) || elements.has(value)) return
-    elements.add(value)
-    for (const member of Object.values(value)) this.markElements(member)
   }
 
   #load(slot: number, term?: number): LoadedField {
@@ -263,14 +260,6 @@ function createWriteCheck(objects: readonly object[], name: string, { classes }:
   return () => {
     if (!snapshot.isIntact) fail('bad-operation', `changes ${name} in place; only \`then\` may change the state`)
   }
-}
-
-/** Copies the argument of an operation or query, which the slot would freeze. Leaves whatever is not JSON for the slot to reject. */
-export function copyArgument(value: unknown, ancestors: readonly unknown[] = []): unknown {
-  if (typeof value !== 'object' || value === null || !isPlainContainer(value) || ancestors.includes(value)) return value
-  const copy = (Array.isArray(value) ? [...value] : { ...value }) as Record<string, unknown>
-  for (const key of Object.keys(copy)) if (isReference(copy[key])) copy[key] = copyArgument(copy[key], [...ancestors, value])
-  return copy
 }
 
 /** The key under which a state object with plain fields exposes its heap. */

@@ -6,7 +6,7 @@ import { suggest } from '../../core/names.ts'
 import { calls, fail, rethrow } from './call.ts'
 import { slotAccessKey } from './codecs.ts'
 import { watchForMessages } from './mistakes.ts'
-import { copyArgument, heapKey, type PlainHeap } from './plain-heap.ts'
+import { heapKey, type PlainHeap } from './plain-heap.ts'
 import type { AccumulatorSlot, CellSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
 import { readUnknown } from './strict-members.ts'
 import { arrayKeys, indexOfKey, View } from './view.ts'
@@ -37,7 +37,7 @@ export class StateObjects implements SlotAccess {
 
   constructor(access: SlotAccess, heap: PlainHeap | undefined) {
     this.heap = heap
-    this.#access = access
+    this.#access = heap?.slots ?? access
   }
 
   /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
@@ -84,7 +84,7 @@ export class StateObjects implements SlotAccess {
 
   operate(slot: number, operation: string, argument: unknown): void {
     try {
-      this.#access.operate(slot, operation, this.heap === undefined ? argument : copyArgument(argument))
+      this.#access.operate(slot, operation, argument)
       calls.version++
     } catch (error) {
       rethrow(error)
@@ -93,9 +93,7 @@ export class StateObjects implements SlotAccess {
 
   query(slot: number, query: string, argument: unknown): ReturnType<SlotAccess['query']> {
     try {
-      const answer = this.#access.query(slot, query, this.heap === undefined ? argument : copyArgument(argument))
-      this.heap?.markElements(answer)
-      return answer
+      return this.#access.query(slot, query, argument)
     } catch (error) {
       return rethrow(error)
     }

@@ -1,6 +1,7 @@
 /** The types of the state object that model functions receive, and the flattening of a layout into numbered slots. */
 
 import type { ValueRegistry } from '../values/registry.ts'
+import { isCollection } from './collections.ts'
 import { PlainFields } from './plain-heap.ts'
 import type { AccumulatorSlot, AnyOf, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
 import { type SlotNode, StateObjects } from './state-view.ts'
@@ -45,6 +46,26 @@ export interface StateShape {
   buildStep(before: SlotAccess, after: SlotAccess, isUnchanged: (slot: number) => boolean): readonly [StateObject, StateObject]
 }
 
+export interface PlainState {
+  readonly registry: ValueRegistry
+  /** The prototype of the object that `state` returned. */
+  readonly prototype: object
+  /** See `ModelSpec.valueSemantics`. */
+  readonly valueSemantics: boolean
+  readonly warnings: Set<string>
+}
+
+function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototype, valueSemantics, ...rules }: PlainState): PlainFields {
+  const slotsByName = new Map<string, number>()
+  const watched = new Map<number, string>()
+  for (const [at, { family, slot }] of slots.entries()) {
+    if (slot.kind === 'cell' && slot.isPlain) slotsByName.set(family, at)
+    // The parts of a network are not in the layout.
+    else if (!valueSemantics && family in layout && (slot.kind === 'cell' || isCollection(slot.type))) watched.set(at, family)
+  }
+  return new PlainFields({ ...rules, watched }, prototype, slotsByName)
+}
+
 /**
  * @param isOptional whether a slot that is missing here exists with other constants or bugs
  * @param plain present if the state has plain fields
@@ -52,7 +73,7 @@ export interface StateShape {
 export function stateShape(
   layout: Layout,
   isOptional: (name: string) => boolean,
-  plain?: { readonly registry: ValueRegistry; readonly prototype: object },
+  plain?: PlainState,
 ): StateShape {
   const slots: FlatSlot[] = []
   let nodes = 0
@@ -72,8 +93,7 @@ export function stateShape(
     }
   }
   const root = new Map(Object.entries(layout).map(([name, slot]) => [name, add(name, name, null, slot)]))
-  const plainSlots = new Map(slots.flatMap(({ name, slot }, at) => (slot.kind === 'cell' && slot.isPlain ? [[name, at]] : [])))
-  const fields = plain && new PlainFields(plain.registry, plain.prototype, plainSlots)
+  const fields = plain && createPlainFields(slots, layout, plain)
   return {
     slots,
     build: (access) => new StateObjects(access, fields?.createHeap(access)).createRoot(root, isOptional),
