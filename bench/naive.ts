@@ -4,12 +4,17 @@ import type { Program } from '../checker/language/program.ts'
 
 type PlainState = Record<string, unknown>
 
-export function searchNaively({ model: { spec }, constants, properties }: Program): { readonly distinct: number; readonly generated: number } {
+export function searchNaively({ model: { spec }, constants, properties }: Program): {
+  readonly distinct: number
+  readonly generated: number
+} {
   const initial = spec.state(constants, () => false)
   const actions = Object.values(spec.actions(actionBuilder({}), constants, () => false))
   const invariants = [...properties.values()].flatMap((property) => (property.kind === 'always' ? Object.values(property.parts) : []))
   const stepChecks = [...properties.values()].flatMap((property) => (property.kind === 'step' ? [property.check] : []))
-  const members = actions.flatMap((action) => (action.each ?? [undefined]).map((each) => ({ ...action, own: each === undefined ? [] : [each] })))
+  const members = actions.flatMap((action) =>
+    (action.each ?? [undefined]).map((each) => ({ ...action, own: each === undefined ? [] : [each] })),
+  )
   const visited = new Set([JSON.stringify(initial)])
   let generated = 1
   // Iterating over a Set also visits the states that are added during the loop.

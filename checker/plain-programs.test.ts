@@ -87,14 +87,22 @@ it('reaches exactly the states that JavaScript does, each once', { tags: 'slow' 
       }),
       properties: (on) => ({
         reachable: on.always((s) => expected.has(observe(s)) || observe(s)),
-        intact: on.step('both sides of a step are states', (before, after) => expected.has(observe(before)) && expected.has(observe(after))),
+        intact: on.step(
+          'both sides of a step are states',
+          (before, after) => expected.has(observe(before)) && expected.has(observe(after)),
+        ),
       }),
     })
     // The step property reads everything, which would hide a read set that is too small.
     for (const options of [{ properties: ['reachable' as const] }, { memoize: false }])
       expect(check(model, options)).toMatchObject({ violations: [], distinct: expected.size })
     const { initialStates, transitions, view } = simulation(program(model))
-    const follow = (state: State): string[] => [observe(view(state)), ...transitions(state).slice(0, 2).flatMap(({ after }) => follow(after))]
+    const follow = (state: State): string[] => [
+      observe(view(state)),
+      ...transitions(state)
+        .slice(0, 2)
+        .flatMap(({ after }) => follow(after)),
+    ]
     expect(initialStates().flatMap(follow)).toEqual(observeAllPaths(effects.slice(0, 2)))
   })
   fc.assert(property, { numRuns: effort(200), seed: 1 })

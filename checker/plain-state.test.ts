@@ -77,7 +77,11 @@ describe('a plain field', () => {
     ['instances', () => [new Stack(), new Tally().set('a', 2), Object.create(null), new EventEmitter()]],
     ['constants', () => ({ red, token, double, [token]: 1 })],
   ])('keeps %s', (_, create) => {
-    expectJavaScript(() => ({ a: create(), b: null }), [(s) => (s.b = create()), (s) => ([s.a, s.b] = [s.b, s.a])], (s) => [s.a, s.b])
+    expectJavaScript(
+      () => ({ a: create(), b: null }),
+      [(s) => (s.b = create()), (s) => ([s.a, s.b] = [s.b, s.a])],
+      (s) => [s.a, s.b],
+    )
   })
 
   it.each<[string, Effect[], Effect]>([
@@ -98,12 +102,21 @@ describe('a plain field', () => {
   })
 
   it('may belong to an instance that is the whole state', () => {
-    expectJavaScript(() => new Stack(), [(s) => s.items.push(1)], (s) => [s.top, s instanceof Stack])
+    expectJavaScript(
+      () => new Stack(),
+      [(s) => s.items.push(1)],
+      (s) => [s.top, s instanceof Stack],
+    )
   })
 
   it('stores private fields through a codec, and keeps the objects that they share', () => {
     const steps: Effect[] = [(s) => s.secret.list().push(s.job), (s) => s.job.n++]
-    expectJavaScript(() => ({ secret: new Secret(), job: { n: 0 } }), steps, (s) => s.secret.list(), { codecs })
+    expectJavaScript(
+      () => ({ secret: new Secret(), job: { n: 0 } }),
+      steps,
+      (s) => s.secret.list(),
+      { codecs },
+    )
   })
 
   it.each<[RegExp, () => unknown]>([
@@ -111,6 +124,7 @@ describe('a plain field', () => {
     [/a\.list\[0\]\.stop is a closure.*codecs/, () => ({ stop: () => {} })],
     [/is an instance of WeakMap, which has internal state/, () => new WeakMap()],
     [/own getter or setter size/, () => Object.defineProperty({}, 'size', { get: () => 1 })],
+    [/is a Proxy/, () => new Proxy({}, {})],
     [/is a new symbol/, () => Symbol()],
     [/prototype belongs to no class|internal state/, () => [1].values()],
   ])('rejects a value that it cannot store: %s', (message, create) => {
@@ -120,6 +134,26 @@ describe('a plain field', () => {
 
   it('rejects a class that each step declares anew', () => {
     expect(() => check(script(() => ({ a: null }), [(s) => (s.a = new (class Job {})())]))).toThrow('created anew in each call')
+  })
+
+  it('rejects changes outside the state even without the purity check', () => {
+    const job = { tries: 0 }
+    const run =
+      (step: Effect, more = {}) =>
+      () =>
+        check(
+          script(
+            () => ({ a: null }),
+            [step],
+            () => 0,
+            more,
+          ),
+          { checkPurity: false },
+        )
+    expect(run((s) => (s.a = { id: job.tries++ }))).toThrow('give a different values')
+    expect(run((s) => (s.a = Object.assign(job, { tries: job.tries + 1 })))).toThrow('stored in a has changed')
+    const actions = (on: Any) => ({ retry: on.action({ each: [job], then: (_: Any, one: Any) => one.tries++ }) })
+    expect(run(() => 0, { actions })).toThrow('changes an element of `each`')
   })
 
   it('rejects a slot inside it', () => {
@@ -207,6 +241,27 @@ describe('a model with plain fields', () => {
     expect(replay(program(pool, options), JSON.parse(JSON.stringify(violation?.trace))).findings).toHaveLength(1)
   })
 
+  it('names the fields that order multiplies', () => {
+    const actions = (on: Any) => ({
+      add: on.action({
+        each: 'abc',
+        when: (s: Any, key: string) => !s.seen.has(key),
+        then: (s: Any, key: string) => void [s.seen.add(key), s.log.push(key), Object.assign(s.byKey, { [key]: 1 }), s.count++],
+      }),
+    })
+    const { redundant } = check(
+      script(
+        () => ({ seen: new Set(), log: [], byKey: {}, count: 0 }),
+        [() => 0],
+        () => 0,
+        { actions },
+      ),
+    )
+    expect(redundant).toEqual(
+      Object.entries({ seen: 'set', log: 'bag', byKey: 'cell' }).map(([field, slot]) => ({ field, slot, values: 16, distinct: 8 })),
+    )
+  })
+
   it('decides liveness', () => {
     expect(check(pool, { maxViolations: 9 }).properties).toMatchObject({ served: { verdict: 'holds' }, expired: { verdict: 'violated' } })
   })
@@ -223,10 +278,17 @@ describe('a model with plain fields', () => {
 
   it('shows a step property the unchanged objects as the same', () => {
     const properties = (on: Any) => ({
-      moved: on.step('', (b: Any, a: Any) => inspect([a.list[0] === b.list[1], a.done === b.list[0], a.list === b.list, a.idle === b.idle])),
+      moved: on.step('', (b: Any, a: Any) =>
+        inspect([a.list[0] === b.list[1], a.done === b.list[0], a.list === b.list, a.idle === b.idle]),
+      ),
       idle: on.step('', 'idle', () => false),
     })
-    const model = script(() => ({ list: [{ n: 1 }, { n: 2 }], done: null, idle: {} }), [(s) => (s.done = s.list.shift())], () => 0, { properties })
+    const model = script(
+      () => ({ list: [{ n: 1 }, { n: 2 }], done: null, idle: {} }),
+      [(s) => (s.done = s.list.shift())],
+      () => 0,
+      { properties },
+    )
     expect(check(model, { maxViolations: 9 }).violations).toMatchObject([{ message: '[ true, true, false, true ]' }])
   })
 
@@ -263,15 +325,27 @@ describe('a model with plain fields', () => {
       name: 'voters',
       about: '',
       state: () => ({ voter: ids(3).map(() => ({ choice: undefined as number | undefined, ...createVoter() })) }),
-      actions: (on) => ({ vote: on.action({ each: ids(3), then: (s, i) => void Object.assign(s.voter[i] as object, { choice: choose(ids(3)) }) }) }),
+      actions: (on) => ({
+        vote: on.action({ each: ids(3), then: (s, i) => void Object.assign(s.voter[i] as object, { choice: choose(ids(3)) }) }),
+      }),
       properties: (on) => ({ any: on.always(() => true) }),
       symmetry: () => ({ ids: ids(3), in: { voter: perId({ choice: 'id' }) } }),
     })
 
   it('is reduced by symmetry, or says why not', () => {
     // The partial functions on three unlabelled points: OEIS A126285.
-    expect(check(voters(() => ({ at: new Stack() })), { symmetry: true }).distinct).toBe(16)
-    expect(() => check(voters(() => ({ seen: new Set() })), { symmetry: true })).toThrow('ids cannot be permuted in voter')
+    expect(
+      check(
+        voters(() => ({ at: new Stack() })),
+        { symmetry: true },
+      ).distinct,
+    ).toBe(16)
+    expect(() =>
+      check(
+        voters(() => ({ seen: new Set() })),
+        { symmetry: true },
+      ),
+    ).toThrow('ids cannot be permuted in voter')
   })
 
   it.each([
@@ -280,6 +354,15 @@ describe('a model with plain fields', () => {
   ])('is refined by value: a step of %i', (size, verdict) => {
     const abstract = script(() => ({ sum: { low: 0, high: new Set([0]) } }), [(s) => s.sum.low++])
     const refines = { model: abstract, view: (s: Any) => ({ at: s.at, sum: { high: new Set([0]), low: s.n } }) }
-    expect(check(script(() => ({ n: 0 }), [(s) => (s.n += size)], () => 0, { refines, properties: () => ({}) })).verdict).toBe(verdict)
+    expect(
+      check(
+        script(
+          () => ({ n: 0 }),
+          [(s) => (s.n += size)],
+          () => 0,
+          { refines, properties: () => ({}) },
+        ),
+      ).verdict,
+    ).toBe(verdict)
   })
 })

@@ -8,10 +8,10 @@ import { nearest } from '../core/names.ts'
 import { requireOptions } from '../core/options.ts'
 import { type Simulation, type State, simulation } from './interpreter/simulation.ts'
 import { kindOf } from './language/actions.ts'
-import type { Model } from './language/model.ts'
 import { isPlainField } from './language/decoded-cells.ts'
-import { encodeFields } from './language/plain-fields.ts'
+import type { Model } from './language/model.ts'
 import { checkOptionNames } from './language/options.ts'
+import { encodeFields } from './language/plain-fields.ts'
 import { type Program, type ProgramOptions, program } from './language/program.ts'
 import type { Judgement } from './language/properties.ts'
 import type { FlatSlot } from './language/state.ts'
@@ -80,7 +80,9 @@ class AbstractModel {
   /** Compares plain fields by value, because a mapping builds new objects and cannot be expected to reproduce key order or sharing. */
   #keyOf(state: State): string {
     const { view, program } = this.#interpreter
-    return canonicalKey(this.#slots.map((flat, i) => (isPlainField(flat) ? program.cellCodec.encode(view(state)[flat.name], flat.name) : state[i])))
+    return canonicalKey(
+      this.#slots.map((flat, i) => (isPlainField(flat) ? program.cellCodec.encode(view(state)[flat.name], flat.name) : state[i])),
+    )
   }
 
   get #interpreter(): Simulation {

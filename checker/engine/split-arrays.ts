@@ -27,7 +27,9 @@ export function splitArrays(shape: ExpandedShape): ExpandedShape {
     const initial = slot.alternatives[0] as Json
     if (!Array.isArray(initial) || initial.length < 2 || initial.length > lengthMax || hasSharing(initial)) return undefined
     slots[at] = { ...flat, slot: { ...slot, alternatives: [splitMarker] } }
-    return initial.map((value, index) => slots.push({ ...flat, name: `${name}[${index}]`, index, slot: { ...slot, alternatives: [value] } }) - 1)
+    return initial.map(
+      (value, index) => slots.push({ ...flat, name: `${name}[${index}]`, index, slot: { ...slot, alternatives: [value] } }) - 1,
+    )
   })
   if (slots.length === shape.slots.length) return shape
 
@@ -43,7 +45,8 @@ export function splitArrays(shape: ExpandedShape): ExpandedShape {
     slots,
     build: (access) => shape.build(join(access)),
     buildStep: (before, after, isUnchanged) => shape.buildStep(join(before), join(after), isUnchanged),
-    gather: (slot, valueOf) => (arrays[slot] && sameJson(valueOf(slot), splitMarker) ? arrays[slot].map(valueOf) : shape.gather(slot, valueOf)),
+    gather: (slot, valueOf) =>
+      arrays[slot] && sameJson(valueOf(slot), splitMarker) ? arrays[slot].map(valueOf) : shape.gather(slot, valueOf),
     scatter: (values) => {
       const all = [...shape.scatter(values)]
       for (const [slot, elements] of arrays.entries()) {
@@ -98,7 +101,8 @@ class SplitTerms implements TermAccess {
     // The whole value depends on the elements that the effect has not used, too.
     if (!isSplit) this.get(slot)
     this.#update(slot, isSplit ? this.#marker : term)
-    for (let i = 0; i < elements.length; i++) this.#update(elements[i] as number, isSplit ? (table.words[term + 1 + i] as number) : table.ofPrimitive(null))
+    for (let i = 0; i < elements.length; i++)
+      this.#update(elements[i] as number, isSplit ? (table.words[term + 1 + i] as number) : table.ofPrimitive(null))
   }
 
   #update(slot: number, term: number): void {

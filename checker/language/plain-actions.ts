@@ -2,9 +2,11 @@
  * Adapts the actions and properties of a model with plain fields. The engine identifies a step by JSON arguments, so it sees labels, and the
  * model's functions get the very objects that `each`, `over` or `choose` lists in their own call.
  */
-import { type Classifier, isReference } from '../values/classes.ts'
+import { type Classifier, findReachable, isReference } from '../values/classes.ts'
+import { ObjectSnapshot } from '../values/snapshot.ts'
 import { LabelledArguments } from '../values/summary.ts'
 import { type Action, checkEffectResult, generatedInfoOf, markGenerated, requireList } from './actions.ts'
+import { fail } from './call.ts'
 import { labelChoices } from './choices.ts'
 import { domainOf } from './collections.ts'
 import { heapKey, type PlainHeap } from './plain-heap.ts'
@@ -42,6 +44,13 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
     return domainOf(listed) === undefined ? new LabelledArguments(requireList(listed), classes).labels : listed
   }
 
+  const snapshots = new Map(
+    action.each
+      ?.filter(isReference)
+      .map((one): [unknown, ObjectSnapshot] => [one, new ObjectSnapshot(findReachable(one, classes), classes)]),
+  )
+  /** Retained, because repeating the effect may undo its change. */
+  let isEachChanged = false
   const running: RunningAction = { name, locations: new Map() }
   const effect = withArguments(action.then)
   return {
@@ -54,6 +63,9 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       heap.slots.action = running
       labelChoices(classes)
       const result = effect(s, ...args)
+      isEachChanged ||= hasObjects && snapshots.get(each.find(args[0]))?.isIntact === false
+      if (isEachChanged)
+        fail('impure', 'changes an element of `each`, which all states share; change a copy, or list objects of the state with `over`')
       const isTouched = heap.commit()
       if (isReference(result) && !heap.holds(result)) checkEffectResult(result, s, { isTouched, holds: () => false })
     },

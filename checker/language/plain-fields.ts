@@ -4,7 +4,7 @@
  */
 import { badModel } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
-import { isReference, listMembers } from '../values/classes.ts'
+import { findReachable } from '../values/classes.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable } from '../values/forms.ts'
 import { ValueRegistry } from '../values/registry.ts'
@@ -19,8 +19,11 @@ import type { Layout } from './state.ts'
 export function createLayout(state: object, createState: () => object, registry: ValueRegistry): Layout {
   if (Object.values(state).every(isSlot)) return state as Layout
   const { hidden, kind } = registry.classes.classify(state)
-  const descriptors = Object.values(Object.getOwnPropertyDescriptors(state))
-  if (hidden !== null || kind !== 'record' || descriptors.some(({ get }) => get !== undefined))
+  const isField = (key: PropertyKey): boolean => {
+    const { enumerable, get } = Object.getOwnPropertyDescriptor(state, key) as PropertyDescriptor
+    return typeof key === 'string' && enumerable === true && get === undefined
+  }
+  if (hidden !== null || kind !== 'record' || !Reflect.ownKeys(state).every(isField))
     throw badModel('it returned an object with getters or internal state; make that a field, as in () => ({ system: new System() })')
   const fields = listInitialValues(state)
 
@@ -63,19 +66,18 @@ function listInitialValues(state: object): FieldValue[] {
 /** Rejects slots inside plain fields, and objects that one value of an `anyOf` shares with another field or value. */
 function requireSeparateAlternatives(state: object, fields: readonly FieldValue[], { classes, constants }: ValueRegistry): void {
   const owners = new Map<object, FieldValue>()
+  const fixed = new Set<object>()
   const isAlternative = ({ name }: FieldValue): boolean => isAnyOf(Reflect.get(state, name))
   for (const field of fields) {
-    const parts = new Set([field.value])
-    for (const part of parts) {
-      if (!isReference(part) || typeof part === 'function' || part === state) continue
+    for (const part of findReachable(field.value, classes, (one) => one === state)) {
       if (isSlot(part) || isAnyOf(part))
         throw badModel(`${field.name} contains a slot or anyOf(...); make that a field of the state itself`)
-      if (constants.has(part)) continue
+      if (constants.has(part)) for (const inner of findReachable(part, classes, (one) => fixed.has(one))) fixed.add(inner)
+      if (fixed.has(part)) continue
       const owner = owners.get(part)
       if (owner !== undefined && (isAlternative(owner) || isAlternative(field)))
         throw badModel(`a value of anyOf(...) shares an object with ${field.name}; give it its own objects, or pick it in a first step`)
       owners.set(part, field)
-      for (const member of listMembers(part, classes.classify(part)).values) parts.add(member)
     }
   }
 }

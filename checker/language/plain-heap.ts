@@ -2,17 +2,18 @@
  * The real objects of plain fields during one call of a model function. A field is decoded when it is first used, so a call depends only on
  * the fields that it uses and on those that share objects with them.
  */
-import { type BoundaryRules, SlotBoundary } from './slot-boundary.ts'
+
 import { type FieldOwner, GraphDecoder } from '../values/decoder.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable, ScratchForms } from '../values/forms.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { ObjectSnapshot } from '../values/snapshot.ts'
-import { watchArray } from './watched-array.ts'
 import { noTerm, type TermTable } from '../values/terms.ts'
 import { type DecodedState, pairUnchangedObjects } from '../values/unchanged-objects.ts'
 import { calls, fail, rethrow, verifyAfterCall } from './call.ts'
 import type { SlotAccess, TermAccess } from './collections.ts'
+import { type BoundaryRules, SlotBoundary } from './slot-boundary.ts'
+import { watchArray } from './watched-array.ts'
 
 /** The value of a field that shares no object with others. Guards and properties use it in turn for as long as the field keeps its term. */
 interface SharedCopy {
@@ -82,6 +83,12 @@ interface LoadedField extends FieldValue {
   watched: object | null
 }
 
+interface EncodedRun {
+  readonly encoder: GraphEncoder
+  readonly terms: readonly number[]
+  readonly isRepeat: boolean
+}
+
 export class PlainHeap implements FieldOwner {
   root: object | null = null
   /** In a step property, the heaps of both states. */
@@ -147,13 +154,23 @@ export class PlainHeap implements FieldOwner {
     this.fields.registry.requireUnchangedConstants()
     for (const name of this.#decoder?.referrers ?? []) this.loadField(name)
     const fields = this.#loaded.filter((field) => field !== undefined)
-    const encoder = new GraphEncoder(this.forms, this.root, this.#decoder, call.previousRun as GraphEncoder | null)
+    const previous = call.previousRun as EncodedRun | null
+    const { constants } = this.fields.registry
+    const known = constants.size
+    const encoder = new GraphEncoder(this.forms, this.root, this.#decoder, previous?.encoder ?? null)
     const terms = encoder.encodeFields(fields)
-    if (encoder.hasForeignValues && call.previousRun === null) {
-      call.repeatWith = encoder
+    // After new constants, one more run shows whether the effect changes them.
+    if (previous === null ? encoder.hasForeignValues : constants.size > known && !previous.isRepeat) {
+      call.repeatWith = { encoder, terms, isRepeat: previous !== null } satisfies EncodedRun
       return true
     }
     if (encoder.error !== null) throw encoder.error
+    for (let i = 0; previous !== null && i < terms.length; i++)
+      if (terms[i] !== previous.terms[i])
+        fail(
+          'impure',
+          `it is impure, because two runs on one state give ${fields[i]?.name} different values; keep counters and other variables in the state`,
+        )
     if (this.#decoder?.objects.length) this.slots.reportSharing(encoder)
     let isChanged = false
     for (let i = 0; i < fields.length; i++) {

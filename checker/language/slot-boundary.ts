@@ -4,7 +4,7 @@
  */
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import type { Json } from '../../core/json.ts'
-import { isReference, listMembers } from '../values/classes.ts'
+import { findReachable, isReference } from '../values/classes.ts'
 import type { GraphEncoder } from '../values/encoder.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { errorWithCallers } from './call.ts'
@@ -70,14 +70,9 @@ export class SlotBoundary implements SlotAccess {
   reportSharing(encoder: GraphEncoder): void {
     const { registry, watched, warnings } = this.#rules
     for (const { slot, kind, value } of this.#uses) {
-      const parts = new Set([kind === 'cell' ? this.#access.get(slot) : value])
-      for (const part of parts) {
-        if (!isReference(part)) continue
+      for (const part of findReachable(kind === 'cell' ? this.#access.get(slot) : value, registry.classes)) {
         const field = encoder.findOwner(part)
-        if (field === undefined) {
-          for (const member of listMembers(part, registry.classes.classify(part)).values) parts.add(member)
-          continue
-        }
+        if (field === undefined) continue
         const location = this.action?.locations.get(slot)
         warnings.add(
           `${location ? `${location}: ` : ''}action ${this.action?.name} leaves one object in both the field ${field} and the slot ${watched.get(slot)}, ` +
@@ -108,4 +103,3 @@ function copyArgument(value: unknown, ancestors: readonly unknown[] = []): unkno
   for (const key of Object.keys(copy)) if (isReference(copy[key])) copy[key] = copyArgument(copy[key], [...ancestors, value])
   return copy
 }
-

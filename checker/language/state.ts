@@ -70,11 +70,7 @@ function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototy
  * @param isOptional whether a slot that is missing here exists with other constants or bugs
  * @param plain present if the state has plain fields
  */
-export function stateShape(
-  layout: Layout,
-  isOptional: (name: string) => boolean,
-  plain?: PlainState,
-): StateShape {
+export function stateShape(layout: Layout, isOptional: (name: string) => boolean, plain?: PlainState): StateShape {
   const slots: FlatSlot[] = []
   let nodes = 0
   const add = (name: string, family: string, index: number | null, slot: Slot<unknown, unknown>): SlotNode => {

@@ -3,11 +3,9 @@
  * members; this class makes them indistinguishable from a plain array or record for reflection, `Object.freeze`, `util.inspect` and deep comparison.
  */
 import { inspect } from 'node:util'
+import { viewKey } from '../values/classes.ts'
 import { fail } from './call.ts'
 import { isSetHandle } from './collections.ts'
-
-// Symbol.for: a user's model file may load a second copy of this module.
-const handler: unique symbol = Symbol.for('counterpoint.view') as never
 
 // `util.inspect` bypasses traps and looks at the proxy's target, so targets have a hook that leads it back to the proxy.
 function createArrayTarget(): object {
@@ -43,7 +41,7 @@ export abstract class View implements ProxyHandler<object> {
 
   /** The view behind a proxy; `undefined` for any other value. */
   static of(value: unknown): View | undefined {
-    return typeof value === 'object' && value !== null ? (value as { [handler]?: View })[handler] : undefined
+    return typeof value === 'object' && value !== null ? (value as { [viewKey]?: View })[viewKey] : undefined
   }
 
   /** Returns an own or inherited member. */
@@ -64,7 +62,7 @@ export abstract class View implements ProxyHandler<object> {
   }
 
   get(_: object, key: string | symbol): unknown {
-    if (typeof key === 'symbol') return key === handler ? this : this.readSymbol(key)
+    if (typeof key === 'symbol') return key === viewKey ? this : this.readSymbol(key)
     return this.read(key)
   }
 

@@ -123,6 +123,8 @@ export interface CheckResult {
   readonly violations: readonly Violation[]
   /** The number of distinct values per slot or family, which shows what makes the state space large. */
   readonly slots: Readonly<Record<string, number>>
+  /** The plain fields whose values order or sharing multiplies. Absent if there are none. */
+  readonly redundant?: readonly RedundantField[]
   readonly guarantee: Guarantee | null
   /** Complete sentences about anything that may make the verdict mean less than it seems, such as an option that had no effect. */
   readonly warnings: readonly string[]
@@ -143,4 +145,13 @@ export function reportedFindings({ violations, witness, properties }: CheckResul
   if (witness === null) return violations
   const trace = properties[witness]?.trace ?? null
   return trace === null ? [] : [{ property: witness, depth: trace.steps.length + 1, message: trace.message, part: null, trace }]
+}
+
+export interface RedundantField {
+  readonly field: string
+  /** The number of values that were compared, and the number that remain if order and sharing are ignored. */
+  readonly values: number
+  readonly distinct: number
+  /** The kind of slot that ignores them. */
+  readonly slot: 'bag' | 'cell' | 'set'
 }

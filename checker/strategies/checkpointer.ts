@@ -4,6 +4,8 @@ import { isOutOfMemory } from '../../core/budget.ts'
 import { memoize } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
+import { simulation } from '../interpreter/simulation.ts'
+import type { Program } from '../language/program.ts'
 import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
@@ -15,6 +17,8 @@ export class Checkpointer {
   readonly #journal: Journal
   /** The time of the last checkpoint. Its initial value makes a new search save at once, so that it can always be resumed. */
   #lastSavedAt: number = Number.NEGATIVE_INFINITY
+
+  #savedWarnings: readonly string[] = []
 
   constructor(search: Search, journal: Journal, parents: StateIntArray) {
     this.states = new BlockStateLog(search.space, parents, journal.store)
@@ -44,6 +48,7 @@ export class Checkpointer {
       throw badOption('the states in the checkpoint exceed the memory limit; raise the limit, or resume on a machine with more memory')
     }
     this.#lastSavedAt = this.#search.limits.clock.now()
+    this.#savedWarnings = checkpoint.warnings ?? []
     restoreCounts(this.#search, checkpoint)
   }
 
@@ -76,10 +81,23 @@ export class Checkpointer {
       modelRuns: machine.memo.runs,
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
       ...(machine.memo.semantics !== null && { valueSemantics: machine.memo.semantics.findings.save() }),
+      registeringSteps: machine.given.registry.steps,
+      warnings: machine.given.tlc === null ? [...new Set([...this.#savedWarnings, ...machine.given.warnings()])] : [],
       findings: this.encodeFindings(),
     })
     this.states.evictParents()
     this.#lastSavedAt = this.#search.limits.clock.now()
+  }
+}
+
+/** Lets a program learn the classes and constants that a checkpoint's states refer to. Call it before any other effect runs. */
+export function restoreRegistry(program: Program, { registeringSteps = [] }: Checkpoint): void {
+  for (const step of registeringSteps) {
+    simulation(program).take(
+      program.shape.slots.map(({ name }) => step.state[name] ?? null),
+      step,
+    )
+    program.registry.steps.push(step)
   }
 }
 

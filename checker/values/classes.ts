@@ -73,6 +73,10 @@ export class Classifier {
   }
 }
 
+// Symbol.for: a user's model file may load a second copy of this module.
+/** The key under which the checker's own proxies, which stand for plain data, expose their handler. */
+export const viewKey: unique symbol = Symbol.for('counterpoint.view') as never
+
 /** Whether a value has an identity. */
 export function isReference(value: unknown): value is object {
   return (typeof value === 'object' && value !== null) || typeof value === 'function'
@@ -123,4 +127,15 @@ export function listMembers(object: object, type: ObjectClass): ObjectMembers {
     values.push(Object.getOwnPropertyDescriptor(object, key)?.value)
   }
   return { keys, values }
+}
+
+/** Returns the objects that are reachable from a value, without entering functions or the objects that `isExcluded` accepts. */
+export function findReachable(value: unknown, classes: Classifier, isExcluded: (object: object) => boolean = () => false): object[] {
+  const found = new Set<object>()
+  const add = (part: unknown): void => {
+    if (typeof part === 'object' && part !== null && !isExcluded(part)) found.add(part)
+  }
+  add(value)
+  for (const part of found) listMembers(part, classes.classify(part)).values.forEach(add)
+  return [...found]
 }

@@ -5,9 +5,10 @@
  * An object that the decoder did not create is either new or a module constant, and nothing in it tells which. The caller therefore runs
  * the model function again, and passes the first run's encoder to the second. Objects that both runs store are constants.
  */
+import { types } from 'node:util'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { isArrayIndex, listContents, listKeys, type ObjectClass } from './classes.ts'
+import { isArrayIndex, listContents, listKeys, type ObjectClass, viewKey } from './classes.ts'
 import type { GraphDecoder } from './decoder.ts'
 import type { Anchor, FormTable, ObjectForm } from './forms.ts'
 import { createCodecError, type SpecialProperty } from './registry.ts'
@@ -118,7 +119,8 @@ export class GraphEncoder {
     if (isDecoded) this.#next = index + 1
     const old = isDecoded ? (this.#objectTerms[index] as number) : similar
     const oldForm = old > 0 ? forms.at(old) : null
-    const shape = this.#shapes[index] ?? (isDecoded && hasShape(value, oldForm as ObjectForm) ? (oldForm as ObjectForm) : this.#inspect(value, depth))
+    const shape =
+      this.#shapes[index] ?? (isDecoded && hasShape(value, oldForm as ObjectForm) ? (oldForm as ObjectForm) : this.#inspect(value, depth))
     if (shape === null) return noTerm
     if (isDecoded || shape.type.name === '') this.#shapes[index] = shape
     const anchor = this.#isSecondPass ? this.#placeAnchor(index, depth) : null
@@ -166,6 +168,8 @@ export class GraphEncoder {
     const base = registry.classes.classify(value)
     if (typeof value === 'function' && base.codec === null) return this.#reject(depth, 'a closure')
     if (base.hidden !== null) return this.#reject(depth, base.hidden, base.name)
+    if (base.codec === null && !this.isByValue && types.isProxy(value) && Reflect.get(value, viewKey) === undefined)
+      return this.#reject(depth, 'a Proxy', base.name)
     const isThawed = !Object.isExtensible(value) && (base.codec !== null || this.isByValue || registry.elements.has(value))
     const integrity = findIntegrity(value)
     const keys = this.isByValue ? sortKeys(listKeys(value, base.kind)) : listKeys(value, base.kind)

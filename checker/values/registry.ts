@@ -6,7 +6,7 @@ import { types } from 'node:util'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
-import { builtInClasses, type Classifier, isReference, listMembers, type ObjectClass, type ObjectKind } from './classes.ts'
+import { builtInClasses, type Classifier, findReachable, isReference, listMembers, type ObjectClass, type ObjectKind } from './classes.ts'
 import { ObjectSnapshot } from './snapshot.ts'
 import { summarize } from './summary.ts'
 import { tags } from './tags.ts'
@@ -24,7 +24,17 @@ export interface ObjectType extends ObjectClass {
   readonly special: readonly SpecialProperty[]
 }
 
+/** A step that stored a new class or constant. */
+export interface RegisteringStep {
+  /** By slot name. */
+  readonly state: Readonly<Record<string, Json>>
+  readonly action: string
+  readonly args: readonly Json[]
+}
+
 export class ValueRegistry {
+  /** The engine appends these in order, so that another process can repeat them to learn the same names. */
+  readonly steps: RegisteringStep[] = []
   readonly classes: Classifier
   /** Maps each constant to its encoding. */
   readonly constants: Map<unknown, Json> = new Map()
@@ -108,16 +118,14 @@ export class ValueRegistry {
 
   #watch(constant: object, path: string): void {
     if (this.#watched.has(constant)) return
-    const parts = new Set([constant])
+    const parts = findReachable(constant, this.classes, (part) => this.#watched.has(part))
     for (const part of parts) {
       const type = this.classes.classify(part)
       if (type.hidden !== null && !types.isRegExp(part))
         throw createCodecError(`${path} ${part === constant ? 'is' : 'contains'} ${type.hidden}`, type.name)
-      for (const member of listMembers(part, type).values)
-        if (typeof member === 'object' && member !== null && !this.#watched.has(member)) parts.add(member)
     }
     for (const part of parts) this.#watched.add(part)
-    this.#snapshots.push({ path, snapshot: new ObjectSnapshot([...parts], this.classes) })
+    this.#snapshots.push({ path, snapshot: new ObjectSnapshot(parts, this.classes) })
   }
 }
 

@@ -60,6 +60,10 @@ const checkpoint = z.object({
   modelRuns: count,
   symmetry: z.enum(['verified', 'trusted']).optional(),
   valueSemantics: z.object({ warnings: z.array(z.tuple([z.string(), z.string()])), aliases: z.array(aliasClass) }).optional(),
+  registeringSteps: z
+    .array(z.object({ state: z.record(z.string(), z.custom<Json>()), action: z.string(), args: z.array(z.custom<Json>()) }))
+    .optional(),
+  warnings: names.optional(),
   findings: z.object({ statesThen: count.nullable(), violations: found, first: found }),
 } satisfies Record<keyof Checkpoint, z.ZodType>)
 

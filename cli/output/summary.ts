@@ -88,6 +88,7 @@ export function summaryText(
           render(shapeLines(result, program), 2),
           render(actionRows(result, stopped), 4),
           render(slotRows(result, program), 4),
+          render(describeRedundantFields(result), 2),
           render(costLines(result), 2),
         ]
       : []),
@@ -269,6 +270,17 @@ function slotRows({ slots }: CheckResult, { model }: Program): StyledText[] {
     sorted.map(([name, values]) => [name, formatCount(values)] as const),
     () => '',
   )
+}
+
+const slotRemedies = { bag: 'bag()', set: 'set()', cell: 'cell() or cells(), with records in place of maps and sets' }
+
+function describeRedundantFields({ redundant = [] }: CheckResult): StyledText[] {
+  return redundant.map(({ field, values, distinct, slot }) => [
+    span(
+      `order or sharing multiplies the values of ${field}: ${formatCount(values)} of them would be ${formatCount(distinct)} without it. ` +
+        `If the model does not depend on it, use ${slotRemedies[slot]}.`,
+    ),
+  ])
 }
 
 /** Formats a table with the first column left-aligned, the others right-aligned, and an optional remark after each row. */
