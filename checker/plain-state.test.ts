@@ -292,6 +292,36 @@ describe('a model with plain fields', () => {
     expect(check(model, { maxViolations: 9 }).violations).toMatchObject([{ message: '[ true, true, false, true ]' }])
   })
 
+  it.each([{}, { order: 'fifo' as const, drops: 1, duplicates: 1 }, { duplicates: Number.POSITIVE_INFINITY }])(
+    'delivers exact copies: %o',
+    (options) => {
+      const create = () => ({ z: undefined, a: [new Set([2, 1]), new Stack()] })
+      const model = defineModel({
+        name: 'mail',
+        about: '',
+        state: () => ({
+          isSent: false,
+          kept: null as object | null,
+          net: network<object>({ nodes: 2, initial: [{ from: 1, to: 1, message: create() }], ...options }),
+        }),
+        actions: (on) => ({
+          send: on.action({ when: (s) => !s.isSent, then: (s) => void Object.assign(s, { isSent: true }).net.send(0, 1, create()) }),
+          keep: on.receive('net', {
+            when: (_s, _to, message) => 'z' in message,
+            then: (s, _, message) => void Object.assign(s, { kept: message }),
+          }),
+        }),
+        properties: (on) => ({
+          kept: on.sometimes((s) => inspect(s.kept) === inspect(create())),
+          pending: on.always((s) => s.net.pending(1).every(({ message }) => inspect(message) === inspect(create()))),
+        }),
+      })
+      const result = check(model)
+      expect(result).toMatchObject({ verdict: 'holds', warnings: [] })
+      expect(replay(program(model), result.properties['kept']?.trace as Any).findings).toHaveLength(1)
+    },
+  )
+
   it('sends copies of its objects, and may change a message after storing it', () => {
     const model = defineModel({
       name: 'mail',

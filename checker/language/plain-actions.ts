@@ -27,9 +27,11 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
 
   const findElement = (s: StateObject, args: readonly unknown[]): unknown => {
     const label = args.at(-1)
-    const listed = hasOwnList ? over(s, ...args.slice(0, -1)) : null
-    if (listed !== null && domainOf(listed) === undefined) return new LabelledArguments(requireList(listed), classes).find(label)
-    findHeap(s).slots.receive(domainOf(listed)?.slot ?? -1, label)
+    if (!hasOwnList) return findHeap(s).slots.decodeMessages(label)
+    const listed = over(s, ...args.slice(0, -1))
+    const source = domainOf(listed)
+    if (source === undefined) return new LabelledArguments(requireList(listed), classes).find(label)
+    findHeap(s).slots.receive(source.slot, label)
     return label
   }
   const count = each === null ? 1 : 2
@@ -52,11 +54,16 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
   /** Retained, because repeating the effect may undo its change. */
   let isEachChanged = false
   const running: RunningAction = { name, locations: new Map() }
+  const listMessages: ActionFunction = (s, ...args) => {
+    findHeap(s).slots.decodesMessages = false
+    return over?.(s, ...args)
+  }
+
   const effect = withArguments(action.then)
   return {
     ...action,
     each: each?.labels ?? null,
-    over: hasOwnList ? describeAs(over, withEach(listLabels)) : over,
+    over: hasOwnList ? describeAs(over, withEach(listLabels)) : over && describeAs(over, listMessages),
     when: when && describeAs(when, withArguments(when)),
     then: (s, ...args) => {
       const heap = findHeap(s)

@@ -4,12 +4,14 @@
  */
 import { badModel } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import { CellCodec } from '../values/cell-codec.ts'
 import { findReachable } from '../values/classes.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable } from '../values/forms.ts'
 import { ValueRegistry } from '../values/registry.ts'
 import { noTerm, TermTable } from '../values/terms.ts'
-import { type CellSlot, isAnyOf, isSlot } from './slots.ts'
+import type { NetworkActions } from './actions.ts'
+import { type CellSlot, isAnyOf, isSlot, type Slot } from './slots.ts'
 import type { Layout } from './state.ts'
 
 /**
@@ -43,7 +45,10 @@ export function createLayout(state: object, createState: () => object, registry:
     alternatives: terms.filter((_, i) => fields[i]?.name === name).map((term) => forms.terms.value(term)),
     isPlain: true,
   })
-  return Object.fromEntries(Object.entries(state).map(([name, value]) => [name, isSlot(value) ? value : createCell(name)]))
+  const codec = new CellCodec(registry)
+  const encodeMessages = (slot: Slot<unknown, unknown> & Partial<NetworkActions>): Slot<unknown, unknown> =>
+    slot.mapInitial?.((message) => codec.encodeCopy(message, 'an initial message', false)) ?? slot
+  return Object.fromEntries(Object.entries(state).map(([name, value]) => [name, isSlot(value) ? encodeMessages(value) : createCell(name)]))
 }
 
 /** Returns the cell values of the plain fields of a state that no effect has produced. It can refer only to known constants. */

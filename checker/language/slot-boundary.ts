@@ -4,6 +4,7 @@
  */
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import type { Json } from '../../core/json.ts'
+import type { CellCodec } from '../values/cell-codec.ts'
 import { findReachable, isReference } from '../values/classes.ts'
 import type { GraphEncoder } from '../values/encoder.ts'
 import type { ValueRegistry } from '../values/registry.ts'
@@ -22,11 +23,16 @@ export interface BoundaryRules {
   readonly registry: ValueRegistry
   /** The names of the cells and collections to warn about, by slot. */
   readonly watched: ReadonlyMap<number, string>
+  /** The slots in which networks keep their messages. These are encoded, so that a receiver gets an exact copy. */
+  readonly inboxes: ReadonlySet<number>
+  readonly codec: CellCodec
   readonly warnings: Set<string>
 }
 
 export class SlotBoundary implements SlotAccess {
   action: RunningAction | null = null
+  /** Cleared while a network lists its messages as the arguments of steps. */
+  decodesMessages = true
   readonly #access: SlotAccess
   readonly #rules: BoundaryRules
   #uses: { readonly slot: number; readonly kind: 'cell' | 'added' | 'listed'; readonly value?: unknown }[] = []
@@ -50,13 +56,22 @@ export class SlotBoundary implements SlotAccess {
   operate(slot: number, operation: string, argument: unknown): void {
     if (operation === 'add' || operation === 'push') this.#record(slot, 'added', argument)
     else this.#uses = this.#uses.filter((use) => use.slot !== slot || use.kind !== 'listed')
-    this.#access.operate(slot, operation, copyArgument(argument))
+    this.#access.operate(
+      slot,
+      operation,
+      this.#rules.inboxes.has(slot) ? this.#rules.codec.encodeCopy(argument, 'sent', false) : copyArgument(argument),
+    )
   }
 
   query(slot: number, query: string, argument: unknown): Json {
     const answer = this.#access.query(slot, query, copyArgument(argument))
+    if (this.decodesMessages && this.#rules.inboxes.has(slot)) return this.decodeMessages(answer) as Json
     this.receive(slot, answer)
     return answer
+  }
+
+  decodeMessages(data: unknown): unknown {
+    return isReference(data) ? this.#rules.codec.decodeCopy(data).value : data
   }
 
   /** Records that an effect got a value from a collection or monitor. */

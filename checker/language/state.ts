@@ -1,5 +1,6 @@
 /** The types of the state object that model functions receive, and the flattening of a layout into numbered slots. */
 
+import { CellCodec } from '../values/cell-codec.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { isCollection } from './collections.ts'
 import { PlainFields } from './plain-heap.ts'
@@ -46,7 +47,7 @@ export interface StateShape {
   buildStep(before: SlotAccess, after: SlotAccess, isUnchanged: (slot: number) => boolean): readonly [StateObject, StateObject]
 }
 
-export interface PlainState {
+export interface PlainStateOptions {
   readonly registry: ValueRegistry
   /** The prototype of the object that `state` returned. */
   readonly prototype: object
@@ -55,22 +56,28 @@ export interface PlainState {
   readonly warnings: Set<string>
 }
 
-function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototype, valueSemantics, ...rules }: PlainState): PlainFields {
+function createPlainFields(
+  slots: readonly FlatSlot[],
+  layout: Layout,
+  { prototype, valueSemantics, ...rules }: PlainStateOptions,
+): PlainFields {
   const slotsByName = new Map<string, number>()
   const watched = new Map<number, string>()
+  const inboxes = new Set<number>()
   for (const [at, { family, slot }] of slots.entries()) {
     if (slot.kind === 'cell' && slot.isPlain) slotsByName.set(family, at)
     // The parts of a network are not in the layout.
+    else if (!(family in layout) && slot.kind === 'accumulator') inboxes.add(at)
     else if (!valueSemantics && family in layout && (slot.kind === 'cell' || isCollection(slot.type))) watched.set(at, family)
   }
-  return new PlainFields({ ...rules, watched }, prototype, slotsByName)
+  return new PlainFields({ ...rules, watched, inboxes, codec: new CellCodec(rules.registry) }, prototype, slotsByName)
 }
 
 /**
  * @param isOptional whether a slot that is missing here exists with other constants or bugs
  * @param plain present if the state has plain fields
  */
-export function stateShape(layout: Layout, isOptional: (name: string) => boolean, plain?: PlainState): StateShape {
+export function stateShape(layout: Layout, isOptional: (name: string) => boolean, plain?: PlainStateOptions): StateShape {
   const slots: FlatSlot[] = []
   let nodes = 0
   const add = (name: string, family: string, index: number | null, slot: Slot<unknown, unknown>): SlotNode => {

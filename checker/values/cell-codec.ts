@@ -22,19 +22,29 @@ export class CellCodec {
 
   /** @throws UserError `not-plain-data`, naming the path inside the cell `name` */
   encode(value: unknown, name: string): Json {
-    const forms = this.#scratch.get()
-    const encoder = new GraphEncoder(forms, null, null, null)
-    encoder.isByValue = true
-    const [term = noTerm] = encoder.encodeFields([{ name, value, term: noTerm }])
-    if (encoder.error !== null) throw encoder.error
-    return plain({ [tags.cell]: forms.terms.value(term) })
+    return plain({ [tags.cell]: this.encodeCopy(value, name, true) })
   }
 
   /** Returns new objects, and a snapshot that detects changes to them. */
   decode(data: Json): { readonly value: unknown; readonly snapshot: ObjectSnapshot } {
+    const { value, objects } = this.decodeCopy((data as Readonly<Record<string, Json>>)[tags.cell])
+    return { value, snapshot: new ObjectSnapshot(objects, this.#scratch.get().registry.classes) }
+  }
+
+  /** Returns the encoding of a deep copy, without the wrapper of a cell. */
+  encodeCopy(value: unknown, name: string, sortsKeys: boolean): Json {
+    const forms = this.#scratch.get()
+    const encoder = new GraphEncoder(forms, null, null, null)
+    encoder.isByValue = true
+    encoder.sortsKeys = sortsKeys
+    const [term = noTerm] = encoder.encodeFields([{ name, value, term: noTerm }])
+    if (encoder.error !== null) throw encoder.error
+    return forms.terms.value(term)
+  }
+
+  decodeCopy(data: unknown): { readonly value: unknown; readonly objects: readonly object[] } {
     const forms = this.#scratch.get()
     const decoder = new GraphDecoder(forms, { root: null, loadField: () => {} })
-    const value = decoder.decode(forms.terms.of((data as Readonly<Record<string, Json>>)[tags.cell]))
-    return { value, snapshot: new ObjectSnapshot(decoder.objects, forms.registry.classes) }
+    return { value: decoder.decode(forms.terms.ofSimilar(data, noTerm)), objects: decoder.objects }
   }
 }

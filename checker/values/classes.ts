@@ -98,7 +98,7 @@ export function listKeys(object: object, kind: ObjectKind): (string | symbol)[] 
 }
 
 function hasOnlyElements(array: readonly unknown[]): boolean {
-  return array.constructor === Array && Object.values(array).length === array.length && !array.includes(undefined)
+  return Object.values(array).length === array.length && !Array.prototype.includes.call(array, undefined)
 }
 
 /** Returns the state that is not in an object's properties. Keys and values of a map alternate. Ignores methods that a subclass overrides. */

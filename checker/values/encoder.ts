@@ -34,8 +34,9 @@ const depthMax = 500
 export class GraphEncoder {
   /** The first reason why the result is incomplete. It is not thrown, because a second run may show the culprit to be a constant. */
   error: UserError | null = null
-  /** Whether to ignore identity, integrity and the order of keys, as a cell does. */
+  /** Whether to ignore identity and integrity, as a copy does. */
   isByValue = false
+  sortsKeys = false
   /** The decoder's objects, followed by the foreign objects, functions and symbols. */
   readonly #objects: unknown[]
   readonly #objectTerms: readonly number[]
@@ -172,7 +173,7 @@ export class GraphEncoder {
       return this.#reject(depth, 'a Proxy', base.name)
     const isThawed = !Object.isExtensible(value) && (base.codec !== null || this.isByValue || registry.elements.has(value))
     const integrity = findIntegrity(value)
-    const keys = this.isByValue ? sortKeys(listKeys(value, base.kind)) : listKeys(value, base.kind)
+    const keys = this.sortsKeys ? sortKeys(listKeys(value, base.kind)) : listKeys(value, base.kind)
     const special: SpecialProperty[] = []
     for (const key of keys) {
       const { writable, enumerable = false, configurable = false } = Object.getOwnPropertyDescriptor(value, key) as PropertyDescriptor

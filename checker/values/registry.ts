@@ -109,7 +109,7 @@ export class ValueRegistry {
   }
 
   #nameConstant(value: unknown): void {
-    const first = { [tags.constant]: summarize(value, this.classes) }
+    const first = { [tags.constant]: summarize(value, this.classes, true) }
     let data: Json = first
     for (let count = 2; this.#constantsByKey.has(canonicalKey(data)); count++) data = { ...first, [tags.occurrence]: count }
     this.constants.set(value, data)

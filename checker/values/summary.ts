@@ -1,6 +1,6 @@
 /**
  * Summaries name values in traces: the arguments of steps, and constants. JSON data is its own summary. A summary cannot be decoded,
- * because it omits key order, sharing and the objects inside nested class instances.
+ * because it omits key order, sharing and most of a nested class instance: all but its `id` or, without one, its primitives.
  */
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { type Classifier, isReference, listContents, listKeys } from './classes.ts'
@@ -10,7 +10,8 @@ import { setMember } from './terms.ts'
 /** A graph with cycles has too many paths to unfold. After this many objects, each is expanded only once. */
 const unfoldedMax = 100
 
-export function summarize(root: unknown, classes: Classifier): Json {
+/** @param isBrief whether to abbreviate the value itself if it is an instance, like those nested in it */
+export function summarize(root: unknown, classes: Classifier, isBrief: boolean = false): Json {
   if (isJsonPrimitive(root)) return root
   const expanded: object[] = []
   const ancestors: object[] = []
@@ -29,14 +30,15 @@ export function summarize(root: unknown, classes: Classifier): Json {
     const type = classes.classify(object)
     const { name, kind } = type
     if (typeof object === 'function' && kind !== 'codec') return { [tags.literal]: `function ${object.name}`.trim() }
-    const isShallow = name !== '' && type.prototype !== null && object !== root
+    const isShallow = name !== '' && type.prototype !== null && (isBrief || object !== root)
     const contents = isShallow ? [] : [...listContents(object, type)].map(visit)
     if (kind === 'array') return contents
     const summary: Record<string, Json> = name === '' ? {} : { [tags.type]: name }
     if (kind === 'map') summary[tags.map] = contents.flatMap((key, i) => (i % 2 === 0 ? [[key, contents[i + 1] as Json]] : []))
     else if (kind === 'set') summary[tags.set] = contents
     else if (kind === 'date' || kind === 'codec') summary[tags[kind]] = contents[0] ?? null
-    for (const key of listKeys(object, kind)) {
+    const keys = listKeys(object, kind)
+    for (const key of isShallow && keys.includes('id') ? ['id'] : keys) {
       const member: unknown = Object.getOwnPropertyDescriptor(object, key)?.value
       if (typeof key === 'string' && !(isShallow && isReference(member))) setMember(summary, escapeKey(key), visit(member))
     }
