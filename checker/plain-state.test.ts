@@ -72,6 +72,7 @@ describe('a plain field', () => {
     ['key order', () => ({ b: 1, 10: 1, a: { z: 1, y: undefined }, 2: 1 })],
     ['keys that look like tags', () => JSON.parse('{ "~map": 1, "~~": 2, "__proto__": 3, "constructor": 4 }')],
     ['maps and sets', () => new Map<unknown, unknown>().set('b', new Set([2, 1])).set({ a: 1 }, undefined)],
+    ['hidden properties', () => Object.defineProperty({ z: 1 }, 'a', { value: 2 })],
     ['dates', () => [new Date(5), new Date(Number.NaN)]],
     ['holes and named members of arrays', () => [new Array(2), Object.assign([1], { [-1]: 2 })]],
     ['instances', () => [new Stack(), new Tally().set('a', 2), Object.create(null), new EventEmitter()]],
@@ -99,6 +100,13 @@ describe('a plain field', () => {
     ['a clone by a saved function', [(s) => (s.b = originalClone(s.a))], (s) => s.b],
   ])('has the meaning of JavaScript for %s', (_, steps, observe) => {
     expectJavaScript(() => ({ a: [{ n: 0 }, { n: 0 }], b: null }), steps, observe)
+  })
+
+  it('keeps the name of a constant that a library locks with hidden properties', () => {
+    const initial = { seen: new Map(), bytes: Uint8Array.of(1), n: 0 }
+    const model = script(() => ({ a: initial }), [(s) => (s.a = produce(s.a, (a: Any) => void a.n++))])
+    const [violation] = check(model).violations
+    expect(replay(program(model), violation?.trace as Any).findings).toHaveLength(1)
   })
 
   it('may belong to an instance that is the whole state', () => {

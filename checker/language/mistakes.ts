@@ -9,7 +9,7 @@ import { modelCallSite } from './source-location.ts'
 import { type BuiltIn, type WrappedFunction, Wrappers } from './wrappers.ts'
 
 /** The findings of one check. */
-export class MistakeLog {
+export class DiagnosticLog {
   readonly checksPurity: boolean
   readonly warnings: Set<string> = new Set()
   /** The source texts of the callbacks that have returned a message. Each is located once, because a stack trace is slow. */
@@ -22,10 +22,10 @@ export class MistakeLog {
   }
 }
 
-let log: MistakeLog | null = null
+let log: DiagnosticLog | null = null
 
 /** Records the mistakes of `compute` in a log, or ignores them if it is `null`. The caller must install `mistakeWrappers`. */
-export function logMistakes<T>(to: MistakeLog | null, compute: () => T): T {
+export function logMistakes<T>(to: DiagnosticLog | null, compute: () => T): T {
   const outer = log
   log = to
   try {
@@ -44,7 +44,7 @@ export function listMistakes(): readonly string[] {
 export function runModelCode<T>(run: () => T, needsLocation = false): T {
   if (log === null) return run()
   const outer = log.running
-  const running: MistakeLog['running'] = { failure: null, needsLocation }
+  const running: DiagnosticLog['running'] = { failure: null, needsLocation }
   log.running = running
   try {
     const result = run()

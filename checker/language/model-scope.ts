@@ -4,7 +4,7 @@
  */
 import { syncBuiltinESMExports } from 'node:module'
 import timers, { setTimeout } from 'node:timers'
-import { logMistakes, MistakeLog, mistakeWrappers } from './mistakes.ts'
+import { DiagnosticLog, logMistakes, mistakeWrappers } from './mistakes.ts'
 import type { Model } from './model.ts'
 import { proxyWrappers } from './native-functions.ts'
 import type { Wrappers } from './wrappers.ts'
@@ -12,11 +12,11 @@ import type { Wrappers } from './wrappers.ts'
 /** Runs a check of a model with all wrappers, and records its mistakes for `Program.warnings`. */
 export function watchCheck<Y, R>(model: Model, checksPurity: boolean, run: Generator<Y, R, void>): Generator<Y, R, void> {
   // A TLA+ specification has no JavaScript of its own. An invalid model is rejected by `run`.
-  return model?.spec?.tlc === undefined ? iterateWithWrappers(run, new MistakeLog(checksPurity)) : run
+  return model?.spec?.tlc === undefined ? iterateWithWrappers(run, new DiagnosticLog(checksPurity)) : run
 }
 
 /** Runs a search with the wrappers installed, except while it is suspended. Detects mistakes only if it has a log. */
-export function* iterateWithWrappers<Y, R>(run: Generator<Y, R, void>, log: MistakeLog | null = null): Generator<Y, R, void> {
+export function* iterateWithWrappers<Y, R>(run: Generator<Y, R, void>, log: DiagnosticLog | null = null): Generator<Y, R, void> {
   const resume = (): IteratorResult<Y, R> => {
     const restore = install(log === null ? [proxyWrappers] : [proxyWrappers, mistakeWrappers])
     try {

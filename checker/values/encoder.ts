@@ -54,7 +54,7 @@ export class GraphEncoder {
   #isSecondPass = false
   /** The results of codecs, which both passes must agree on, and whether each is being encoded. */
   #codecData: Map<object, { readonly contents: readonly unknown[]; isOpen: boolean }> | null = null
-  readonly #path: PropertyKey[] = []
+  readonly #path: (PropertyKey | { readonly index: number; readonly key: unknown })[] = []
 
   constructor(forms: FormTable, root: object | null, decoder: GraphDecoder | null, previous: GraphEncoder | null) {
     this.#forms = forms
@@ -223,7 +223,7 @@ export class GraphEncoder {
     const { stack } = this.#terms
     const from = stack.length
     for (let i = 0; 2 * i < contents.length; i++) {
-      this.#path[depth] = i
+      this.#path[depth] = { index: i, key: contents[2 * i] }
       stack.push(this.#encodeList([contents[2 * i], contents[2 * i + 1]], this.#findElement(similar, i), depth + 1))
     }
     return this.#finish(from, 1, similar)
@@ -263,8 +263,13 @@ export class GraphEncoder {
 
   #formatPath(depth: number): string {
     let path = String(this.#path[0])
-    for (const key of this.#path.slice(1, depth)) {
-      if (typeof key !== 'string') path += `[${String(key)}]`
+    for (let at = 1; at < depth; at++) {
+      const key = this.#path[at]
+      if (typeof key === 'object') {
+        // An entry of a map, followed by 0 for its key or 1 for its value.
+        const side = this.#path[++at] === 0 ? 'keys' : 'values'
+        path += isJsonPrimitive(key.key) ? `.get(${JSON.stringify(key.key)})` : `.${side}()[${key.index}]`
+      } else if (typeof key !== 'string') path += `[${String(key)}]`
       else path += /^[\w$]+$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`
     }
     return path

@@ -6,8 +6,8 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { isArrayIndex } from './classes.ts'
-import type { ObjectType, ValueRegistry } from './registry.ts'
-import { escapeKey, formatLiteral, type Integrity, parseLiteral, symbolPrefix, tags, unescapeKey } from './tags.ts'
+import type { ObjectType, SpecialProperty, ValueRegistry } from './registry.ts'
+import { escapeKey, formatLiteral, hiddenPrefix, type Integrity, parseLiteral, tags, unescapeKey } from './tags.ts'
 import { noTerm, TermTable } from './terms.ts'
 
 /** The value of `tags.anchor`. */
@@ -97,9 +97,10 @@ export class FormTable {
   }
 
   #create({ type, integrity, keys }: ObjectShape, anchor: Anchor | null): ObjectForm {
-    const names = keys.map((key) =>
-      typeof key === 'string' ? escapeKey(key) : symbolPrefix + type.special.findIndex((special) => special.key === key),
-    )
+    const names = keys.map((key) => {
+      const index = type.special.findIndex((special) => special.key === key && isHidden(special, type))
+      return index < 0 ? escapeKey(key as string) : hiddenPrefix + index
+    })
     const members = new Map<string, Json | undefined>(names.map((name) => [name, undefined]))
     const order = keys.filter((key): key is string => typeof key === 'string' && !isArrayIndex(key))
     if (!sameJson(order, this.#findDefaultOrder(order))) members.set(tags.keys, order)
@@ -144,11 +145,12 @@ export class FormTable {
     }
     const kind = kindsWithContents.find((one) => tags[one] in data) ?? 'record'
     const type = this.registry.findType((data[tags.type] ?? '') as string, kind)
-    const strings = Object.keys(data).flatMap((name) => unescapeKey(name) ?? [])
+    const hidden = type.special.filter((special) => isHidden(special, type)).map(({ key }) => key)
+    const strings = [...Object.keys(data).flatMap((name) => unescapeKey(name) ?? []), ...hidden.filter((key) => typeof key === 'string')]
     const keys = [
       ...strings.filter(isArrayIndex),
       ...((data[tags.keys] as string[] | undefined) ?? this.#findDefaultOrder(strings.filter((key) => !isArrayIndex(key)))),
-      ...type.special.flatMap(({ key }) => (typeof key === 'symbol' ? [key] : [])),
+      ...hidden.filter((key) => typeof key === 'symbol'),
     ]
     const integrity = (data[tags.integrity] ?? 'extensible') as Integrity
     return this.intern({ type, integrity, keys }, (data[tags.anchor] ?? null) as Anchor | null).id
@@ -170,6 +172,11 @@ export class ScratchForms {
     if (this.#forms === null || this.#forms.terms.bytes > scratchBytesMax) this.#forms = new FormTable(new TermTable(), this.#registry)
     return this.#forms
   }
+}
+
+/** Whether a property is bookkeeping, which is encoded by its index and left out of drawings. */
+function isHidden({ key, enumerable }: SpecialProperty, { kind }: ObjectType): boolean {
+  return typeof key === 'symbol' || (!enumerable && kind !== 'error' && !isArrayIndex(key))
 }
 
 function createNode(): FormNode {

@@ -64,7 +64,7 @@ export class ValueRegistry {
   internType(base: ObjectClass, special: readonly SpecialProperty[]): ObjectType {
     const known = getOrMake(this.#types, base, () => [])
     for (const type of known) if (areSameProperties(type.special, special)) return type
-    const stem = special.length === 0 ? base.name : base.name || 'Object'
+    const stem = special.length === 0 ? base.name : base.name || (base.prototype as object).constructor.name
     let name = stem
     for (let count = 2; this.#typesByName.has(name); count++) name = `${stem}#${count}`
     const type = { ...base, name, special }
@@ -121,7 +121,7 @@ export class ValueRegistry {
     const parts = findReachable(constant, this.classes, (part) => this.#watched.has(part))
     for (const part of parts) {
       const type = this.classes.classify(part)
-      if (type.hidden !== null && !types.isRegExp(part))
+      if (type.hidden !== null && !types.isRegExp(part) && !types.isTypedArray(part))
         throw createCodecError(`${path} ${part === constant ? 'is' : 'contains'} ${type.hidden}`, type.name)
     }
     for (const part of parts) this.#watched.add(part)
@@ -143,12 +143,10 @@ function rejectUnknown(what: string): never {
 
 /** @param name the class that needs the codec, or '' if there is none */
 export function createCodecError(problem: string, name: string): UserError {
-  const example =
-    name === ''
-      ? "Timer: { is: (x) => 'cancel' in x, encode: (x) => x.save(), decode: (data) => createTimer(data) }"
-      : `${name}: { is: (x) => x instanceof ${name}, encode: (x) => x.save(), decode: (data) => new ${name}(data) }`
+  const test = name === '' ? '...' : `x instanceof ${name}`
+  const example = `${name || 'Name'}: { is: (x) => ${test}, encode: (x) => /* its state as data */, decode: (data) => /* a new one */ }`
   return new UserError(
     'not-plain-data',
-    `${problem}, so it cannot be stored; use data or a class with ordinary fields, or give the model a codec, as in codecs: { ${example} }`,
+    `${problem}, so it cannot be stored; use data or a class with ordinary fields, or give the model a codec for it or its owner, as in codecs: { ${example} }; see docs/reference/plain-state.md`,
   )
 }

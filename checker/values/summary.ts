@@ -1,17 +1,18 @@
 /**
  * Summaries name values in traces: the arguments of steps, and constants. JSON data is its own summary. A summary cannot be decoded,
- * because it omits key order, sharing and most of a nested class instance: all but its `id` or, without one, its primitives.
+ * because it omits sharing and most of a nested class instance: all but its `id` or, without one, its primitives.
  */
+import { isSorted } from '../../core/canonical-key.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
-import { type Classifier, isReference, listContents, listKeys } from './classes.ts'
+import { type Classifier, isReference, listContents } from './classes.ts'
 import { escapeKey, formatLiteral, isJsonPrimitive, tags } from './tags.ts'
 import { setMember } from './terms.ts'
 
 /** A graph with cycles has too many paths to unfold. After this many objects, each is expanded only once. */
 const unfoldedMax = 100
 
-/** @param isBrief whether to abbreviate the value itself if it is an instance, like those nested in it */
-export function summarize(root: unknown, classes: Classifier, isBrief: boolean = false): Json {
+/** @param isConstant keeps key orders, and abbreviates the value itself if it is an instance */
+export function summarize(root: unknown, classes: Classifier, isConstant: boolean = false): Json {
   if (isJsonPrimitive(root)) return root
   const expanded: object[] = []
   const ancestors: object[] = []
@@ -30,17 +31,19 @@ export function summarize(root: unknown, classes: Classifier, isBrief: boolean =
     const type = classes.classify(object)
     const { name, kind } = type
     if (typeof object === 'function' && kind !== 'codec') return { [tags.literal]: `function ${object.name}`.trim() }
-    const isShallow = name !== '' && type.prototype !== null && (isBrief || object !== root)
+    const isShallow = name !== '' && type.prototype !== null && (isConstant || object !== root)
     const contents = isShallow ? [] : [...listContents(object, type)].map(visit)
     if (kind === 'array') return contents
     const summary: Record<string, Json> = name === '' ? {} : { [tags.type]: name }
     if (kind === 'map') summary[tags.map] = contents.flatMap((key, i) => (i % 2 === 0 ? [[key, contents[i + 1] as Json]] : []))
     else if (kind === 'set') summary[tags.set] = contents
     else if (kind === 'date' || kind === 'codec') summary[tags[kind]] = contents[0] ?? null
-    const keys = listKeys(object, kind)
+    // A library may add hidden properties to a constant at any time, as immer does to a map, and that must not change its name.
+    const keys = kind === 'codec' ? [] : kind === 'error' ? ['message', ...Object.keys(object)] : Object.keys(object)
+    if (isConstant && !isShallow && !isSorted(keys)) summary[tags.keys] = keys
     for (const key of isShallow && keys.includes('id') ? ['id'] : keys) {
       const member: unknown = Object.getOwnPropertyDescriptor(object, key)?.value
-      if (typeof key === 'string' && !(isShallow && isReference(member))) setMember(summary, escapeKey(key), visit(member))
+      if (!(isShallow && isReference(member))) setMember(summary, escapeKey(key), visit(member))
     }
     return summary
   }

@@ -38,8 +38,8 @@ export const tags = {
 
 export type Integrity = 'extensible' | 'non-extensible' | 'sealed' | 'frozen'
 
-/** Precedes the index of a symbol key among the special properties of its type. */
-export const symbolPrefix = '~@'
+/** Precedes the index of a symbol key or non-enumerable key among the special properties of its type. */
+export const hiddenPrefix = '~@'
 
 export function escapeKey(key: string): string {
   return key.startsWith('~') ? `~${key}` : key

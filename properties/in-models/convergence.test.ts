@@ -4,6 +4,8 @@ import { atomic, available, converged, durable } from './convergence.ts'
 describe('predicates on replicated state', () => {
   it('converged compares replicas structurally and names the first that differs', () => {
     expect(converged([])).toBe(true)
+    expect(converged([{ seen: new Set([1, 2]), at: undefined }, { seen: new Set([2, 1]) }])).toBe(true)
+    expect(converged([new Map([['a', 1]]), new Map()])).toBe('replica 0 holds [[a 1]] and replica 1 holds []')
     expect(
       converged([
         { a: 1, b: 2 },

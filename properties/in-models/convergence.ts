@@ -2,6 +2,8 @@
  * Predicates on the state of a replicated system, for use in a model's properties. Each returns `true` or a sentence that describes the
  * violation. The model decides when they apply, for example once no message is in flight and all faults have healed.
  */
+import { isPlainContainer } from '../../core/canonical-key.ts'
+import { sortBy } from '../../core/collections.ts'
 import { keyOf, showValue } from '../../core/value.ts'
 import { type Answer, type Plain, plainOf } from './monitor.ts'
 
@@ -13,7 +15,7 @@ import { type Answer, type Plain, plainOf } from './monitor.ts'
  * converged([1, 1, 2]) // 'replica 0 holds 1 and replica 2 holds 2'
  */
 export function converged(replicas: Iterable<unknown>): Answer {
-  const [first, ...others] = [...replicas].map((replica) => ({ shown: show(replica), key: keyOf(replica) }))
+  const [first, ...others] = [...replicas].map((replica) => ({ shown: show(replica), key: keyOf(toData(replica)) }))
   const other = others.findIndex(({ key }) => key !== first?.key)
   return other === -1 || `replica 0 holds ${first?.shown} and replica ${other + 1} holds ${others[other]?.shown}`
 }
@@ -52,5 +54,15 @@ export function atomic(parts: Iterable<boolean | null>): Answer {
 }
 
 function show(value: unknown): string {
-  return showValue(plainOf(value as Plain))
+  return showValue(plainOf(toData(value) as Plain))
+}
+
+/** Converts maps and sets to sorted lists and dates to text, and treats `undefined` members as absent. */
+function toData(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(toData)
+  if (value instanceof Map || value instanceof Set) return sortBy([...value].map(toData), (element) => keyOf(element))
+  if (value instanceof Date) return value.toJSON()
+  if (!isPlainContainer(value)) return value
+  return Object.fromEntries(Object.entries(value).flatMap(([key, member]) => (member === undefined ? [] : [[key, toData(member)]])))
 }

@@ -2,7 +2,7 @@
  * Reads the tagged JSON in which states and arguments hold JavaScript values. It needs no model, so it works on saved traces and in browsers.
  * A record with an unknown or malformed tag is ordinary data, because a cell may have any keys.
  */
-import { symbolPrefix, tags, unescapeKey } from '../../checker/values/tags.ts'
+import { hiddenPrefix, tags, unescapeKey } from '../../checker/values/tags.ts'
 import type { Json } from '../../core/json.ts'
 
 export type JsonRecord = Readonly<Record<string, Json>>
@@ -54,7 +54,10 @@ export function isRecord(value: Json | undefined): value is JsonRecord {
 export function isTagged(value: Json | undefined): boolean {
   if (!isRecord(value)) return false
   const special = Object.keys(value).filter((key) => key.startsWith('~'))
-  return special.length > 0 && special.every((key) => nameProperty(key) !== null || validators.get(key)?.(value[key] as Json) === true)
+  return (
+    special.length > 0 &&
+    special.every((key) => unescapeKey(key) !== null || key.startsWith(hiddenPrefix) || validators.get(key)?.(value[key] as Json) === true)
+  )
 }
 
 export function containsTags(value: Json): boolean {
@@ -75,16 +78,12 @@ export function parseValue(value: Json): ParsedValue {
   const order = (value[tags.keys] ?? []) as readonly string[]
   const properties = Object.entries(value)
     .flatMap(([key, member]) => {
-      const property = nameProperty(key)
+      const property = unescapeKey(key)
       return property === null ? [] : [[property, member] as const]
     })
     .sort(([one], [other]) => order.indexOf(one) - order.indexOf(other))
   const kind = (['array', 'set', 'map'] as const).find((one) => tags[one] in value)
   return { kind: kind ?? 'record', name, elements: kind === undefined ? [] : (value[tags[kind]] as readonly Json[]), properties }
-}
-
-function nameProperty(key: string): string | null {
-  return key.startsWith(symbolPrefix) ? `Symbol(${key.slice(symbolPrefix.length)})` : unescapeKey(key)
 }
 
 /** Like `parseValue`, but returns the contents of wrappers. */
