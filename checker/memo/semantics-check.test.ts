@@ -44,7 +44,7 @@ const examples: readonly Example[] = [
   ['order 2', 'x: cell(new Map([[1, { b: 1, a: 2 }]]))', ['s.n = Object.keys(s.x.get(1))[0]']],
   ['order 3', 'x: set(), p: {}', [add, 'for (const k of s.x) s.p[k] = 1']],
   ['order 3', 'x: cell({}), p: {}', [fill, 's.p = { ...s.x }']],
-  ['', 'x: set([{ c: 1, d: 2 }]), p: null', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, then(s, m) { s.p = m } }']],
+  ['', 'x: set([{ c: 1, d: 2 }]), p: null', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, then(s, m) { s.p = { ...m } } }']],
   ['', 'x: cell({ a: 1, b: 2 })', ['s.n = JSON.stringify(s.x)']],
   ['', 'x: cell({})', ['s.x[choose([1, 2])] = 1', 's.n = Object.keys(s.x).join()']],
   ['', 'x: cell({})', [fill, 's.n = Object.values(s.x).reduce((a, b) => a + b, 0)', 's.n = Object.keys(s.x).sort().join()']],
