@@ -40,13 +40,14 @@ describe('a saved trace', () => {
          1  ●     │     │     process 0: submit
             ┇     │     │       phase: idle → waiting, mode: undefined → {level: high}
             ┇     │     │       queue[0]: + Job {owner: 0, tries: 0n}
-            ┇     │     │       timers[0]: + <same as queue[0]>
+            ┇     │     │       timers[0]: + Job {owner: 0, tries: 0n, "same as":
+            ┇     │     │         queue[0]}
             ┇     │     │       seen: Set {} → Set {0}
          2  ┇     │     ●     retry (Job {owner: 0, tries: 0n})
-            ┇     │     │       queue[0].tries: 0n → 1n
+            ┇     │     │       queue[0].tries: 0n → 1n, timers[0].tries: 0n → 1n
             ┇     │     │       recent (key order): [b, a] → [a, b]
          3  ┇     │     ●     retry (Job {owner: 0, tries: 1n})
-            ┇     │     │       queue[0].tries: 1n → 2n
+            ┇     │     │       queue[0].tries: 1n → 2n, timers[0].tries: 1n → 2n
       ✗ once is violated
         a job is retried at most once
 
@@ -54,7 +55,7 @@ describe('a saved trace', () => {
       phase      waiting        idle
       mode       {level: high}  undefined
       queue: [Job {owner: 0, tries: 2n}]
-      timers: Map {0 → <same as queue[0]>}
+      timers: Map {0 → Job {owner: 0, tries: 2n, "same as": queue[0]}}
       seen: Set {0}
       recent: {a: 0, b: 0}
 

@@ -1,4 +1,4 @@
-/** Plain JSON data, the only kind of value allowed in states, messages and arguments. */
+/** Plain JSON data, the form in which states, messages and arguments are stored. */
 import { current, isDraft } from 'immer'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer, isSorted } from './canonical-key.ts'
 import { UserError } from './errors.ts'
@@ -12,7 +12,10 @@ export type Reveal = (value: object) => unknown
 const keyCache = new WeakMap<object, string>()
 
 function notPlain(path: string, what: string): UserError {
-  return new UserError('not-plain-data', `${path} is ${what}; states, messages and arguments hold plain JSON data only`)
+  return new UserError(
+    'not-plain-data',
+    `${path} is ${what}; slots, their messages and arguments hold only JSON; use a plain field for other values`,
+  )
 }
 
 /**

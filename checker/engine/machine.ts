@@ -30,6 +30,8 @@ export interface MachineOptions {
   readonly checkPurity: boolean
   readonly memoize: boolean
   readonly settings?: EngineSettings
+  /** Enables `splitArrays`. The caller must then read states through `record`, not slot by slot. */
+  readonly splitsArrays?: boolean
 }
 
 export class Machine {
@@ -48,11 +50,12 @@ export class Machine {
   readonly #lookups: Lookup[] = []
   readonly #shape: ExpandedShape
 
-  constructor(given: Program, { checkPurity, memoize, settings = defaultSettings }: MachineOptions) {
+  constructor(given: Program, { checkPurity, memoize, settings = defaultSettings, splitsArrays = false }: MachineOptions) {
     this.given = given
     this.settings = settings
     // Symmetries and views are defined on the model's own slots.
-    this.#shape = given.symmetry === null && given.alikeBy === null ? splitArrays(expandSets(given.shape)) : expandSets(given.shape)
+    this.#shape =
+      splitsArrays && given.symmetry === null && given.alikeBy === null ? splitArrays(expandSets(given.shape)) : expandSets(given.shape)
     const { symmetry } = given
     const program = {
       ...given,

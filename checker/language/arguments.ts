@@ -116,6 +116,10 @@ export function recordDefinition(over: object): void {
   definitions.set(over, errorWithCallers('bad-model', ''))
 }
 
+export function findDefinition(over: object): Error | undefined {
+  return definitions.get(over)
+}
+
 /** Returns the argument for the current call. `bindings` has one entry for each of the equal elements that `over` listed. */
 export function resolveArgument(bindings: readonly ArgumentBinding[], cell: (slot: number) => unknown, over: object): unknown {
   const ambiguity = (): UserError => {

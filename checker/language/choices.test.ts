@@ -140,7 +140,7 @@ describe('choose', () => {
     )
     for (const run of [check, (model: Model) => referenceExplore(program(model))])
       expect(() => run(functions)).toThrow(
-        'action a of model m: choose(...)[0] is a function; states, messages and arguments hold plain JSON data only',
+        'action a of model m: choose(...)[0] is a function; slots, their messages and arguments hold only JSON; use a plain field for other values',
       )
   })
 })

@@ -6,6 +6,7 @@ import { type Classifier, findReachable, isReference } from '../values/classes.t
 import { ObjectSnapshot } from '../values/snapshot.ts'
 import { LabelledArguments } from '../values/summary.ts'
 import { type Action, checkEffectResult, generatedInfoOf, markGenerated, requireList } from './actions.ts'
+import { findDefinition } from './arguments.ts'
 import { fail } from './call.ts'
 import { labelChoices } from './choices.ts'
 import { domainOf } from './collections.ts'
@@ -53,7 +54,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
   )
   /** Retained, because repeating the effect may undo its change. */
   let isEachChanged = false
-  const running: RunningAction = { name, locations: new Map() }
+  const running: RunningAction = { name, definition: over === null ? undefined : findDefinition(over), locations: new Map() }
   const listMessages: ActionFunction = (s, ...args) => {
     findHeap(s).slots.decodesMessages = false
     return over?.(s, ...args)

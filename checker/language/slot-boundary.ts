@@ -15,6 +15,8 @@ import { modelLocation } from './source-location.ts'
 /** An action whose effect is running. */
 export interface RunningAction {
   readonly name: string
+  /** Its stack shows where the action is defined, if it has `over`. */
+  readonly definition: Error | undefined
   /** By slot, the source location at which the effect first used it. */
   readonly locations: Map<number, string>
 }
@@ -56,11 +58,9 @@ export class SlotBoundary implements SlotAccess {
   operate(slot: number, operation: string, argument: unknown): void {
     if (operation === 'add' || operation === 'push') this.#record(slot, 'added', argument)
     else this.#uses = this.#uses.filter((use) => use.slot !== slot || use.kind !== 'listed')
-    this.#access.operate(
-      slot,
-      operation,
-      this.#rules.inboxes.has(slot) ? this.#rules.codec.encodeCopy(argument, 'sent', false) : copyArgument(argument),
-    )
+    const { inboxes, codec, watched } = this.#rules
+    const copy = inboxes.has(slot) ? codec.encodeCopy(argument, 'sent', false) : copyArgument(argument)
+    this.#access.operate(slot, operation, copy, watched.has(slot) ? argument : copy)
   }
 
   query(slot: number, query: string, argument: unknown): Json {
@@ -88,7 +88,7 @@ export class SlotBoundary implements SlotAccess {
       for (const part of findReachable(kind === 'cell' ? this.#access.get(slot) : value, registry.classes)) {
         const field = encoder.findOwner(part)
         if (field === undefined) continue
-        const location = this.action?.locations.get(slot)
+        const location = this.action?.locations.get(slot) || modelLocation(this.action?.definition)
         warnings.add(
           `${location ? `${location}: ` : ''}action ${this.action?.name} leaves one object in both the field ${field} and the slot ${watched.get(slot)}, ` +
             'but they are two objects in the next state. Make the slot a plain field, store a copy, or declare `valueSemantics: true`.',

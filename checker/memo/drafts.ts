@@ -157,7 +157,10 @@ export class Drafts {
 
   #currentValue(part: DraftNode, inside: Set<DraftNode>): Json {
     if (inside.has(part))
-      throw new UserError('not-plain-data', 'a value contains itself; states, messages and arguments hold plain JSON data only')
+      throw new UserError(
+        'not-plain-data',
+        'a value contains itself; slots, their messages and arguments hold only JSON; use a plain field for other values',
+      )
     this.reads.whole(part.place)
     if (!part.isChanged && part.place.slot !== noSlot) return part.value as Json
     const within = new Set(inside).add(part)

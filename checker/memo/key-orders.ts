@@ -13,8 +13,6 @@ interface KeyList {
 interface KeySet {
   /** Their only known order; `null` if it varies, and `undefined` until one is seen. */
   order: readonly string[] | null | undefined
-  /** Set if the order was needed before one was seen, and is only assumed to vary. */
-  isAssumed?: true
 }
 
 /** Records that serve as maps can have any number of key lists. Beyond this number, their order is assumed to vary. */
@@ -33,13 +31,8 @@ export class KeyOrders {
     if (names.length < 2) return names
     const keySet = this.#find(names)?.keySet
     if (!keySet) return null
-    if (keySet.order === undefined) keySet.isAssumed = true
     keySet.order ??= null
     return keySet.order
-  }
-
-  isKnownToVary(names: readonly string[]): boolean {
-    return this.orderOf(names) === null && this.#find(names)?.keySet?.isAssumed !== true
   }
 
   /** Records the keys of an object that the model has stored. */

@@ -100,7 +100,7 @@ export interface DirectRoute<T> {
   readonly tier: Tier
   /** Whether two results mean the same in a state, even if one is from a tracked run and the other from a direct one. */
   readonly agree: (one: T, other: T, state: Int32Array) => boolean
-  /** Like `agree`, but ignores messages, the order of arguments and the key order of plain fields. Defaults to `agree`. */
+  /** Like `agree`, but ignores differences that cannot change a verdict. Defaults to `agree`. */
   readonly isEquivalent?: (one: T, other: T, state: Int32Array) => boolean
   /** A front end's replacement for the function. */
   readonly evaluate?: ((state: Int32Array) => T) | null
@@ -304,12 +304,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
     const { semantics, tiers } = this.#memo
     const route = this.#route
     if (semantics === null || route === null || !access.hasObjects || tiers.isBypassed) return result
-    this.#subject ??= {
-      where: this.#where,
-      runWith: this.#runWith.bind(this),
-      agree: route.agree,
-      isEquivalent: route.isEquivalent ?? route.agree,
-    }
+    this.#subject ??= { where: this.#where, runWith: this.#runWith.bind(this), isEquivalent: route.isEquivalent ?? route.agree }
     semantics.check(this.#subject, state, result, access.storedObjects)
     return result
   }

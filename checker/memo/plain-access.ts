@@ -51,6 +51,8 @@ class ReusedList<T> {
   }
 }
 
+type SentObject = readonly [argument: unknown, term: number, original: unknown]
+
 class PlainAccess implements DirectAccess {
   readonly isWatching: boolean = false
   hasObjects = false
@@ -83,7 +85,7 @@ class PlainAccess implements DirectAccess {
   #partSet: Set<object> | null = null
   readonly #operations: ReusedList<readonly [number, number]> = new ReusedList()
   /** The objects that were passed to operations, with their terms at that time. */
-  readonly #sent: ReusedList<readonly [unknown, number]> = new ReusedList()
+  readonly #sent: ReusedList<SentObject> = new ReusedList()
   /** By name, a map from slot and argument term to operation ID. */
   readonly #operationIds: Map<string, PairMap> = new Map()
   /** Maps the term of a query's argument to its argument ID. */
@@ -192,7 +194,7 @@ class PlainAccess implements DirectAccess {
     this.#keep(slot, isConstant ? this.#adopt(value) : value)
   }
 
-  operate(slot: number, operation: string, argument: unknown): void {
+  operate(slot: number, operation: string, argument: unknown, original: unknown = argument): void {
     if (!this.#writing) giveUp()
     const term = this.#encode(argument, noTerm)
     const key = term < 0 ? -2 * term - 1 : 2 * term
@@ -203,7 +205,7 @@ class PlainAccess implements DirectAccess {
       known.set(slot, key, id)
     }
     this.hasObjects ||= term > 0
-    if (term > 0) this.#sent.push([argument, term])
+    if (term > 0) this.#sent.push([argument, term, original])
     this.#operations.push([slot, id])
   }
 
@@ -240,7 +242,7 @@ class PlainAccess implements DirectAccess {
     if (!this.#writing) return emptyEffect
     // The tracker freezes a message when it is sent, so a later change is an error.
     for (let i = 0; i < this.#sent.length; i++) {
-      const sent = this.#sent.items[i] as readonly [unknown, number]
+      const sent = this.#sent.items[i] as SentObject
       if (this.#encode(sent[0], sent[1]) !== sent[1]) giveUp()
     }
     const writes = this.#termWrites.toArray()

@@ -44,7 +44,8 @@ const examples: readonly Example[] = [
   ['order 2', 'x: cell(new Map([[1, { b: 1, a: 2 }]]))', ['s.n = Object.keys(s.x.get(1))[0]']],
   ['order 3', 'x: set(), p: {}', [add, 'for (const k of s.x) s.p[k] = 1']],
   ['order 3', 'x: cell({}), p: {}', [fill, 's.p = { ...s.x }']],
-  ['', 'x: set([{ c: 1, d: 2 }]), p: null', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, then(s, m) { s.p = { ...m } } }']],
+  ['changes 3', 'p: 0, x: cell([1]), q: set()', ['s.q.add(s.x)', 's.x.pop()']],
+  ['order 3', 'x: set([{ c: 1, d: 2 }]), p: null', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, then(s, m) { s.p = { ...m } } }']],
   ['', 'x: cell({ a: 1, b: 2 })', ['s.n = JSON.stringify(s.x)']],
   ['', 'x: cell({})', ['s.x[choose([1, 2])] = 1', 's.n = Object.keys(s.x).join()']],
   ['', 'x: cell({})', [fill, 's.n = Object.values(s.x).reduce((a, b) => a + b, 0)', 's.n = Object.keys(s.x).sort().join()']],
@@ -106,6 +107,7 @@ describe('beyond the states that are searched again', { tags: 'slow' }, () => {
   it.each([
     ['s.x = B', '{ when: (s) => s.x === B, then() {} }', 'same object 3'],
     ['s.x = s.y', '{ when: (s) => s.x === s.y, then() {} }', 'same object 3'],
+    ['s.x = s.y; else if (s.n === 150) s.x = { id: 1 }', '{ when: (s) => s.x === s.y, then() {} }', 'same object 3'],
     ['s.x = s.y', 's.y.id = 2', 'changes 3'],
     ['s.x = B', 'if (s.x.votes) s.x.votes = 2; else s.x = { votes: 1 }', ''],
   ])('checks a function that was cached before %s: %s', (first, second, expected) => {

@@ -23,8 +23,7 @@ export interface CheckedFunction<T> {
   /** Names the function. All instances of an action have the same name. */
   readonly where: string
   runWith(access: DirectAccess, state: Int32Array): T
-  /** See `DirectRoute`. */
-  agree(one: T, other: T, state: Int32Array): boolean
+  /** Whether two results have the same consequences for the search. */
   isEquivalent(one: T, other: T, state: Int32Array): boolean
 }
 
@@ -35,11 +34,8 @@ interface Run<T> {
   readonly result: T
 }
 
-/** Reversal shows nearly every dependence on order, so a function gets the other orders only on its first runs and at this interval. */
-const allOrders = { first: 1024, interval: 32 }
 /** Bounds the rotations of one run, and the equal objects that are tried as an alias. */
 const alternativesMax = 4
-const strict: Interpretation = { ...baseline, isStrict: true }
 
 const findingsByProgram: WeakMap<Program, SemanticsFindings> = new WeakMap()
 
@@ -49,7 +45,9 @@ export function createSemanticsCheck(program: Program, values: TrackedValues, tr
   const known = findingsByProgram.get(program)
   const check = new SemanticsCheck(known ?? new SemanticsFindings(program), values, tracker, null)
   findingsByProgram.set(program, check.findings)
-  if (known === undefined) check.learnInitial(program)
+  if (known !== undefined) return check
+  check.learnInitial(program)
+  check.findings.initialAliases = check.findings.aliases.version
   return check
 }
 
@@ -58,8 +56,6 @@ export class SemanticsCheck {
   readonly #values: TrackedValues
   readonly #shadow: ShadowAccess
   readonly #isStep: boolean
-  /** By function, the number of runs that had several orders to try. */
-  readonly #orderedRuns: Map<string, number> = new Map()
   readonly #aliasedTerms: Set<number> = new Set()
   /** The number of `aliasedValues` that are in `#aliasedTerms`. */
   #interned = 0
@@ -124,7 +120,9 @@ export class SemanticsCheck {
       for (const size of open.sizes) sizes.push(size)
       for (const part of open.aliased) aliased.push(part)
     }
+    const { version } = this.findings.orders
     const changed = shadow.isFinished ? this.#learnEffect(stored) : []
+    if (this.findings.orders.version > version) this.findings.statesBeforeOrders = this.findings.countStates()
     if (shadow.isFinished && this.#checkChanges(run, changed)) return
     if (!isSame) this.#explainDifference(run)
     else if (!this.#checkOrders(run, sizes)) this.#checkAliases(run, aliased, changed)
@@ -134,7 +132,7 @@ export class SemanticsCheck {
     this.#shadow.interpretation = interpretation
     this.#error = null
     try {
-      return (interpretation.isStrict ? subject.agree : subject.isEquivalent)(result, subject.runWith(this.#shadow, state), state)
+      return subject.isEquivalent(result, subject.runWith(this.#shadow, state), state)
     } catch (error) {
       throwIfHalted()
       this.#error = error
@@ -169,13 +167,9 @@ export class SemanticsCheck {
   /** Tries further orders of the records and collections with these sizes. Returns whether it warned. */
   #checkOrders<T>(run: Run<T>, sizes: readonly number[]): boolean {
     if (sizes.length === 0) return false
-    if (this.findings.hasPlainFields && this.#shadow.isFinished && !this.#agrees(run, strict)) return this.#warnOfOrder(run, strict)
-    const count = this.#orderedRuns.get(run.subject.where) ?? 0
     const largest = sizes.reduce((one, other) => Math.max(one, other))
     const orders: Interpretation['order'][] = sizes.length > 1 ? ['alternating'] : []
     for (let by = 1; largest > 2 && by < largest && by <= alternativesMax; by++) orders.push(by)
-    if (orders.length > 0) this.#orderedRuns.set(run.subject.where, count + 1)
-    if (count >= allOrders.first && count % allOrders.interval !== 0) return false
     return orders.some((order) => !this.#agrees(run, { order }) && this.#warnOfOrder(run, { order }))
   }
 

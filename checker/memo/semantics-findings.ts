@@ -1,5 +1,4 @@
 /** The facts and warnings of the semantics check. All machines of a program share them. */
-import { isPlainField } from '../language/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import { Aliases, type Place, type SavedAliasClass } from './aliases.ts'
 import { KeyOrders } from './key-orders.ts'
@@ -28,15 +27,18 @@ export class SemanticsFindings {
   readonly aliasedValues: string[] = []
   /** Whether every reachable state has been evaluated without caches after the facts were learned. */
   isExhaustive = false
+  /** The version of `aliases` after the initial values. */
+  initialAliases = 0
+  /** The number of states when the last key order was found to vary. */
+  statesBeforeOrders = 0
+  countStates: () => number = () => 0
   /** Whether an object has a codec. Its members may belong to a library, and are left alone. */
   readonly isOpaque: (object: object) => boolean
-  readonly hasPlainFields: boolean
   /** By function name. */
   readonly #warnings: Map<string, string> = new Map()
   readonly #cellFamilies: ReadonlySet<string | undefined>
 
   constructor({ shape, model }: Program) {
-    this.hasPlainFields = shape.slots.some(isPlainField)
     const codecs = Object.values(model.spec.codecs ?? {})
     this.isOpaque = (object) => codecs.some((codec) => codec.is(object))
     this.#cellFamilies = new Set(shape.slots.filter(({ slot }) => slot.kind === 'cell').map(({ family }) => family))
@@ -49,8 +51,18 @@ export class SemanticsFindings {
 
   /** Whether a result may have been cached, or a state visited, before a fact about it was known. */
   get hasLateFacts(): boolean {
+    return this.orders.version > 0 || this.#hasAliasesInCells
+  }
+
+  /** The number of states that a second search must visit for every cached call to be checked against all facts. */
+  get statesToRepeat(): number {
+    // Any later state may have used a result that was cached before a value was known to be shared.
+    return this.aliases.version > this.initialAliases && this.#hasAliasesInCells ? Number.POSITIVE_INFINITY : this.statesBeforeOrders
+  }
+
+  get #hasAliasesInCells(): boolean {
     const isInCell = ({ path }: Place): boolean => this.#cellFamilies.has(path[0])
-    return this.orders.version > 0 || this.aliases.classes.some(({ hasAliases, places }) => hasAliases && places.some(isInCell))
+    return this.aliases.classes.some(({ hasAliases, places }) => hasAliases && places.some(isInCell))
   }
 
   /** One warning per function. Unless `isExhaustive` is set, every change that could apply to a shared value counts. */

@@ -28,11 +28,6 @@ export interface Interpretation {
    * `sorted`, all other records have the order in which the model creates them.
    */
   readonly order: 'sorted' | 'reversed' | 'alternating' | number
-  /**
-   * Whether the key order that an effect gives to a plain field counts as a part of its result. Records then stay sorted unless their order
-   * varies, so that storing a message causes no warning.
-   */
-  readonly isStrict?: boolean
   /** If present, equal objects that may be aliases are one object. Otherwise every position has its own. */
   readonly merge?: {
     /** Which of the equal objects in a place is the alias, unless all of them may be. */
@@ -215,12 +210,12 @@ export class ShadowAccess implements DirectAccess {
     getOrMake(this.open, slot, createOpenSlot).value = value
   }
 
-  operate(slot: number, operation: string, argument: unknown): void {
+  operate(slot: number, operation: string, argument: unknown, original: unknown = argument): void {
     const kind = this.#collectionKind(slot)
     const term = this.termOf(argument)
     const data = this.terms.table.value(term)
     if (kind !== null && operation === kind.sends) {
-      if (isObject(argument)) this.sent.push({ slot, object: argument, term })
+      if (isObject(original)) this.sent.push({ slot, object: original, term })
       this.#note('read', this.placeOf(slot))
     } else if (kind !== null && operation !== 'deliver')
       this.#removed.push({ slot, element: kind === fifoKind ? (this.#inner.query(slot, 'front', null) as Json[])[0] : data })
@@ -378,8 +373,7 @@ export class ShadowAccess implements DirectAccess {
   }
 
   #arrange(sorted: readonly string[], open: OpenSlot): readonly string[] {
-    const { order, isStrict } = this.interpretation
-    if (order === 'sorted' || (isStrict && !this.#findings.orders.isKnownToVary(sorted))) return sorted
+    if (this.interpretation.order === 'sorted') return sorted
     return this.#findings.orders.orderOf(sorted) ?? this.#permute([...sorted], open, this.#permuted++)
   }
 

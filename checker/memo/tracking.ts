@@ -363,10 +363,10 @@ export class Tracker implements SlotAccess {
     this.#drafts.set(slot, constant === undefined ? value : this.#parts.adopt(constant))
   }
 
-  operate(slot: number, operation: string, argument: unknown): void {
+  operate(slot: number, operation: string, argument: unknown, original: unknown = argument): void {
     this.#requireWritable(slot, `calls ${operation} on`)
     const given = plain(argument, `${this.#values.nameOf(slot)}.${operation}(...)`, this.reveal)
-    this.#noteStored(argument)
+    this.#noteStored(original)
     this.#operations.push([slot, this.#values.operation(slot, operation, given)])
   }
 

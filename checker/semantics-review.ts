@@ -1,0 +1,82 @@
+/**
+ * Completes the semantics check of a search. The check learns about sharing and order as the search runs, so calls that were made or cached
+ * earlier must be repeated with the later facts.
+ */
+import { pick } from '../core/collections.ts'
+import { isUserError } from '../core/errors.ts'
+import { finish } from '../core/generators.ts'
+import { recoverLimit } from '../core/halt.ts'
+import type { Program } from './language/program.ts'
+import type { SemanticsFindings } from './memo/semantics-findings.ts'
+import type { Checkpoint } from './search/checkpoint.ts'
+import type { CheckResult, Limit, Progress } from './search/result.ts'
+import type { Search } from './search/search.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
+
+type SearchAgain = (instance: Program, options: CheckOptions) => Generator<Progress, CheckResult, void>
+
+/** The approximate number of action instances that are evaluated again without caches. */
+const revisitedInstances = 20_000
+
+const incompleteWarning =
+  'The slots of the model hold shared objects or keys in varying order, and the second search, which shows whether a result depends on that, ' +
+  'did not finish. Use plain fields, raise the limits, or declare `valueSemantics: true` if slots are meant to hold values.'
+
+export class SemanticsReview {
+  readonly #search: Search
+  readonly #options: CheckOptions
+  readonly #searchAgain: SearchAgain
+  readonly #findings: SemanticsFindings | undefined
+
+  constructor(search: Search, options: CheckOptions, searchAgain: SearchAgain) {
+    this.#search = search
+    this.#options = options
+    this.#searchAgain = searchAgain
+    this.#findings = search.space.machine.memo.semantics?.findings
+    if (this.#findings !== undefined) this.#findings.countStates = () => search.space.table.size
+  }
+
+  restore(saved: Checkpoint | undefined): void {
+    if (saved?.valueSemantics === undefined || this.#findings === undefined) return
+    this.#findings.restore(saved.valueSemantics)
+    // A checkpoint holds neither the constants nor the key orders of a model that uses objects.
+    if (saved.valueSemantics.aliases.length > 0) this.#revisitFirstStates(saved.generated)
+  }
+
+  /** Returns the warnings of a search that has generated this many states, after a short second one. */
+  listWarnings(generated: number): string[] {
+    const findings = this.#findings
+    if (findings?.hasLateFacts) findings.isExhaustive = this.#revisitFirstStates(generated)
+    return findings?.warnings ?? []
+  }
+
+  /** Like `listWarnings`, but repeats as much of a large search as is needed before it may hold without a warning. */
+  *conclude({ verdict, generated, distinct, symmetry, strategy }: CheckResult): Generator<Progress, string[], void> {
+    const findings = this.#findings
+    const states = findings?.statesToRepeat ?? 0
+    const warnings = this.listWarnings(generated)
+    if (findings === undefined || states === 0 || findings.isExhaustive || warnings.length > 0 || verdict !== 'holds') return warnings
+    const limit = yield* this.#repeat({ strategy, symmetry: symmetry !== null, maxStates: Math.min(states, distinct) + 1 })
+    return limit === null || limit === 'states' ? findings.warnings : [...findings.warnings, incompleteWarning]
+  }
+
+  /** Searches the first states without caches, and returns whether that reached a verdict. */
+  #revisitFirstStates(generated: number): boolean {
+    const width = Math.max(1, this.#search.space.machine.actions.groups.flat().length)
+    const maxStates = Math.min(generated + 1, Math.ceil(revisitedInstances / width))
+    return finish(this.#repeat({ memoize: false, symmetry: false, maxStates })) === null
+  }
+
+  /** Searches with empty caches in the remaining time, and returns the reason if it ends early. */
+  *#repeat(changes: CheckOptions): Generator<Progress, Limit | 'error' | null, void> {
+    const timeMs = (this.#options.timeMs ?? Number.POSITIVE_INFINITY) - 1000 * this.#search.limits.seconds()
+    if (timeMs <= 0) return 'time'
+    const common = pick(this.#options, 'maxDepth', 'maxViolations', 'memoryBytes', 'signal', 'witness')
+    try {
+      return (yield* this.#searchAgain(this.#search.space.machine.given, { ...common, workers: 1, timeMs, ...changes })).limit
+    } catch (error) {
+      // The model may fail in a state that the search itself has not reached.
+      return isUserError(error) ? 'error' : recoverLimit(error)
+    }
+  }
+}
