@@ -37,7 +37,7 @@ const maxDrawnSteps = { text: 50, html: 1000 } as const
  * Runs a cluster thousands of times in virtual time, each with other calls and faults. Resolves with what was tested if no run violates a
  * property.
  * @throws ClusterError with a shrunk failing run and its `replay` string
- * @throws UserError if an option is invalid, a call never succeeds, or the nodes use real I/O or are not deterministic
+ * @throws UserError if an option is invalid, a call never succeeds, or the nodes do nothing, use real I/O or are not deterministic
  * @example
  * await checkCluster({
  *   start: ({ id, peers, send, onMessage, disk }) => new MyNode(id, peers, send, onMessage, disk),

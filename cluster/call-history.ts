@@ -11,6 +11,7 @@ import type { ClusterSimulator, Incarnation } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
 import { RequestError } from './node-host.ts'
 import type { AnyClusterOptions, CallEvent, ClusterCall } from './options.ts'
+import { failNode } from './sandbox/sandbox.ts'
 
 export interface CallRecord {
   readonly name: string
@@ -78,11 +79,12 @@ export class CallHistory {
         complete('ok', result, () => (result === undefined ? 'returns' : `returns ${showValue(snapshotValue(result))}`))
     } catch (error) {
       if (!node.isAlive) return
+      if (errors === undefined && isAssertionError(error)) failNode(node, error)
       const outcome = errors?.(error, { f: name, input, ...keyed }) ?? (error instanceof RequestError ? error.outcome : 'info')
       if (outcome !== 'fail' && outcome !== 'info')
         throw badOption(`checkCluster: errors returned ${String(outcome)}; return "fail" or "info"`)
       record.error = error
-      complete(outcome, null, () => `${outcome === 'fail' ? 'fails without effect' : 'throws'}: ${thrownText(error)}`)
+      complete(outcome, null, () => `${outcome === 'fail' ? 'fails without effect' : 'throws'}: ${thrownText(error).split('\n')[0]}`)
     }
   }
 
@@ -98,6 +100,12 @@ export class CallHistory {
     this.#simulator.fail({ property: 'linearizable', message: '', evidence: () => showJudgement(verify(events, spec)) })
     return 'violated'
   }
+}
+
+/** Recognizes the errors of `node:assert`, Chai, Vitest and Jest. */
+function isAssertionError(error: unknown): boolean {
+  const { name, matcherResult } = Object(error)
+  return name === 'AssertionError' || matcherResult !== undefined
 }
 
 /** A result that cannot be copied, such as the node itself, is kept as it is. */

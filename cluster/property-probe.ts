@@ -2,11 +2,16 @@
  * Finds the properties that hold vacuously. "At most one leader" is true of a cluster that never elects one, and the sign of that is that
  * nothing the property reads ever changes.
  */
+import { types } from 'node:util'
+import { getOrMake } from '../core/get-or-make.ts'
 import { snapshotValue } from './engine/values.ts'
+import { interceptReads } from './intercept-reads.ts'
 
 export class PropertyProbe {
-  /** By property that is not known to be exercised, the first value of each member that it has read. */
+  /** By property that is not known to be exercised, the first value of each expression that it has read. */
   readonly #unexercised: Map<string, Map<string, string>>
+  /** By object and property, its view. A property that walks a cyclic structure relies on their identity. */
+  readonly #views: WeakMap<object, Map<string, unknown>> = new WeakMap()
 
   constructor(properties: readonly string[]) {
     this.#unexercised = new Map(properties.map((name) => [name, new Map()]))
@@ -20,17 +25,41 @@ export class PropertyProbe {
     this.#unexercised.delete(property)
   }
 
-  /** @param member identifies what was read, such as `leads` of node 1 */
-  observe(property: string, member: string, value: unknown): void {
-    const values = this.#unexercised.get(property)
-    if (values === undefined) return
-    const text = JSON.stringify(snapshotValue(value, 2))
-    if ((values.get(member) ?? text) === text) values.set(member, text)
-    else this.markExercised(property)
+  /**
+   * Returns a view of an argument of a property, which records what the property reads from it.
+   * @param path the expression that yields the value, such as `node 1`
+   */
+  watch<T>(property: string, path: string, object: T): T {
+    if (!this.isWatching(property) || typeof object !== 'object' || object === null) return object
+    const createView = (): T =>
+      interceptReads(object, (get, member, args) => {
+        // A callback can read any element of a collection.
+        if (Array.isArray(object) || types.isMap(object) || types.isSet(object)) this.#observe(property, path, object)
+        return this.#follow(property, `${path}.${String(member)}${JSON.stringify(snapshotValue(args, 4))}`, get())
+      })
+    const views = getOrMake(this.#views, object, () => new Map())
+    return getOrMake(views, property, createView) as T
   }
 
   /** A property that reads neither nodes nor history depends on something that cannot be observed, so it is not listed. */
   listUntested(): string[] {
     return [...this.#unexercised].flatMap(([name, values]) => (values.size > 0 ? [name] : []))
+  }
+
+  /** Observes a value. An object is watched instead: it may have private state, or changing fields that the property ignores. */
+  #follow(property: string, path: string, value: unknown): unknown {
+    if (typeof value === 'function') return value
+    if (types.isPromise(value)) return value.then((result) => this.#follow(property, path, result))
+    const isObject = /Object|Disk|Generator|Iterator/.test(Object.prototype.toString.call(value))
+    this.#observe(property, path, isObject ? {} : value)
+    return isObject ? this.watch(property, path, value) : value
+  }
+
+  #observe(property: string, path: string, value: unknown): void {
+    const values = this.#unexercised.get(property)
+    if (values === undefined) return
+    const text = JSON.stringify(snapshotValue(value, 2))
+    if ((values.get(path) ?? text) === text) values.set(path, text)
+    else this.markExercised(property)
   }
 }

@@ -21,7 +21,7 @@ export class ClusterError extends Error {
     const { property, message, cause, evidence } = run.simulator.violation as ClusterViolation
     const replay = encodePlan(run.simulator.plan)
     const paragraphs = [
-      visible(`${property} is violated${message === '' ? '' : `: ${message}`}`),
+      `${property} is violated${message === '' ? '' : `: ${message}`}`.trimEnd().split('\n').map(visible).join('\n  '),
       describeSteps(run).join('\n'),
       diagram.trimEnd(),
       ...(evidence === undefined ? [] : [evidence().trimEnd()]),

@@ -1,10 +1,11 @@
+import assert from 'node:assert'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { growOnlySet, register } from '../properties/index.ts'
 import type { ClusterNodeContext, ClusterOptions } from './options.ts'
-import { checkBriefly, findFailure } from './testing/check.ts'
+import { checkBriefly, findFailure, observeRuns } from './testing/check.ts'
 import { protocols } from './testing/protocols.ts'
 
 /** Each call sends its value to the next node, which records what arrives. */
@@ -41,7 +42,7 @@ describe('the network', () => {
   })
 
   it('counts no network fault if there is no message to affect', async () => {
-    const { faults, warnings } = await checkBriefly({ start: () => ({}) })
+    const { faults, warnings } = await observeRuns({ start: () => ({}), runs: 30 })
     expect(faults).toMatchObject({ drop: 0, duplicate: 0, delay: 0, partition: 0, pause: 0 })
     expect(warnings).toEqual(['The nodes exchanged no message, so no protocol was tested.'])
   })
@@ -80,7 +81,7 @@ describe('the disk', () => {
       for (const { list, set } of [value, disk.get('key'), ...disk.values(), [...disk][0]?.[1]]) set.add(list.push(2))
       stored = disk.get('key')
     }
-    await checkBriefly({ start, runs: 1 })
+    await observeRuns({ start })
     expect(stored).toEqual({ list: [1], set: new Set([1]) })
   })
 })
@@ -101,6 +102,10 @@ describe('eventually', () => {
     expect((await findFailure({ ...relay, eventually: { done: () => new Promise(() => {}) } })).message).toContain('never settles')
   })
 
+  it('gives an asynchronous property time to resolve if settleMs is short', async () => {
+    expect((await checkBriefly({ ...relay, eventually: { done: async () => true }, settleMs: 10 })).runs).toBe(30)
+  })
+
   it('requires every start to finish', async () => {
     expect((await findFailure({ start: () => new Promise(() => {}) })).property).toBe('starts')
   })
@@ -119,13 +124,49 @@ describe('a pass', () => {
       start: () => ({ leads: () => false, writes: 0 }),
       calls: { write: (node) => void node.writes++ },
       always: {
-        oneLeader: (nodes) => nodes.filter((node) => node.leads()).length <= 1,
+        oneLeader: (nodes, _history) => nodes.filter((node) => node.leads()).length <= 1,
         counts: (nodes) => nodes.every(({ writes }) => writes >= 0),
       },
       linearizable: register,
     })
     expect(untested).toEqual(['oneLeader', 'linearizable'])
     expect(summary).toContain('Held in every run: counts, noFailure.')
+  })
+
+  it('follows what a property reads into private and nested state', async () => {
+    class Counter {
+      #count = 0
+      increment = () => ++this.#count
+      get count() {
+        return this.#count
+      }
+    }
+    const { untested } = await checkBriefly({
+      runs: 5,
+      start: () => ({ counter: new Counter(), state: { role: 'follower', term: 0 }, double: (n: number) => 2 * n }),
+      calls: { bump: ({ counter, state }) => (state.term = counter.increment()) },
+      always: {
+        hidden: (nodes) => nodes.every(({ counter }) => counter.count >= 0),
+        history: (_, history) => history.every(({ type }) => type !== 'fail'),
+        nested: (nodes) => nodes.every(({ state }) => state.role !== 'leader'),
+        constant: (nodes) => nodes.every((node) => node.double(1) < node.double(2)),
+      },
+    })
+    expect(untested).toEqual(['nested', 'constant'])
+  })
+
+  it('is refused if the nodes do nothing, but not if they only use their disks', async () => {
+    const idle: ClusterOptions<Pick<ClusterNodeContext, 'disk'> & { isSound: () => boolean }> = {
+      runs: 5,
+      start: ({ disk }) => ({ disk, isSound: () => true }),
+      calls: { add: () => {} },
+      always: { sound: (nodes) => nodes.every((node) => node.isSound()) },
+      eventually: { late: async (nodes) => (await Promise.resolve(nodes)).every((node) => node.isSound()) },
+    }
+    await expect(checkBriefly({ start: idle.start })).rejects.toThrow(/nothing was tested.*there is no call or property; connect/)
+    await expect(checkBriefly(idle)).rejects.toThrow(/nothing was tested.*sound was not tested.*late was not tested/)
+    const { untested } = await checkBriefly({ ...idle, calls: { add: ({ disk }, value) => void disk.set('last', value) } })
+    expect(untested).toEqual(['sound', 'late'])
   })
 
   it('limits the updates with an unknown outcome, so that every history can be decided', async () => {
@@ -152,7 +193,7 @@ describe('a pass', () => {
 
   it('says if busy but healthy nodes reach maxEvents', async () => {
     const start = () => setInterval(() => {}, 1)
-    const { untested, warnings } = await checkBriefly({ start, eventually: { done: () => true }, runs: 1, maxEvents: 100 })
+    const { untested, warnings } = await checkBriefly({ start, nodes: 1, eventually: { done: () => true }, runs: 1, maxEvents: 100 })
     expect(untested).toEqual(['done'])
     expect(warnings).toContain('1 run reached maxEvents and ended without a check of eventually.')
   })
@@ -180,6 +221,25 @@ describe('a violation', () => {
     }
     expect((await checkBriefly(lying)).untested).toEqual([])
     expect((await findFailure({ ...lying, errors: () => 'fail' })).message).toContain('not linearizable')
+  })
+
+  it('is reported for a failed assertion in a call, unless errors classifies it', async () => {
+    const calls = { add: (_: unknown, value: number) => assert.equal(value, 1, 'two\nlines') }
+    expect((await findFailure({ ...relay, calls })).message).toMatch(/^noFailure is violated.*AssertionError.*two\n {2}lines/)
+    expect((await checkBriefly({ ...relay, calls, errors: () => 'info' })).calls['add']?.info).toBeGreaterThan(0)
+  })
+
+  it.each([
+    ['an object', () => ({})],
+    ['an array', () => []],
+  ])('is found under clock skew in the keys that %s gains', async (_, start: () => object) => {
+    const { message } = await findFailure({
+      start,
+      calls: { put: (node, value) => Reflect.set(node, value, true) },
+      always: { few: (nodes) => nodes.every((node) => Object.keys(node).length < 2) },
+      clockSkewMs: 5,
+    })
+    expect(message).toMatch(/^few is violated\s+It takes 2 calls/)
   })
 
   it('shows console output and state at their step, also in the HTML report', async () => {

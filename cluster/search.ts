@@ -28,6 +28,8 @@ export interface FailedRun {
 
 /** Budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
 const eventsPerRun = { least: 300, most: 2000, shrinking: 100, probing: 20 } as const
+/** Only a run in which the event loop turns after each event sees a rejection that is handled too late. Every nth run is of that kind. */
+const turningInterval = 64
 const reporting = { turnsAfterEvents: true, keepsLog: true } as const
 /** A run that never recovers can be very long, so shrinking gives up on recovery after this many events. */
 const maxCandidateEvents = 20_000
@@ -54,6 +56,8 @@ class ClusterSearch {
   /** By call, its last error. */
   readonly #errors: Map<string, unknown> = new Map()
   #hasTestedHistory = false
+  #hasStoredData = false
+  #hasStartedTimer = false
   #runsCutShort = 0
   /** Why the first history that could not be decided was not. */
   #undecided: string | undefined
@@ -85,16 +89,19 @@ class ClusterSearch {
       const plan = this.#drawPlan(index)
       // Runs 0, 1, 2, 4, 8 and so on are executed twice.
       const isAudited = (index & (index - 1)) === 0
-      const run = await this.#run(plan, { keepsLog: isAudited })
+      const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
+      const run = await this.#run(plan, mode)
       this.#count(run)
       if (run.simulator.violation !== null) return this.#shrink(run)
-      if (isAudited) this.#requireRepeat(run, await this.#run(plan, { keepsLog: true }))
+      if (isAudited) this.#requireRepeat(run, await this.#run(plan, mode))
       this.#scales.learn(run.simulator)
       events += run.simulator.eventCount
     }
     this.#requireSuccessfulCalls()
     if (this.#sample.messages === 0 && this.#nodes > 1) this.#warnings.add('The nodes exchanged no message, so no protocol was tested.')
-    return this.#createResult(await this.#findUntested())
+    const untested = this.#explainUntested(await this.#findUnchanged())
+    this.#requireActivity(untested)
+    return this.#createResult(untested)
   }
 
   async replay(plan: ClusterPlan): Promise<ClusterResult | FailedRun> {
@@ -109,7 +116,7 @@ class ClusterSearch {
     this.#count(run)
     if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
-    return this.#createResult([])
+    return this.#createResult(this.#explainUntested([]))
   }
 
   /** By default, short runs in this process are so cheap that up to three times as many are made. */
@@ -153,7 +160,9 @@ class ClusterSearch {
     return run
   }
 
-  #count({ simulator, history }: UserWorkload): void {
+  #count({ simulator, history, hasStoredData }: UserWorkload): void {
+    this.#hasStoredData ||= hasStoredData
+    this.#hasStartedTimer ||= simulator.timersMs.length > 0
     if (simulator.isCutShort) this.#runsCutShort++
     addRun(this.#sample, simulator, history.records.values())
     for (const { name, error } of history.records.values()) if (error !== undefined) this.#errors.set(name, error)
@@ -165,14 +174,15 @@ class ClusterSearch {
     const mayContinue = (events: number): boolean =>
       attempts++ < defaultRuns && (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) && clock.now() < this.#deadline
     const maxEvents = Math.min(maxCandidateEvents, this.#test.options.maxEvents ?? maxCandidateEvents)
-    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, found.simulator.isCutShort ? { maxEvents } : {}), mayContinue)
+    const { property, message } = found.simulator.violation ?? {}
+    const mode = { turnsAfterEvents: property === 'noFailure', ...(found.simulator.isCutShort && { maxEvents }) }
+    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, mode), mayContinue)
     for (const { simulator } of [shrunk, found]) {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
       this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
       return { run, runs: this.#sample.runs, notes: [...this.#warnings] }
     }
-    const { property, message } = found.simulator.violation ?? {}
     throw createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
 
@@ -207,7 +217,18 @@ class ClusterSearch {
     }
   }
 
-  async #findUntested(): Promise<string[]> {
+  /** Untested properties alone do not make a check empty: one that reads a flag such as `isCorrupt` never sees a change in correct nodes. */
+  #requireActivity(untested: ReadonlyMap<string, string>): void {
+    const properties = listProperties(this.#test.options)
+    const hasLocalWork = this.#calls.length > 0 || this.#hasStartedTimer
+    const needsNoNetwork = this.#nodes === 1 || this.#hasStoredData || properties.length === 0
+    if (this.#sample.messages > 0 || properties.some((name) => !untested.has(name)) || (hasLocalWork && needsNoNetwork)) return
+    const reasons = [...untested].map(([name, reason]) => `${name} was not tested (${reason})`).join(', ') || 'there is no call or property'
+    const remedy = 'connect the nodes to send and onMessage or to sockets, and give calls that change what the properties read'
+    throw badOption(`checkCluster: nothing was tested: the nodes exchanged no message, and ${reasons}; ${remedy}`)
+  }
+
+  async #findUnchanged(): Promise<string[]> {
     const { options, host } = this.#test
     const probe = new PropertyProbe(Object.keys({ ...options.always, ...options.eventually }))
     let eventsLeft = eventsPerRun.probing * host.defaultRuns
@@ -219,15 +240,20 @@ class ClusterSearch {
     return probe.listUntested()
   }
 
-  #createResult(unchanged: readonly string[]): ClusterResult {
-    const { always, eventually, linearizable } = this.#test.options
+  /** Returns the properties that were not tested, each with the reason. */
+  #explainUntested(unchanged: readonly string[]): Map<string, string> {
+    const { eventually, linearizable } = this.#test.options
     const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
     if (linearizable !== undefined && !this.#hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
     if (this.#undecided !== undefined) reasons.set('linearizable', `some histories could not be decided (${this.#undecided})`)
     if (this.#runsCutShort === this.#sample.runs) for (const name in eventually) reasons.set(name, 'every run reached maxEvents')
+    return reasons
+  }
+
+  #createResult(reasons: ReadonlyMap<string, string>): ClusterResult {
     if (this.#runsCutShort > 0)
       this.#warnings.add(`${plural(this.#runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
-    const names = [...Object.keys({ ...always, ...eventually }), ...(linearizable === undefined ? [] : ['linearizable']), 'noFailure']
+    const names = [...listProperties(this.#test.options), 'noFailure']
     const warnings = [...this.#warnings, ...(this.#test.host.listWarnings?.() ?? [])]
     const lines = [
       ...describeSample(this.#sample),
@@ -237,6 +263,10 @@ class ClusterSearch {
     ]
     return { ...this.#sample, untested: [...reasons.keys()], warnings, summary: lines.map(visible).join('\n  ') }
   }
+}
+
+function listProperties({ always, eventually, linearizable }: AnyClusterOptions): string[] {
+  return Object.keys({ ...always, ...eventually, ...(linearizable && { linearizable }) })
 }
 
 function createRepeatError(difference: string): UserError {

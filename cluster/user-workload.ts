@@ -9,6 +9,7 @@ import type { OrderedChannel } from './engine/network.ts'
 import type { PlannedCall } from './engine/plan.ts'
 import type { ClusterSimulator, ClusterViolation, ClusterWorkload, Incarnation } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
+import { interceptReads } from './intercept-reads.ts'
 import type { NodeHost, RunOutside } from './node-host.ts'
 import type { AnyClusterOptions, ClusterNodeContext, ClusterProperty } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
@@ -53,8 +54,6 @@ export class UserWorkload implements ClusterWorkload {
   /** The `eventually` properties that have not held yet, each with its last violation. */
   readonly #awaited: Map<NamedProperty, ClusterViolation>
   readonly #outsideWork: (() => Promise<void>)[] = []
-  /** The name of the property that is being evaluated. */
-  #evaluating = ''
   /** A mistake in the options that was noticed inside a node, where an exception would be blamed on the node. */
   #misuse: unknown
 
@@ -69,6 +68,10 @@ export class UserWorkload implements ClusterWorkload {
     this.#awaited = new Map(
       Object.entries(eventually).map((entry) => [entry, { property: entry[0], message: 'its promise never settles' }]),
     )
+  }
+
+  get hasStoredData(): boolean {
+    return this.#disks.some(({ contents }) => contents.size > 0)
   }
 
   start(node: Incarnation): void {
@@ -94,7 +97,9 @@ export class UserWorkload implements ClusterWorkload {
         await this.#test.sandbox.run(node, () => apply(result), this.#checkInvariants)
       })
     const finish = (instance: unknown): void => {
-      running.started = { instance, view: this.#createView(node, instance) }
+      // If clocks differ, properties must see each node by its own.
+      const view = this.#test.options.clockSkewMs === undefined ? instance : interceptReads(instance, (get) => runAsNode(node, get))
+      running.started = { instance, view }
     }
     const instance = this.#test.host.start(context, node, runOutside)
     if (isThenable(instance)) instance.then(finish, (error) => failNode(node, error))
@@ -185,20 +190,19 @@ export class UserWorkload implements ClusterWorkload {
   #evaluate([property, check]: NamedProperty): ClusterViolation | null | PromiseLike<ClusterViolation | null> {
     const { probe } = this.#mode
     const views: unknown[] = []
-    for (const running of this.#nodes) if (isUp(running)) views.push(running.started?.view)
-    this.#evaluating = property
-    if (check.length > 1) probe?.observe(property, 'history', this.history.events.length)
+    for (const running of this.#nodes)
+      if (isUp(running)) views.push(probe?.watch(property, `node ${running.node.id}`, running.started?.view) ?? running.started?.view)
     try {
-      const result = check(views, this.history.events)
+      const result = check(views, probe?.watch(property, 'history', this.history.events) ?? this.history.events)
       if (!isThenable(result)) return this.#interpret(property, result)
-      // The probe cannot follow an asynchronous property.
-      probe?.markExercised(property)
+      // An asynchronous property can exercise a protocol itself, and still get the same answer every time.
+      if (this.simulator.deliveryCount > 0) probe?.markExercised(property)
       return result.then(
         (value) => this.#interpret(property, value),
-        (cause) => ({ property, message: thrownText(cause), cause }),
+        (cause) => this.#createViolation(property, thrownText(cause), cause),
       )
     } catch (cause) {
-      return { property, message: thrownText(cause), cause }
+      return this.#createViolation(property, thrownText(cause), cause)
     }
   }
 
@@ -208,25 +212,13 @@ export class UserWorkload implements ClusterWorkload {
       this.#misuse ??= badOption(
         `checkCluster: ${property} returned ${formatValue(result)}; return true if it holds, and false or a string if not`,
       )
-    return { property, message: typeof result === 'string' ? result : '' }
+    return this.#createViolation(property, typeof result === 'string' ? result : '')
   }
 
-  /** Wraps a node if properties must see it by its own clock, or if the probe must see what they read. */
-  #createView(node: Incarnation, instance: unknown): unknown {
-    const { probe } = this.#mode
-    if (typeof instance !== 'object' || instance === null || (probe ?? this.#test.options.clockSkewMs) === undefined) return instance
-    const read = (member: string | symbol, get: () => unknown): unknown => {
-      const value = runAsNode(node, get)
-      if (typeof value !== 'function') probe?.observe(this.#evaluating, `${String(member)} of node ${node.id}`, value)
-      return value
-    }
-    // The target is a copy, because a proxy may not replace the members of a frozen object.
-    return new Proxy(Object.setPrototypeOf({ ...instance }, instance), {
-      get: (_, member) => {
-        const value = read(member, () => Reflect.get(instance, member))
-        return typeof value === 'function' ? (...args: unknown[]) => read(member, () => value.apply(instance, args)) : value
-      },
-    })
+  #createViolation(property: string, message: string, cause?: unknown): ClusterViolation {
+    // A property that can be false is not vacuous.
+    this.#mode.probe?.markExercised(property)
+    return { property, message, cause }
   }
 
   #logState(): void {

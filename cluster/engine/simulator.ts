@@ -85,7 +85,6 @@ export class Incarnation implements NodeClock {
   /** The source of `crypto`. It is separate because libraries refill pools of random bytes at times that depend on earlier runs. */
   readonly entropy: RandomStream
   isAlive = true
-  readonly #startedMs: number
   readonly #stopListeners: (() => void)[] = []
 
   constructor(simulator: ClusterSimulator, id: number, restarts: number) {
@@ -94,15 +93,15 @@ export class Incarnation implements NodeClock {
     this.restarts = restarts
     this.random = new RandomStream(simulator.plan.seed, -1, id, restarts)
     this.entropy = new RandomStream(simulator.plan.seed, -2, id, restarts)
-    this.#startedMs = simulator.nowMs
   }
 
   get dateMs(): number {
     return epochMs + Math.floor(this.simulator.nowMs) + this.simulator.skewOf(this.id)
   }
 
+  /** A restart does not reset this clock, because properties read it too, through methods such as `holdsLease`. */
   get uptimeMs(): number {
-    return this.simulator.nowMs - this.#startedMs
+    return this.simulator.nowMs
   }
 
   startTimer(delayMs: number, fire: () => void): () => void {
@@ -258,6 +257,10 @@ export class ClusterSimulator {
     if (kind === 'result') step.isLandmark = true
   }
 
+  logStderr(text: string): void {
+    for (const line of text.split('\n')) if (line.trim() !== '') this.logOutput('console', line.trimEnd())
+  }
+
   beginStep(node: number, text: string, details?: Partial<LoggedStep>): void {
     this.log?.push({
       atMs: this.nowMs,
@@ -395,10 +398,13 @@ export class ClusterSimulator {
   #awaitQuiet(): void {
     const healedMs = this.#healedMs
     const { settleMs } = this.#settings
-    this.#at(healedMs + Math.min(this.plan.quietMs, settleMs ?? Number.POSITIVE_INFINITY), () => {
+    // At least half of the time remains for polling, since an asynchronous condition never holds at the first poll.
+    const quietMs = Math.min(this.plan.quietMs, (settleMs ?? Number.POSITIVE_INFINITY) / 2)
+    this.#at(healedMs + quietMs, () => {
       this.#armed.clear()
       if (this.#healedMs > healedMs) this.#awaitQuiet()
-      else this.#pollRecovery(settleMs ?? Math.max(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? 0), 4 * healedMs))
+      else
+        this.#pollRecovery(settleMs ?? Math.max(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? 0), 4 * healedMs, 2 * quietMs))
     })
   }
 

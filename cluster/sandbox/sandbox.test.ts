@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import net from 'node:net'
 import timers from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { checkBriefly, findFailure } from '../testing/check.ts'
+import { checkBriefly, findFailure, observeRuns } from '../testing/check.ts'
 
 const throwError = () => {
   throw new Error('boom')
@@ -41,9 +41,23 @@ it.each([
   ['getRandomValues', () => crypto.getRandomValues(new Uint32Array(2)).join()],
 ])('seeds %s for each node', async (_, draw) => {
   const drawn: unknown[] = []
-  await checkBriefly({ start: () => drawn.push(draw()), faults: [], runs: 1 })
+  await observeRuns({ start: () => drawn.push(draw()), faults: [] })
   expect(new Set(drawn.slice(0, 3)).size).toBe(3)
   expect(drawn.slice(3, 6)).toEqual(drawn.slice(0, 3))
+})
+
+it('shows a property the monotonic clock of a node that has restarted', async () => {
+  const start = () => {
+    let beatMs = performance.now()
+    setInterval(() => (beatMs = performance.now()), 50)
+    return { measureSilence: () => performance.now() - beatMs }
+  }
+  const { faults } = await checkBriefly({
+    start,
+    faults: ['crash'],
+    always: { fresh: (nodes) => nodes.every((node) => node.measureSilence() <= 50) },
+  })
+  expect(faults.crash).toBeGreaterThan(0)
 })
 
 it('checks invariants only after all ticks and microtasks of an event', async () => {
@@ -54,6 +68,7 @@ it('checks invariants only after all ticks and microtasks of an event', async ()
   }
   const { calls } = await checkBriefly({
     start: () => ({ isBusy: false }),
+    nodes: 1,
     runs: 2,
     calls: { work },
     always: { idle: (nodes) => !nodes.some((node) => node.isBusy) },
@@ -64,6 +79,10 @@ it('checks invariants only after all ticks and microtasks of an event', async ()
 it.each([
   ['an exception', throwError],
   ['an unhandled rejection', async () => throwError()],
+  [
+    'a rejection that is handled too late',
+    () => setTimeout((late: Promise<void>) => late.catch(() => {}), 5, Promise.reject(new Error('boom'))),
+  ],
   ['an exception in a tick', () => process.nextTick(throwError)],
   ['an exception in a microtask', () => queueMicrotask(throwError)],
   ['an exit', () => process.exit(1)],
@@ -86,14 +105,14 @@ it.each([
 })
 
 it('warns of synchronous file access', async () => {
-  const { warnings } = await checkBriefly({ nodes: 1, runs: 1, start: () => fs.readFileSync('LICENSE') })
+  const { warnings } = await observeRuns({ nodes: 1, start: () => fs.readFileSync('LICENSE') })
   expect(warnings).toEqual([expect.stringContaining('real I/O (fs.readFileSync)')])
 })
 
 it('simulates the functions that were saved in load', async () => {
   let now = Date.now
   const years = new Set<number>()
-  await checkBriefly({ load: () => (now = Date.now), start: () => years.add(new Date(now()).getUTCFullYear()), runs: 1 })
+  await observeRuns({ load: () => (now = Date.now), start: () => years.add(new Date(now()).getUTCFullYear()) })
   expect([...years]).toEqual([2024])
 })
 
@@ -117,7 +136,7 @@ it('restores everything after a pass and after a failure', async () => {
     ),
   ]
   const before = listFunctions()
-  await Promise.all([checkBriefly({ start: () => ({}), runs: 1 }), findFailure({ start: throwError })])
+  await Promise.all([observeRuns({ start: () => ({}) }), findFailure({ start: throwError })])
   expect(listFunctions()).toEqual(before)
 })
 

@@ -5,6 +5,11 @@ export function checkBriefly<Node>(options: ClusterOptions<Node>): Promise<Clust
   return checkCluster({ runs: 30, quiet: true, ...options })
 }
 
+/** Runs nodes that the test observes from outside, once by default. The property keeps the check from being refused as empty. */
+export function observeRuns<Node>(options: ClusterOptions<Node>): Promise<ClusterResult> {
+  return checkBriefly({ runs: 1, always: { observed: () => true }, ...options })
+}
+
 /** Returns the error of a check that must fail. */
 export function findFailure<Node>(options: ClusterOptions<Node>): Promise<ClusterError> {
   return checkCluster({ quiet: true, ...options }).then(
