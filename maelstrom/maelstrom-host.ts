@@ -127,6 +127,7 @@ class HostedProgram {
       this.#exchange(message).catch((error) => (error instanceof NodeFault ? error : Promise.reject(error)))
     this.#runOutside(exchange, (status) => {
       if (status instanceof NodeFault) throw status
+      this.#node.simulator.logStderr(this.#process?.takeStderr() ?? '')
       for (const line of this.#process?.takeLines() ?? []) this.#route(readMessage(this.name, line))
       this.#cancelTimer?.()
       if (status.next !== null) this.#cancelTimer = this.#node.startTimer(status.next, () => this.give())

@@ -114,6 +114,13 @@ export class NodeProcess implements SimulatedNode {
     return lines
   }
 
+  /** Returns the end of the error output since the last call. */
+  takeStderr(): string {
+    const text = this.#stderrTail
+    this.#stderrTail = ''
+    return text
+  }
+
   get hasLines(): boolean {
     return this.#lines.length > 0
   }

@@ -73,7 +73,7 @@ export class DriverHost implements NodeHost {
     /** By offered timer, a function that cancels it. */
     const timers = new Map<string, () => void>()
     const view = { id, state: {}, request: (f: string, value: Json = null) => this.#request(f, value, pending, give) }
-    const give = (input: NodeInput): void => runOutside(() => this.#step(id, input), apply)
+    const give = (input: NodeInput): void => runOutside(() => this.#step(node, input), apply)
     const apply = (output: NodeOutput): void => {
       if ('failed' in output) {
         node.simulator.fail({ property: 'noFailure', message: `node ${id} fails: ${output.failed}` })
@@ -118,12 +118,16 @@ export class DriverHost implements NodeHost {
     return this.#pool.close()
   }
 
-  #step(node: number, input: NodeInput): NodeOutput {
+  #step({ id, simulator }: Incarnation, input: NodeInput): NodeOutput {
     const { requests } = this.#driver.greeting
     if (input.do === 'request' && !requests.includes(input.f))
       throw badOption(`checkCluster: the driver does not declare the request "${input.f}"${suggest(input.f, requests)}`)
-    const output = this.#driver.step(this.#states[node] ?? unstartedNode, input)
-    this.#states[node] = output.id
+    const logged = simulator.log && this.#pool.processOf(id)
+    // Discards the output of earlier runs.
+    if (input.do === 'start') logged?.takeStderr()
+    const output = this.#driver.step(this.#states[id] ?? unstartedNode, input)
+    simulator.logStderr(logged?.takeStderr() ?? '')
+    this.#states[id] = output.id
     return output
   }
 

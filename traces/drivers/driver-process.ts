@@ -103,6 +103,11 @@ export class DriverProcess {
     })
   }
 
+  /** Returns the end of the error output since the last call. */
+  takeStderr(): string {
+    return this.#request({ kind: 'stderr' }).stderr ?? ''
+  }
+
   /** Stops the driver, and throws an error that describes the fault. */
   fail(fault: DriverFault | DriverCrash): never {
     const { stderr, ...details } = { exchanges: { 'last exchange': this.#recent }, stderr: this.#stop(), ...fault }

@@ -17,6 +17,8 @@ export type PipeRequest =
   | { readonly kind: 'spawn' }
   /** Writes `text`, and responds with the next `count` non-blank lines. The timeout applies to each line. */
   | { readonly kind: 'exchange'; readonly text: string; readonly count: number; readonly timeoutMs: number }
+  /** Responds with the end of stderr, and forgets it. */
+  | { readonly kind: 'stderr' }
   /** Closes stdin, and then sends the process group SIGTERM and SIGKILL as needed. Responds with the end of stderr. */
   | { readonly kind: 'stop' }
 
@@ -96,6 +98,11 @@ port.on('message', async (request) => {
     child.stdout.setEncoding('utf8').on('data', onOutput)
     child.stderr.setEncoding('utf8').on('data', (chunk) => { stderr = (stderr + chunk).slice(-8192) })
     respond({ pid: child.pid })
+  } else if (request.kind === 'stderr') {
+    // The event loop polls the pipe between two immediates, and so reads what was written before the last reply.
+    await new Promise((resolve) => setImmediate(setImmediate, resolve))
+    respond({ stderr })
+    stderr = ''
   } else if (request.kind === 'stop') {
     const before = problem
     child.stdout.off('data', onOutput).resume()

@@ -55,15 +55,16 @@ const shrinking = { attempts: 200, inputs: 4000 } as const
 
 export async function simulateFamily(target: SimulationTarget, options: FamilySimulationOptions): Promise<FamilySimulation> {
   const pool = new DriverPool(target.driver.process.options)
+  const sampler = new FamilySampler(target, options)
   try {
-    return await new FamilySampler(target, options, () => pool.createDriver()).sample()
+    return await sampler.sample(() => pool.createDriver())
   } catch (error) {
     if (!isUserError(error) || !['bad-driver', 'bad-trace'].includes(error.code)) throw error
     // Copies of a driver may disturb each other, for example through a fixed directory. One process shows whether it is really at fault.
     await pool.close()
     const single = new DriverPool(target.driver.process.options)
     const createDriver = (): NodeDriver => new NodeDriver(single.processOf(0), { usesKeys: false })
-    return await new FamilySampler(target, options, createDriver).sample().finally(() => single.close())
+    return await sampler.sample(createDriver).finally(() => single.close())
   } finally {
     await pool.close()
   }
@@ -72,16 +73,14 @@ export async function simulateFamily(target: SimulationTarget, options: FamilySi
 class FamilySampler {
   readonly #target: SimulationTarget
   readonly #options: FamilySimulationOptions
-  readonly #createDriver: () => NodeDriver
   readonly #startedMs = clock.now()
 
-  constructor(target: SimulationTarget, options: FamilySimulationOptions, createDriver: () => NodeDriver) {
+  constructor(target: SimulationTarget, options: FamilySimulationOptions) {
     this.#target = target
     this.#options = options
-    this.#createDriver = createDriver
   }
 
-  async sample(): Promise<FamilySimulation> {
+  async sample(createDriver: () => NodeDriver): Promise<FamilySimulation> {
     const { family } = this.#target
     const { seed = 1, walks: runs = family.simulation.runs, onRun } = this.#options
     const sample = createSample([])
@@ -92,7 +91,7 @@ class FamilySampler {
     while (sample.runs < runs && trace === null && this.#findLimit() === null) {
       onRun?.(sample.runs, runs)
       const random = new RandomStream(seed, sample.runs)
-      const run = await this.#run(this.#createDriver(), this.#drawConstants(random), (instance) => this.#drawPlan(instance, random))
+      const run = await this.#run(createDriver(), this.#drawConstants(random), (instance) => this.#drawPlan(instance, random))
       const { driver, state } = run
       if (run.simulator.violation?.property === 'limit') break
       addRun(sample, run.simulator, driver.listRequests())

@@ -93,3 +93,13 @@ it("checks a driver with the user's calls and properties", async () => {
   expect(await checkNodes()).toMatchObject({ runs: 10, untested: [], warnings: [] })
   await expect(checkNodes('commits-alone')).rejects.toThrow(/^replicated is violated.*It takes 1 call and 0 faults.*committed: 0 → 1/s)
 })
+
+it("shows a driver's stderr at its step", async () => {
+  const driver = `echo '{"driver":1,"name":"counter","network":"fifo"}'
+    while read -r input; do
+      case $input in *start*) n=0;; *) n=$((n + 1)); echo "tick $n" >&2;; esac
+      echo '{"timers":["tick"],"state":{"n":'$n'}}'
+    done`
+  const failure = checkCluster({ driver, nodes: 1, faults: [], always: { small: ([node]) => node?.state.n < 2 } })
+  await expect(failure).rejects.toThrow(/^[^"]*0 → 1, console: \+ "tick 1"[^"]*1 → 2, console: \+ "tick 2"[^"]*$/)
+})
