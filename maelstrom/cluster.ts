@@ -1,6 +1,7 @@
 /** A simulated cluster of nodes, clients, services and a network. It executes the steps of a schedule and logs them. */
 import type { Value } from '../properties/index.ts'
 import { ClientPool } from './clients.ts'
+import type { MessageTypes } from './faults.ts'
 import { type Body, bodyJson, type Message, NodeFault, readMessage, requireFields, truncate } from './message.ts'
 import { type MessageInFlight, Network } from './network.ts'
 import type { NodeProgram, SimulatedNode } from './node-process.ts'
@@ -19,6 +20,8 @@ export interface SimulatedClusterOptions {
   /** Newly started nodes that have not received any message. */
   readonly nodes: readonly SimulatedNode[]
   readonly clock: NodeProgram['clock']
+  /** Collects the types of the messages between nodes. */
+  readonly messageTypes?: MessageTypes
 }
 
 export class SimulatedCluster {
@@ -38,6 +41,7 @@ export class SimulatedCluster {
   readonly #requestIds = new Map<string, Set<Value>>()
   /** The replies to `sendControlRequest`, by request ID. */
   readonly #replies = new Map<Value, Body>()
+  readonly #messageTypes: MessageTypes | undefined
   readonly #started = performance.now()
   #virtualTime = 0
   #chain = ''
@@ -46,7 +50,8 @@ export class SimulatedCluster {
   #isFirstOfChain = true
   #lastMessageId = 0
 
-  constructor({ workload, nodes, clock }: SimulatedClusterOptions) {
+  constructor({ workload, nodes, clock, messageTypes }: SimulatedClusterOptions) {
+    this.#messageTypes = messageTypes
     this.nodes = nodes
     this.clients = new ClientPool(workload)
     this.isVirtual = clock === 'virtual'
@@ -173,6 +178,9 @@ export class SimulatedCluster {
         const message = readMessage(node.id, line)
         this.#validateMessage(node.id, message, line)
         if (message.dest === 'c0') this.ready.add(node.id)
+        const { type } = message.body
+        if (this.names.includes(message.dest) && typeof type === 'string')
+          this.#messageTypes?.[this.isClosing ? 'recovery' : 'schedule'].add(type)
         this.#send(message)
       }
       const fault = node.fault()

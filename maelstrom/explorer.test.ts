@@ -26,6 +26,7 @@ function generateSchedule(
       done: 0,
       pool: network.pool,
       isParted: network.isParted,
+      nowMs: 0,
       timer: 50,
       nodeTimer: 50,
       picks: () => 1,

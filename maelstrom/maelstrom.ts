@@ -15,8 +15,9 @@ import { ProcessReaper } from '../io/reaper.ts'
 import { isolationLevelOf, isolationLevels } from '../properties/index.ts'
 import { nodeNames, type ScheduleDocument, type ScheduleVersion, scheduleVersion } from './document.ts'
 import { createScheduler, type ScheduleStrategy } from './explorer.ts'
-import { type Faults, warnOfUnusedFaults } from './faults.ts'
+import { type Faults, type MessageTypes, warnOfLateMessages, warnOfUnusedFaults } from './faults.ts'
 import { FreshFolders } from './fresh-folders.ts'
+import { createLateScheduler } from './late-faults.ts'
 import { NodeProcess, type NodeProgram } from './node-process.ts'
 import { type Clock, resolveProgram } from './program.ts'
 import { type DeliveryScheduler, replayApproximately, replayExactly, type TakenStep } from './schedule.ts'
@@ -79,7 +80,7 @@ export interface MaelstromResult {
   readonly seconds: number
   /** For a pass: the faults of all schedules that affected a message. */
   readonly faults?: Faults
-  /** Warnings about options that had no effect. */
+  /** Warnings about options that had no effect, and about messages that no fault could reach. */
   readonly warnings: readonly string[]
 }
 
@@ -125,6 +126,8 @@ const concurrentSchedules = { waiting: 10, busy: 4 } as const
 const shrinkTimeoutMs = { virtual: Number.POSITIVE_INFINITY, real: 60_000 } as const
 /** The number of requests generated per wanted operation, since some may be refused. */
 const requestsPerOperation = 10
+/** One in this many schedules saves its faults for the nodes' timers. */
+const lateOneIn = 3
 
 const nothingChecked = 'nothing was checked: no completed operation could reveal a violation'
 
@@ -154,7 +157,10 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
     const random = seeded(seed)
     const operations = workload.operations(random, ops * requestsPerOperation)
     const { drops = 0, duplicates = 0, partitions = 0 } = options
-    const scheduler = createScheduler({ strategy, drops, duplicates, partitions, ops, isTimed: runner.clock === 'real' }, random)
+    const isTimed = runner.clock === 'real'
+    // Only final reads can reveal a late fault. The reproducible schedules of `random` and `pct` must stay as they were released.
+    const isLate = seed % lateOneIn === 0 && workload.final.length > 0 && (isTimed || strategy === 'delays')
+    const scheduler = (isLate ? createLateScheduler : createScheduler)({ strategy, drops, duplicates, partitions, ops, isTimed }, random)
     const run = runner.run(scheduler, seed, { operations, wanted: ops, signal: cancellation.signal }, seed + 1)
     // Avoid an unhandled rejection. The error is thrown when the run is awaited.
     run.catch(() => {})
@@ -283,6 +289,7 @@ class ScheduleRunner {
   readonly #folders: FreshFolders
   /** The faults of all runs that affected a message. */
   readonly #faults = { drops: 0, duplicates: 0, partitions: 0 }
+  readonly #messageTypes: MessageTypes = { schedule: new Set(), recovery: new Set() }
   #prestarted: StartedNodes | null = null
 
   /** @param version the format version of the schedule being replayed */
@@ -354,6 +361,7 @@ class ScheduleRunner {
         nodes,
         clock,
         clients,
+        messageTypes: this.#messageTypes,
         waitsLong: this.#version < 3,
         ...plan,
         signal: AbortSignal.any([this.#abort.signal, ...(signal ? [signal] : [])]),
@@ -380,6 +388,7 @@ class ScheduleRunner {
     reason: string,
     { count, operations, last }: { readonly count: number; readonly operations: number; readonly last: JudgedRun | null },
   ): MaelstromResult {
+    const { drops, duplicates, partitions } = this.#options
     return {
       verdict,
       reason,
@@ -393,7 +402,10 @@ class ScheduleRunner {
       shrunk: null,
       interrupted: this.#options.signal?.aborted === true,
       seconds: (performance.now() - this.#started) / 1000,
-      warnings: warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#faults),
+      warnings: [
+        ...warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#faults),
+        ...(verdict === 'holds' && (drops || duplicates || partitions) ? warnOfLateMessages(this.#messageTypes) : []),
+      ],
       ...(verdict === 'holds' && { faults: { ...this.#faults } }),
     }
   }

@@ -183,6 +183,7 @@ class NodeSimulation {
       done,
       pool: this.#cluster.network.pool,
       isParted: this.#cluster.network.isParted,
+      nowMs: this.#cluster.now,
       timer: this.#nextTimer(),
       nodeTimer: this.#cluster.nodeTimer,
       picks: ({ src, dest }) => this.#cluster.services.get(dest)?.picks(src) ?? 1,

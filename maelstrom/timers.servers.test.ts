@@ -12,6 +12,14 @@ it.each(['partitions', 'drops'])('runMaelstrom finds a batch that is lost to %s,
   expect(await runMaelstrom({ ...options, args: ['retry'], schedules: 3 })).toMatchObject({ verdict: 'holds', warnings: [] })
 })
 
+it.each(['partitions', 'drops'])('runMaelstrom saves %s for a long timer that heartbeats hide, or warns of it', async (fault) => {
+  const options = { ...program, workload: 'broadcast', [fault]: 3, nodes: 2, seed: 3, schedules: 1, shrinkRuns: 0 }
+  expect((await runMaelstrom({ ...options, args: ['5000'] })).verdict).toBe('violated')
+  expect((await runMaelstrom({ ...options, args: ['12000'] })).warnings).toEqual([
+    expect.stringMatching(/^Messages of type batch were sent only after/),
+  ])
+})
+
 it('runMaelstrom warns of partitions that no message crossed', async () => {
   const bin = join(import.meta.dirname, '../examples/maelstrom/lin-kv-proxy.mjs')
   const { faults, warnings } = await runMaelstrom({ ...program, bin, workload: 'lin-kv', partitions: 3, schedules: 1 })
@@ -32,5 +40,5 @@ it('checkCluster finds that retries survive network faults, but not crashes', as
       ...{ faults, nodes: 2, runs: 4, settleMs: 1000, quiet: true },
     })
   expect(await checkNodes(['drop', 'partition'])).toMatchObject({ runs: 4, warnings: [] })
-  await expect(checkNodes(['crash'])).rejects.toThrow(/^complete is violated.*It takes 1 call and 1 fault/s)
+  await expect(checkNodes(['crash'])).rejects.toThrow(/^complete is violated.*It takes 1 call and 1 fault.*console: \+ "stores \d+"/s)
 })
