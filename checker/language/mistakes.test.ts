@@ -34,14 +34,21 @@ describe('a message in a quantifier', () => {
       })
   })
 
-  it('warns about the message of a monitor', () => {
-    expect(check(compileModel({ property: '[s.seen].every((one) => one.ok)' })).warnings).toEqual([expect.stringContaining('everyOf')])
+  it.each([
+    '[s.seen].every((one) => one.ok)',
+    "[9].map((max) => s.n < max || 'too many').every(Boolean)",
+    "[9, 999].map((max) => s.n < max || 'overdrawn').every(Boolean)",
+    "[999, 9].map((max) => s.n < max || 'overdrawn').every((ok) => ok)",
+  ])('warns about a message that the callback only passes on: %s', (property) => {
+    expect(check(compileModel({ property })).warnings).toEqual([expect.stringContaining('everyOf')])
   })
 
-  it.each(['s.family.every((name) => name)', 's.list.some((name) => name)', "everyOf(s.list, () => s.n < 9 || 'too many')"])(
-    'does not warn about %s',
-    (property) => expect(check(compileModel({ property })).warnings).toEqual([]),
-  )
+  it.each([
+    's.family.every(Boolean)',
+    's.family.every((name) => name)',
+    's.list.some((name) => name)',
+    "everyOf(s.list, () => s.n < 9 || 'too many')",
+  ])('does not warn about %s', (property) => expect(check(compileModel({ property })).warnings).toEqual([]))
 })
 
 describe('the clock and random numbers', () => {

@@ -124,9 +124,14 @@ type Predicate = (element: unknown, index: number, all: unknown) => unknown
 /** Wraps the callback of `every` or `some`, so that it warns if it returns a failure message. */
 export function watchForMessages(quantifier: string, test: Predicate, self: unknown): Predicate {
   if (typeof test !== 'function') return test
+  let text = ''
+  let hasTrue = false
   return (element, index, all) => {
-    const result = test.call(self, element, index, all)
-    if (typeof result === 'string' && result !== '') reportMessage(quantifier, String(test), result)
+    // `Boolean` would hide the messages in `list.map(check).every(Boolean)`.
+    const result = test === Boolean ? element : test.call(self, element, index, all)
+    if (result === true) hasTrue = true
+    else if (typeof result === 'string') text = result
+    if (text !== '' && isMessage(text, test, hasTrue)) reportMessage(quantifier, String(test))
     return Boolean(result)
   }
 }
@@ -134,10 +139,13 @@ export function watchForMessages(quantifier: string, test: Predicate, self: unkn
 /** Matches source text that can produce a string instead of only reading one: a literal, `||`, a conditional or a call. */
 const producesString = /['"`]|\|\||\?[^.]|\bif\b|[\w$]\(/
 
-function reportMessage(quantifier: string, source: string, result: string): void {
+/** A single word that is only read is data, as in `nodes.some((node) => node.leader)`, unless another element gave `true`. */
+function isMessage(text: string, test: Predicate, hasTrue: boolean): boolean {
+  return hasTrue || text.includes(' ') || (test !== Boolean && producesString.test(String(test)))
+}
+
+function reportMessage(quantifier: string, source: string): void {
   if (log === null || log.callbacks.has(source)) return
-  // A single word that is only read is data, as in `nodes.some((node) => node.leader)`.
-  if (!result.includes(' ') && !producesString.test(source)) return
   log.callbacks.add(source)
   const site = modelCallSite(errorWithCallers('bad-model', ''))
   if (site?.isThroughLibrary) return
