@@ -164,6 +164,14 @@ describe('a plain field', () => {
     expect(run(() => 0, { actions })).toThrow('changes an element of `each`')
   })
 
+  it.each<(jobs: Any[]) => object>([
+    (jobs) => ({ over: () => jobs, then: (s: Any, job: Any) => void s.started.push(Object.assign(job, { isStarted: true })) }),
+    (jobs) => ({ then: (s: Any) => void s.started.push(Object.assign(choose(jobs), { isStarted: true })) }),
+  ])('rejects a change to a listed constant: %#', (createAction) => {
+    const actions = (on: Any) => ({ start: on.action(createAction([{ id: 1 }])) })
+    expect(() => check(script(() => ({ started: [] }), [() => 0], undefined, { actions }))).toThrow('no longer lists {"id":1}')
+  })
+
   it('rejects a slot inside it', () => {
     expect(() => check(script(() => ({ node: { inbox: bag() } }), []))).toThrow('node contains a slot')
   })
@@ -298,6 +306,17 @@ describe('a model with plain fields', () => {
       { properties },
     )
     expect(check(model, { maxViolations: 9 }).violations).toMatchObject([{ message: '[ true, true, false, true ]' }])
+  })
+
+  it('shows a step property each state through the objects that refer to it', () => {
+    class Cluster {
+      term = 1
+      node = { cluster: this }
+    }
+    const properties = (on: Any) => ({ terms: on.step('', (b: Any, a: Any) => `${b.node.cluster.term} to ${a.node.cluster.term}`) })
+    expect(check(script(() => new Cluster(), [(s) => s.term--], undefined, { properties })).violations).toMatchObject([
+      { message: '1 to 0' },
+    ])
   })
 
   it.each([{}, { order: 'fifo' as const, drops: 1, duplicates: 1 }, { duplicates: Number.POSITIVE_INFINITY }])(

@@ -3,6 +3,7 @@
  * because it omits sharing and most of a nested class instance: all but its `id` or, without one, its primitives.
  */
 import { isSorted } from '../../core/canonical-key.ts'
+import { UserError } from '../../core/errors.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { type Classifier, isReference, listContents } from './classes.ts'
 import { escapeKey, formatLiteral, isJsonPrimitive, tags } from './tags.ts'
@@ -63,8 +64,15 @@ export class LabelledArguments {
     }
   }
 
+  /** @param label from an earlier listing in the same state */
   find(label: unknown): unknown {
-    return isReference(label) ? this.#byLabel.get(canonicalKey(label)) : label
+    if (!isReference(label)) return label
+    const key = canonicalKey(label)
+    if (this.#byLabel.has(key)) return this.#byLabel.get(key)
+    throw new UserError(
+      'impure',
+      `it is impure, because \`over\` or \`choose\` no longer lists ${key} in the same state; keep objects that change in the state, or change a copy`,
+    )
   }
 
   #tryAdd(label: Json, element: unknown): boolean {

@@ -14,9 +14,11 @@ export interface DecodedState {
 /** Returns the partner in `before` of each object of `after`, if it has one. Partners have isomorphic graphs. */
 export function pairUnchangedObjects(before: DecodedState, after: DecodedState, registry: ValueRegistry): (object | undefined)[] {
   const { classes, constants } = registry
-  const partners = new Map<unknown, unknown>([[after.root, before.root]])
-  const taken = new Set<unknown>([before.root])
-  const isOwn = (value: unknown): value is object => isReference(value) && !constants.has(value)
+  const partners = new Map<unknown, unknown>()
+  const taken = new Set<unknown>()
+  // The two states differ, so an object that refers to its state has no partner. It would lead from `after` back to `before`.
+  const isOwn = (value: unknown): value is object =>
+    isReference(value) && !constants.has(value) && value !== before.root && value !== after.root
   const known = new Map<object, ObjectMembers>()
   const getMembers = (object: object): ObjectMembers => getOrMake(known, object, () => listMembers(object, classes.classify(object)))
 
@@ -43,9 +45,9 @@ export function pairUnchangedObjects(before: DecodedState, after: DecodedState, 
     return false
   }
 
-  const visited = new Set<unknown>([after.root])
+  const visited = new Set<unknown>()
   const pairInPlace = (now: unknown, old: unknown): void => {
-    if (!isOwn(now) || !isOwn(old) || old === before.root || visited.has(now) || tryPair(now, old)) return
+    if (!isOwn(now) || !isOwn(old) || visited.has(now) || tryPair(now, old)) return
     visited.add(now)
     const [members, others] = [getMembers(now), getMembers(old)]
     for (const [i, key] of members.keys.entries()) pairInPlace(members.values[i], others.values[others.keys.indexOf(key)])
