@@ -101,7 +101,7 @@ export function ordinaryWorkloads(smoke: boolean): Record<string, Workload> {
     'job-queue': { title: 'a reducer over one value', model: jobQueue, options: { constants: { jobs: smoke ? 2 : 6 } } },
     commit: { title: 'two-phase commit', model: commit, options: { constants: { participants: smoke ? 2 : 7 } } },
     'row-sync': { title: 'rows changed in place', model: rowSync, options: { constants: { rows: smoke ? 1 : 3 } } },
-    'or-set': { title: 'an add-wins set', model: orSet, options: { constants: { adds: smoke ? 1 : 3 } } },
+    'or-set': { title: 'an add-wins set', model: orSet, options: { constants: { replicas: 2, adds: smoke ? 1 : 5 } } },
   }
 }
 

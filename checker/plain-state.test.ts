@@ -7,6 +7,7 @@ import { withSettings } from './settings.ts'
 import { checkWithResumes, comparableResult } from './testing/memory-journal.ts'
 import { replay } from './testing/replay.ts'
 import { inWebAssembly, machinePerWalk } from './testing/settings.ts'
+import { compileModel } from './testing/text-model.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: the tables below hold states of many shapes
 type Any = any
@@ -46,6 +47,9 @@ class Stack {
   items: unknown[] = []
   get top() {
     return this.items.at(-1)
+  }
+  set top(item) {
+    this.items.push(item)
   }
 }
 class Tally extends Map<string, number> {
@@ -112,7 +116,7 @@ describe('a plain field', () => {
   it('may belong to an instance that is the whole state', () => {
     expectJavaScript(
       () => new Stack(),
-      [(s) => s.items.push(1)],
+      [(s) => (s.top = 1)],
       (s) => [s.top, s instanceof Stack],
     )
   })
@@ -170,6 +174,25 @@ describe('a plain field', () => {
   ])('rejects a change to a listed constant: %#', (createAction) => {
     const actions = (on: Any) => ({ start: on.action(createAction([{ id: 1 }])) })
     expect(() => check(script(() => ({ started: [] }), [() => 0], undefined, { actions }))).toThrow('no longer lists {"id":1}')
+  })
+
+  it('warns of a weak collection that outlives a step', () => {
+    const warn = (effect: string) => check(compileModel('job: {}', [effect])).warnings.filter((text) => text.includes('WeakSet'))
+    expect(warn('(Box.marks ??= new WeakSet()).add(s.job)')).toEqual([expect.stringContaining('/models/user.js:2:')])
+    expect(warn('new WeakSet().add(s.job).add(s)')).toEqual([])
+  })
+
+  it('rejects a change to a constant by the last property', () => {
+    const list = [2, 1]
+    expect(() =>
+      check(
+        script(
+          () => ({ a: list }),
+          [],
+          (s) => s.a.sort(),
+        ),
+      ),
+    ).toThrow('stored in a has changed')
   })
 
   it('rejects a slot inside it', () => {

@@ -59,6 +59,11 @@ export function labelChoices(classes: Classifier): void {
   if (running.run !== null) running.run.classes = classes
 }
 
+/** Whether an effect of a model with plain fields is running. */
+export function isInPlainEffect(): boolean {
+  return running.run !== null && running.run.classes !== null
+}
+
 function elementsOf(from: Iterable<unknown>): readonly unknown[] {
   return domainOf(from) === undefined ? [...from].map((element) => sortKeys(element)) : membersOf(from)
 }

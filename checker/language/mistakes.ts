@@ -1,11 +1,12 @@
 /**
- * Detects two mistakes that leave no sign in the result of a model function: reading the clock or random numbers, and returning a failure
- * message to `every` or `some`, which treat it as true.
+ * Detects mistakes that leave no sign in the result of a model function: reading the clock or random numbers, returning a failure
+ * message to `every` or `some`, which treat it as true, and keeping facts about objects in a weak collection outside the state.
  */
 import crypto from 'node:crypto'
 import { performance } from 'node:perf_hooks'
 import { calls, errorWithCallers, rethrow } from './call.ts'
-import { modelCallSite } from './source-location.ts'
+import { isInPlainEffect } from './choices.ts'
+import { directModelLocation, modelCallSite } from './source-location.ts'
 import { type BuiltIn, type WrappedFunction, Wrappers } from './wrappers.ts'
 
 /** The findings of one check. */
@@ -14,6 +15,8 @@ export class DiagnosticLog {
   readonly warnings: Set<string> = new Set()
   /** The source texts of the callbacks that have returned a message. Each is located once, because a stack trace is slow. */
   readonly callbacks: Set<string> = new Set()
+  /** By weak collection, the `calls.version` at which an effect first added to it, or -1 once it has been located. */
+  readonly weakCollections: WeakMap<object, number> = new WeakMap()
   /** The innermost call of `runModelCode`. */
   running: { failure: Error | null; readonly needsLocation: boolean } | null = null
 
@@ -61,6 +64,8 @@ const random = 'is random; list the possible values with `each` or `choose`, or 
 export const mistakeWrappers: Wrappers = new Wrappers(() => [
   [Array.prototype, 'every', (original) => wrapQuantifier('every', original)],
   [Array.prototype, 'some', (original) => wrapQuantifier('some', original)],
+  [WeakMap.prototype, 'set', wrapWeakInsertion],
+  [WeakSet.prototype, 'add', wrapWeakInsertion],
   ...forbid(Date, 'Date', ['now'], clock),
   [globalThis, 'Date', wrapDate],
   // Keeps `date.constructor === Date` true.
@@ -110,6 +115,30 @@ function reportImpurity(expression: string, advice: string): void {
   }
   // A library may need the value only for a log or a cache, and the model's author cannot change it.
   log.warnings.add(`${site.location}: a library calls ${expression}. If the model depends on the value, it is impure: the call ${advice}.`)
+}
+
+function wrapWeakInsertion(original: BuiltIn): BuiltIn {
+  return function insert(key, value) {
+    const result = original.call(this, key, value)
+    if (log?.checksPurity && isInPlainEffect() && this !== log.weakCollections) reportSideTable(log, this as object, insert)
+    return result
+  }
+}
+
+/** Warns if the model's own code adds to a collection that outlives a call. Libraries use those as caches. */
+function reportSideTable({ weakCollections, warnings }: DiagnosticLog, collection: object, wrapper: BuiltIn): void {
+  const first = weakCollections.get(collection)
+  if (first === -1 || first === calls.version) return
+  weakCollections.set(collection, first === undefined ? calls.version : -1)
+  if (first === undefined) return
+  const error = new Error()
+  Error.captureStackTrace(error, wrapper)
+  const location = directModelLocation(error)
+  if (location !== '')
+    warnings.add(
+      `${location}: an effect adds to a WeakMap or WeakSet outside the state, but the next step gets new objects and will not find the entry. ` +
+        'Unless it is only a cache, use a Map or Set in the state.',
+    )
 }
 
 function wrapQuantifier(name: string, original: BuiltIn): BuiltIn {

@@ -36,6 +36,12 @@ const internalFolders = ['checker/', 'core/', 'properties/', 'tla/', 'reports/ex
 const isOwn = ({ file }: Frame): boolean => internalFolders.some((folder) => file.startsWith(folder))
 const isModelCode = (frame: Frame): boolean => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file)
 
+/** Returns the location of the innermost frame of an error if that is model code, and otherwise ''. */
+export function directModelLocation(error: Error): string {
+  const [first] = framesOf(error)
+  return first !== undefined && isModelCode(first) ? modelLocation(error) : ''
+}
+
 /**
  * Finds the model code that called the function in which an error was created. Returns `null` if there is none, or if Node made the call
  * for its own purposes, as in `console.time`.

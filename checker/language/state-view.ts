@@ -156,7 +156,9 @@ class StateHandle extends View {
   }
 
   protected write(key: string, value: unknown): void {
-    this.#objects.write(this.#nodes.get(key) ?? fail('bad-model', this.#unknownText(key)), value)
+    const node = this.#nodes.get(key)
+    if (node !== undefined) this.#objects.write(node, value)
+    else (findSetter(this.getPrototypeOf(), key) ?? fail('bad-model', this.#unknownText(key))).call(this.proxy, value)
   }
 
   protected remove(key: string): void {
@@ -166,6 +168,11 @@ class StateHandle extends View {
   #unknownText(key: string): string {
     return `unknown ${this.#objects.heap === undefined ? 'slot' : 'field'} "${key}"${suggest(key, this.keys())}`
   }
+}
+
+function findSetter(prototype: object | null, key: string): ((value: unknown) => void) | undefined {
+  if (prototype === null || prototype === Object.prototype) return undefined
+  return Object.getOwnPropertyDescriptor(prototype, key)?.set ?? findSetter(Object.getPrototypeOf(prototype), key)
 }
 
 type Visitor = (member: unknown, index: number, family: unknown) => unknown

@@ -39,9 +39,12 @@ export class Wrappers {
 
   run<T>(compute: () => T): T {
     this.acquire()
+    const users = this.#users
     try {
       return compute()
     } finally {
+      // The timeout of a `vm` script skips the releases inside it.
+      this.#users = users
       this.release()
     }
   }

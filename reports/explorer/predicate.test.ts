@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError, program, simulation } from '../../checker/index.ts'
+import { calls } from '../../checker/language/call.ts'
 import { models, raft } from '../../models/index.ts'
 import { compilePredicate, examplePredicate } from './predicate.ts'
 
@@ -58,10 +59,13 @@ describe('a search predicate', () => {
     ['((f) => f(f))((f) => f(f))', /Maximum call stack size exceeded/],
     ['"\u202e<img>\nx', /^the predicate .* syntax error/],
   ])('is rejected with a one-line error if invalid: %j', (text, said) => {
+    const original = structuredClone
     const message = refused(text)
     expect(message).toMatch(said)
     expect(message).not.toContain('\n')
     expect(message.length).toBeLessThan(300)
+    expect(calls.current).toBeNull()
+    expect(structuredClone).toBe(original)
   })
 
   it('does not share globals with later predicates', () => {

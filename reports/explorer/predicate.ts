@@ -6,6 +6,8 @@ import { cpuUsage } from 'node:process'
 import { compileFunction, createContext, Script } from 'node:vm'
 import { isUserError, type Json, type Program, type Simulation, type State, UserError } from '../../checker/index.ts'
 import { kindOf } from '../../checker/language/actions.ts'
+import { calls } from '../../checker/language/call.ts'
+import { proxyWrappers } from '../../checker/language/native-functions.ts'
 import { suggest } from '../../core/names.ts'
 import { clip } from '../../core/text/text.ts'
 import { listVisibleSlots } from '../../traces/drawing/internal-state.ts'
@@ -37,9 +39,11 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
     const before = cpuUsage()
     for (;;) {
       try {
-        return run.runInContext(context, { timeout: limitMs }) as number
+        return proxyWrappers.run(() => run.runInContext(context, { timeout: limitMs }) as number)
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
+        // A timeout skips the `finally` block that ends the call of a model function.
+        calls.current = null
         const { user, system } = cpuUsage(before)
         if (user + system >= 1000 * limitMs) throw fault(`timed out after ${limitMs} ms; it may be in an infinite loop`)
       }
