@@ -16,17 +16,18 @@ export default defineModel({
   actions: (on, c) => ({
     read: on.action({
       each: ids(c.workers),
-      when: (s, i) => s.worker[i].at === 'start',
+      when: (s, i) => s.worker[i]?.at === 'start',
       then: (s, i) => {
         s.worker[i] = { at: 'read', seen: s.counter }
       },
     }),
     write: on.action({
       each: ids(c.workers),
-      when: (s, i) => s.worker[i].at === 'read',
+      when: (s, i) => s.worker[i]?.at === 'read',
       then: (s, i) => {
-        s.counter = s.worker[i].seen + 1
-        s.worker[i].at = 'done'
+        const worker = s.worker[i] as Worker
+        s.counter = worker.seen + 1
+        worker.at = 'done'
       },
     }),
   }),
