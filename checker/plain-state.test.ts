@@ -144,8 +144,8 @@ describe('a plain field', () => {
     expect(() => check(script(() => ({ a: { list: [] } }), [(s) => s.a.list.push(create())]))).toThrow(message)
   })
 
-  it('rejects a class that each step declares anew', () => {
-    expect(() => check(script(() => ({ a: null }), [(s) => (s.a = new (class Job {})())]))).toThrow('created anew in each call')
+  it('rejects a class that each step redeclares', () => {
+    expect(() => check(script(() => ({ a: null }), [(s) => (s.a = new (class Job {})())]))).toThrow('recreated in each call')
   })
 
   it('rejects changes outside the state even without the purity check', () => {

@@ -184,7 +184,7 @@ export class GraphEncoder {
     const known = registry.size
     const type = registry.internType(base, special)
     if (registry.size > known && this.#previous !== null && !isInitial)
-      return this.#reject(depth, 'an object whose class or symbol key is created anew in each call', base.name)
+      return this.#reject(depth, 'an object whose class or symbol key is recreated in each call', base.name)
     return this.#forms.intern({ type, integrity: isThawed ? 'extensible' : integrity, keys }, null)
   }
 
