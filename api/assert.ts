@@ -8,7 +8,7 @@
  * assertLinearizable(record, register, { save: 'history.edn' })
  */
 import { AssertionError } from 'node:assert'
-import type { CheckOptions, Model, ModelNames } from '../checker/index.ts'
+import type { Model, ModelNames } from '../checker/index.ts'
 import type { KnownName, WithKnownNames } from '../checker/language/known-names.ts'
 import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
@@ -24,6 +24,7 @@ import {
   evaluateHolds,
   evaluateInvariant,
   evaluateIsolation,
+  type ModelAssertionOptions,
 } from './assertions/evaluate.ts'
 
 export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
@@ -41,9 +42,9 @@ export type HistoryOrRecorder = History | { readonly history: History }
  */
 export function assertHolds<Names extends ModelNames, C extends string, P extends string, B extends string>(
   model: Model<Names>,
-  options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+  options?: WithKnownNames<ModelAssertionOptions, Names, C, P, B>,
 ): void
-export function assertHolds(model: Model, options?: CheckOptions): void {
+export function assertHolds(model: Model, options?: ModelAssertionOptions): void {
   requirePass(assertHolds, evaluateHolds(false, model, options))
 }
 
@@ -56,9 +57,9 @@ export function assertHolds(model: Model, options?: CheckOptions): void {
 export function assertBreaks<Names extends ModelNames, C extends string, P extends string, B extends string>(
   model: Model<Names>,
   property: KnownName<P, Names['property']>,
-  options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+  options?: WithKnownNames<ModelAssertionOptions, Names, C, P, B>,
 ): void
-export function assertBreaks(model: Model, property: string, options?: CheckOptions): void {
+export function assertBreaks(model: Model, property: string, options?: ModelAssertionOptions): void {
   requirePass(assertBreaks, evaluateBreaks(false, model, property, options))
 }
 

@@ -61,7 +61,15 @@ export interface WalkOptions extends ProgramOptions {
 
 /** Generates random paths that start in an initial state and stay within the boundary. A path ends early if no action is enabled. */
 export function walks(model: Model, options: WalkOptions = {}): fc.Arbitrary<readonly WalkStep[]> {
-  requireOptions('walks', options, { maxLength: true, constants: true, bugs: true, properties: true, fairness: true })
+  requireOptions('walks', options, {
+    maxLength: true,
+    constants: true,
+    preset: true,
+    bugs: true,
+    properties: true,
+    fairness: true,
+    boundary: true,
+  })
   const { maxLength = 30, ...instance } = options
   const run = simulation(program(model, instance))
   return new PathArbitrary(run, { maxLength }).map(({ transitions }) =>

@@ -9,7 +9,7 @@
  * expect(log).toBeExplainedBy(raft, { hidden: ['receive'] })
  */
 import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
-import type { CheckOptions, Model, ModelNames } from '../checker/index.ts'
+import type { Model, ModelNames } from '../checker/index.ts'
 import type { KnownName, WithKnownNames } from '../checker/language/known-names.ts'
 import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
@@ -24,6 +24,7 @@ import {
   evaluateHolds,
   evaluateInvariant,
   evaluateIsolation,
+  type ModelAssertionOptions,
 } from './assertions/evaluate.ts'
 
 export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
@@ -41,7 +42,7 @@ declare module 'vitest' {
      */
     toHold<Names extends ModelNames, C extends string, P extends string, B extends string>(
       this: ModelAssertion<Names>,
-      options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+      options?: WithKnownNames<ModelAssertionOptions, Names, C, P, B>,
     ): void
     /**
      * Asserts that the model violates the named property.
@@ -52,7 +53,7 @@ declare module 'vitest' {
     toBreak<Names extends ModelNames, C extends string, P extends string, B extends string>(
       this: ModelAssertion<Names>,
       property: KnownName<P, Names['property']>,
-      options?: WithKnownNames<CheckOptions, Names, C, P, B>,
+      options?: WithKnownNames<ModelAssertionOptions, Names, C, P, B>,
     ): void
     /**
      * Asserts that a path of the model matches the events logged by a real run. Fails if a limit stops the search.
@@ -131,12 +132,12 @@ type ModelAssertion<Names extends ModelNames> = ReturnType<typeof expect<Model<N
 type ToSatisfyLevel = <S extends Value>(level: ConsistencyLevel, spec: Spec<S>, options?: ConsistencyOptions) => void
 
 /** `expect(model).toHold(options)` */
-export function toHold(this: unknown, model: unknown, options: CheckOptions = {}): AssertionOutcome {
+export function toHold(this: unknown, model: unknown, options: ModelAssertionOptions = {}): AssertionOutcome {
   return evaluateHolds(isNegated(this), model, options)
 }
 
 /** `expect(model).toBreak(property, options)` */
-export function toBreak(this: unknown, model: unknown, property: string, options: CheckOptions = {}): AssertionOutcome {
+export function toBreak(this: unknown, model: unknown, property: string, options: ModelAssertionOptions = {}): AssertionOutcome {
   return evaluateBreaks(isNegated(this), model, property, options)
 }
 

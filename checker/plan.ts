@@ -5,6 +5,7 @@
 
 import { badOption, messageWithoutFix } from '../core/errors.ts'
 import { formatCount } from '../core/text/quantities.ts'
+import { listRaisableBounds } from './language/constants.ts'
 import type { StateEquivalence } from './language/model.ts'
 import type { Program } from './language/program.ts'
 import { isLiveness } from './language/properties.ts'
@@ -47,7 +48,19 @@ export type StoragePlan = 'memory' | 'checkpointed' | 'spillable'
 
 /** An option, or a declaration of the model, that the search does not honour in full. */
 export interface Downgrade {
-  readonly option: 'seed' | 'walks' | 'bugDepth' | 'maxViolations' | 'fairness' | 'minimize' | 'workers' | 'view' | 'symmetry' | 'disk'
+  readonly option:
+    | 'seed'
+    | 'walks'
+    | 'bugDepth'
+    | 'maxViolations'
+    | 'fairness'
+    | 'minimize'
+    | 'boundary'
+    | 'probeBounds'
+    | 'workers'
+    | 'view'
+    | 'symmetry'
+    | 'disk'
   /** The option as users write it. `null` if the option still has an effect, so that it needs no warning. */
   readonly label: string | null
   /** A user-facing clause without a final period. */
@@ -123,6 +136,12 @@ function listDowngrades(program: Program, options: PlanOptions, decisions: Decis
       'minimize',
       '--minimize',
       minimize === true && hasOnlyLiveness(program) && 'only liveness properties were checked, and their counterexamples are not minimized',
+    ],
+    ['boundary', '--no-boundary (boundary: false)', options.boundary === false && !program.ignoresBoundary && 'the model has no boundary'],
+    [
+      'probeBounds',
+      '--probe-bounds (probeBounds)',
+      options.probeBounds === true && (requires('bfs', 'dfs') || explainUnusedProbes(program, options)),
     ],
     ['workers', '--workers', workers > 1 && (singleThreaded || workerShortage)],
     [
@@ -240,6 +259,12 @@ function explainSingleThread(
   const { walksPerBatch } = settingsOf(options)
   if (walks > walksPerBatch && areIndependent) return false
   return `walks run in parallel only if there are more than ${formatCount(walksPerBatch)}, and no liveness properties, --max-states or --max-violations`
+}
+
+function explainUnusedProbes({ model, constants, boundary }: Program, { witness }: PlanOptions): string | false {
+  if (witness !== undefined) return 'a witness search checks no other property'
+  const hasBounds = boundary !== null || listRaisableBounds(model.constants, constants).length > 0
+  return !hasBounds && 'the model has no boundary, and no constant marked `isBound` that is below its maximum'
 }
 
 function explainUnusedFairness(program: Program, declaresFairness: () => boolean): string | false {

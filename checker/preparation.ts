@@ -1,8 +1,8 @@
 /** Applies the limits of a check to the work before its search: compiling the model and evaluating its constants. */
 import { memoryUsage } from 'node:process'
 import { type HaltReason, recoverLimit, runHaltable } from '../core/halt.ts'
-import { resolveConstants } from './language/constants.ts'
 import type { Model } from './language/model.ts'
+import { selectConstants } from './language/program.ts'
 import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 import { limits } from './strategies/limits.ts'
@@ -36,10 +36,9 @@ export function prepareWithinLimits<T>(
 /** Returns the result of a check that reached a limit before its first state. Its actions and properties may be unknown, so it lists none. */
 function createUnstartedResult(model: Model, options: CheckOptions, limit: HaltReason, seconds: number): CheckResult {
   const { bugs = [], fairness = true, strategy = 'bfs', seed = null, witness = null } = options
-  const constants = Object.assign({}, ...bugs.map((bug) => model.bugs[bug]?.constants), options.constants) as Record<string, unknown>
   return {
     model: model.name,
-    constants: resolveConstants(model.name, model.constants, constants),
+    constants: selectConstants(model, options),
     bugs,
     fairness,
     strategy,

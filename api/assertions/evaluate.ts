@@ -4,7 +4,13 @@
  * Each function takes `isNegated`, which is true under `.not`. An assertion fails if `pass === isNegated`, and a check that decides nothing
  * sets `pass` so that it fails both ways.
  */
+
+import { listProbeFindings } from '../../checker/bound-probes.ts'
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../../checker/index.ts'
+import { checkOptionNames } from '../../checker/language/options.ts'
+import { badOption } from '../../core/errors.ts'
+import { requireOptions } from '../../core/options.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
 import {
   type ConsistencyLevel,
@@ -26,19 +32,47 @@ export interface AssertionOutcome {
   readonly message: () => string
 }
 
-export function evaluateHolds(isNegated: boolean, subject: unknown, options: CheckOptions = {}): AssertionOutcome {
-  const model = requireModel(subject)
-  const result = check(model, options)
-  printWarnings(model.name, result.warnings)
-  return { pass: passes(isNegated, result.verdict, 'holds'), message: () => describeCheck(model, result) }
+export interface ModelAssertionOptions extends CheckOptions {
+  /** Whether any warning fails the assertion, negated or not. By default, warnings are printed. */
+  readonly failOnWarning?: boolean
 }
 
-export function evaluateBreaks(isNegated: boolean, subject: unknown, property: string, options: CheckOptions = {}): AssertionOutcome {
+export function evaluateHolds(isNegated: boolean, subject: unknown, options: ModelAssertionOptions = {}): AssertionOutcome {
+  return evaluateCheck(isNegated, subject, options, ({ verdict }) => passes(isNegated, verdict, 'holds'))
+}
+
+export function evaluateBreaks(
+  isNegated: boolean,
+  subject: unknown,
+  property: string,
+  options: ModelAssertionOptions = {},
+): AssertionOutcome {
+  return evaluateCheck(isNegated, subject, { ...options, properties: [property] }, ({ properties }) =>
+    passes(isNegated, properties[property]?.verdict ?? 'inconclusive', 'violated'),
+  )
+}
+
+function evaluateCheck(
+  isNegated: boolean,
+  subject: unknown,
+  given: ModelAssertionOptions,
+  isExpected: (result: CheckResult) => boolean,
+): AssertionOutcome {
   const model = requireModel(subject)
-  const result = check(model, { ...options, properties: [property] })
-  printWarnings(model.name, result.warnings)
-  const { verdict = 'inconclusive' } = result.properties[property] ?? {}
-  return { pass: passes(isNegated, verdict, 'violated'), message: () => describeCheck(model, result) }
+  requireOptions('check', given, [...checkOptionNames, 'failOnWarning'], badOption)
+  const { failOnWarning = false, ...options } = given
+  const result = check(model, options)
+  const beyond = listProbeFindings(result.probes ?? [])
+  const warnings = result.warnings.map((warning) => {
+    const finding = beyond.find((candidate) => candidate.warning === warning)
+    return finding === undefined ? warning : `${warning} To see the trace, add the options ${JSON.stringify(finding.options)}.`
+  })
+  if (failOnWarning && warnings.length > 0) {
+    const lines = [`${plural(warnings.length, 'warning')}, and failOnWarning is set`, ...warnings.map((warning) => `warning: ${warning}`)]
+    return { pass: isNegated, message: () => [...lines, describeCheck(model, result)].join('\n') }
+  }
+  printWarnings(model.name, warnings)
+  return { pass: isExpected(result), message: () => describeCheck(model, result) }
 }
 
 export function evaluateExplainedBy(isNegated: boolean, log: unknown, model: Model, options: ValidateOptions = {}): AssertionOutcome {

@@ -7,6 +7,11 @@ interface NumberConstant {
   readonly default: number
   readonly min?: number
   readonly max?: number
+  /**
+   * Marks a constant that only limits the search, such as a number of clients, operations or faults: the properties should also hold with a
+   * larger value. See the option `probeBounds`.
+   */
+  readonly isBound?: boolean
   readonly about?: string
 }
 interface FlagConstant {
@@ -79,6 +84,13 @@ export function resolveConstants(
     values[name] = parseConstant(model, name, decl, given)
   }
   return values
+}
+
+/** Returns the constants marked `isBound` that are below their maximum. */
+export function listRaisableBounds(decls: ConstantDecls, values: Readonly<Record<string, ConstantValue>>): string[] {
+  return Object.entries(decls).flatMap(([name, decl]) =>
+    (decl as NumberConstant).isBound && (values[name] as number) < numberRange(decl).max ? [name] : [],
+  )
 }
 
 /** Returns the `c` argument of model functions: a frozen record that throws when an undeclared constant is read. */

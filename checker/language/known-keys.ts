@@ -5,6 +5,8 @@ import { kindOf, requireFunction } from './actions.ts'
 import { isModel, type Model } from './model.ts'
 
 const functionKeys = [
+  'minimums',
+  'scope',
   'state',
   'initially',
   'actions',
@@ -30,6 +32,7 @@ const dataKeys = [
   'about',
   'source',
   'constants',
+  'presets',
   'bugs',
   'instances',
   'covers',
@@ -66,9 +69,11 @@ export function requireKnownKeys(model: Model): void {
     requireOptions(`codec ${name} ${of}`, codec, functions, badModel)
   }
   for (const [name, constant] of Object.entries(constants)) {
-    if (typeof constant === 'object')
-      requireOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about'], badModel)
+    if (typeof constant !== 'object') continue
+    const numeric = typeof constant?.default === 'number' ? ['isBound'] : []
+    requireOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about', ...numeric], badModel)
   }
+  for (const [name, preset] of Object.entries(spec.presets ?? {})) requireOptions(`preset ${name} ${of}`, preset, ['constants'], badModel)
   for (const [name, bug] of Object.entries(bugs))
     requireOptions(`bug ${name} ${of}`, bug, ['about', 'source', 'violates', 'constants'], badModel)
   for (const [i, instance] of instances.entries())

@@ -141,6 +141,22 @@ export interface ModelSpec<
   readonly source?: string
   /** The parameters of the model, with defaults and ranges. Its functions receive their values as `c`. */
   readonly constants?: C
+  /**
+   * Makes bounds grow with other constants. Each listed constant is raised to the returned value, unless the check sets it.
+   *
+   * @example
+   * minimums: (c) => ({ inFlight: 2 * (c.servers - 1) })
+   */
+  readonly minimums?: (c: Constants<C>) => { readonly [Name in keyof NoInfer<C>]?: number }
+  /** Named sets of constants, which a check selects with `preset`. The command line suggests them after a pass. */
+  readonly presets?: Readonly<Record<string, Pick<Variant, 'constants'>>>
+  /**
+   * Describes in one line what a check with these constants covers. It is shown with the verdict.
+   *
+   * @example
+   * scope: (c) => `${c.clients} clients, no faults`
+   */
+  readonly scope?: (c: Constants<C>) => string
   /** Known bugs by name. The model calls `bug(name)` to test whether one is enabled. */
   readonly bugs?: B
   /**
@@ -266,6 +282,9 @@ export interface Model<Names extends ModelNames = ModelNames> {
 }
 
 export interface ErasedSpec {
+  readonly presets?: Readonly<Record<string, Pick<Variant, 'constants'>>>
+  readonly minimums?: (c: object) => Readonly<Record<string, number>>
+  readonly scope?: (c: object) => string
   readonly state: (c: object, bug: (name: string) => boolean) => Layout
   readonly codecs?: Readonly<Record<string, ValueCodec>>
   readonly valueSemantics?: boolean

@@ -1,11 +1,13 @@
 /** Option names, used to reject misspelt options at run time. `check-options.ts` checks the list against the type. */
-export const programOptionNames = ['constants', 'bugs', 'properties', 'fairness'] as const
+export const programOptionNames = ['constants', 'preset', 'bugs', 'properties', 'fairness', 'boundary'] as const
 
 export const checkOptionNames = [
   'constants',
+  'preset',
   'bugs',
   'properties',
   'fairness',
+  'boundary',
   'strategy',
   'seed',
   'walks',
@@ -17,6 +19,7 @@ export const checkOptionNames = [
   'maxViolations',
   'witness',
   'symmetry',
+  'probeBounds',
   'workers',
   'checkPurity',
   'memoize',

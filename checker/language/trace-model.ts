@@ -7,8 +7,19 @@ export function traceHeaderOf({
   model,
   constants,
   bugs,
-}: Pick<Trace, 'constants' | 'bugs'> & { readonly model: Model }): Pick<Trace, 'schema' | 'model' | 'constants' | 'bugs' | 'valueOrder'> {
-  return { schema: 1, model: model.name, constants, bugs, ...(model.spec.alphabetical !== undefined && { valueOrder: 'tlc' }) }
+  ignoresBoundary,
+}: Pick<Trace, 'constants' | 'bugs'> & { readonly model: Model; readonly ignoresBoundary?: boolean }): Pick<
+  Trace,
+  'schema' | 'model' | 'constants' | 'bugs' | 'boundary' | 'valueOrder'
+> {
+  return {
+    schema: 1,
+    model: model.name,
+    constants,
+    bugs,
+    ...(ignoresBoundary && { boundary: false }),
+    ...(model.spec.alphabetical !== undefined && { valueOrder: 'tlc' }),
+  }
 }
 
 /** Returns `model` with the order of values under which the trace was made. */

@@ -50,6 +50,8 @@ export interface Trace {
   readonly loop?: number
   /** `false` if the check ignored the model's fairness assumptions; absent otherwise. */
   readonly fairness?: false
+  /** `false` if the check ignored the model's `boundary`; absent otherwise. */
+  readonly boundary?: false
   /** Present on a `path` if a model function threw in its last state or step. */
   readonly endsInError?: true
 }

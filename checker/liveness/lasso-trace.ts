@@ -14,7 +14,7 @@ import type { Lasso } from './decide.ts'
 export function lassoTrace(lasso: Lasso, search: Search, provenance: SearchProvenance): Trace {
   const { space } = search
   const program = space.machine.given
-  const { model, constants, bugs, fairness } = program
+  const { model, fairness } = program
   const initial = stateRecord(search, space.peek(lasso.initial))
   const steps = [...lasso.prefix, ...lasso.loop].map((instance) => stepOf(search, instance))
   const sim = simulation(program)
@@ -30,7 +30,7 @@ export function lassoTrace(lasso: Lasso, search: Search, provenance: SearchProve
   const violation = checkLasso(sim, lasso.property, { states, steps, loop })
   if ('refused' in violation) throw impureModelError(model.name, violation.refused)
   return {
-    ...traceHeaderOf({ model, constants, bugs }),
+    ...traceHeaderOf(program),
     ...provenance,
     property: lasso.property,
     kind: lasso.kind,

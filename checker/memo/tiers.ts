@@ -26,6 +26,8 @@ const [groupWeight, functionWeight] = [1, 16]
 const missWeight = 1024
 /** A miss runs the model through proxies and records its reads. In the benchmarks, that costs as much as 4 to 40 direct evaluations. */
 const missCost = 12
+/** The cost of a miss in a short search, before V8 has optimized the proxies. That of a group excludes its functions. */
+const coldMissCost = { function: 40, group: 4 }
 /** The highest miss rate at which a cache is kept. It is well above `1 / missCost`, because a cache that reaches it is usually still warming up. */
 const missRateMax = 0.35
 /**
@@ -55,6 +57,8 @@ export class Tiers {
   isBypassed = false
   /** The number of samples that all tiers have taken. */
   samples = 0
+  /** The estimated cost of the search so far, in direct evaluations. It never decreases. */
+  work = 0
   readonly memoizes: boolean
   readonly host: TierHost
   readonly #functionTiers: Tier[] = []
@@ -146,11 +150,13 @@ export class Tier {
 
   countMiss(): void {
     this.#misses++
+    this.#tiers.work += this.#subject === 'function' ? coldMissCost.function : coldMissCost.group
     this.#untilSample -= missWeight
   }
 
   /** Counts a direct evaluation, and returns to the cache if a trial is due. */
   countDirect(): void {
+    this.#tiers.work++
     if (--this.#untilTrial > 0) return
     this.isDirect = false
     this.#startPeriod()

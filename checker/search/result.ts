@@ -53,9 +53,26 @@ export interface Guarantee {
   readonly explanation: string
 }
 
+/** A short search beyond one bound of a check that holds. */
+export interface BoundProbe {
+  /** The constant that was raised, with its new value, or `null` if the `boundary` was ignored. */
+  readonly raised: { readonly constant: string; readonly value: number } | null
+  /** The violated property, or `null` if the model failed with an error. Absent if the search found neither. */
+  readonly property?: string | null
+  /** The options that reproduce the violation or the error, if they are added to those of the check. */
+  readonly options?: {
+    readonly strategy: Strategy
+    readonly symmetry?: false
+    readonly constants?: Readonly<Record<string, unknown>>
+    readonly boundary?: false
+  }
+}
+
 export interface CheckResult {
   readonly model: string
   readonly constants: Readonly<Record<string, ConstantValue>>
+  /** The model's description of what a check with these constants covers. Absent if it has no `scope`. */
+  readonly scope?: string
   readonly bugs: readonly string[]
   /** Whether declared fairness was assumed. */
   readonly fairness: boolean
@@ -126,6 +143,8 @@ export interface CheckResult {
   /** The plain fields whose values order or sharing multiplies. Absent if there are none. */
   readonly redundant?: readonly RedundantField[]
   readonly guarantee: Guarantee | null
+  /** The searches of the option `probeBounds`, with the findings first and the easiest of them leading. Absent if there were none. */
+  readonly probes?: readonly BoundProbe[]
   /** Complete sentences about anything that may make the verdict mean less than it seems, such as an option that had no effect. */
   readonly warnings: readonly string[]
 }

@@ -35,6 +35,11 @@ export interface CheckOptions extends ProgramOptions {
    * configuration does with SYMMETRY, and the other options allow it.
    */
   readonly symmetry?: boolean
+  /**
+   * Whether a check that holds also searches briefly outside the `boundary`, and with each constant marked `isBound` raised by one. A
+   * violation there is a warning, and changes neither the verdict nor the counts. False by default.
+   */
+  readonly probeBounds?: boolean
   /** The maximum number of threads; 1 by default. The result does not depend on it. */
   readonly workers?: number
   /** Whether each function of the model runs twice on a sample of its inputs, to catch impure ones; true by default. */

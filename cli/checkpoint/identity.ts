@@ -21,7 +21,8 @@ export interface SearchIdentity {
   readonly properties: readonly string[]
   readonly fairness: boolean
   readonly symmetry: boolean
-  /** Absent if false. */
+  /** Absent if false, as is `trustSymmetry`. */
+  readonly ignoresBoundary?: true
   readonly trustSymmetry?: true
   readonly maxViolations: number
 }
@@ -36,6 +37,7 @@ export function identifySearch(program: Program, request: CheckRequest, files: S
     properties: [...program.properties.keys()].sort(),
     fairness: program.fairness,
     symmetry: request.symmetry === true,
+    ...(program.ignoresBoundary && { ignoresBoundary: true }),
     ...(parseSpecificationName(request.model)?.trustSymmetry && { trustSymmetry: true }),
     maxViolations: request.maxViolations ?? 1,
   }
@@ -71,6 +73,7 @@ export function describeDifferences(saved: SearchIdentity, requested: SearchIden
     !sameJson(saved.properties, requested.properties) && `the properties were ${list(saved.properties)}`,
     saved.fairness !== requested.fairness && `fairness was ${saved.fairness ? 'on' : 'off'}`,
     saved.symmetry !== requested.symmetry && `--symmetry was ${saved.symmetry ? 'on' : 'off'}`,
+    saved.ignoresBoundary !== requested.ignoresBoundary && `--no-boundary was ${saved.ignoresBoundary ? 'on' : 'off'}`,
     saved.trustSymmetry !== requested.trustSymmetry && `--trust-symmetry was ${saved.trustSymmetry ? 'on' : 'off'}`,
     saved.maxViolations !== requested.maxViolations && `--max-violations was ${saved.maxViolations}`,
   ].flatMap((difference) => (difference === false ? [] : [visible(difference)]))

@@ -79,6 +79,7 @@ const currentManifest = z.object({
     properties: names,
     fairness: z.boolean(),
     symmetry: z.boolean(),
+    ignoresBoundary: z.literal(true).exactOptional(),
     trustSymmetry: z.literal(true).exactOptional(),
     maxViolations: count,
   } satisfies Record<keyof SearchIdentity, z.ZodType>),

@@ -4,6 +4,7 @@
  */
 import { check } from '../../checker/check.ts'
 import type { Model } from '../../checker/index.ts'
+import { programOptionNames } from '../../checker/language/options.ts'
 import type { Checkpoint } from '../../checker/search/checkpoint.ts'
 import { pick } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -25,7 +26,7 @@ export function findDisagreement(model: Model, request: CheckRequest, { levels, 
   if (depth === 0) return null
   // Expands every level but the last, as the saved search had done when it reached this depth.
   const result = check(model, {
-    ...pick(request, ['constants', 'bugs', 'properties', 'fairness', 'witness', 'maxViolations', 'checkPurity']),
+    ...pick(request, [...programOptionNames, 'witness', 'maxViolations', 'checkPurity']),
     symmetry: request.symmetry === true || symmetry !== undefined,
     maxDepth: depth - 1,
     timeMs,

@@ -21,7 +21,7 @@ import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand } from '../output/reproduce.ts'
 import { headerText, strategyNames, verdictText } from '../output/summary.ts'
-import { warningsText } from '../output/warnings.ts'
+import { concludeCheck, warningsText } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
@@ -33,6 +33,7 @@ import type { SavedTraces } from './trace-file.ts'
 
 interface CheckFlags extends DriverFlags {
   readonly set?: readonly string[]
+  readonly preset?: string
   readonly bug?: readonly string[]
   readonly property?: readonly string[]
   readonly witness?: string
@@ -48,6 +49,9 @@ interface CheckFlags extends DriverFlags {
   readonly symmetry?: boolean
   readonly purityCheck: boolean
   readonly fairness: boolean
+  readonly boundary: boolean
+  readonly probeBounds?: boolean
+  readonly failOnWarning?: boolean
   readonly minimize?: boolean
   readonly json?: boolean
   readonly verbose?: boolean
@@ -69,6 +73,7 @@ export const defineCheck: Command = (command, io, end) => {
   addSpecificationOptions(command.optionsGroup('What to check:'), 'argument')
   addDriverOptions(command, 'check real nodes of the protocol instead of the model; the shell command starts a node driver')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
+    .option('--preset <name>', 'use a named set of constants of the model, such as thorough')
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
     .addOption(
@@ -78,6 +83,12 @@ export const defineCheck: Command = (command, io, end) => {
     )
     .option('--table [name]', 'check a table of the model against its expected results (default: all tables)')
     .option('--no-fairness', 'ignore fairness constraints, so an execution may stop in any state')
+    .option('--no-boundary', 'ignore the boundary of the model, so the state space may be infinite')
+    .option(
+      '--probe-bounds',
+      'after a pass, search briefly beyond each bound and warn of violations (default for a single TypeScript model)',
+    )
+    .option('--no-probe-bounds', 'do not search beyond the bounds')
     .option('--watch', 'check again whenever the model or a file that it imports changes')
     .optionsGroup('Search:')
     .addOption(
@@ -113,6 +124,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', validatedText(parseBytes))
     .optionsGroup('Output:')
     .option('--verbose', 'also print statistics by step, action and slot, and the speed and memory use')
+    .option('--fail-on-warning', 'exit with status 1 if a check holds with a warning')
     .option('--json', 'print the result as a single JSON document')
     .option('--markdown', 'print tables as Markdown')
     .option('--out <file>', 'save the counterexample or witness for `show` and `replay`; with --table, a directory for all traces')
@@ -128,7 +140,20 @@ export const defineCheck: Command = (command, io, end) => {
       if (flags.driver !== undefined)
         rejectOptions(
           command,
-          ['bug', 'table', 'sweep', 'seeds', 'queue', 'disk', 'resume', 'symmetry', ...specificationOptions],
+          [
+            'bug',
+            'table',
+            'sweep',
+            'seeds',
+            'queue',
+            'disk',
+            'resume',
+            'symmetry',
+            'preset',
+            'boundary',
+            'probeBounds',
+            ...specificationOptions,
+          ],
           'cannot be combined with --driver',
         )
       if (flags.verbose === true && [flags.table, flags.sweep, flags.seeds, flags.queue].some((flag) => flag !== undefined))
@@ -153,6 +178,8 @@ export const defineCheck: Command = (command, io, end) => {
 
 /** The flags that are copied unchanged into a `CheckRequest`. */
 const requestFlags = [
+  'preset',
+  'probeBounds',
   'witness',
   'strategy',
   'seed',
@@ -176,6 +203,7 @@ Examples:
   counterpoint check two-phase-commit --strategy pct --seed 7 --time 30s
   counterpoint check ./my-model.ts --bug lost-update --out trace.json
   counterpoint check ./my-model.ts --json | jq .verdict
+  counterpoint check dynamo --preset thorough --fail-on-warning
   counterpoint check raft --witness leaderElected
   counterpoint check raft --driver 'python3 driver.py' --set restarts=1
   counterpoint check transactions --table berenson
@@ -229,7 +257,11 @@ async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io)
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--sweep', values: flags.sweep ?? [] }),
     ...findIneffectiveOptions({ kind: 'sweep', options: flags, checks: requests.length }),
   ]
-  return checkAll(requests, { json, failFast, warnings, runnerFor: await createRunnerFactory(flags, io) }, io)
+  return checkAll(
+    requests,
+    { ...pick(flags, ['failOnWarning']), json, failFast, warnings, runnerFor: await createRunnerFactory(flags, io) },
+    io,
+  )
 }
 
 /** Returns a factory for the job runner: local threads, or a queue. */
@@ -266,6 +298,7 @@ function requestOf(model: string, flags: CheckFlags): CheckRequest {
     bugs: [...new Set(bug)],
     properties: [...new Set(property)],
     checkPurity: purityCheck,
+    ...(!flags.boundary && { boundary: false }),
     ...(flags.time !== undefined && { timeMs: parseDuration(flags.time) }),
     ...(flags.memory !== undefined && { memoryBytes: parseBytes(flags.memory) }),
   }
@@ -303,7 +336,13 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const saving = flags.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
-  const searchRequest = { ...request, ...pick(prepared.options, ['timeMs']), threads, ...(checkpoint && { journal: checkpoint.journal }) }
+  const searchRequest = {
+    ...request,
+    ...pick(prepared.options, ['timeMs']),
+    threads,
+    probesByDefault: session === undefined && instance.tlc === null,
+    ...(checkpoint && { journal: checkpoint.journal }),
+  }
   let minimal: boolean | null = null
   const runSearch = async (bounded: typeof searchRequest): Promise<CheckResult> => {
     const searched = await search(loaded.model, bounded, json, io).catch(async (error: unknown) => {
@@ -331,7 +370,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   }
   // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
-  return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
+  return result.limit === 'interrupted' ? exitStatus.interrupted : concludeCheck(result, flags, io)
 }
 
 function reportUnstarted(result: CheckResult, json: boolean, io: Io): number {

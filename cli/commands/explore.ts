@@ -102,6 +102,7 @@ async function exploreModel(request: ExploreRequest, io: Io): Promise<number> {
     constants: { ...trace.constants, ...selection.constants },
     bugs: trace.bugs,
     fairness: trace.fairness ?? true,
+    boundary: trace.boundary ?? true,
   }
   const options = explorerOptionsOf(request, io, (found, file) => saveTrace(found, file, io, loaded))
   const explorer = await startExplorer(program(trace === null ? model : modelForTrace(model, trace), { ...selection, ...recorded }), {

@@ -26,6 +26,7 @@ interface ModelDescription {
   readonly about: string
   readonly source: string
   readonly constants: readonly ConstantInfo[]
+  readonly presets: readonly { readonly name: string; readonly constants: Readonly<Record<string, unknown>> }[]
   readonly bugs: readonly ({ readonly name: string } & Bug)[]
   readonly properties: readonly { readonly name: string; readonly kind: PropertyKind; readonly sentence: string }[]
   readonly tables: readonly {
@@ -104,6 +105,7 @@ function describeModel(model: Model): ModelDescription {
     about: model.about,
     source: model.source,
     constants: describeConstants(model.constants),
+    presets: Object.entries(model.spec.presets ?? {}).map(([name, { constants = {} }]) => ({ name, constants })),
     bugs: Object.entries(model.bugs).map(([name, bug]) => ({ name, ...bug })),
     properties: [...properties].map(([name, { kind, sentence }]) => ({ name, kind, sentence })),
     tables: Object.entries(model.tables).map(([name, { about, source = '', rows, columns }]) => ({
@@ -124,6 +126,16 @@ function formatModel(model: ModelDescription, { width, colour }: TextOutputOptio
     formatSection(
       'constants',
       model.constants.map(({ name, default: value, range, about }) => [name, `${value} (${range})${about === '' ? '' : `; ${about}`}`]),
+      width,
+    ),
+    formatSection(
+      'presets',
+      model.presets.map(({ name, constants }) => [
+        name,
+        Object.entries(constants)
+          .map((entry) => entry.join('='))
+          .join(' '),
+      ]),
       width,
     ),
     formatSection(

@@ -23,6 +23,8 @@ export interface SearchOutcome {
 interface SearchRequest extends CheckRequest {
   /** The number of threads to use; 1 by default. `workers` remains what the user asked for, if anything. */
   readonly threads?: number
+  /** The default of `probeBounds`. */
+  readonly probesByDefault?: boolean
 }
 
 /** The time limit for minimization, which is quadratic in the length of a trace. */
@@ -39,7 +41,7 @@ export async function search(
   io: Io,
   signal?: AbortSignal,
 ): Promise<SearchOutcome> {
-  const { threads: workers = 1, ...userRequest } = searchRequest
+  const { threads: workers = 1, probesByDefault = false, ...userRequest } = searchRequest
   const request = { ...userRequest, workers }
   const { strategy = 'bfs', minimize = strategy !== 'bfs' } = request
   const progress = createCommandProgress(json, io, strategy)
@@ -52,7 +54,11 @@ export async function search(
     const isParallel = workers > 1 && strategy !== 'bfs' && planSearch(programForCheck(model, options), options, caller).workers > 1
     const walked =
       isParallel && (await (await import('../jobs/parallel-walks.ts')).runParallelWalks(model, request, progress, interruption.signal, io))
-    const run = exploreWithDefaults(model, { ...options, ...(walked && { walked }), signal: interruption.signal }, caller)
+    const run = exploreWithDefaults(
+      model,
+      { probeBounds: probesByDefault, ...options, ...(walked && { walked }), signal: interruption.signal },
+      caller,
+    )
     const result = await runInSlices(run, progress.report)
     if (!minimize || reportedFindings(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
     let stopped = false

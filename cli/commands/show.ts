@@ -120,7 +120,7 @@ function formatInputs({ driver, model }: TraceDocument, node: number, file: stri
 
 /** Returns a command that finds this trace, or an equivalent one. */
 function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string | undefined): string {
-  const { constants, bugs, property, kind, strategy, seed, fairness } = trace
+  const { constants, bugs, property, kind, strategy, seed, fairness, boundary } = trace
   if (trace.driver !== undefined) return onDriver('replay', file)
   // A plain path violates and witnesses nothing, so no search would report it.
   if (kind === 'path') return `counterpoint replay ${shellQuote(file)}`
@@ -135,5 +135,6 @@ function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string
     strategy: strategy === 'by-hand' ? 'bfs' : strategy,
     ...(seed !== null && { seed }),
     ...(fairness === false && { fairness }),
+    ...(boundary === false && { boundary }),
   })
 }

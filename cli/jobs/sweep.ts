@@ -12,6 +12,7 @@ import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
+import { concludeCheck } from '../output/warnings.ts'
 import { QueueOutageError } from './connection.ts'
 import { type CheckOutcome, type CheckRunner, type CompletedCheck, verdictOf } from './outcome.ts'
 import { findShortestTrace, sweepText } from './sweep-report.ts'
@@ -20,6 +21,7 @@ export interface SweepOptions {
   readonly json: boolean
   /** Whether the first violation cancels the remaining checks. */
   readonly failFast: boolean
+  readonly failOnWarning?: boolean
   /** Warnings about the command as a whole. */
   readonly warnings?: readonly string[]
   readonly runnerFor: (loaded: LoadedModel) => Promise<CheckRunner>
@@ -72,7 +74,7 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
   else io.stdout.write(sweepText(loaded.model, checked, warnings, textOptionsFor(io)))
   if (outage !== null && verdict !== 'violated') throw outage
-  return interruption.signal.aborted ? exitStatus.interrupted : exitStatus[verdict]
+  return interruption.signal.aborted ? exitStatus.interrupted : concludeCheck({ verdict, warnings }, options, io)
 }
 
 /** Returns the message with which the model rejects this check's constants, or `null`. Rethrows other errors, which end the sweep. */

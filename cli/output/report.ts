@@ -1,11 +1,18 @@
 /** The text report of a check: the verdict, the counterexamples, the summary, and the follow-up commands. */
+
+import { listProbeFindings } from '../../checker/bound-probes.ts'
 import type { CheckResult, Program } from '../../checker/index.ts'
+import { programOptionNames } from '../../checker/language/options.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
+import { pick } from '../../core/collections.ts'
+import { visible } from '../../core/text/text.ts'
+import type { NextCommand } from '../../reports/html/document.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandLines, commandsAfterCheck } from './next-commands.ts'
-import { type CheckRequest, commandText, driverOptions } from './reproduce.ts'
+import { type CheckRequest, commandText, driverOptions, reproduceCommand } from './reproduce.ts'
 import { summaryText, verdictText } from './summary.ts'
+import { warningsText } from './warnings.ts'
 
 export interface ReportContext {
   readonly request: CheckRequest
@@ -19,21 +26,38 @@ export interface ReportContext {
 export function reportText(result: CheckResult, instance: Program, context: ReportContext): string {
   const { request, written, minimal, verbose, printing } = context
   const found = reportedFindings(result)
-  const parts = [verdictText(result, printing)]
+  const beyond = listProbeFindings(result.probes ?? [])
+  // The limits of the check could stop a search before it repeats a finding.
+  const unlimited = pick(request, ['model', 'checkPurity', ...programOptionNames])
+  const beyondText = beyond.map(
+    ({ warning, options }) => `${warningsText([warning], printing)}  ${reproduceCommand({ ...unlimited, ...options })}\n`,
+  )
+  const warnings = result.warnings.filter((warning) => !beyond.some((finding) => finding.warning === warning))
+  const parts = [[verdictText(result, printing), ...beyondText].join('')]
   for (const [i, { trace, part }] of found.entries()) {
     const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
     // Lassos are not minimized.
     const note = trace.loop === undefined ? minimalNote(minimal) : ''
     parts.push(`${number}${showTrace(instance.model, { ...trace, part }, printing)}${note}`)
   }
-  parts.push(summaryText(result, instance, printing, { maxViolations: request.maxViolations, verbose }))
+  parts.push(summaryText({ ...result, warnings }, instance, printing, { maxViolations: request.maxViolations, verbose }))
   if (request.out !== undefined && found.length === 0)
     parts.push(`no ${result.witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
   const next = commandsAfterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })
   const others = written
     .slice(1)
     .map((file) => ({ what: 'Replay the trace', command: commandText('replay', [file], driverOptions(request)) }))
-  return `${parts.join('\n')}\n${commandLines(found.length === 0 ? next.slice(0, 1) : [...next, ...others])}`
+  return `${parts.join('\n')}\n${commandLines(found.length === 0 ? [...next.slice(0, 1), ...suggestPresets(result, instance, request)] : [...next, ...others])}`
+}
+
+/** Returns a command for each preset of a model that holds with its default constants. */
+function suggestPresets({ verdict, witness }: CheckResult, { model }: Program, request: CheckRequest): NextCommand[] {
+  const { constants = {}, bugs = [], preset } = request
+  if (verdict !== 'holds' || witness !== null || preset !== undefined || Object.keys(constants).length + bugs.length > 0) return []
+  return Object.keys(model.spec.presets ?? {}).map((name) => ({
+    what: visible(name),
+    command: reproduceCommand({ model: request.model, preset: name }),
+  }))
 }
 
 function minimalNote(minimal: boolean | null): string {

@@ -31,6 +31,7 @@ export function reproduceCommand(request: CheckRequest, more: readonly CommandOp
   const randomized = isWalkStrategy(strategy)
   const options: readonly CommandOption[] = [
     ...driverOptions(request),
+    ['--preset', request.preset],
     ...modelOptions(request),
     ['--witness', request.witness],
     ['--table', table !== true && table],
@@ -45,6 +46,9 @@ export function reproduceCommand(request: CheckRequest, more: readonly CommandOp
     ['--max-violations', request.maxViolations],
     ['--table', table === true],
     ['--no-fairness', request.fairness === false],
+    ['--no-boundary', request.boundary === false],
+    ['--probe-bounds', request.probeBounds],
+    ['--no-probe-bounds', request.probeBounds === false],
     ['--symmetry', request.symmetry],
     ['--no-symmetry', request.symmetry === false],
     ['--no-purity-check', request.checkPurity === false],

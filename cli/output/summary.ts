@@ -1,6 +1,7 @@
 /** The parts of a check's text report: the header, the overall verdict, and the summary of properties and statistics. */
 
 import { match, P } from 'ts-pattern'
+import { describeProbes } from '../../checker/bound-probes.ts'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
 import { defaultViolationMessage, livenessKinds } from '../../checker/language/properties.ts'
@@ -34,7 +35,11 @@ export function titleOf({ name, about }: Pick<Model, 'name' | 'about'>): StyledT
 }
 
 /** Formats the model, constants, bugs and strategy, for printing before the search starts. */
-export function headerText({ model, constants, bugs, fairness }: Program, strategy: string, { width, colour }: TextOutputOptions): string {
+export function headerText(
+  { model, constants, bugs, fairness, ignoresBoundary }: Program,
+  strategy: string,
+  { width, colour }: TextOutputOptions,
+): string {
   const fields: [string, string][] = [
     [
       'constants',
@@ -44,6 +49,7 @@ export function headerText({ model, constants, bugs, fairness }: Program, strate
     ],
     ...bugs.map((bug): [string, string] => ['bug', `${bug}: ${model.bugs[bug]?.about ?? ''}`]),
     ...(fairness ? [] : [['fairness', 'ignored'] satisfies [string, string]]),
+    ...(ignoresBoundary ? [['boundary', 'ignored'] satisfies [string, string]] : []),
     ['strategy', strategy],
   ]
   const title = titleOf(model)
@@ -123,13 +129,12 @@ export function verdictReason(result: CheckResult): string {
   return result.limit === 'interrupted' && result.verdict === 'violated' ? `${why} (interrupted)` : why
 }
 
-/** Formats the overall verdict with its reason. */
+/** Formats the overall verdict with its reason and scope. */
 export function verdictText(result: CheckResult, { width, colour }: TextOutputOptions): string {
   const { mark, style } = verdictMarks[result.verdict]
-  return renderLines(
-    wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${verdictReason(result)}`)], { width, indent: 2 }),
-    colour,
-  )
+  const verdict = wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${verdictReason(result)}`)], { width, indent: 2 })
+  const scope = result.scope === undefined ? [] : wrap([span(`  scope: ${visible(result.scope)}`)], { width, indent: 9 })
+  return renderLines([...verdict, ...scope], colour)
 }
 
 const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
@@ -211,6 +216,8 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
     lines.push(`${plural(terminal, 'terminal state')}, not checked for deadlock: ${why}`)
   }
   if (outside > 0) lines.push(`${plural(outside, 'successor')} outside the boundary, not explored`)
+  const uneventful = result.probes?.filter(({ options }) => options === undefined) ?? []
+  if (uneventful.length > 0) lines.push(`short searches found no violation ${describeProbes(uneventful)}`)
   if (result.growing.length > 0)
     lines.push(
       `still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${program.tlc === null ? 'add a `boundary` to the model' : 'add a CONSTRAINT'}`,

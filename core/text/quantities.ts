@@ -20,3 +20,8 @@ export function formatShortDuration(seconds: number): string {
 export function formatSteps(depth: number): string {
   return plural(Math.max(depth - 1, 0), 'step')
 }
+
+/** Joins phrases as in `a, b and c`. */
+export function joinWithAnd(parts: readonly string[]): string {
+  return parts.length < 2 ? parts.join('') : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`
+}

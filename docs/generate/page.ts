@@ -7,6 +7,7 @@ import { deadlockProperty, deadlockSentence } from '../../checker/language/progr
 import { reproduceCommand } from '../../cli/output/reproduce.ts'
 import { cellLabel, columnHeading, findCellDefinitions, headingLabel } from '../../cli/output/table-labels.ts'
 import { formatCount } from '../../core/text/quantities.ts'
+import { questions } from './questions.ts'
 
 /** The output folder, relative to the repository root. */
 export const pagesFolder = 'docs/models'
@@ -37,7 +38,9 @@ export function modelPage(model: Model, example: Example | null): string {
     `# ${model.name}`,
     sentence(model.about),
     ...(model.source === '' ? [] : [`Source: ${sentence(model.source)}`]),
-    code(commands.join('\n')),
+    ...(questions[model.name]?.map(({ question, answer, command }) => `**${question}** ${answer}\n\n${code(command)}`) ?? [
+      code(commands.join('\n')),
+    ]),
   ]
   const body = sections.filter(([, text]) => text !== '').map(([title, text]) => `## ${title}\n\n${text}`)
   return `${[...head, ...body, written].join('\n\n')}\n`

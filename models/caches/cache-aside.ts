@@ -26,8 +26,8 @@ export const cacheAside: Model = defineModel({
     'A lagging database replica': 'a reader that is delayed between its read and its fill has the same effect.',
   },
   constants: {
-    readers: { default: 2, min: 1, max: 3 },
-    writes: { default: 1, min: 1, max: 2 },
+    readers: { default: 2, min: 1, max: 3, isBound: true },
+    writes: { default: 1, min: 1, max: 2, isBound: true },
     leases: { default: true, about: 'whether only the first reader that misses may fill the cache' },
     onWrite: { default: 'delete', oneOf: ['delete', 'set'], about: 'whether writers delete or overwrite the cached value' },
   },

@@ -10,8 +10,10 @@
  */
 import { match, P } from 'ts-pattern'
 import { cell, cells, defineModel, everyOf, type FamilyView, type Id, id, ids, type Model, network, perId } from '../../checker/index.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { type ModelClocks, runAhead, tick } from '../parts/clocks.ts'
 import { pairs } from '../parts/links.ts'
+import { describeScope } from '../parts/scope.ts'
 import * as about from './about.ts'
 import { bugs } from './bugs.ts'
 import { instances } from './instances.ts'
@@ -66,17 +68,26 @@ export const chubby: Model = defineModel({
     TryAcquire: 'A client that finds the lock held retries later, which is equivalent to waiting',
   },
   constants: {
-    clients: { default: 2, min: 1, max: 3, about: 'number of clients; each acquires the lock once' },
+    clients: { default: 2, min: 1, max: 3, isBound: true, about: 'number of clients; each acquires the lock once' },
     ...about.sessionConstants,
     lockDelay: { default: 0, min: 0, max: 12, about: "ticks for which the lock cannot be acquired after its holder's session ends" },
     resource: { default: 'checks', oneOf: ['checks', 'trusts'], about: 'whether the resource checks sequencers' },
     latency: { default: 0, min: 0, max: 12, about: 'maximum ticks for a request to reach the resource; 0 for unbounded' },
-    failovers: { default: 0, min: 0, max: 3, about: 'maximum number of master failures' },
+    failovers: { default: 0, min: 0, max: 3, isBound: true, about: 'maximum number of master failures' },
     outage: { default: 0, min: 0, max: 24, about: 'maximum ticks until a new master is elected; 0 for unbounded' },
     prompt: { default: false, about: 'whether messages between the clients and the master are delivered without delay' },
-    deaths: { default: 0, min: 0, max: 2, about: 'maximum number of clients that die' },
+    deaths: { default: 0, min: 0, max: 2, isBound: true, about: 'maximum number of clients that die' },
     isHeld: { default: false, about: 'whether client 0 has just acquired the lock in the initial state' },
   },
+  presets: { thorough: { constants: { failovers: 1, deaths: 1, grace: 1 } } },
+  scope: (c) =>
+    describeScope(
+      [plural(c.clients, 'client'), 'each locking once', c.driftEvery > 0 ? 'drifting clocks' : 'exact clocks'],
+      [
+        [c.failovers, 'master failure'],
+        [c.deaths, 'client failure'],
+      ],
+    ),
   bugs,
   tables,
   instances,

@@ -21,9 +21,9 @@ export const gossip: Model = defineModel({
     'Members that rejoin': 'they join as new members, under a new name.',
   },
   constants: {
-    members: { default: 3, min: 2, max: 4 },
-    crashes: { default: 1, min: 0, max: 1 },
-    misses: { default: 1, min: 0, max: 2, about: 'probes of a live member that time out' },
+    members: { default: 3, min: 2, max: 4, isBound: true },
+    crashes: { default: 1, min: 0, max: 1, isBound: true },
+    misses: { default: 1, min: 0, max: 2, isBound: true, about: 'probes of a live member that time out' },
   },
   bugs: {
     'no-suspicion': {

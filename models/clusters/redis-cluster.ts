@@ -29,7 +29,10 @@ export const redisCluster: Model = defineModel({
     'Multi-key commands': 'they are rejected with TRYAGAIN while the keys are on different nodes, and retried.',
     'Node failures': 'each node has replicas, as in the replication model.',
   },
-  constants: { clients: { default: 2, min: 1, max: 3 }, operations: { default: 2, min: 1, max: 2, about: 'operations per client' } },
+  constants: {
+    clients: { default: 2, min: 1, max: 3, isBound: true },
+    operations: { default: 2, min: 1, max: 2, isBound: true, about: 'operations per client' },
+  },
   bugs: {
     'asking-kept': {
       about: 'After one ASK redirection, a client sends ASKING with every command',

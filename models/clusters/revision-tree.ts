@@ -35,8 +35,8 @@ export const revisionTree: Model = defineModel({
   ],
   omits: { Deletions: 'a deletion is an ordinary revision, except that it loses to revisions that are not deleted.' },
   constants: {
-    replicas: { default: 2, min: 2, max: 3 },
-    clients: { default: 2, min: 1, max: 3 },
+    replicas: { default: 2, min: 2, max: 3, isBound: true },
+    clients: { default: 2, min: 1, max: 3, isBound: true },
     purges: { default: 0, min: 0, max: 1, about: 'conflicts that the application resolves' },
   },
   bugs: {

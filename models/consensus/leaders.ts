@@ -58,8 +58,8 @@ export const leaders: Model = defineModel({
   omits: { 'Deposed leaders that keep running': 'two of the three replicas have voted for a new leader, so the old one has no followers.' },
   constants: {
     protocol: { default: 'zab', oneOf: ['multi-paxos', 'viewstamped', 'zab'] },
-    terms: { default: 3, min: 1, max: 4 },
-    slots: { default: 2, min: 1, max: 2, about: 'log entries' },
+    terms: { default: 3, min: 1, max: 4, isBound: true },
+    slots: { default: 2, min: 1, max: 2, isBound: true, about: 'log entries' },
     losses: { default: 0, min: 0, max: 1, about: 'diskless replicas that lose their state' },
   },
   bugs,

@@ -32,9 +32,9 @@ export const paxos: Model = defineModel({
   ],
   omits: { Learners: 'the votes determine the chosen value.' },
   constants: {
-    acceptors: { default: 3, min: 3, max: 5 },
-    ballots: { default: 2, min: 1, max: 3 },
-    restarts: { default: 0, min: 0, max: 1 },
+    acceptors: { default: 3, min: 3, max: 5, isBound: true },
+    ballots: { default: 2, min: 1, max: 3, isBound: true },
+    restarts: { default: 0, min: 0, max: 1, isBound: true },
   },
   bugs: {
     'own-value-first': { about: "A proposer proposes its own value, ignoring the acceptors' earlier votes", violates: 'agreement' },

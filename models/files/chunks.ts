@@ -40,9 +40,9 @@ export const chunks: Model = defineModel({
   },
   constants: {
     replicas: { default: 3, min: 2, max: 3 },
-    records: { default: 2, min: 1, max: 2 },
-    failures: { default: 1, min: 0, max: 1, about: 'appends that fail at a live replica' },
-    crashes: { default: 0, min: 0, max: 1 },
+    records: { default: 2, min: 1, max: 2, isBound: true },
+    failures: { default: 1, min: 0, max: 1, isBound: true, about: 'appends that fail at a live replica' },
+    crashes: { default: 0, min: 0, max: 1, isBound: true },
   },
   bugs,
   valueSemantics: true,

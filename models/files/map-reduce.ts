@@ -10,9 +10,9 @@ export const mapReduce: Model = defineModel({
   covers: ['Concurrent attempts', 'Workers that fail before, during and after the commit', 'Nondeterministic tasks'],
   omits: { 'Reduce tasks': 'they commit in the same way.' },
   constants: {
-    attempts: { default: 2, min: 1, max: 3 },
-    files: { default: 2, min: 1, max: 2, about: 'files that an attempt writes' },
-    crashes: { default: 1, min: 0, max: 2 },
+    attempts: { default: 2, min: 1, max: 3, isBound: true },
+    files: { default: 2, min: 1, max: 2, isBound: true, about: 'files that an attempt writes' },
+    crashes: { default: 1, min: 0, max: 2, isBound: true },
   },
   bugs: {
     'renamed-one-by-one': {

@@ -19,9 +19,9 @@ export const consumerOffsets: Model = defineModel({
   constants: {
     commits: { default: 'together', oneOf: ['before', 'after', 'together'], about: 'when the offset is committed, relative to processing' },
     producer: { default: 'idempotent', oneOf: ['plain', 'idempotent'], about: 'whether the log deduplicates resent records' },
-    records: { default: 2, min: 1, max: 3 },
-    resends: { default: 1, min: 0, max: 1, about: 'records that are resent' },
-    crashes: { default: 1, min: 0, max: 2, about: 'consumer crashes' },
+    records: { default: 2, min: 1, max: 3, isBound: true },
+    resends: { default: 1, min: 0, max: 1, isBound: true, about: 'records that are resent' },
+    crashes: { default: 1, min: 0, max: 2, isBound: true, about: 'consumer crashes' },
   },
   bugs: {
     'zombie-not-fenced': {

@@ -21,7 +21,7 @@ export const tokenRing: Model = defineModel({
     'the token as a message': 'on a lossless ring, the token behaves as if it were handed over instantly',
     'token loss': 'recovery needs another protocol: an election (Le Lann, 1977) or a self-stabilizing ring (Dijkstra, 1974)',
   },
-  constants: { nodes: { default: 3, min: 2, max: 8, about: 'nodes on the ring' } },
+  constants: { nodes: { default: 3, min: 2, max: 8, isBound: true, about: 'nodes on the ring' } },
   bugs: {
     'pass-while-inside': {
       about: 'A node passes the token on without leaving the critical section',

@@ -8,7 +8,9 @@
  * Source: Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, USENIX ATC 2014, Figures 2 and 3.
  */
 import { cell, cells, defineModel, type Id, ids, type Model, network } from '../../checker/index.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { links } from '../parts/links.ts'
+import { describeScope } from '../parts/scope.ts'
 import { clientRequest, crash, replicate, timeout } from './actions.ts'
 import { bugs } from './bugs.ts'
 import { noteVote } from './elections.ts'
@@ -42,13 +44,17 @@ export const raft: Model = defineModel({
       'These are covered by raft-membership, raft-snapshots, raft-clients and raft-leadership, which share the rules of this model.',
   },
   constants: {
-    servers: { default: 3, min: 1, max: 9, about: 'number of servers' },
-    maxTerm: { default: 2, min: 1, about: 'no server starts an election beyond this term' },
-    maxLog: { default: 1, min: 0, about: 'maximum log length; a leader with a full log accepts no requests' },
-    inFlight: { default: 4, min: 1, about: 'how many messages may be in flight at once; an election sends one to each other server' },
-    crashes: { default: 1, min: 0, about: 'how many times servers may crash' },
-    drops: { default: 0, min: 0, about: 'how many messages may be lost' },
-    duplicates: { default: 0, min: 0, about: 'how many messages may arrive twice' },
+    servers: { default: 3, min: 1, max: 9, isBound: true, about: 'number of servers' },
+    maxTerm: { default: 2, min: 1, isBound: true, about: 'no server starts an election beyond this term' },
+    maxLog: { default: 1, min: 0, isBound: true, about: 'maximum log length; a leader with a full log accepts no requests' },
+    inFlight: {
+      default: 4,
+      min: 1,
+      about: 'how many messages may be in flight at once; unless set, enough for two concurrent elections',
+    },
+    crashes: { default: 1, min: 0, isBound: true, about: 'how many times servers may crash' },
+    drops: { default: 0, min: 0, isBound: true, about: 'how many messages may be lost' },
+    duplicates: { default: 0, min: 0, isBound: true, about: 'how many messages may arrive twice' },
     stepsDown: {
       default: 0,
       min: 0,
@@ -56,6 +62,21 @@ export const raft: Model = defineModel({
       about: 'if 1, leaders and candidates may step down spontaneously, as they do in real implementations',
     },
   },
+  minimums: (c) => ({ inFlight: 2 * (c.servers - 1) }),
+  scope: (c) =>
+    describeScope(
+      [
+        plural(c.servers, 'server'),
+        plural(c.maxTerm, 'term'),
+        plural(c.maxLog, 'log entry', 'log entries'),
+        `${plural(c.inFlight, 'message')} in flight`,
+      ],
+      [
+        [c.crashes, 'crash', 'crashes'],
+        [c.drops, 'lost message'],
+        [c.duplicates, 'duplicated message'],
+      ],
+    ),
   bugs,
   instances,
   valueSemantics: true,

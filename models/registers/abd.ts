@@ -58,11 +58,11 @@ export const abdRegister: Model = defineModel({
     'lost messages': 'for the same reason',
   },
   constants: {
-    replicas: { default: 3, min: 1, max: 5 },
-    writers: { default: 1, min: 1, max: 3, about: 'clients that write once; each client runs on its own replica' },
-    readers: { default: 1, min: 0, max: 3, about: 'clients that read' },
-    reads: { default: 2, min: 1, max: 3, about: 'reads per reader' },
-    partitions: { default: 0, min: 0, max: 1 },
+    replicas: { default: 3, min: 1, max: 5, isBound: true },
+    writers: { default: 1, min: 1, max: 3, isBound: true, about: 'clients that write once; each client runs on its own replica' },
+    readers: { default: 1, min: 0, max: 3, isBound: true, about: 'clients that read' },
+    reads: { default: 2, min: 1, max: 3, isBound: true, about: 'reads per reader' },
+    partitions: { default: 0, min: 0, max: 1, isBound: true },
     history: { default: 'monitor', oneOf: ['monitor', 'full'], about: 'which part of the client history is recorded' },
   },
   bugs: {

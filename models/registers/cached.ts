@@ -31,8 +31,8 @@ export const cachedRegister: Model = defineModel({
     'lease expiry': 'it only lets another client fill sooner after its own miss, as a deletion does',
   },
   constants: {
-    clients: { default: 2, min: 1, max: 4, about: 'clients, each of which writes once' },
-    reads: { default: 2, min: 0, max: 4, about: 'reads per client, after its write' },
+    clients: { default: 2, min: 1, max: 4, isBound: true, about: 'clients, each of which writes once' },
+    reads: { default: 2, min: 0, max: 4, isBound: true, about: 'reads per client, after its write' },
   },
   bugs: {
     'no-invalidation': {

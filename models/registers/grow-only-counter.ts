@@ -33,10 +33,10 @@ export const growOnlyCounter: Model = defineModel({
   ],
   omits: { 'lost messages': 'anti-entropy resends its messages, so a lost message is equivalent to a delayed one' },
   constants: {
-    replicas: { default: 3, min: 1, max: 4 },
-    increments: { default: 1, min: 1, max: 3, about: 'increments per replica' },
-    partitions: { default: 1, min: 0, max: 2 },
-    duplicates: { default: 0, min: 0, max: 2, about: 'duplicated messages' },
+    replicas: { default: 3, min: 1, max: 4, isBound: true },
+    increments: { default: 1, min: 1, max: 3, isBound: true, about: 'increments per replica' },
+    partitions: { default: 1, min: 0, max: 2, isBound: true },
+    duplicates: { default: 0, min: 0, max: 2, isBound: true, about: 'duplicated messages' },
   },
   bugs: {
     'merge-by-sum': {

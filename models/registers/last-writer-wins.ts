@@ -42,10 +42,10 @@ export const lastWriterWinsRegister: Model = defineModel({
     reads: 'a read only returns the current value of a replica, which the properties check directly',
   },
   constants: {
-    replicas: { default: 3, min: 1, max: 4 },
-    writes: { default: 1, min: 1, max: 3, about: 'writes per replica' },
-    partitions: { default: 1, min: 0, max: 2 },
-    duplicates: { default: 0, min: 0, max: 2, about: 'duplicated messages' },
+    replicas: { default: 3, min: 1, max: 4, isBound: true },
+    writes: { default: 1, min: 1, max: 3, isBound: true, about: 'writes per replica' },
+    partitions: { default: 1, min: 0, max: 2, isBound: true },
+    duplicates: { default: 0, min: 0, max: 2, isBound: true, about: 'duplicated messages' },
   },
   bugs: {
     'ties-unbroken': {

@@ -32,9 +32,9 @@ export const primaryBackupRegister: Model = defineModel({
     'failures and failover': 'these guarantees assume no failures; the replication and raft models cover failover',
   },
   constants: {
-    replicas: { default: 2, min: 1, max: 4, about: 'the primary and its backups' },
-    clients: { default: 2, min: 1, max: 3, about: 'clients, each of which writes once' },
-    reads: { default: 2, min: 0, max: 3, about: 'reads per client, after its write' },
+    replicas: { default: 2, min: 1, max: 4, isBound: true, about: 'the primary and its backups' },
+    clients: { default: 2, min: 1, max: 3, isBound: true, about: 'clients, each of which writes once' },
+    reads: { default: 2, min: 0, max: 3, isBound: true, about: 'reads per client, after its write' },
   },
   bugs: {
     'roaming-clients': {

@@ -23,8 +23,8 @@ export const singleCopyRegister: Model = defineModel({
   ],
   omits: { 'lost messages': 'a lost message is one that is never delivered, and every prefix of an execution is checked' },
   constants: {
-    clients: { default: 2, min: 1, max: 4, about: 'clients, each of which writes once' },
-    reads: { default: 1, min: 0, max: 3, about: 'reads per client, after its write' },
+    clients: { default: 2, min: 1, max: 4, isBound: true, about: 'clients, each of which writes once' },
+    reads: { default: 1, min: 0, max: 3, isBound: true, about: 'reads per client, after its write' },
     history: { default: 'monitor', oneOf: ['monitor', 'full'], about: 'which part of the client history is recorded' },
   },
   bugs: {

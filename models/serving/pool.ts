@@ -24,7 +24,7 @@ export const pool: Model = defineModel({
   },
   constants: {
     connections: { default: 1, min: 1, max: 3 },
-    requests: { default: 2, min: 1, max: 6 },
+    requests: { default: 2, min: 1, max: 6, isBound: true },
     needs: { default: 1, min: 1, max: 2, about: 'connections that a request needs at the same time' },
   },
   bugs: {

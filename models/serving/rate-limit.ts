@@ -11,9 +11,9 @@ export const rateLimit: Model = defineModel({
   covers: ['Fixed windows, a sliding log and a token bucket', 'A shared counter, and per-node counters'],
   omits: { 'Rejected requests': 'retrying is up to the client.' },
   constants: {
-    nodes: { default: 2, min: 1, max: 3 },
+    nodes: { default: 2, min: 1, max: 3, isBound: true },
     limit: { default: 2, min: 1, max: 3 },
-    ticks: { default: 4, min: 2, max: 6 },
+    ticks: { default: 4, min: 2, max: 6, isBound: true },
     algorithm: { default: 'sliding-log', oneOf: ['fixed-window', 'sliding-log', 'token-bucket'] },
     counts: { default: 'shared', oneOf: ['shared', 'own'], about: 'whether the nodes share one counter' },
   },

@@ -31,7 +31,7 @@ export const threads: Model = defineModel({
   },
   constants: {
     program: { default: 'bounded-buffer', oneOf: Object.keys(programs) },
-    threads: { default: 3, min: 1, max: 5 },
+    threads: { default: 3, min: 1, max: 5, isBound: true },
     memory: {
       default: 'sc',
       oneOf: ['sc', 'tso', 'pso'],

@@ -22,7 +22,7 @@ export const twoPhaseCommit: Model = defineModel({
     crashes: 'a crashed manager is one that takes no more steps, and no step is required to happen',
     'blocking after a crash of the transaction manager': 'the protocol does not guarantee that the resource managers ever decide',
   },
-  constants: { resourceManagers: { default: 5, min: 1, max: 12, about: 'participants of the transaction' } },
+  constants: { resourceManagers: { default: 5, min: 1, max: 12, isBound: true, about: 'participants of the transaction' } },
   valueSemantics: true,
   state: (c) => ({
     /** The state of each resource manager. */

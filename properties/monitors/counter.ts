@@ -6,10 +6,11 @@
 import { firstWhere } from '../../core/bisect.ts'
 import type { Budget } from '../../core/budget.ts'
 import { sortBy } from '../../core/collections.ts'
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { Value } from '../../core/value.ts'
 import type { Addition, DecisionProcedure, MonitorDecision, Operation } from '../spec.ts'
 import { advanceNode, type BeamNode, Reserve, searchBeam } from './beam.ts'
-import { describeInvocation, describeOutcome, joinWithAnd } from './wording.ts'
+import { describeInvocation, describeOutcome } from './wording.ts'
 
 /** Creates the monitor for a counter whose `effect` reads and adds to the number `total`. */
 export function counterMonitor(effect: Addition['effect']): DecisionProcedure {

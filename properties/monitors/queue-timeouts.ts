@@ -5,11 +5,13 @@
  * violation only by being present. Matching the lost items in order of those returns with the indeterminate dequeues in call order
  * minimizes, at every position, the age of the oldest item present. So if any matching is linearizable, this one is.
  */
+
 import { sortBy } from '../../core/collections.ts'
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import { shortKey, showValue, type Value } from '../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../spec.ts'
 import { queueMonitor } from './queue.ts'
-import { describeOutcome, joinWithAnd, lastToReturn } from './wording.ts'
+import { describeOutcome, lastToReturn } from './wording.ts'
 
 /** The monitor for queues of distinct values, with or without indeterminate dequeues. */
 export const queueWithTimeoutsMonitor: DecisionProcedure = { name: queueMonitor.name, judge: checkQueue }

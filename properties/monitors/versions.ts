@@ -9,10 +9,11 @@
  * The pointwise minimum of two solutions is a solution. The monitor therefore starts with the earliest times and delays a version only if
  * a constraint forces it. It ends with the least solution, or with a version that begins after its deadline.
  */
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import { equal, isList, showValue, type Value } from '../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../spec.ts'
 import { isMissingResult, isZeroValue, parseVersioned, parseVersionedResult, type VersionedValue } from '../specs/versioned-values.ts'
-import { describeOutcome, joinWithAnd, lastToReturn } from './wording.ts'
+import { describeOutcome, lastToReturn } from './wording.ts'
 
 const never = Number.POSITIVE_INFINITY
 

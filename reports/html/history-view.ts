@@ -1,6 +1,7 @@
 /** Builds the report view for a history and its verdict at one consistency level. */
 
 import { Budget } from '../../core/budget.ts'
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import { truncateDistinctly } from '../../core/truncate.ts'
 import { equal } from '../../core/value.ts'
@@ -10,7 +11,7 @@ import { isResourceLimit } from '../../properties/decision.ts'
 import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec, showValue, type Value } from '../../properties/index.ts'
 import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
-import { describeInvocation, describeOutcome, joinWithAnd } from '../../properties/monitors/wording.ts'
+import { describeInvocation, describeOutcome } from '../../properties/monitors/wording.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
 import { buildOrderEntries } from './order-entries.ts'
 

@@ -133,8 +133,8 @@ function partitionsOf({ steps }: TraceTimeline, lanes: ReadonlyMap<number, numbe
 function stripsOf({ trace, states, program: { model, registry }, finding }: Replay): PropertyStrip[] {
   // Evaluating the properties could throw the trace's error again.
   if (trace.endsInError) return []
-  const { constants, bugs, fairness = true } = trace
-  const sim = simulation(program(model, { constants, bugs, fairness }))
+  const { constants, bugs, fairness = true, boundary = true } = trace
+  const sim = simulation(program(model, { constants, bugs, fairness, boundary }))
   // A program learns the classes and constants in its states from the steps that store them.
   if (sim.program.registry.size < registry.size) for (const [i, step] of trace.steps.entries()) sim.take(states[i] as State, step)
   const strips = [...sim.program.properties].map(([name, property]) => {

@@ -112,8 +112,8 @@ export function stepText({ action, args }: Pick<TraceStep, 'action' | 'args'>, m
 
 function programOf(model: Model, trace: TraceDocument): Program {
   if (trace.model !== model.name) throw new UserError('bad-trace', `the trace belongs to model ${trace.model}, not ${model.name}`)
-  const { constants, bugs, property, kind, fairness = true, loop, steps } = trace
-  const instance = withMismatchError(trace, () => program(model, { constants, bugs, properties: propertiesOf(trace), fairness }))
+  const { constants, bugs, property, kind, fairness = true, boundary = true, loop, steps } = trace
+  const instance = withMismatchError(trace, () => program(model, { constants, bugs, properties: propertiesOf(trace), fairness, boundary }))
   const currentKind = instance.properties.get(property)?.kind ?? (property === deadlockProperty ? 'deadlock' : kind)
   if (currentKind !== kind) throw mismatchError(trace, `property ${property} is now of kind ${currentKind}, but ${kind} in the trace`)
   const isLiveness = (livenessKinds as readonly string[]).includes(kind)

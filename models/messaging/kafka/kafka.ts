@@ -47,8 +47,8 @@ export const kafka: Model = defineModel({
   constants: {
     brokers: { default: 3, min: 2, max: 3 },
     minIsr: { default: 2, min: 1, max: 3, about: 'in-sync replicas that a write needs' },
-    records: { default: 1, min: 1, max: 3 },
-    crashes: { default: 2, min: 0, max: 3 },
+    records: { default: 1, min: 1, max: 3, isBound: true },
+    crashes: { default: 2, min: 0, max: 3, isBound: true },
     acks: { default: 'all', oneOf: ['all', 'leader'], about: 'which replicas must have a record before it is acknowledged' },
     uncleanElection: { default: false, about: 'whether an out-of-sync replica may become the leader if no in-sync replica is available' },
   },
