@@ -216,7 +216,7 @@ function describeUnmoved(where: string, path: string): string {
 }
 
 /** Applies a `Names` at one position in a slot, and records whether it has ever matched a value. */
-class Annotation {
+export class Annotation {
   readonly #names: Names
   readonly #where: string
   readonly #path: string
