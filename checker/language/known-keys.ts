@@ -84,7 +84,13 @@ export function requireKnownKeys(model: Model): void {
       badModel,
     )
   for (const [name, table] of Object.entries(tables)) {
-    requireOptions(`table ${name} ${of}`, table, ['about', 'source', 'rows', 'columns', 'expect', 'isSlow'], badModel)
+    requireOptions(
+      `table ${name} ${of}`,
+      table,
+      ['about', 'source', 'rows', 'columns', 'expect', 'parameters', 'summarize', 'isSlow'],
+      badModel,
+    )
+    requireFunction(table.summarize, `\`summarize\` of table ${name} ${of}`)
     for (const [row, given] of Object.entries(table.rows))
       requireOptions(`row "${row}" of table ${name} ${of}`, given, variantKeys, badModel)
     for (const [column, given] of Object.entries(table.columns))

@@ -58,6 +58,10 @@ export interface Table {
   readonly columns: Readonly<Record<string, Column>>
   /** The expected word in each column, by row. A `null` cell does not apply and is not checked. */
   readonly expect: Readonly<Record<string, readonly (string | null)[]>>
+  /** The constants that a caller may set for all cells, such as a workload. `expect` applies only if the caller sets none. */
+  readonly parameters?: readonly string[]
+  /** Returns sentences to print below the table. It is called only if every cell is decided. */
+  readonly summarize?: (holds: (row: string, column: string) => boolean, parameters: NonNullable<Variant['constants']>) => readonly string[]
   /** Marks a table that quick tests skip. */
   readonly isSlow?: boolean
 }

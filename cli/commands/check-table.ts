@@ -27,7 +27,7 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
   const loaded = await loadModel(request.model, io.cwd)
   const { model } = loaded
   const { out } = request
-  const names = selectTables(model, request.table)
+  const names = selectTables(model, request)
   if (out !== undefined) requireWritableFolder(out, io.cwd)
   const progress = createCommandProgress(json, io)
   const results = await runTables(model, names, request, progress, io, await spreadingFor(loaded))
@@ -41,7 +41,7 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
   } else {
     const printing = textOptionsFor(io)
     const texts = results.map(
-      (result) => `${tableText(result, definitionOf(result), request.model, printing)}${warningsText(result.warnings, printing)}`,
+      (result) => `${tableText(result, definitionOf(result), request, printing)}${warningsText(result.warnings, printing)}`,
     )
     if (out !== undefined)
       texts.push(
@@ -84,12 +84,19 @@ function slugify(name: string): string {
   return name.replaceAll(/[^\p{L}\p{N}]+/gu, '-').replace(/^-|-$/g, '')
 }
 
-function selectTables(model: Model, selection: CheckRequest['table']): readonly string[] {
+/** Returns the named table, or else all tables that have the parameters which the request sets. */
+function selectTables(model: Model, { table: selection, constants = {} }: CheckRequest): readonly string[] {
   if (typeof selection === 'string') return [selection]
   const names = Object.keys(model.tables)
   if (names.length === 0) throw new UserError('bad-option', `model ${model.name} has no tables`)
   requireTables(model)
-  return names
+  const matching = names.filter((name) => Object.keys(constants).every((constant) => model.tables[name]?.parameters?.includes(constant)))
+  if (matching.length === 0)
+    throw new UserError(
+      'bad-option',
+      `no table of model ${model.name} lets you set ${Object.keys(constants).join(' and ')}; remove --set or --table`,
+    )
+  return matching
 }
 
 function toJsonDocument({ name }: Model, results: readonly TableResult[]): object {

@@ -217,7 +217,7 @@ Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 inte
  */
 function rejectTableConflicts(table: string, command: Commander): void {
   const limits = ['maxStates', 'maxDepth', 'time', 'memory']
-  const allowed = ['table', 'json', 'markdown', 'out', ...limits, 'purityCheck', 'workers', 'queue', 'watch']
+  const allowed = ['table', 'set', 'json', 'markdown', 'out', ...limits, 'purityCheck', 'workers', 'queue', 'watch']
   const conflicting = command.options.find((option) => {
     const name = option.attributeName()
     const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)

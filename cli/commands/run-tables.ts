@@ -32,7 +32,7 @@ export async function runTables(
 ): Promise<readonly TableResult[]> {
   const snapshot = takeSnapshot((await loadModel(request.model, io.cwd)).parts)
   const interruption = handleInterrupts(io, progress, 'the search', looksLikeFile(request.model))
-  const { timeMs, ...limits } = pick(request, tableOptionNames)
+  const { timeMs, constants, ...limits } = pick(request, tableOptionNames)
   const end = performance.now() + (timeMs ?? Number.POSITIVE_INFINITY)
   const timeout = new AbortController()
   // Poll, because `setTimeout` cannot wait longer than 24 days.
@@ -73,7 +73,7 @@ export async function runTables(
   try {
     for (const name of names) {
       const started = performance.now()
-      const evaluation = new TableRun(model, name)
+      const evaluation = new TableRun(model, name, constants)
       const showProgress = (more = ''): void =>
         progress.show(`${name}: ${evaluation.decided} of ${plural(evaluation.cells, 'cell')}${more}`)
       for (let wanted = evaluation.take(); wanted !== null; wanted = evaluation.take()) {

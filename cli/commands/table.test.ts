@@ -161,7 +161,6 @@ describe('counterpoint check --table', () => {
     }
     const alone = 'cannot be combined with --table: each cell sets its own constants, bugs, property and search\n'
     for (const flags of [
-      ['--set', 'rounds=2'],
       ['--bug', 'no-unlock'],
       ['--property', 'x'],
       ['--strategy', 'dfs'],
@@ -177,6 +176,33 @@ describe('counterpoint check --table', () => {
     expect(await refusal('./counter.ts', '--table', 'lock')).toBe('error: model counter: unknown table "lock"; did you mean "locks"?\n')
     expect(await refusal('raft', '--table', 'none')).toContain('unknown table "none"')
     expect(await refusal('two-phase-commit', '--table')).toBe('error: model two-phase-commit has no tables\n')
+  })
+})
+
+describe('counterpoint check --table --set', { tags: 'slow' }, () => {
+  const compare = (workload: string, ...flags: string[]) =>
+    runCheck('transactions', '--set', `workload=${workload}`, '--workers', '1', '--table', ...flags)
+
+  it('prints a summary in place of a verdict, and a quoted command', async () => {
+    const { status, stdout } = await compare('r[a] w[a] c | w[a] c')
+    expect(status).toBe(0)
+    expect(stdout).toMatch(/^mvcc-read-committed +no +no +no$/m)
+    expect(stdout).toContain('Weakest safe level with MVCC: snapshot isolation')
+    expect(stdout).toContain("--set 'workload=r[a] w[a] c | w[a] c'")
+    expect(stdout).not.toMatch(/holds|expected/)
+  })
+
+  it('is inconclusive and has no summary if a limit stops a search', async () => {
+    const { status, stdout } = await compare('lost-update', '--max-states', '3')
+    expect(status).toBe(3)
+    expect(stdout).not.toContain('Weakest')
+  })
+
+  it('rejects a constant that is not a parameter of the table', async () => {
+    expect((await compare('counter', 'berenson')).stderr).toContain('has no parameter "workload"; use the table controls')
+    expect((await runCheck('./counter.ts', '--table', '--set', 'rounds=2')).stderr).toContain(
+      'no table of model counter lets you set rounds',
+    )
   })
 })
 

@@ -5,7 +5,7 @@ import { plural } from '../../core/text/quantities.ts'
 import { renderLines, type Style, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { formatSeconds } from '../quantities.ts'
-import { reproduceCommand } from './reproduce.ts'
+import { type CheckRequest, reproduceCommand } from './reproduce.ts'
 import { verdictMarks } from './summary.ts'
 import { applyDisplayLabels, findCellDefinitions, hasCellLabels } from './table-labels.ts'
 
@@ -13,9 +13,9 @@ import { applyDisplayLabels, findCellDefinitions, hasCellLabels } from './table-
 const labelWidth = 22
 
 /** Formats the table, a legend of its columns, and the verdict with any unexpected cells. */
-export function tableText(checked: TableResult, definition: Table, modelName: string, { width, colour }: TextOutputOptions): string {
+export function tableText(checked: TableResult, definition: Table, request: CheckRequest, { width, colour }: TextOutputOptions): string {
   const result = applyDisplayLabels(checked, definition)
-  const { model, table, about, source, columns, cells, searches, distinct, seconds } = result
+  const { model, table, about, source, columns, cells, searches, distinct, seconds, parameters = {}, summary = [] } = result
   const title = wrap([span(`${model}, ${table}`, 'bold'), span(`: ${visible(about)}`)], { width, indent: 2 })
   const from = source === '' ? [] : wrap([span('  source  ', 'dim'), span(visible(source))], { width, indent: 10 })
   const margin = Math.min(Math.max(...columns.map(({ name }) => textWidth(visible(name)))), 24) + gap
@@ -33,6 +33,9 @@ export function tableText(checked: TableResult, definition: Table, modelName: st
   const lines = [
     ...title,
     ...from,
+    ...Object.entries(parameters).flatMap(([name, value]) =>
+      wrap([span(`  ${visible(name)}  `, 'dim'), span(visible(String(value)))], { width, indent: 4 }),
+    ),
     [],
     ...formatGrid(result, width, hasCellLabels(definition) ? labelWidth : 0),
     [],
@@ -41,16 +44,17 @@ export function tableText(checked: TableResult, definition: Table, modelName: st
     [],
     ...cost,
     [],
-    ...verdictLines(result, modelName, width),
+    ...summary.flatMap((sentence) => wrap([span(visible(sentence))], { width, indent: 2 })),
+    ...verdictLines(result, request, width),
   ]
   return renderLines(lines, colour)
 }
 
-export function tableMarkdown({ rows, columns, cells }: TableResult): string {
+export function tableMarkdown({ rows, columns, cells, summary = [] }: TableResult): string {
   const line = (texts: readonly string[]): string => `| ${texts.map(escapeMarkdown).join(' | ')} |`
   const head = [line(['', ...columns.map(({ name }) => name)]), `|${'---|'.repeat(columns.length + 1)}`]
   const body = rows.map((row) => line([row.name, ...columns.map((column) => cellTextOf(cellAt(cells, row.name, column.name)).text)]))
-  return `${[...head, ...body].join('\n')}\n`
+  return `${[...head, ...body, ...summary.map((sentence) => `\n${escapeMarkdown(sentence)}`)].join('\n')}\n`
 }
 
 /** Escapes the characters that have a meaning within a line of GitHub Flavored Markdown. Line breaks become visible escapes. */
@@ -128,12 +132,15 @@ function sideBySide(texts: readonly CellText[], widths: readonly number[]): Styl
   )
 }
 
-function verdictLines({ verdict: found, cells }: TableResult, modelName: string, width: number): StyledText[] {
+function verdictLines({ verdict: found, cells }: TableResult, { model, constants = {} }: CheckRequest, width: number): StyledText[] {
+  const isCustom = Object.keys(constants).length > 0
+  // Without expectations, "holds" would read as a verdict on the cells' properties.
+  if (isCustom && found === 'holds') return []
   const { mark, style } = verdictMarks[found]
   const wrong = cells.filter(({ word, expected }) => word !== null && expected !== null && word !== expected)
-  const free = cells.filter(({ expected }) => expected === null)
+  const free = cells.filter(({ expected }) => expected === null && !isCustom)
   const open = cells.filter(({ word }) => word === null)
-  const problems = [...wrong.flatMap((cell) => describeUnexpectedCell(cell, modelName, width)), ...describeUndecidedCells(open, width)]
+  const problems = [...wrong.flatMap((cell) => describeUnexpectedCell(cell, model, width)), ...describeUndecidedCells(open, width)]
   const of = plural(cells.length, 'cell')
   const sum = [
     ...(wrong.length > 0 ? [`${wrong.length} of ${of} not as expected`] : []),

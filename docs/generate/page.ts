@@ -184,7 +184,9 @@ function tableText(model: Model, name: string, shown: Table): string {
   ])
   const computed = `\`${reproduceCommand({ model: model.name, table: name })}\` computes this table.`
   const origin = source === undefined ? [] : [`Source: ${sentence(source)}`]
-  const head = [sentence(about), computed, ...origin].join(' ')
+  const parameters = shown.parameters?.map((parameter) => `\`${parameter}\``).join(', ')
+  const defaults = parameters === undefined ? [] : [`It is shown for the defaults of ${parameters}, which \`--set\` changes.`]
+  const head = [sentence(about), computed, ...defaults, ...origin].join(' ')
   const scopes = Object.values(columns).map(({ scope = '' }) => escaped(scope))
   const scopeRows = scopes.some((scope) => scope !== '') ? [['**scope**', ...scopes]] : []
   const headings = names.map((column) => escaped(columnHeading(model.name, shown, column)))

@@ -29,6 +29,47 @@ export const questions: Readonly<Record<string, readonly ModelQuestion[]>> = {
       status: 0,
     },
   ],
+  transactions: [
+    {
+      question: 'Which isolation level do my transactions need?',
+      answer:
+        'Write them as [a workload](../how-to/choose-an-isolation-level.md). The table compares locking with MVCC, and names the weakest safe level.',
+      command: "counterpoint check transactions --table controls --set 'workload=r[a] w[b] c | r[b] w[a] c'",
+      status: 0,
+    },
+    {
+      question: 'Is snapshot isolation serializable?',
+      answer: 'No. Two transactions can each overwrite a key that the other has read (write skew).',
+      command: 'counterpoint check transactions --set control=snapshot-first-updater-wins --set judge=serializable',
+      status: 1,
+    },
+    {
+      question: 'Can my transactions deadlock under two-phase locking?',
+      answer: 'Yes, even on one key, if both read it before they write it.',
+      command: "counterpoint check transactions --set 'workload=r[a] w[a] c | r[a] w[a] c' --set judge=outcomes",
+      status: 1,
+    },
+  ],
+  replication: [
+    {
+      question: 'Can a failover lose an acknowledged write?',
+      answer: 'Yes, if replication is asynchronous.',
+      command: 'counterpoint check replication --set mode=async --set promise=durable',
+      status: 1,
+    },
+    {
+      question: 'Do my clients see their own writes if they read from replicas?',
+      answer: 'Not if a replica lags. With `reads=session-token`, they do.',
+      command: "counterpoint check replication --set 'clients=wrr w' --set reads=any-replica --set promise=readYourWrites",
+      status: 1,
+    },
+    {
+      question: 'How many replicas must acknowledge a write?',
+      answer: 'So many that every failover reaches at least one of them.',
+      command: 'counterpoint check replication --table quorums',
+      status: 0,
+    },
+  ],
   chubby: [
     {
       question: 'Is a lock with a lease enough to protect a resource?',

@@ -37,10 +37,18 @@ export interface SessionOperation {
   readonly id: number
 }
 
-/** Parses space-separated client programs, such as `w rr`. */
+/** Splits `w rr` or `w | r r` into one word per client. */
+export function splitClients(clients: string): readonly string[] {
+  const text = clients.trim().toLowerCase()
+  return text.includes('|') ? text.replaceAll(/\s/g, '').split('|') : text.split(/\s+/)
+}
+
+/** Parses client programs that `validateClients` accepts. */
 export function programs(clients: string): readonly (readonly SessionOperation[])[] {
   let writes = 0
-  return clients.split(' ').map((word) => [...word].map((letter) => (letter === 'w' ? { f: 'write', id: ++writes } : { f: 'read', id: 0 })))
+  return splitClients(clients).map((word) =>
+    [...word].map((letter) => (letter === 'w' ? { f: 'write', id: ++writes } : { f: 'read', id: 0 })),
+  )
 }
 
 /** Returns the client's next operation as a one-element list, or an empty list if it is waiting or finished. */

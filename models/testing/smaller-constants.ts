@@ -10,6 +10,8 @@
  */
 import isEqual from 'lodash/isEqual.js'
 import { type CheckOptions, type CheckResult, check, isUserError, type Model, program } from '../../checker/index.ts'
+import { standardClients } from '../replication/workloads.ts'
+import { workloadNames } from '../transactions/workloads.ts'
 
 type Constants = Readonly<Record<string, number | boolean | string>>
 
@@ -72,10 +74,14 @@ export function correctedStates(model: Model, bug: string): number {
   return instance.distinct
 }
 
+/** The alternatives for the models that accept any workload. */
+const standardWorkloads: Readonly<Record<string, readonly string[]>> = { replication: standardClients, transactions: workloadNames }
+
 function changes(model: Model, constants: Constants): ConstantChange[] {
   return Object.entries(constants).flatMap(([constant, value]) => {
     const decl = model.constants[constant]
-    const { min = 0, oneOf = [] } = typeof decl === 'object' ? (decl as { readonly min?: number; readonly oneOf?: readonly string[] }) : {}
+    const { min = 0, oneOf = standardWorkloads[model.name] ?? [] } =
+      typeof decl === 'object' ? (decl as { readonly min?: number; readonly oneOf?: readonly string[] }) : {}
     const others =
       typeof value === 'number'
         ? Array.from({ length: Math.max(0, value - min) }, (_, i) => value - 1 - i)

@@ -8,6 +8,8 @@ import { planTable } from '../../checker/table-plan.ts'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { standardClients } from '../replication/workloads.ts'
+import { workloadNames } from '../transactions/workloads.ts'
 
 type Constants = NonNullable<Variant['constants']>
 
@@ -37,12 +39,12 @@ const workloads: Readonly<Record<string, Workloads>> = {
   },
   'raft-leadership': { ranges: { cuts: [1, 2], maxLog: [0, 1], inFlight: [2, 4], maxTerm: [2, 3] }, sample: 3 },
   'rate-limit': { ranges: { nodes: [1, 2, 3], limit: [1, 2, 3], ticks: [4, 6] } },
-  replication: { ranges: { clients: 'all', failovers: [1, 2] }, sample: 10 },
+  replication: { ranges: { clients: standardClients, failovers: [1, 2] }, sample: 10 },
   rpc: { ranges: { requests: [1, 2], retries: [0, 3], drops: [0, 2], restarts: [0, 1] } },
   sqs: { ranges: { messages: [1, 2, 3], workers: [1, 2, 3], resends: [0, 1] } },
   stores: { ranges: { clients: 'all', isApart: 'all' } },
   'time-to-live': { ranges: { tiers: [1, 2, 3], ttl: [1, 2, 3], negative: [0, 1, 3] } },
-  transactions: { ranges: { workload: 'all' }, sample: 30 },
+  transactions: { ranges: { workload: workloadNames }, sample: 30 },
 }
 
 type Restriction = (constants: Constants) => boolean
@@ -94,7 +96,9 @@ export interface TableAudit {
 export function auditTable(model: Model, table: string, isFull: boolean): TableAudit {
   const { ranges, sample = Number.POSITIVE_INFINITY } = lookUp(workloads, model.name, 'workloads')
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 2026))
-  const attempts = listAttempts(model, table, combine(model, ranges))
+  // A table claims nothing about other values of its parameters.
+  const varied = Object.entries(ranges).filter(([name]) => !model.tables[table]?.parameters?.includes(name))
+  const attempts = listAttempts(model, table, combine(model, Object.fromEntries(varied)))
   const tried = isFull ? attempts : sortBy(attempts, () => random(2 ** 30)).slice(0, effort(sample))
   const broken = tried.filter((attempt) => isViolated(model, attempt))
   return { tried: tried.length, broken: broken.map(({ cell, constants }) => `${cell}: ${JSON.stringify(constants)}`) }

@@ -5,9 +5,9 @@
  * Source: Adya, Weak consistency, PhD thesis, MIT 1999, chapter 3; Bernstein, Hadzilacos & Goodman 1987, chapters 2 and 5.
  */
 import { type Id, ids } from '../../checker/index.ts'
-import { type Database, hasStatus, type Key, newerThan, newest, rows, transaction } from './database.ts'
+import { type Database, hasStatus, type Key, newerThan, newest, transaction, versionsOf } from './database.ts'
+import { isWrite, readBy, type Statement } from './programs.ts'
 import { reachable } from './reachable.ts'
-import { isWrite, type Statement } from './workloads.ts'
 
 /** A step that a transaction has requested but not executed. */
 export interface StepRequest {
@@ -35,7 +35,7 @@ function isInCycle(all: readonly Edge[], t: Id): boolean {
 
 function edges(db: Database, among: readonly Id[], requests: readonly StepRequest[]): readonly Edge[] {
   const later = (key: Key): readonly Id[] => [
-    ...among.filter((t) => transaction(db, t).writes.includes(key) && !db.versions[key].includes(t)),
+    ...among.filter((t) => transaction(db, t).writes.includes(key) && !versionsOf(db, key).includes(t)),
     ...requests.filter(({ step }) => step.key === key && isWrite(step)).map(({ t }) => t),
   ]
   const reads = among.flatMap((t): Edge[] =>
@@ -46,8 +46,8 @@ function edges(db: Database, among: readonly Id[], requests: readonly StepReques
       ...[...newerThan(db, key, version), ...later(key)].map((writer): Edge => [t, writer]),
     ]),
   )
-  const writes = keys.flatMap((key): Edge[] => {
-    const versions = db.versions[key]
+  const writes = Object.keys(db.versions).flatMap((key): Edge[] => {
+    const versions = versionsOf(db, key)
     return versions.flatMap((first, i) => [...versions.slice(i + 1), ...later(key)].map((second): Edge => [first, second]))
   })
   const requested = requests.flatMap(({ t, step }): Edge[] =>
@@ -57,11 +57,4 @@ function edges(db: Database, among: readonly Id[], requests: readonly StepReques
     }),
   )
   return [...reads, ...writes, ...requested].filter(([a, b]) => a !== b && among.includes(a) && among.includes(b))
-}
-
-const keys: readonly Key[] = ['x', 'y', ...rows]
-
-function readBy({ is, key }: Statement): readonly Key[] {
-  if (is === 'readRows') return rows
-  return key !== null && is !== 'write' ? [key] : []
 }

@@ -7,8 +7,9 @@
  */
 import type { Id } from '../../checker/index.ts'
 
-/** The items x and y always exist. The rows p and q satisfy the predicate P and are absent until written. */
-export type Key = 'x' | 'y' | 'p' | 'q'
+export type Key = string
+
+/** The keys that satisfy the predicate P, in workloads that read it. */
 export const rows: readonly Key[] = ['p', 'q']
 
 /** The writer of a version. `null` is the initial version: an item's first value, or an absent row. */
@@ -34,7 +35,7 @@ export type VersionsByKey = Readonly<Record<Key, readonly Id[]>>
 /** Locks on P are predicate locks. */
 export interface Lock {
   readonly by: Id
-  readonly on: Key | 'P'
+  readonly on: Key
   readonly mode: 'read' | 'write'
 }
 
@@ -66,7 +67,14 @@ export interface TransactionRead {
 
 /** The initial state of a transaction. */
 export const ready: RunningTransaction = { status: 'ready', done: 0, reads: [], writes: [], age: 0, snapshot: null, isWasted: false }
-export const unwritten: VersionsByKey = { x: [], y: [], p: [], q: [] }
+
+export function initialVersions(keys: readonly Key[]): VersionsByKey {
+  return Object.fromEntries(keys.map((key) => [key, []]))
+}
+
+export function versionsOf(db: Database, key: Key): readonly Id[] {
+  return db.versions[key] as readonly Id[]
+}
 
 export function transaction(db: Database, t: Id): RunningTransaction {
   return db.transactions[t] as RunningTransaction
@@ -97,27 +105,27 @@ export function isOlder(db: Database, one: Id, other: Id): boolean {
 
 /** Returns the newest version of a key, committed or not. */
 export function newest(db: Database, key: Key): Version {
-  return db.versions[key].at(-1) ?? null
+  return versionsOf(db, key).at(-1) ?? null
 }
 
 /** Returns the newest committed version of a key. */
 export function newestCommitted(db: Database, key: Key): Version {
-  return db.versions[key].findLast((writer) => hasStatus(db, writer, 'committed')) ?? null
+  return versionsOf(db, key).findLast((writer) => hasStatus(db, writer, 'committed')) ?? null
 }
 
 /** Returns the versions of a key that are newer than `version`. */
 export function newerThan(db: Database, key: Key, version: Version): readonly Id[] {
-  return version === null ? db.versions[key] : db.versions[key].slice(db.versions[key].indexOf(version) + 1)
+  return version === null ? versionsOf(db, key) : versionsOf(db, key).slice(versionsOf(db, key).indexOf(version) + 1)
 }
 
 /** Returns the running transactions other than `t` that have installed a version of the key. */
 export function uncommittedWriters(db: Database, t: Id, key: Key): readonly Id[] {
-  return db.versions[key].filter((writer) => writer !== t && hasStatus(db, writer, 'running'))
+  return versionsOf(db, key).filter((writer) => writer !== t && hasStatus(db, writer, 'running'))
 }
 
 /** Installs the version of `t` as the newest, replacing its earlier version of the key, if any. */
 export function installVersion(db: Database, t: Id, key: Key): Database {
-  return { ...db, versions: { ...db.versions, [key]: [...db.versions[key].filter((writer) => writer !== t), t] } }
+  return { ...db, versions: { ...db.versions, [key]: [...versionsOf(db, key).filter((writer) => writer !== t), t] } }
 }
 
 /** Adds a lock without checking for conflicts. A write lock replaces the transaction's read lock on the same key. */
@@ -150,8 +158,8 @@ export function commitTransaction(db: Database, t: Id): Database {
 
 /** Aborts `t`, discarding its versions, locks, reads and writes. */
 export function abortTransaction(db: Database, t: Id): Database {
-  const remaining = (key: Key): readonly Id[] => db.versions[key].filter((writer) => writer !== t)
-  const versions = { x: remaining('x'), y: remaining('y'), p: remaining('p'), q: remaining('q') }
+  const remaining = (key: Key): readonly Id[] => versionsOf(db, key).filter((writer) => writer !== t)
+  const versions = Object.fromEntries(Object.keys(db.versions).map((key) => [key, remaining(key)]))
   const { done } = transaction(db, t)
   return updateTransaction(
     releaseLocks({ ...db, versions }, ({ by }) => by === t),
@@ -161,5 +169,5 @@ export function abortTransaction(db: Database, t: Id): Database {
 }
 
 function overlap(one: Lock['on'], other: Lock['on']): boolean {
-  return one === other || (one === 'P' && rows.includes(other as Key)) || (other === 'P' && rows.includes(one as Key))
+  return one === other || (one === 'P' && rows.includes(other)) || (other === 'P' && rows.includes(one))
 }

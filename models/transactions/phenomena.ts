@@ -12,14 +12,14 @@
  */
 import { everyOf, type Id, ids, type Judgement } from '../../checker/index.ts'
 import { areSerializable } from './conflict-graph.ts'
-import { type Database, hasStatus, type Key, newerThan, rows, type TransactionRead, transaction } from './database.ts'
+import { type Database, hasStatus, type Key, newerThan, type TransactionRead, transaction, versionsOf } from './database.ts'
 
 type Phenomenon = (db: Database) => Judgement
 
 /** P0: w1[x] ... w2[x] ... (c1 or a1). */
 export const dirtyWrite: Phenomenon = (db) =>
-  everyOf(['x', 'y', ...rows] as const, (key) => {
-    const [first, second] = db.versions[key].filter((writer) => hasStatus(db, writer, 'running'))
+  everyOf(Object.keys(db.versions).sort(), (key) => {
+    const [first, second] = versionsOf(db, key).filter((writer) => hasStatus(db, writer, 'running'))
     return second === undefined || `transaction ${second} overwrites an uncommitted write to ${key} by transaction ${first}`
   })
 

@@ -8,18 +8,17 @@ import {
   type Database,
   hasStatus,
   type Key,
-  rows,
   type TransactionRead,
   transaction,
   updateTransaction,
   type Version,
 } from './database.ts'
+import { type Statement, writesFrom } from './programs.ts'
 import { reachable } from './reachable.ts'
-import { type Statement, type TransactionProgram, writesFrom } from './workloads.ts'
+import type { Workload } from './workloads.ts'
 
-export interface TransactionSystem {
+export interface TransactionSystem extends Workload {
   readonly control: ConcurrencyControl
-  readonly programs: readonly TransactionProgram[]
 }
 
 /** A blocked transaction, its pending step and the transactions that it waits for. */
@@ -51,7 +50,7 @@ export function requestStep(system: TransactionSystem, db: Database, t: Id, step
       .with('update', () => {
         const found = control.read(db, t, key, false)
         const first = read(found, 'item')
-        const isThere = !rows.includes(key) || (found.is === 'granted' && found.sees.some(({ version }) => version !== null))
+        const isThere = !system.rows.includes(key) || (found.is === 'granted' && found.sees.some(({ version }) => version !== null))
         return first.is === 'granted' && isThere ? write(first.db) : first
       })
       .with('move', (): ControlAnswer => ({ is: 'granted', db: control.move?.(db, t) ?? db }))

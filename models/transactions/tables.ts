@@ -1,7 +1,7 @@
-/** Table 4 of the paper, its extension to the other controls, and the costs of each control. */
+/** Table 4 of the paper, its extension to the other controls, the costs of each control, and a comparison on one workload. */
 import type { Column, Table, Variant } from '../../checker/index.ts'
-import { type ControlName, guaranteedLevels } from './controls/controls.ts'
-import { type WorkloadTextName, workloadNames, workloads } from './workloads.ts'
+import { type ControlName, controlNames, guaranteedLevels } from './controls/controls.ts'
+import { describeWorkload, resolveWorkload, type WorkloadTextName, workloadNames } from './workloads.ts'
 
 const possible = { holds: 'not possible', violated: 'possible', differs: 'sometimes possible' }
 
@@ -192,7 +192,7 @@ const retries: Table = {
 }
 
 const guaranteeWords = { holds: 'kept', violated: 'broken', differs: 'broken by some' }
-const large: readonly WorkloadTextName[] = workloadNames.filter((name) => workloads[name].length > 2)
+const large: readonly WorkloadTextName[] = workloadNames.filter((name) => resolveWorkload(name).programs.length > 2)
 const rowsWithLevel = Object.entries(costs.rows).filter(
   ([, { constants }]) => guaranteedLevels[constants?.['control'] as ControlName] !== null,
 )
@@ -216,4 +216,53 @@ const levelsTable: Table = {
   expect: Object.fromEntries(rowsWithLevel.map(([name]) => [name, ['kept', 'kept']])),
 }
 
-export const tables: Readonly<Record<string, Table>> = { berenson, others, costs, retries, promises: levelsTable }
+/** The isolation levels of each family of controls, from the weakest to the strongest. */
+const levelFamilies: Readonly<Record<string, readonly (readonly [control: ControlName, level: string])[]>> = {
+  locking: [
+    ['read-uncommitted', 'read uncommitted'],
+    ['read-committed-locking', 'read committed'],
+    ['cursor-stability', 'cursor stability'],
+    ['repeatable-read-locking', 'repeatable read, with read locks held until commit'],
+    ['two-phase-locking', 'serializable'],
+  ],
+  MVCC: [
+    ['mvcc-read-committed', 'read committed'],
+    ['snapshot-first-updater-wins', "snapshot isolation (PostgreSQL's repeatable read, but not MySQL's)"],
+    ['serializable-snapshot', 'serializable'],
+  ],
+}
+
+const controls: Table = {
+  about: 'Which controls keep one workload serializable, and which can deadlock or abort a transaction',
+  parameters: ['workload', 'deadlocks', 'snapshot'],
+  rows: Object.fromEntries(controlNames.map((name) => [name, { constants: { control: name, judge: 'outcomes' } }])),
+  columns: {
+    serializable: { property: 'serialOutcome', words: yesIfHolds },
+    'can deadlock': { property: 'noWaitCircle', words: yesIfViolated },
+    'can abort': { property: 'noForcedAborts', words: yesIfViolated },
+  },
+  summarize: (holds, { workload }) => [
+    `Checked every interleaving of ${describeWorkload(resolveWorkload(String(workload)))}.`,
+    ...Object.entries(levelFamilies).map(([family, levels]) => {
+      const [, weakest = 'none'] = levels[levels.findLastIndex(([name]) => !holds(name, 'serializable')) + 1] ?? []
+      return `Weakest safe level with ${family}: ${weakest}.`
+    }),
+  ],
+  expect: {
+    none: ['no', 'no', 'no'],
+    'write-locks-short': ['no', 'no', 'no'],
+    'read-uncommitted': ['no', 'no', 'no'],
+    'read-committed-locking': ['no', 'no', 'no'],
+    'cursor-stability': ['no', 'no', 'no'],
+    'repeatable-read-locking': ['yes', 'yes', 'yes'],
+    'two-phase-locking': ['yes', 'yes', 'yes'],
+    'mvcc-read-committed': ['no', 'no', 'no'],
+    'snapshot-first-committer-wins': ['no', 'no', 'no'],
+    'snapshot-first-updater-wins': ['no', 'no', 'no'],
+    'serializable-snapshot': ['yes', 'no', 'yes'],
+    'timestamp-ordering': ['yes', 'no', 'yes'],
+    'optimistic-validation': ['yes', 'no', 'yes'],
+  },
+}
+
+export const tables: Readonly<Record<string, Table>> = { berenson, others, costs, retries, promises: levelsTable, controls }

@@ -6,10 +6,20 @@ import { effort } from '../../core/testing/effort.ts'
 import { areSerializable } from './conflict-graph.ts'
 import { type DeadlockPolicy, deadlockPolicies } from './controls/conflicts.ts'
 import { type ControlName, controlNames, controlOf, guaranteedLevels } from './controls/controls.ts'
-import { type Database, type Key, type RunningTransaction, ready, rows, unwritten, updateTransaction, type Version } from './database.ts'
+import {
+  type Database,
+  initialVersions,
+  type Key,
+  type RunningTransaction,
+  ready,
+  rows,
+  updateTransaction,
+  type Version,
+} from './database.ts'
+import { type Statement, splitUpdates, type TransactionProgram } from './programs.ts'
 import { abortVictims, applyTimeout, blockedTransactions, executeStep, findDeadlocked, nextStep, type TransactionSystem } from './steps.ts'
 import { transactions } from './transactions.ts'
-import { type Statement, splitUpdates, type TransactionProgram, workloadNames, workloads } from './workloads.ts'
+import { resolveWorkload, standardKeyspace, workloadNames } from './workloads.ts'
 
 const numRuns = effort(60)
 const parameters = { numRuns, ...(process.env['FUZZ_SEED'] === undefined ? {} : { seed: Number(process.env['FUZZ_SEED']) }) }
@@ -31,15 +41,15 @@ const programs = fc
   )
 
 /** Workloads with fewer than four transactions. Larger ones are slow. */
-const small = workloadNames.filter((name) => workloads[name].length < 4)
+const small = workloadNames.filter((name) => resolveWorkload(name).programs.length < 4)
 
 describe('the committed transactions', () => {
   const serializable = controlNames.filter((name) => guaranteedLevels[name] === 'strict-serializable')
 
   it.each(serializable)('under %s are equivalent to a serial order in every workload', (control) => {
     for (const workload of workloadNames) {
-      for (const db of terminalDatabases(control, workloads[workload]))
-        expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
+      for (const db of terminalDatabases(control, resolveWorkload(workload).programs))
+        expect(serialOrder(db, resolveWorkload(workload).programs), `${workload}: ${text(db)}`).not.toBe(null)
     }
   })
 
@@ -47,19 +57,19 @@ describe('the committed transactions', () => {
     'under two-phase locking with %s are equivalent to a serial order',
     (policy) => {
       for (const workload of small) {
-        const all = terminalDatabases('two-phase-locking', workloads[workload], policy)
+        const all = terminalDatabases('two-phase-locking', resolveWorkload(workload).programs, policy)
         expect(all.length).toBeGreaterThan(0)
-        for (const db of all) expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
+        for (const db of all) expect(serialOrder(db, resolveWorkload(workload).programs), `${workload}: ${text(db)}`).not.toBe(null)
       }
     },
   )
 
   it.each(controlNames)('under %s have an acyclic graph iff brute force finds a serial order', (control) => {
     for (const workload of small) {
-      for (const db of terminalDatabases(control, workloads[workload])) {
+      for (const db of terminalDatabases(control, resolveWorkload(workload).programs)) {
         const done = ids(db.transactions.length).filter((t) => db.transactions[t]?.status === 'committed')
         if (done.some((t) => readsAborted(db, t))) continue
-        expect(areSerializable(db, done), `${workload}: ${text(db)}`).toBe(serialOrder(db, workloads[workload]) !== null)
+        expect(areSerializable(db, done), `${workload}: ${text(db)}`).toBe(serialOrder(db, resolveWorkload(workload).programs) !== null)
       }
     }
   })
@@ -92,7 +102,9 @@ describe('the committed transactions', () => {
 
   it.each(controlNames.filter((name) => !serializable.includes(name)))('under %s need not be serializable', (control) => {
     const broken = small.filter((workload) =>
-      terminalDatabases(control, workloads[workload]).some((db) => serialOrder(db, workloads[workload]) === null),
+      terminalDatabases(control, resolveWorkload(workload).programs).some(
+        (db) => serialOrder(db, resolveWorkload(workload).programs) === null,
+      ),
     )
     expect(broken).toContain('chain')
   })
@@ -260,10 +272,12 @@ function terminalDatabases(
   deadlocks: DeadlockPolicy = 'detection',
 ): readonly Database[] {
   const system: TransactionSystem = {
+    ...standardKeyspace,
+    isCustom: false,
     control: controlOf({ control, deadlocks, snapshot: 'at-begin' }, () => false),
     programs: control === 'none' ? programs.map(splitUpdates) : programs,
   }
-  const first: Database = { versions: unwritten, locks: [], commits: [], transactions: programs.map(() => ready) }
+  const first: Database = { versions: initialVersions(system.keys), locks: [], commits: [], transactions: programs.map(() => ready) }
   const seen = new Map([[text(first), first]])
   const ends: Database[] = []
   for (const db of seen.values()) {
@@ -298,9 +312,9 @@ function serialOrder(db: Database, programs: readonly TransactionProgram[]): rea
 function isExplained(db: Database, programs: readonly TransactionProgram[], order: readonly Id[]): boolean {
   const newest: Record<Key, Version> = { x: null, y: null, p: null, q: null }
   for (const t of order) {
-    const reads: [Key, Version][] = []
+    const reads: [Key, Version | undefined][] = []
     for (const { is, key } of programs[t] ?? []) {
-      if (is === 'readRows') reads.push(['p', newest.p], ['q', newest.q])
+      if (is === 'readRows') reads.push(['p', newest['p']], ['q', newest['q']])
       if (key !== null && is !== 'write') reads.push([key, newest[key]])
       // An update does not write an absent row.
       if (key !== null && (is === 'write' || (is === 'update' && (!rows.includes(key) || newest[key] !== null)))) newest[key] = t
@@ -310,7 +324,7 @@ function isExplained(db: Database, programs: readonly TransactionProgram[], orde
     const seen = all.map(({ key, version }) => [key, version])
     if (JSON.stringify(reads) !== JSON.stringify(seen)) return false
   }
-  return (['x', 'y', 'p', 'q'] as const).every((key) => (db.versions[key].at(-1) ?? null) === newest[key])
+  return (['x', 'y', 'p', 'q'] as const).every((key) => (db.versions[key]?.at(-1) ?? null) === newest[key])
 }
 
 function orders(of: readonly Id[]): readonly (readonly Id[])[] {

@@ -7,7 +7,7 @@
  * Source: Berenson, Bernstein, Gray, Melton, O'Neil & O'Neil, A critique of ANSI SQL isolation levels, SIGMOD 1995. Each control cites its
  * own source.
  */
-import { cell, cells, defineModel, everyOf, type Id, ids, type Model, monitor } from '../../checker/index.ts'
+import { cell, cells, defineModel, everyOf, type Id, ids, type Model, monitor, UserError } from '../../checker/index.ts'
 import { transactions as transactionMonitor } from '../../properties/in-models/transactions.ts'
 import type { IsolationLevel } from '../../properties/index.ts'
 import { bugs } from './bugs.ts'
@@ -15,19 +15,21 @@ import { deadlockPolicies } from './controls/conflicts.ts'
 import { controlNames, controlOf, guaranteedLevels } from './controls/controls.ts'
 import {
   type Database,
+  initialVersions,
   type Key,
   type Lock,
   type RunningTransaction,
   ready,
   type Transactions,
   transaction,
-  unwritten,
   updateTransaction,
   type Version,
   type VersionsByKey,
 } from './database.ts'
 import { instances } from './instances.ts'
 import * as phenomena from './phenomena.ts'
+import { endsInCommit, isWrite, readBy, type Statement, splitUpdates, writesFrom } from './programs.ts'
+import { hasSerialOrder } from './serial-order.ts'
 import {
   abortVictims,
   applyTimeout,
@@ -41,7 +43,7 @@ import {
   type TransactionSystem,
 } from './steps.ts'
 import { tables } from './tables.ts'
-import { isWrite, type Statement, splitUpdates, workloadNames, workloads, writesFrom } from './workloads.ts'
+import { describeWorkload, resolveWorkload, workloadNames } from './workloads.ts'
 
 export const transactions: Model = defineModel({
   name: 'transactions',
@@ -51,12 +53,13 @@ export const transactions: Model = defineModel({
     'Thirteen concurrency controls behind one interface: no control, the locking degrees in Table 2 of the paper, statement-level snapshots, snapshots with two write-conflict rules, serializable snapshots, timestamp ordering, and optimistic validation.',
     'Six deadlock policies: detection, wait-die, wound-wait, no-wait, timeouts, and none.',
     'Item reads and writes, cursor reads, read-modify-write statements, predicate reads, and inserts that match the predicate.',
+    'Named workloads from the literature, and custom ones with any programs and keys.',
     'Transactions that commit, roll back voluntarily, or are aborted by the control.',
   ],
   omits: {
     'Fuzzy reads and phantoms that no transaction observes':
       'The paper defines P2 and P3 broadly: they occur as soon as another transaction overwrites what a running one has read, which every snapshot allows. This model uses A2 and A3: a transaction reads again and sees a different result. With this definition, snapshots match the cells of Table 4.',
-    'Custom workloads':
+    'Larger workloads in the tables of phenomena':
       'Each phenomenon is checked in the smallest workloads that can show it; "not possible" covers every execution of these.',
     Values: 'Each version stands for a value unique to its writer. No control depends on the values that a transaction computes.',
     'Deleted or updated rows':
@@ -65,33 +68,47 @@ export const transactions: Model = defineModel({
       'When starvation is checked (judge=progress), aborted transactions restart. Otherwise they do not: to the others, a restarted transaction is just another one.',
     'A second predicate':
       'Overlapping predicates conflict like a single predicate, and disjoint ones are independent, like distinct items.',
-    'Lock queues': 'Unblocked transactions may resume in any order; a queue would only remove some of these orders.',
+    'Lock queues':
+      'Unblocked transactions may resume in any order; a queue would remove some of these orders. It adds no anomalies, but can add deadlocks, because a request then also waits for earlier requests.',
     'Crashes and the log': 'Recovery rolls back uncommitted transactions, as an abort does.',
   },
   constants: {
     control: { default: 'two-phase-locking', oneOf: controlNames, about: 'the concurrency control' },
-    workload: { default: 'write-skew', oneOf: workloadNames, about: 'the transactions to run' },
+    workload: {
+      default: 'write-skew',
+      about: `the transactions to run: programs such as "r[a] w[b] c | r[b] w[a] c", or one of ${workloadNames.join(', ')}`,
+    },
     deadlocks: { default: 'detection', oneOf: deadlockPolicies, about: 'how transactions that would have to wait are handled' },
     snapshot: { default: 'at-begin', oneOf: ['at-begin', 'at-first-step'], about: 'when a transaction takes its snapshot' },
     judge: {
       default: 'promise',
-      oneOf: ['promise', 'phenomena', 'costs', 'progress', 'serializable', 'snapshot-isolation', 'read-committed'],
+      oneOf: ['promise', 'phenomena', 'costs', 'progress', 'outcomes', 'serializable', 'snapshot-isolation', 'read-committed'],
       about:
-        "what is checked: the control's isolation level (promise), phenomena, costs, whether restarted transactions eventually commit (progress), or a given level",
+        "what is checked: the control's isolation level (promise), phenomena, costs, whether restarted transactions eventually commit (progress), serializability with deadlocks and aborts (outcomes), or a given level",
     },
   },
+  presets: { thorough: { constants: { workload: 'r[x] w[y] c | r[y] w[p] c | r[P] u[x] c | w[y] a', deadlocks: 'timeout' } } },
+  scope: (c) => `${describeWorkload(resolveWorkload(c.workload))}, ${c.deadlocks === 'timeout' ? 'lock timeouts, ' : ''}no crashes`,
   bugs,
   valueSemantics: true,
-  state: (c) => ({
-    /** These four slots form the `Database`. */
-    versions: cell<VersionsByKey>(unwritten),
-    locks: cell<readonly Lock[]>([]),
-    commits: cell<readonly Id[]>([]),
-    transaction: cells<RunningTransaction>(workloads[c.workload].length, ready),
-    /** Checks the clients' history against an isolation level. */
-    seen: monitor(transactionMonitor(levelOf(c) ?? 'read-uncommitted')),
-  }),
-  roles: (c) => ({ transaction: workloads[c.workload].length }),
+  state: (c) => {
+    const { keys, programs, isCustom } = resolveWorkload(c.workload)
+    if (isCustom && c.judge === 'promise' && levelOf(c) === null)
+      throw new UserError(
+        'bad-constant',
+        `control ${c.control} promises no isolation level, so there is nothing to check; set judge=serializable`,
+      )
+    return {
+      /** These four slots form the `Database`. */
+      versions: cell<VersionsByKey>(initialVersions(keys)),
+      locks: cell<readonly Lock[]>([]),
+      commits: cell<readonly Id[]>([]),
+      transaction: cells<RunningTransaction>(programs.length, ready),
+      /** Checks the clients' history against an isolation level. */
+      seen: monitor(transactionMonitor(levelOf(c) ?? 'read-uncommitted')),
+    }
+  },
+  roles: (c) => ({ transaction: resolveWorkload(c.workload).programs.length }),
   actions: (on, c, bug) => {
     const level = levelOf(c)
     const system = systemOf(c, bug)
@@ -174,10 +191,20 @@ export const transactions: Model = defineModel({
   properties: (on, c, bug) => {
     const system = systemOf(c, bug)
     const level = levelOf(c)
-    const mayAllCommit = system.programs.every((program) => program.at(-1)?.is === 'commit')
+    const mayAllCommit = system.programs.every(endsInCommit)
+    const hasCommittedRead = system.programs.filter(endsInCommit).some((program) => program.flatMap(readBy).length > 0)
+    // `isolated` detects only anomalies that a transaction reads, and a custom workload may lack that reader. Without any reads, every
+    // level implies a serial outcome, because every level forbids cycles of overwrites (G0).
+    const needsSerialOutcome = system.isCustom && level !== null && (level.endsWith('serializable') || !hasCommittedRead)
     return {
       ...(level !== null && {
         isolated: on.always(`the committed transactions satisfy the isolation level ${level}`, (s) => s.seen.isolated),
+      }),
+      ...((c.judge === 'outcomes' || needsSerialOutcome) && {
+        serialOutcome: on.always(
+          'some serial order of the committed transactions gives the same reads and final values',
+          (s) => s.transaction.some(({ status }) => status === 'running') || hasSerialOrder(system, database(s)),
+        ),
       }),
       ...(c.judge === 'phenomena' && {
         P0: on.always('no transaction overwrites an uncommitted write of another (P0, dirty write)', (s) =>
@@ -213,11 +240,19 @@ export const transactions: Model = defineModel({
           phenomena.readOnlyAnomaly(database(s)),
         ),
       }),
-      ...(c.judge === 'costs' && {
-        noWaitCircle: on.always('the wait-for graph has no cycle (no deadlock)', (s) => {
-          const stuck = findDeadlocked(blockedTransactions(system, database(s)))
-          return stuck.length === 0 || `transactions ${stuck.join(' and ')} wait for each other`
+      ...((c.judge === 'costs' || c.judge === 'outcomes') && {
+        noWaitCircle: on.always('the wait-for graph has no cycle (no deadlock)', (s) => checkWaits(system, database(s))),
+      }),
+      ...(c.judge === 'outcomes' && {
+        noForcedAborts: on.always('no transaction has to be aborted because of a conflict or a deadlock', (s) => {
+          const victim = system.programs.findIndex((program, t) => {
+            const { status, done } = transaction(database(s), t as Id)
+            return status === 'aborted' && done < program.length
+          })
+          return victim === -1 ? checkWaits(system, database(s)) : `the control aborts transaction ${victim}`
         }),
+      }),
+      ...(c.judge === 'costs' && {
         readersDoNotWait: on.always('no transaction waits to read', (s) => {
           const blocked = blockedTransactions(system, database(s)).find(
             ({ step }) => step.is === 'read' || step.is === 'fetch' || step.is === 'readRows',
@@ -245,9 +280,10 @@ export const transactions: Model = defineModel({
         everyoneCommits: on.sometimes('all transactions commit', (s) => s.transaction.every(({ status }) => status === 'committed')),
       }),
       ...(c.judge === 'progress' &&
-        mayAllCommit && {
+        (mayAllCommit || system.isCustom) && {
           nobodyStarves: on.eventually('every transaction eventually commits, however often it has to restart', (s) =>
-            s.transaction.every(({ status }) => status === 'committed'),
+            // Only a program that ends in an abort stays aborted.
+            isOver(s.transaction),
           ),
         }),
       ...(c.deadlocks !== 'undetected' &&
@@ -275,6 +311,11 @@ function database({ versions, locks, commits, transaction }: Slots): Database {
 
 function isOver(all: Transactions): boolean {
   return all.every(({ status }) => status === 'committed' || status === 'aborted')
+}
+
+function checkWaits(system: TransactionSystem, db: Database): true | string {
+  const stuck = findDeadlocked(blockedTransactions(system, db))
+  return stuck.length === 0 || `transactions ${stuck.join(' and ')} wait for each other`
 }
 
 /** The events of the transaction monitor. */
@@ -309,8 +350,11 @@ function reportToMonitor(
     }
     const program = programs[t] ?? []
     const step = program[old.done]
-    if (step?.key && isWrite(step) && now.done > old.done && now.writes.includes(step.key))
-      seen.write(t, step.key, writesFrom(program, now.done, step.key) ? `draft of ${t}` : t)
+    if (step?.key && isWrite(step) && now.done > old.done && now.writes.includes(step.key)) {
+      if (!writesFrom(program, now.done, step.key)) seen.write(t, step.key, t)
+      // The monitor needs distinct values, so a transaction's drafts of one key count as a single write.
+      else if (!old.writes.includes(step.key)) seen.write(t, step.key, `draft of ${t}`)
+    }
     if (now.status === 'committed') seen.commit(t)
     if (now.status === 'aborted') seen.abort(t)
   }
@@ -318,15 +362,15 @@ function reportToMonitor(
 
 type Choice = Parameters<typeof controlOf>[0]
 
-function systemOf(c: Choice & { readonly workload: keyof typeof workloads }, bug: Parameters<typeof controlOf>[1]): TransactionSystem {
-  const programs = workloads[c.workload]
-  return { control: controlOf(c, bug), programs: c.control === 'none' ? programs.map(splitUpdates) : programs }
+function systemOf(c: Choice & { readonly workload: string }, bug: Parameters<typeof controlOf>[1]): TransactionSystem {
+  const { programs, ...workload } = resolveWorkload(c.workload)
+  return { ...workload, control: controlOf(c, bug), programs: c.control === 'none' ? programs.map(splitUpdates) : programs }
 }
 
 /** Returns the isolation level to check, if any. */
 function levelOf({ control, judge }: Pick<Choice, 'control'> & { readonly judge: string }): IsolationLevel | null {
   if (judge === 'promise') return guaranteedLevels[control]
-  return judge === 'phenomena' || judge === 'costs' || judge === 'progress' ? null : (judge as IsolationLevel)
+  return ['phenomena', 'costs', 'progress', 'outcomes'].includes(judge) ? null : (judge as IsolationLevel)
 }
 
 /** Returns whether `step` writes a key that `holder` has not written. */

@@ -1,24 +1,25 @@
 /**
- * The workloads: a few transactions each, as programs in the notation of the paper.
- *
- *     r[x]    reads an item                    rc[x]   reads it through a cursor, which then is on it
- *     r[P]    reads the rows that satisfy P    m       moves the cursor on, off the item where it was
- *     w[x]    writes an item, or inserts a     u[x]    reads an item or a row and writes it, if it is there, in
- *             row (w[p] and w[q])                      one statement
- *     c, a    commits, or aborts of its own accord
+ * Workloads: the named ones, and those that users write in the notation of programs.ts.
  *
  * Source: Berenson et al. 1995, sections 3 and 4, for most of them; Adya, Weak consistency, PhD thesis, MIT 1999, and Bailis et al.,
  * Highly available transactions, VLDB 2013, for those of Hermitage (Kleppmann 2014) that are not there.
  */
-import type { Key } from './database.ts'
+import { UserError } from '../../checker/index.ts'
+import { suggest } from '../../core/names.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { type Key, rows } from './database.ts'
+import { endsInCommit, parsePrograms, readBy, type TransactionProgram, writesFrom } from './programs.ts'
 
-export interface Statement {
-  readonly is: 'read' | 'fetch' | 'readRows' | 'write' | 'update' | 'move' | 'commit' | 'rollback'
-  /** The key that the statement reads or writes, or null. */
-  readonly key: Key | null
+export interface Keyspace {
+  readonly keys: readonly Key[]
+  /** The keys that are absent until written. The others are items, which always exist. */
+  readonly rows: readonly Key[]
 }
 
-export type TransactionProgram = readonly Statement[]
+export interface Workload extends Keyspace {
+  readonly programs: readonly TransactionProgram[]
+  readonly isCustom: boolean
+}
 
 export type WorkloadTextName = keyof typeof texts
 
@@ -79,48 +80,42 @@ const texts = {
   chain: ['r[x] w[y] c', 'r[y] w[q] c', 'r[P] w[x] c'],
 } as const
 
-const kinds: Readonly<Record<string, Statement['is']>> = {
-  r: 'read',
-  rc: 'fetch',
-  m: 'move',
-  w: 'write',
-  u: 'update',
-  c: 'commit',
-  a: 'rollback',
-}
-
-/** The transaction programs of each workload. */
-export const workloads: Readonly<Record<WorkloadTextName, readonly TransactionProgram[]>> = Object.fromEntries(
-  Object.entries(texts).map(([name, programs]) => [name, programs.map(parseProgram)]),
-) as Record<string, readonly TransactionProgram[]> as Readonly<Record<WorkloadTextName, readonly TransactionProgram[]>>
-
-export function isWrite({ is }: Statement): boolean {
-  return is === 'write' || is === 'update'
-}
-
-/** Whether a program writes a key at one of its steps from `done` on. */
-export function writesFrom(program: TransactionProgram, done: number, key: Key): boolean {
-  return program.slice(done).some((step) => isWrite(step) && step.key === key)
-}
-
 export const workloadNames: readonly WorkloadTextName[] = Object.keys(texts) as WorkloadTextName[]
 
-/** Splits each update into a separate read and write, for the control `none`, which does not make statements atomic. */
-export function splitUpdates(program: TransactionProgram): TransactionProgram {
-  return program.flatMap(
-    (step): TransactionProgram =>
-      step.is !== 'update'
-        ? [step]
-        : [
-            { ...step, is: 'read' },
-            { ...step, is: 'write' },
-          ],
-  )
+/** Named workloads have all four keys, used or not, because saved traces record them. */
+export const standardKeyspace: Keyspace = { keys: ['x', 'y', ...rows], rows }
+
+/**
+ * Resolves the constant `workload`, which is a name or a list of programs.
+ * @throws UserError `bad-constant` if it is neither, or if the programs leave nothing to check
+ */
+export function resolveWorkload(text: string): Workload {
+  const name = text.trim()
+  if (Object.hasOwn(texts, name))
+    return { ...standardKeyspace, programs: texts[name as WorkloadTextName].flatMap(parsePrograms), isCustom: false }
+  const reject = (problem: string): UserError => new UserError('bad-constant', `workload: ${problem}`)
+  if (/^[\w -]{0,40}$/.test(name))
+    throw reject(`"${name}" is neither a known name nor programs such as "r[a] w[b] c | r[b] w[a] c"${suggest(name, workloadNames)}`)
+  const programs = parsePrograms(text)
+  if (programs.length < 2) throw reject('a single transaction is always isolated; add another after |, or repeat it to run it twice')
+  if (!programs.some(endsInCommit)) throw reject('no transaction commits, so there is nothing to check; end one with c')
+  const statements = programs.flat()
+  const hasPredicate = statements.some(({ is }) => is === 'readRows')
+  if (hasPredicate && !statements.some(({ is, key }) => is === 'write' && rows.includes(key as Key)))
+    throw reject('r[P] reads the rows p and q, but no transaction inserts one; add w[p] or w[q], or rename the key P')
+  return { programs, keys: usedKeys(programs), rows: hasPredicate ? rows : [], isCustom: true }
 }
 
-function parseProgram(program: string): TransactionProgram {
-  return program.split(' ').map((step) => {
-    const [, letters = '', key = null] = /^([a-z]+)(?:\[(\w)\])?$/.exec(step) ?? []
-    return key === 'P' ? { is: 'readRows', key: null } : { is: kinds[letters] as Statement['is'], key: key as Key | null }
-  })
+/** Returns a phrase such as "2 transactions on 2 keys". It points out a lack of conflicts, which a misspelled key can cause. */
+export function describeWorkload({ programs }: Workload): string {
+  const size = `${plural(programs.length, 'transaction')} on ${plural(usedKeys(programs).length, 'key')}`
+  return hasConflict(programs) ? size : `${size} (trivially isolated: none writes a key that another uses)`
+}
+
+export function hasConflict(programs: readonly TransactionProgram[]): boolean {
+  return programs.some((writer) => usedKeys(programs.filter((other) => other !== writer)).some((key) => writesFrom(writer, 0, key)))
+}
+
+function usedKeys(programs: readonly TransactionProgram[]): readonly Key[] {
+  return [...new Set(programs.flat().flatMap((step) => step.key ?? readBy(step)))]
 }

@@ -6,7 +6,7 @@
  * documentation, section 13.2.2.
  */
 import type { TransactionBugs } from '../bugs.ts'
-import { installVersion, rows, uncommittedWriters } from '../database.ts'
+import { installVersion, rows, uncommittedWriters, versionsOf } from '../database.ts'
 import { assignAgeIfNeeded, type DeadlockPolicy, resolveConflict } from './conflicts.ts'
 import { aborts, type ConcurrencyControl, grant, sees } from './control.ts'
 import { commitInOrder, committedSince, type SnapshotTime, visibleVersion, withSnapshot } from './snapshots.ts'
@@ -22,7 +22,7 @@ export function firstUpdaterWins(policy: DeadlockPolicy, time: SnapshotTime, bug
     readRows: (db, t) => read(db, t, rows),
     write: (db, t, key) => {
       const now = withSnapshot(db, t)
-      const hasConflict = now.versions[key].some((writer) => committedSince(now, t).includes(writer))
+      const hasConflict = versionsOf(now, key).some((writer) => committedSince(now, t).includes(writer))
       if (hasConflict && !bug('waiter-overwrites')) return aborts
       const holders = bug('writers-do-not-wait') ? [] : uncommittedWriters(now, t, key)
       return resolveConflict(policy, now, t, holders, (free) => grant(installVersion(free, t, key)))

@@ -1,7 +1,16 @@
 /** Snapshot reads: a transaction sees the data committed before its snapshot, and its own writes. */
 import type { Id } from '../../../checker/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
-import { commitTransaction, type Database, type Key, newestCommitted, transaction, updateTransaction, type Version } from '../database.ts'
+import {
+  commitTransaction,
+  type Database,
+  type Key,
+  newestCommitted,
+  transaction,
+  updateTransaction,
+  type Version,
+  versionsOf,
+} from '../database.ts'
 
 /**
  * When a transaction takes its snapshot: at begin, or at its first statement, as in PostgreSQL. Both give strong snapshot isolation, since
@@ -22,7 +31,7 @@ export function visibleVersion(db: Database, t: Id, key: Key, bug: TransactionBu
     const before = reads.find((read) => read.key === key)
     return before ? before.version : newestCommitted(db, key)
   }
-  return db.versions[key].findLast((writer) => isInSnapshot(db, t, writer)) ?? null
+  return versionsOf(db, key).findLast((writer) => isInSnapshot(db, t, writer)) ?? null
 }
 
 /** Returns whether `writer` committed before the snapshot of `t`. */

@@ -18,6 +18,7 @@ import {
   newest,
   transaction,
   uncommittedWriters,
+  versionsOf,
 } from '../database.ts'
 import { aborts, type ConcurrencyControl, type ControlAnswer, grant, rowByRow, sees } from './control.ts'
 
@@ -29,7 +30,7 @@ export function timestampOrdering(bug: TransactionBugs): ConcurrencyControl {
     key: Key,
     then: () => A,
   ): A | Exclude<ControlAnswer, { is: 'granted' }> => {
-    if (db.versions[key].some((writer) => isOlder(db, t, writer))) return aborts
+    if (versionsOf(db, key).some((writer) => isOlder(db, t, writer))) return aborts
     const writers = uncommittedWriters(db, t, key)
     return writers.length > 0 ? { is: 'waits', for: writers } : then()
   }

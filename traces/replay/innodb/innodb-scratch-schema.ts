@@ -67,6 +67,7 @@ export function innodbScratchSchema(connect: () => Promise<SqlSessions>, name: s
       fetch: (table, key) => `select v from ${table} where k = '${key}'`,
       update: (table, key, value) =>
         `update ${table} set was = v, v = ${value} where k = '${key}'; select was from ${table} where k = '${key}'`,
+      onConflict: 'on duplicate key update',
       createTable: (table, columns) => `create table ${table} (${columns}) engine = InnoDB`,
     },
     kind: 'database',

@@ -1,11 +1,13 @@
 /** The `mariadb` and `mysql` targets, which replay traces of the `transactions` model. */
 import { UserError } from '../../../checker/index.ts'
+import type { Replay } from '../../document/replay.ts'
 import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
 import { sqlLevels } from '../sql/scratch-schema.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { type OpenTarget, openInSandbox, requireInstalled, type Target, type TargetOptions } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
+import { workloadOf } from '../transactions/requests.ts'
 import { withVersion } from '../versions.ts'
 import {
   type InnodbServer,
@@ -39,7 +41,8 @@ export const mariadbTarget: Target = {
   acceptsUrl: true,
   missing: () => (mariadbPrograms() === null ? mariadbRemedy : null),
   plan: transactionsPlan,
-  open: (options) => openDatabase('mariadb', options, () => requireInstalled(mariadbPrograms(), mariadbRemedy)),
+  open: (options, _scenario, replayed) =>
+    openDatabase('mariadb', options, replayed, () => requireInstalled(mariadbPrograms(), mariadbRemedy)),
 }
 
 export const mysqlTarget: Target = {
@@ -50,10 +53,15 @@ export const mysqlTarget: Target = {
   acceptsUrl: true,
   missing: () => (mysqlPrograms() === null ? mysqlRemedy : null),
   plan: transactionsPlan,
-  open: (options) => openDatabase('mysql', options, () => requireInstalled(mysqlPrograms(), mysqlRemedy)),
+  open: (options, _scenario, replayed) => openDatabase('mysql', options, replayed, () => requireInstalled(mysqlPrograms(), mysqlRemedy)),
 }
 
-function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, programs: () => InnodbPrograms): Promise<OpenTarget> {
+function openDatabase(
+  target: 'mariadb' | 'mysql',
+  options: TargetOptions,
+  replayed: Replay,
+  programs: () => InnodbPrograms,
+): Promise<OpenTarget> {
   const { url, level = defaultLevel, keep } = options
   return openInSandbox(target, options, async ({ sandbox, name }) => {
     const startupOptions = startOptions(level)
@@ -68,7 +76,7 @@ function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, progr
     const server = await queryServerInfo(openSessions)
     const schema = innodbScratchSchema(openSessions, headingOf(target, server), name)
     return {
-      adapter: new SqlTransactions(schema, effectiveLevel(level, server), keep),
+      adapter: new SqlTransactions(schema, effectiveLevel(level, server), keep, workloadOf(replayed)),
       where: schema.where,
       warnings: external?.warnings ?? [],
     }

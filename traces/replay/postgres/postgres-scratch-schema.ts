@@ -24,6 +24,7 @@ export async function postgresScratchSchema(open: () => Promise<Client>, schema:
       end: (action) => action,
       fetch: (table, key, cursor) => `declare ${cursor} cursor for select v from ${table} where k = '${key}'; fetch 1 from ${cursor}`,
       update: (table, key, value) => `update ${table} set was = v, v = ${value} where k = '${key}' returning was`,
+      onConflict: 'on conflict (k) do update set',
       // A logged table would join publications FOR ALL TABLES and stop their subscribers, which do not have it. A private server is killed
       // at the end, which would empty an unlogged table despite --keep.
       createTable: (table, columns) => `create ${isPrivate ? '' : 'unlogged '}table ${table} (${columns})`,

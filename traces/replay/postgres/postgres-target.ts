@@ -3,6 +3,7 @@ import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { openInSandbox, requireInstalled, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
+import { workloadOf } from '../transactions/requests.ts'
 import { postgresScratchSchema } from './postgres-scratch-schema.ts'
 import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 import { parsePostgresUrl } from './postgres-url.ts'
@@ -17,16 +18,16 @@ export const postgresTarget: Target = {
   acceptsUrl: true,
   missing: () => (postgresPrograms() === null ? postgresRemedy : null),
   plan: transactionsPlan,
-  open: (options) =>
+  open: (options, _scenario, replayed) =>
     openInSandbox('postgres', options, async ({ sandbox, name }) => {
       const { url, level = defaultLevel, keep } = options
       if (url !== undefined) {
         const { config, warnings } = parsePostgresUrl(url)
         const schema = await postgresScratchSchema(() => connect(config), name, false)
-        return { adapter: new SqlTransactions(schema, level, keep), where: schema.where, warnings }
+        return { adapter: new SqlTransactions(schema, level, keep, workloadOf(replayed)), where: schema.where, warnings }
       }
       const { port } = await startPostgres(sandbox(), requireInstalled(postgresPrograms(), postgresRemedy))
       const schema = await postgresScratchSchema(() => connectTo(port), name)
-      return { adapter: new SqlTransactions(schema, level, keep), where: schema.where }
+      return { adapter: new SqlTransactions(schema, level, keep, workloadOf(replayed)), where: schema.where }
     }),
 }

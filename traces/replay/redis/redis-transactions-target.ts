@@ -4,6 +4,7 @@ import type { Replay } from '../../document/replay.ts'
 import type { Scenario } from '../scenario.ts'
 import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
+import { workloadOf } from '../transactions/requests.ts'
 import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisTransactions, transactionLevels } from './redis-transactions.ts'
 
@@ -15,14 +16,14 @@ export const redisTransactionsTarget: Target = {
   acceptsUrl: true,
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: planWithoutLocks,
-  open: (options) =>
+  open: (options, _scenario, replayed) =>
     openInSandbox('redis-transactions', options, async ({ sandbox, name }) => {
       rejectKeepOption('redis-transactions', options)
       const { keep = false } = options
       const level = transactionLevels.find((one) => one === options.level) ?? transactionLevels[0]
       const { address, warnings } = await redisFor(options, sandbox)
       return {
-        adapter: new RedisTransactions(address, { level, root: keyPrefixOf(name), keep }),
+        adapter: new RedisTransactions(address, { level, root: keyPrefixOf(name), keep, keyspace: workloadOf(replayed) }),
         where: describeKeys(name, options),
         warnings,
       }

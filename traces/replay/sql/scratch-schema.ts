@@ -6,7 +6,7 @@
  */
 import type { SqlSessions } from './sql-sessions.ts'
 
-/** Qualified table names. `item` always has the rows x and y; `rows` starts empty. */
+/** Qualified table names. `item` has the workload's items; `rows` starts empty. */
 export interface SqlTables {
   readonly item: string
   readonly rows: string
@@ -30,6 +30,8 @@ export interface Dialect {
   fetch(table: string, key: string, cursor: string): string
   /** Sets the value of an existing key, and returns the previous value. */
   update(table: string, key: string, value: number): string
+  /** The clause that makes an INSERT update an existing row instead. The assignments follow it. */
+  readonly onConflict: string
   createTable(table: string, columns: string): string
 }
 
@@ -38,10 +40,8 @@ export interface ScratchSchema {
   readonly tables: SqlTables
   /** A description for messages, such as `schema counterpoint_1`. */
   readonly where: string
-  /** Creates the schema and its tables. Call `remove` even if this fails. */
+  /** Creates the schema and its empty tables. Call `remove` even if this fails. */
   prepare(): Promise<SqlSessions>
-  /** Restores the initial rows. */
-  reset(sessions: SqlSessions): Promise<void>
   /** Drops what `prepare` created. */
   remove(): Promise<void>
 }
@@ -64,7 +64,6 @@ const columns = 'k varchar(9) primary key, v int not null, was int not null defa
 export function scratchSchema({ dialect, kind, name, connect, verify }: ScratchSchemaOptions): ScratchSchema {
   const tables: SqlTables = { item: `${name}.item`, rows: `${name}.rows_p` }
   const where = `${kind} ${name}`
-  const insertItems = `insert into ${tables.item} (k, v) values ('x', 0), ('y', 0)`
   /** The objects created so far, in order, such as `schema s` and `table s.item`. */
   const created: string[] = []
   return {
@@ -81,16 +80,11 @@ export function scratchSchema({ dialect, kind, name, connect, verify }: ScratchS
           created.push(`table ${table}`)
         }
         await verify?.(sessions)
-        await sessions.query(insertItems)
         return sessions
       } catch (error) {
         await sessions.close()
         throw error
       }
-    },
-    reset: async (sessions) => {
-      for (const table of [tables.item, tables.rows]) await sessions.query(`truncate table ${table}`)
-      await sessions.query(insertItems)
     },
     remove: async () => {
       if (created.length === 0) return

@@ -19,6 +19,15 @@ export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   const last = states.at(-1) as State
   const victims = simulation.transitions(last).flatMap(({ action, args }) => (action === 'breakDeadlock' ? [args[0] as number] : []))
   const of = trace.steps.length
+  const actors = victims.map(actorOf)
+  if (victims.length > 2) {
+    // Some of the survivors still wait for each other, depending on the server's choice of victim, so their commits cannot be planned.
+    const later: readonly OutcomePattern[] = [{ kind: 'ok' }, { kind: 'error', codes: deadlockCodes }]
+    const steps = victims.map(
+      (t): PlannedStep => ({ ...requestStep(nextRequest(replayed, last, t), t, of), allowed: [{ kind: 'blocked' }, ...later], later }),
+    )
+    return { ...scenario, steps: [...scenario.steps, ...steps], judge: (history) => checkDeadlock(history, actors, 0) }
+  }
   const requests = victims.map((t, i): PlannedStep => {
     const ends = possibleOutcomes(replayed, last, t, victims)
     // The last request closes the cycle.
@@ -37,7 +46,7 @@ export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   return {
     ...scenario,
     steps: [...scenario.steps, ...requests, ...commits],
-    judge: (history) => checkDeadlock(history, victims.map(actorOf)),
+    judge: (history) => checkDeadlock(history, actors, 1),
   }
 }
 
@@ -51,20 +60,20 @@ function possibleOutcomes(replayed: Replay, last: State, t: number, victims: rea
   const survivorOutcomes = victims.flatMap((victim): readonly OutcomePattern[] => {
     const without = victim === t ? null : simulation.take(last, { action: 'breakDeadlock', args: [victim] })
     if (without === null || 'refused' in without) return []
-    const granted = simulation.take(without.after, { action: request.is, args: [t, request.key] })
+    const granted = simulation.take(without.after, { action: request.is, args: request.key === null ? [t] : [t, request.key] })
     return 'refused' in granted ? [] : [expectedOutcome(replayed, last, granted.after, t, request)]
   })
   return [...survivorOutcomes, { kind: 'error', codes: deadlockCodes }]
 }
 
-/** Confirms the deadlock if exactly one transaction aborted and all others committed. */
-function checkDeadlock(history: readonly HistoryEvent<Value>[], actors: readonly string[]): HistoryFinding {
+/** Confirms the deadlock if a transaction aborted and the planned number of others committed. */
+function checkDeadlock(history: readonly HistoryEvent<Value>[], actors: readonly string[], commits: number): HistoryFinding {
   const ended = (type: HistoryEvent['type']): readonly string[] =>
     actors.filter((actor) => history.some((event) => event.process === actor && event.type === type))
   const [aborted, committed] = [ended('fail'), ended('ok')]
   const names = (of: readonly string[]): string => of.join(' and ') || 'none'
   return {
-    violated: aborted.length === 1 && committed.length === actors.length - 1,
+    violated: aborted.length > 0 && committed.length === commits,
     text: `deadlock: ${names(aborted)} aborted, ${names(committed)} committed`,
   }
 }

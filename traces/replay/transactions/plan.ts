@@ -12,8 +12,8 @@ import { correctStates } from '../correct-model.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, ReplayContinuation, ReplayedStep, Scenario } from '../scenario.ts'
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
-import { transactionHistory } from './history.ts'
-import { actorOf, expectedOutcome, isAborted, lockTimeoutCodes, nextRequest, requestStep, type SqlRequest } from './requests.ts'
+import { historyWithFinalRead, observer, transactionHistory } from './history.ts'
+import { actorOf, expectedOutcome, isAborted, lockTimeoutCodes, nextRequest, requestStep, type SqlRequest, workloadOf } from './requests.ts'
 
 /**
  * Builds the scenario for a `transactions` trace.
@@ -26,6 +26,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
   // Without bugs, the trace's anomaly is legitimate for its concurrency control, so there is no correct model to compare with.
   const correct = trace.bugs.length > 0 ? correctStates(transactions, replayed) : []
   const limited = trace.steps.flatMap(({ action, args }) => (action === 'timeOut' ? [args[0] as number] : []))
+  const isAnomaly = trace.kind !== 'path' && (trace.property === 'isolated' || trace.property === 'serialOutcome')
   const scenario: Scenario = {
     name: `${trace.property} of ${trace.model}`,
     steps: trace.steps.flatMap(({ action, args }, i): readonly PlannedStep[] => {
@@ -41,9 +42,11 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
         return [...(limited.includes(t) ? [limitWaitsStep(t, i + 1)] : []), { ...requestStep(begin, t, i + 1), facts }]
       const request = nextRequest(replayed, before, t)
       if (action === 'timeOut') return lockTimeoutSteps(request, t, i + 1)
+      const isVictim = isAborted(replayed, after, t, request)
+      // An anomaly may depend on an abort, but not on its cause, and a client cannot choose the server's victim.
+      if (isVictim && isAnomaly) return [{ ...requestStep({ is: 'rollback', key: null }, t, i + 1), facts }]
       const refusals = (correct[i] ?? []).map((state) => expectedOutcome(replayed, before, state, t, request))
-      // A walk must reproduce the model's aborts too. A counterexample does not depend on them.
-      const isError = trace.kind === 'path' && isAborted(replayed, after, t, request)
+      const isError = isVictim && (trace.kind === 'path' || trace.property === 'noForcedAborts')
       const allowed: OutcomePattern = isError ? { kind: 'error' } : expectedOutcome(replayed, before, after, t, request)
       return [{ ...requestStep(request, t, i + 1), allowed: [allowed], refusals, facts }]
     }),
@@ -51,9 +54,44 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
     judge: (history) => checkIsolationLevel(history, level),
   }
   if (trace.property === 'noWaitCircle') return deadlockPlan(replayed, scenario)
+  if (trace.property === 'noForcedAborts') return abortPlan(replayed, scenario)
   // The history includes a timed-out write in its transaction. That is wrong if the server has rolled the whole transaction back.
-  if (limited.length > 0) return scenario
+  const canContinue = limited.length === 0
+  if (trace.property === 'serialOutcome')
+    return {
+      ...scenario,
+      history: (taken) => historyWithFinalRead(taken, workloadOf(replayed).keys),
+      judge: checkSerialOutcome,
+      ...(canContinue && { continuation: { next: runReadyClients, check: checkSerialOutcome } }),
+    }
+  if (!canContinue) return scenario
   return { ...scenario, continuation: { next: runReadyClients, check: exactCheck(replayed, scenario, level) } }
+}
+
+/**
+ * Completes the plan of a trace that ends in a deadlock or in a forced abort.
+ * @throws UserError `bad-option` if the abort results from a deadlock policy that the servers lack
+ */
+function abortPlan(replayed: Replay, scenario: Scenario): Scenario {
+  const { deadlocks } = replayed.trace.constants
+  if (deadlocks !== 'detection')
+    throw new UserError(
+      'bad-option',
+      `aborts under deadlocks=${deadlocks} cannot be replayed; check with deadlocks=detection, as the servers use`,
+    )
+  const last = scenario.steps.at(-1)
+  if (last?.allowed[0]?.kind !== 'error') return deadlockPlan(replayed, scenario)
+  // `judge` runs only if every step had its expected outcome, which for the last one is an error.
+  return { ...scenario, judge: () => ({ violated: true, text: `the server rejected ${last.text}` }) }
+}
+
+/** Checks for a serial order that ends with the final read. The clients' transactions get equal times, so real time orders only that read. */
+function checkSerialOutcome(history: readonly HistoryEvent<Value>[]): HistoryFinding {
+  const retimed = [...transactionsOf(history)].map((one) =>
+    one.process === observer ? { ...one, began: 2, ended: 3 } : { ...one, began: 0, ended: 1 },
+  )
+  const verdict = judgeIsolation(tableOf(retimed), { levels: ['strict-serializable'] }).levels[0]?.verdict ?? 'unknown'
+  return { violated: verdict === 'violated', text: `serializable ${verdict}, given the reads and the final values` }
 }
 
 /**

@@ -1,12 +1,7 @@
 /** Converts transaction requests to planned steps, and derives their expected results from the model's state. */
 import type { State } from '../../../checker/index.ts'
-import {
-  splitUpdates,
-  type TransactionProgram,
-  type WorkloadTextName,
-  workloads,
-  writesFrom,
-} from '../../../models/transactions/workloads.ts'
+import { splitUpdates, type TransactionProgram, writesFrom } from '../../../models/transactions/programs.ts'
+import { resolveWorkload, type Workload } from '../../../models/transactions/workloads.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { OutcomePattern, PlannedStep } from '../scenario.ts'
 
@@ -38,6 +33,10 @@ interface ModelRead {
   readonly isDraft?: true
 }
 
+export function workloadOf({ trace }: Replay): Workload {
+  return resolveWorkload(String(trace.constants['workload']))
+}
+
 export function actorOf(t: number): string {
   return `T${t + 1}`
 }
@@ -56,9 +55,10 @@ export function requestStep({ is, key, isDraft = false }: SqlRequest, t: number,
 }
 
 /** Returns the next request of transaction `t` in a model state. */
-export function nextRequest({ trace: { constants }, simulation }: Replay, state: State, t: number): SqlRequest {
-  const program = workloads[constants['workload'] as WorkloadTextName][t] ?? []
-  const steps: TransactionProgram = constants['control'] === 'none' ? splitUpdates(program) : program
+export function nextRequest(replayed: Replay, state: State, t: number): SqlRequest {
+  const { trace, simulation } = replayed
+  const program = workloadOf(replayed).programs[t] ?? []
+  const steps: TransactionProgram = trace.constants['control'] === 'none' ? splitUpdates(program) : program
   const { done } = transactionIn(simulation, state, t)
   const { is, key } = steps[done] as TransactionProgram[number]
   return { is: is as DatabaseOperation, key, isDraft: key !== null && writesFrom(steps, done + 1, key) }
@@ -69,13 +69,14 @@ export function nextRequest({ trace: { constants }, simulation }: Replay, state:
  *
  * @param before The state in which the request is issued.
  */
-export function expectedOutcome({ simulation }: Replay, before: State, after: State, t: number, { is, key }: SqlRequest): OutcomePattern {
+export function expectedOutcome(replayed: Replay, before: State, after: State, t: number, { is, key }: SqlRequest): OutcomePattern {
+  const { simulation } = replayed
   const { done } = transactionIn(simulation, before, t)
   const seen = transactionIn(simulation, after, t).reads.filter(({ step }) => step === done)
   const values = seen.flatMap(({ key: of, version, isDraft }) => (version === null ? [] : [[of, valueOf(version, isDraft)] as const]))
   if (is === 'readRows') return { kind: 'ok', value: values }
   if (is !== 'read' && is !== 'fetch' && is !== 'update') return { kind: 'ok' }
-  const isRow = key === 'p' || key === 'q'
+  const isRow = key !== null && workloadOf(replayed).rows.includes(key)
   return { kind: 'ok', value: values[0]?.[1] ?? (isRow ? null : 0) }
 }
 

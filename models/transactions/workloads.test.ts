@@ -1,0 +1,92 @@
+import { describe, expect, it } from 'vitest'
+import { check, judgeTable } from '../../checker/index.ts'
+import { transactions } from './transactions.ts'
+import { describeWorkload, resolveWorkload } from './workloads.ts'
+
+describe('resolveWorkload', () => {
+  it.each([
+    'r[x] w[y] c | r[y] w[x] c',
+    'r[x]w[y]c|r[y]w[x]c',
+    'R(x), W(y), C | R(y); W(x); C',
+    '\uFEFF r [ x ]\tw[y]\u00a0c\r\n| r[y] w[x] c\n',
+  ])('parses %j as write skew', (text) => {
+    expect(resolveWorkload(text).programs).toEqual(resolveWorkload('write-skew').programs)
+  })
+
+  it.each([
+    ['did you mean "write-skew"?', 'write-skwe'],
+    ['neither a known name nor programs', 'constructor'],
+    ['character 6: unknown statement "x"', 'r[a] x[b] c | w[a] c'],
+    ['character 6: the transaction does not end', 'r[a] | w[a] c'],
+    ['character 9: the transaction has already ended', 'r[a] c; w[a] c'],
+    ['character 9: the transaction is empty', 'r[a] c || w[a] c'],
+    ['character 1: the bracket after r is not closed', 'r[a c | w[a] c'],
+    ['character 10: w needs a key', 'r[a] c | w[] c'],
+    ['character 6: c takes no key', 'r[a] c[a] | w[a] c'],
+    ['character 1: invalid key "a,b"', 'r[a,b] c | w[a] c'],
+    ['character 1: invalid key', "r[o'neil] c | w[a] c"],
+    ['character 1: P is the predicate', 'w[P] c | r[P] c'],
+    ['at most 40 characters', `r[${'a'.repeat(41)}] c | w[a] c`],
+    ['character 61: a transaction can have at most 12', 'r[a] '.repeat(100_000)],
+    ['character 43: a workload can have at most 6', 'w[a] c|'.repeat(7)],
+    ['a single transaction', 'r[a] w[a] c'],
+    ['no transaction commits', 'r[a] a | w[a] a'],
+    ['no transaction inserts one', 'r[P] w[a] c | r[P] w[b] c'],
+  ])('reports: %s', (message, text) => {
+    expect(() => resolveWorkload(text)).toThrow(message)
+  })
+})
+
+describe('a custom workload', { tags: 'slow' }, () => {
+  const violatedBy = (workload: string, control: string, judge = 'serializable'): string => {
+    const { violations, verdict } = check(transactions, { constants: { workload, control, judge } })
+    return violations[0]?.property ?? verdict
+  }
+
+  it.each([
+    ['__proto__', 'constructor'],
+    ['length', 'toJSON'],
+    ['10', '9'],
+    ['p', 'q'],
+    ['café', 'Café'],
+  ])('has the states of the named one with the keys %s and %s', (x, y) => {
+    const { distinct, generated } = check(transactions, { constants: { workload: 'crossing-updates' } })
+    const workload = `u[${x}] u[${y}] c | u[${y}] u[${x}] c`
+    expect(check(transactions, { constants: { workload } })).toMatchObject({ verdict: 'holds', distinct, generated })
+  })
+
+  it('is violated by an anomaly that only the final values show', () => {
+    expect(violatedBy('r[a] w[a] c | w[a] c', 'mvcc-read-committed')).toBe('serialOutcome')
+    expect(violatedBy('w[a] w[b] c | w[a] w[b] c', 'none', 'read-committed')).toBe('serialOutcome')
+  })
+
+  it('may write a key many times', () => {
+    const workload = 'w[a] u[a] r[a] u[a] w[a] c | r[a] c'
+    expect(violatedBy(workload, 'read-uncommitted')).toBe('isolated')
+    expect(violatedBy(workload, 'read-committed-locking')).toBe('holds')
+  })
+
+  it('is checked for progress even if a program aborts', () => {
+    expect(violatedBy('r[a] w[a] c | r[a] w[a] c | w[b] a', 'timestamp-ordering', 'progress')).toBe('nobodyStarves')
+    expect(violatedBy('r[a] c | w[a] a', 'two-phase-locking', 'progress')).toBe('holds')
+  })
+
+  it('is rejected if the control promises nothing', () => {
+    expect(() => violatedBy('r[a] c | w[a] c', 'none', 'promise')).toThrow('set judge=serializable')
+  })
+
+  it('is described as trivial only if it has no conflict', () => {
+    expect(describeWorkload(resolveWorkload('r[stock] c | w[stokc] c'))).toContain('trivially isolated')
+    expect(describeWorkload(resolveWorkload('r[P] c | w[q] c'))).toBe('2 transactions on 2 keys')
+  })
+
+  it.each([
+    ['u[a] c | u[a] c', 'read uncommitted', 'read committed'],
+    ['w[a] a | r[a] c', 'read committed', 'read committed'],
+    ['rc[a] w[a] c | rc[a] w[a] c', 'cursor stability', 'snapshot isolation'],
+    ['r[P] w[p] c | r[P] w[q] c', 'serializable', 'serializable'],
+  ])('%s needs %s with locking and %s with MVCC', (workload, locking, mvcc) => {
+    const { summary = [] } = judgeTable(transactions, 'controls', { constants: { workload } })
+    expect(summary.slice(1)).toEqual([expect.stringContaining(`locking: ${locking}`), expect.stringContaining(`MVCC: ${mvcc}`)])
+  })
+})
