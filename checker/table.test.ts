@@ -45,6 +45,30 @@ const table: Table = {
 
 const words = (cells: readonly TableCell[]): (string | null)[] => cells.map(({ word }) => word)
 
+describe('the parameters of a table', () => {
+  const open: Table = {
+    ...table,
+    rows: { plain: {} },
+    expect: { plain: ['holds', 'no'] },
+    parameters: ['end'],
+    summarize: (holds, { end }) => [`${end}: ${holds('plain', 'small')}`],
+  }
+
+  it('apply to every cell and to the summary, and suspend the expectations', () => {
+    const model = counterModel({ t: open })
+    expect(judgeTable(model, 't').summary).toEqual(['4: true'])
+    expect(judgeTable(model, 't', { constants: { end: '9' } })).toMatchObject({
+      verdict: 'holds',
+      parameters: { end: 9 },
+      summary: ['9: false'],
+    })
+  })
+
+  it.each(['end', 'unknown'])('cannot include %s, which a row sets or the model lacks', (name) => {
+    expect(() => requireTables(counterModel({ t: { ...table, parameters: [name] } }))).toThrow('`parameters` must list constants')
+  })
+})
+
 describe('the cells of a table', () => {
   it("are checked with their row's constants and bugs, including the constants of a bug", () => {
     const { verdict, cells, rows, columns } = judgeTable(counterModel({ t: table }), 't')

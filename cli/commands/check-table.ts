@@ -12,7 +12,7 @@ import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
 import { applyDisplayLabels } from '../output/table-labels.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
-import { warningsText } from '../output/warnings.ts'
+import { concludeCheck, warningsText } from '../output/warnings.ts'
 import { type ParallelRunOptions, runTables } from './run-tables.ts'
 import { type SavedTraces, saveTrace } from './trace-file.ts'
 
@@ -20,10 +20,12 @@ import { type SavedTraces, saveTrace } from './trace-file.ts'
 export interface TableCommandOptions {
   readonly json: boolean
   readonly markdown: boolean
+  readonly failOnWarning?: boolean
   readonly spreadingFor: (loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>
 }
 
-export async function checkTables(request: CheckRequest, { json, markdown, spreadingFor }: TableCommandOptions, io: Io): Promise<number> {
+export async function checkTables(request: CheckRequest, options: TableCommandOptions, io: Io): Promise<number> {
+  const { json, markdown, spreadingFor } = options
   const loaded = await loadModel(request.model, io.cwd)
   const { model } = loaded
   const { out } = request
@@ -51,7 +53,9 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
   }
   // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
-  return isInterrupted(results) ? exitStatus.interrupted : exitStatus[worstVerdict(results)]
+  return isInterrupted(results)
+    ? exitStatus.interrupted
+    : concludeCheck({ verdict: worstVerdict(results), warnings: collectWarnings(results) }, options, io)
 }
 
 /** Saves the counterexamples and witnesses of the cells, in files named after their table, row and column. */

@@ -172,7 +172,13 @@ export const defineCheck: Command = (command, io, end) => {
       rejectTableConflicts('--table', command)
       if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
       const { checkTables } = await import('./check-table.ts')
-      end(await checkTables(request, { json, markdown, spreadingFor: await createTableRunnerFactory(request, flags, io) }, io))
+      end(
+        await checkTables(
+          request,
+          { ...pick(flags, ['failOnWarning']), json, markdown, spreadingFor: await createTableRunnerFactory(request, flags, io) },
+          io,
+        ),
+      )
     })
 }
 
@@ -217,7 +223,7 @@ Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 inte
  */
 function rejectTableConflicts(table: string, command: Commander): void {
   const limits = ['maxStates', 'maxDepth', 'time', 'memory']
-  const allowed = ['table', 'set', 'json', 'markdown', 'out', ...limits, 'purityCheck', 'workers', 'queue', 'watch']
+  const allowed = ['table', 'set', 'failOnWarning', 'json', 'markdown', 'out', ...limits, 'purityCheck', 'workers', 'queue', 'watch']
   const conflicting = command.options.find((option) => {
     const name = option.attributeName()
     const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)
