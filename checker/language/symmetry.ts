@@ -295,17 +295,23 @@ export class Annotation {
   /** Moves each member to the new index of its process. */
   #move(value: Json, names: PerId, to: Renaming): Json {
     const member = this.#inner.get('') as Annotation
+    if (Array.isArray(value) && value.length > 0) return this.#moveElements(value, member, names, to)
     const entries: [string, Json][] = typeof value === 'object' ? Object.entries(value as object) : []
     const isIndex = (key: string): boolean => /^\d+$/.test(key)
     if (typeof value === 'object' && entries.length === 0) return value
     const isIndexed = entries.some(([key]) => isIndex(key))
     if (!this.#note(isIndexed, value)) return member.rename(value, to)
     this.#hasMoved ||= entries.some(([key]) => this.#ids.includes(Number(key) + names.first))
-    const moved = entries.map(([key, inner]): [string, Json] =>
-      isIndex(key) ? [String(movedIndex(Number(key), names, to)), member.rename(inner, to)] : [key, inner],
+    return Object.fromEntries(
+      entries.map(([key, inner]) => (isIndex(key) ? [movedIndex(Number(key), names, to), member.rename(inner, to)] : [key, inner])),
     )
-    if (!Array.isArray(value)) return Object.fromEntries(moved)
-    if (moved.every(([index]) => isIndex(index) && Number(index) < value.length)) return Object.assign([], Object.fromEntries(moved))
+  }
+
+  #moveElements(value: readonly Json[], member: Annotation, names: PerId, to: Renaming): Json {
+    this.#hasFit = true
+    this.#hasMoved ||= this.#ids.some((id) => id - names.first in value)
+    const targets = value.map((_, index) => movedIndex(index, names, to))
+    if (targets.every((target) => target in value)) return value.map((_, index) => member.rename(value[targets.indexOf(index)] as Json, to))
     throw badModel(
       `${this.#where}: slot ${this.#path} is declared with perId, but holds a list of length ${value.length} that does not have a member for every process in \`ids\``,
     )

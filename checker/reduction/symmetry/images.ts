@@ -37,8 +37,14 @@ export class PermutationImages {
   /** Returns the image of a slot's value under each permutation. The order is the same for all values, and starts with the identity. */
   of(slot: number, value: number): readonly SlotImage[] {
     let images: readonly SlotImage[] = [[slot, value]]
-    for (const choice of this.#choices)
-      images = images.flatMap((image) => [image, ...choice.map((transposition) => this.#transposeValue(transposition, image))])
+    for (const choice of this.#choices) {
+      const products: SlotImage[] = []
+      for (const image of images) {
+        products.push(image)
+        for (const transposition of choice) products.push(this.#transposeValue(transposition, image))
+      }
+      images = products
+    }
     return images
   }
 

@@ -31,6 +31,8 @@ interface OrbitCounts {
 export class SymmetryReduction {
   /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate, or they do not act on slots. */
   readonly orbits: CompiledSymmetry | null
+  /** `null` if the permutations do not act on slots. */
+  readonly transpositions: Transpositions | null
   readonly #space: Space
   readonly #symmetry: Symmetry
   readonly #generators: readonly StatePermutation[]
@@ -60,22 +62,23 @@ export class SymmetryReduction {
 
     const transpositions = findTranspositions(space, symmetry)
     const generators = transpositions ? permuteBySlots(transpositions) : permuteByValues(machine, ofValues?.generators ?? [])
+    this.transpositions = transpositions
     this.#generators = generators
     const bySlots = machine.program.alikeBy === null ? transpositions : null
     const byValues = canonicalizeByValues(space, symmetry, bySlots !== null)
     this.#byValues = byValues
     this.#createCanonicalizer = (layout) => byValues ?? new OrbitCanonicalizer(bySlots as Transpositions, machine.values, layout.wider())
 
+    const images = bySlots && PermutationImages.of(bySlots, machine.values)
     if (ofValues === undefined) {
       this.#orbitCheck = null
-      this.#check = transpositions === null || symmetry.isCertain === true ? null : new SymmetryCheck(machine, transpositions)
+      this.#check = transpositions === null || symmetry.isCertain === true ? null : new SymmetryCheck(machine, transpositions, images)
     } else {
       const canonicalizer = this.#createCanonicalizer(space.table.layout)
       this.#orbitCheck = new OrbitCheck(machine, { symmetry: ofValues, generators, transpositions, canonicalizer })
       this.#check = ofValues.isTrusted || this.#orbitCheck.isNeedless ? null : this.#orbitCheck
     }
     if (this.#check !== null) space.prunedStates = []
-    const images = bySlots && PermutationImages.of(bySlots, machine.values)
     this.orbits = images && { images, check: this.#check, createVisitedSet: (...args) => this.createVisitedSet(...args) }
   }
 

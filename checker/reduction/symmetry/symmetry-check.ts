@@ -6,9 +6,11 @@ import { isLiveness, requireJudgement } from '../../language/properties.ts'
 import type { SymmetrySubject } from '../../language/value-symmetry.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
 import { ComparedPart, ImageComparison, type PartResult } from './comparison.ts'
+import type { PermutationImages } from './images.ts'
 import { ActionSymmetry } from './steps.ts'
 import { SymmetryError } from './symmetry-error.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'
+import { ValueClasses } from './value-classes.ts'
 
 /** Verifies a symmetry during the search. Both methods throw a `SymmetryError` that names the asymmetric property or action. */
 export interface SymmetryVerifier {
@@ -30,6 +32,7 @@ export interface SymmetryVerifier {
  *
  * Parts of the model are first checked one by one. After `mergePartsFrom` states, those with the same read set are merged to save
  * lookups. If a merged check fails, the parts are checked one by one again, to name the asymmetric one.
+ * If the permutations can be listed, predicates are instead checked once per combination of `ValueClasses`.
  */
 export class SymmetryCheck implements SymmetryVerifier {
   readonly isIdle = false
@@ -37,38 +40,39 @@ export class SymmetryCheck implements SymmetryVerifier {
   readonly #transpositions: Transpositions
   readonly #comparison: ImageComparison
   readonly #predicates: readonly SymmetricPredicate[]
+  readonly #boundary: SymmetricPredicate | undefined
+  readonly #hasClasses: boolean
   #steps: readonly ActionSymmetry[] | null = null
   /** The merged parts, or an empty array while parts are checked one by one. */
   #merged: readonly ComparedPart[] = []
   #unmergedStates = 0
 
-  constructor(machine: Machine, transpositions: Transpositions) {
+  constructor(machine: Machine, transpositions: Transpositions, images: PermutationImages | null) {
     this.#machine = machine
     this.#transpositions = transpositions
     this.#comparison = new ImageComparison(transpositions)
-    this.#predicates = listPredicates(machine)
+    this.#hasClasses = images !== null
+    this.#predicates = listPredicates(machine, images)
+    this.#boundary = this.#predicates.find(({ name }) => name === 'boundary')
   }
 
   get bytes(): number {
-    return this.#comparison.bytes
+    return this.#predicates.reduce((sum, { bytes }) => sum + bytes, this.#comparison.bytes)
   }
 
   check(state: Int32Array): void {
     const comparison = this.#comparison
     this.#steps ??= this.#machine.program.actions.map((_, action) => new ActionSymmetry(this.#machine, this.#transpositions, action, state))
     if (this.#merged.length > 0) {
-      const isSymmetric =
-        this.#merged.every((part) => comparison.findAsymmetry(part, state) === null) &&
-        this.#steps.every((steps) => steps.areElementStepsSymmetric(comparison, state))
-      if (isSymmetric) return
+      if (this.#areMergedPartsSymmetric(this.#steps, state)) return
       this.#merged = []
       this.#unmergedStates = 0
     }
-    for (const predicate of this.#predicates) this.#requireSymmetric(predicate.name, comparison.findAsymmetry(predicate, state))
+    for (const predicate of this.#predicates) this.#requireSymmetric(predicate.name, predicate.findAsymmetry(comparison, state))
     for (const [i, steps] of this.#steps.entries())
       this.#requireSymmetric(`action ${this.#machine.program.actions[i]?.name}`, steps.findAsymmetry(comparison, state))
     if (++this.#unmergedStates < this.#machine.settings.mergePartsFrom) return
-    const all = [...this.#predicates, ...this.#steps.flatMap(({ fixed }) => fixed)]
+    const all = [...(this.#hasClasses ? [] : this.#predicates), ...this.#steps.flatMap(({ fixed }) => fixed)]
     const registry: MergedPart[] = []
     this.#merged = Object.values(groupBy(all, ({ process, slots }) => `${process} ${slots.toSorted().join()}`)).map((parts) =>
       MergedPart.of(parts, registry),
@@ -76,8 +80,16 @@ export class SymmetryCheck implements SymmetryVerifier {
   }
 
   checkPruned(state: Int32Array): void {
-    const boundary = this.#predicates.find(({ name }) => name === 'boundary')
-    if (boundary !== undefined) this.#requireSymmetric(boundary.name, this.#comparison.findAsymmetry(boundary, state))
+    const boundary = this.#boundary
+    if (boundary !== undefined) this.#requireSymmetric(boundary.name, boundary.findAsymmetry(this.#comparison, state))
+  }
+
+  #areMergedPartsSymmetric(steps: readonly ActionSymmetry[], state: Int32Array): boolean {
+    const comparison = this.#comparison
+    if (this.#hasClasses) for (const predicate of this.#predicates) if (predicate.findAsymmetry(comparison, state) !== null) return false
+    for (const part of this.#merged) if (comparison.findAsymmetry(part, state) !== null) return false
+    for (const action of steps) if (!action.areElementStepsSymmetric(comparison, state)) return false
+    return true
   }
 
   #requireSymmetric(label: string, difference: Transposition | null): void {
@@ -91,7 +103,7 @@ export class SymmetryCheck implements SymmetryVerifier {
 }
 
 /** Returns the state properties, `done` and the boundary of a model. */
-export function listPredicates(machine: Machine): SymmetricPredicate[] {
+export function listPredicates(machine: Machine, images: PermutationImages | null = null): SymmetricPredicate[] {
   const { properties, done, boundary } = machine.program
   const { view } = machine
   return [
@@ -99,13 +111,13 @@ export function listPredicates(machine: Machine): SymmetricPredicate[] {
       if (property.kind === 'step' || isLiveness(property)) return []
       const parts = Object.values(property.parts)
       return [
-        new SymmetricPredicate(machine, { kind: 'property', name }, () =>
+        new SymmetricPredicate(machine, images, { kind: 'property', name }, () =>
           parts.every((part) => requireJudgement(part(view), property.kind) === true),
         ),
       ]
     }),
-    ...(done === null ? [] : [new SymmetricPredicate(machine, { kind: 'done' }, () => done(view))]),
-    ...(boundary === null ? [] : [new SymmetricPredicate(machine, { kind: 'boundary' }, () => boundary(view))]),
+    ...(done === null ? [] : [new SymmetricPredicate(machine, images, { kind: 'done' }, () => done(view))]),
+    ...(boundary === null ? [] : [new SymmetricPredicate(machine, images, { kind: 'boundary' }, () => boundary(view))]),
   ]
 }
 
@@ -114,9 +126,11 @@ export class SymmetricPredicate extends ComparedPart {
   readonly subject: SymmetrySubject
   readonly name: string
   readonly #memoized: MemoizedFunction<boolean>
+  readonly #classes: ValueClasses | null
 
-  constructor({ memo, program }: Machine, subject: SymmetrySubject, test: () => boolean) {
+  constructor({ memo, program, slots }: Machine, images: PermutationImages | null, subject: SymmetrySubject, test: () => boolean) {
     super(null)
+    this.#classes = images && new ValueClasses(memo.probes, images, slots)
     this.subject = subject
     this.name = 'name' in subject ? `${subject.kind} ${subject.name}` : subject.kind
     // Never stop memoizing, because the read set is only tracked while memoization is on.
@@ -128,12 +142,26 @@ export class SymmetricPredicate extends ComparedPart {
     this.#memoized = new MemoizedFunction(memo, always, nameModelFunction(this.name, program), counted, Object.is)
   }
 
+  get bytes(): number {
+    return this.#classes?.bytes ?? 0
+  }
+
   ask(state: Int32Array): boolean {
     return this.#memoized.ask(state)
   }
 
+  /** Like `comparison.findAsymmetry`, but skips a state whose classes have been verified. */
+  findAsymmetry(comparison: ImageComparison, state: Int32Array): Transposition | null {
+    if (this.#classes?.isVerified(state)) return null
+    const difference = comparison.findAsymmetry(this, state)
+    if (difference === null) this.#classes?.markVerified(this.slots, state)
+    return difference
+  }
+
   evaluate(state: Int32Array, reads: number[]): PartResult {
-    const text = String(this.#memoized.ask(state))
+    const probes = this.#classes && []
+    const text = String(this.#memoized.call(state, probes))
+    this.#classes?.addReads(probes ?? [])
     // Report every slot read in any state so far, which is a safe superset.
     for (const slot of this.#memoized.slots) reads.push(slot)
     return { text, after: () => text }

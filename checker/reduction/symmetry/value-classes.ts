@@ -1,0 +1,73 @@
+/**
+ * Groups the values of each slot that a state predicate cannot tell apart, under any permutation. A predicate reads few parts of a value, so
+ * verifying its symmetry in one state verifies it in the many states whose values are in the same classes.
+ *
+ * Invariant: if two values of a slot are in one class, their images under each permutation agree on every probe that was passed to `addReads`.
+ */
+import { getOrMake } from '../../../core/get-or-make.ts'
+import type { Probes } from '../../memo/projections.ts'
+import { type ProbeValues, Trie } from '../../memo/trie.ts'
+import type { PermutationImages } from './images.ts'
+import { ValueIdMap } from './transpositions.ts'
+
+export class ValueClasses implements ProbeValues {
+  readonly #verified: Trie = new Trie()
+  readonly #root: number = this.#verified.root()
+  readonly #probes: Probes
+  readonly #images: PermutationImages
+  readonly #probesBySlot: readonly Set<number>[]
+  readonly #scratch: Int32Array
+  readonly #classesBySignature: Map<string, number> = new Map()
+  #classesBySlot: ValueIdMap[] = []
+
+  constructor(probes: Probes, images: PermutationImages, slots: number) {
+    this.#probes = probes
+    this.#images = images
+    this.#probesBySlot = Array.from({ length: slots }, () => new Set())
+    this.#scratch = new Int32Array(slots)
+  }
+
+  /** Records the read set of an evaluation. A new probe may separate any two values, so it discards the classes. */
+  addReads(reads: readonly number[]): void {
+    for (const probe of reads) {
+      const known = this.#probesBySlot[this.#probes.slotOf(probe)] as Set<number>
+      if (known.has(probe)) continue
+      known.add(probe)
+      this.#classesBySlot = []
+      this.#classesBySignature.clear()
+      this.#verified.clear()
+    }
+  }
+
+  get bytes(): number {
+    return this.#verified.bytes
+  }
+
+  isVerified(state: Int32Array): boolean {
+    return this.#verified.findBy(this.#root, this, state) >= 0
+  }
+
+  /** @param slots the slots of all probes so far, and their images */
+  markVerified(slots: readonly number[], state: Int32Array): void {
+    this.#verified.record(this.#root, slots, this, state, 0)
+  }
+
+  /** Returns the class of a slot's value. */
+  value(slot: number, state: Int32Array): number {
+    const value = state[slot] as number
+    const known = this.#classesBySlot[slot]?.get(value) ?? -1
+    return known >= 0 ? known : this.#classify(slot, value)
+  }
+
+  #classify(slot: number, value: number): number {
+    const signature: number[] = []
+    for (const [imageSlot, image] of this.#images.of(slot, value)) {
+      this.#scratch[imageSlot] = image
+      for (const probe of this.#probesBySlot[imageSlot] as Set<number>) signature.push(this.#probes.value(probe, this.#scratch))
+    }
+    const found = getOrMake(this.#classesBySignature, signature.join(), () => this.#classesBySignature.size)
+    this.#classesBySlot[slot] ??= new ValueIdMap()
+    this.#classesBySlot[slot].set(value, found)
+    return found
+  }
+}
