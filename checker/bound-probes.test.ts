@@ -1,0 +1,116 @@
+import assert from 'node:assert'
+import { describe, expect, it } from 'vitest'
+import { assertHolds } from '../api/assert.ts'
+import { toHold } from '../api/vitest.ts'
+import { type CheckOptions, check, defineModel, ids, program, UserError } from './index.ts'
+import { withSettings } from './settings.ts'
+import { createSteppingClock } from './testing/settings.ts'
+
+/** Counts up to `limit`, within a boundary at `ceiling`. Reaching `bad` violates the property, and reaching `fatal` throws. */
+const counter = defineModel({
+  name: 'counter',
+  about: '',
+  constants: { limit: { default: 2, max: 60, isBound: true }, ceiling: 99, bad: 99, fatal: 99, invalid: 99, coins: 0 },
+  presets: { large: { constants: { limit: 9, ceiling: 50 } } },
+  scope: (c) => `up to ${c.limit}`,
+  state: (c) => {
+    if (c.limit === c.invalid) throw new UserError('bad-constant', 'invalid limit')
+    return { n: 0, path: '' }
+  },
+  actions: (on, c) => ({
+    count: on.action({
+      each: ids(c.coins + 1),
+      when: (s) => s.n < c.limit,
+      then: (s, coin) => {
+        s.path += coin
+        assert(++s.n !== c.fatal)
+      },
+    }),
+  }),
+  properties: (on, c) => ({ good: on.always('n is good', (s) => s.n !== c.bad) }),
+  boundary: (s, c) => s.n <= c.ceiling,
+})
+
+const probe = (constants: Record<string, number>, more: CheckOptions = {}) => check(counter, { constants, probeBounds: true, ...more })
+
+describe('probeBounds', () => {
+  it('warns of a violation at the next value of a bound, and keeps the verdict and the counts', () => {
+    const { verdict, distinct, generated, violations, warnings } = check(counter, { constants: { bad: 3 } })
+    expect([verdict, warnings]).toEqual(['holds', []])
+    expect(probe({ bad: 3 })).toMatchObject({ verdict, distinct, generated, violations, warnings: ['good is violated with limit=3.'] })
+  })
+
+  it('finds a deep violation outside the boundary by walks, with options that reproduce it', { tags: 'slow' }, () => {
+    const constants = { limit: 60, ceiling: 1, bad: 40, coins: 1 }
+    const { warnings, probes } = probe(constants)
+    expect(warnings).toEqual(['good is violated outside the boundary.'])
+    expect(probes).toEqual([{ raised: null, property: 'good', options: { boundary: false, strategy: 'simulate' } }])
+    expect(check(counter, { constants, ...probes?.[0]?.options }).violations[0]?.trace).toMatchObject({ boundary: false })
+  })
+
+  it('lists the bounds that it tried if it finds nothing', () => {
+    expect(probe({ bad: 4 })).toMatchObject({ warnings: [], probes: [{ raised: { constant: 'limit', value: 3 } }] })
+  })
+
+  it('warns of a failed assertion beyond a bound', () => {
+    expect(probe({ fatal: 3 })).toMatchObject({ verdict: 'holds', warnings: ['The model fails with an error with limit=3.'] })
+  })
+
+  it.each([{ invalid: 3 }, { limit: 60 }])('does not claim to have tried a value that the model rejects: %o', (constants) => {
+    expect(probe(constants).probes).toBeUndefined()
+  })
+
+  it('gives the same findings on a slow machine', () => {
+    expect(probe({ bad: 3 }, withSettings({ clock: createSteppingClock(5000) }, {})).probes).toEqual(probe({ bad: 3 }).probes)
+  })
+
+  it('warns if the time limit stops it', () => {
+    const result = probe({ limit: 60, ceiling: 1, coins: 1 }, withSettings({ clock: createSteppingClock(1) }, { timeMs: 300 }))
+    expect(result).toMatchObject({ verdict: 'holds', warnings: ['The search beyond the bounds stopped at the time limit.'] })
+  })
+
+  it('warns that it has no effect on random walks', () => {
+    expect(probe({}, { strategy: 'random', walks: 1 }).warnings).toEqual([expect.stringContaining('(probeBounds) has no effect')])
+  })
+})
+
+describe('failOnWarning', () => {
+  const options = { constants: { bad: 3 }, probeBounds: true, failOnWarning: true }
+
+  it('fails an assertion with the warning and the options that show the trace', () => {
+    expect(() => assertHolds(counter, options)).toThrow(/good is violated with limit=3.*"limit":3/)
+    assertHolds(counter, { ...options, constants: {} })
+  })
+
+  it('also fails a negated matcher', () => {
+    expect(toHold.call({ isNot: true }, counter, options).pass).toBe(true)
+  })
+})
+
+describe('presets and minimums', () => {
+  const sized = defineModel({
+    name: 'sized',
+    about: '',
+    constants: { nodes: 2, inFlight: 3 },
+    minimums: (c) => ({ inFlight: c.nodes }),
+    bugs: { small: { about: '', constants: { inFlight: 1 } } },
+    state: () => ({ n: 0 }),
+    actions: () => ({}),
+    properties: () => ({}),
+  })
+
+  it('applies explicit constants over a preset, and states the scope', () => {
+    expect(check(counter, { preset: 'large', constants: { limit: 4 } })).toMatchObject({ constants: { ceiling: 50 }, scope: 'up to 4' })
+    expect(() => check(counter, { preset: 'larg' })).toThrow(/unknown preset "larg".*large/)
+  })
+
+  it.each([
+    [3, {}],
+    [5, { constants: { nodes: 5 } }],
+    [2, { constants: { nodes: 5, inFlight: 2 } }],
+    [1, { bugs: ['small'] }],
+    [5, { bugs: ['small'], constants: { nodes: 5 } }],
+  ])('resolves a dependent bound to %i with %j', (inFlight, options) => {
+    expect(program(sized, options).constants).toMatchObject({ inFlight })
+  })
+})

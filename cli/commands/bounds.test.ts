@@ -1,0 +1,37 @@
+// @module-tag slow
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { runCli } from '../testing/io.ts'
+
+const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-bounds-'))
+afterAll(() => rmSync(cwd, { recursive: true }))
+const run = (command: string) => runCli(command.split(' '), { cwd })
+
+it('prints the scope, a violation beyond the bounds and its command directly under the verdict', async () => {
+  const { status, stdout } = await run('check dynamo')
+  expect(status).toBe(0)
+  expect(stdout).toContain(
+    'explored\n  scope: 1 write, 1 read, no faults\nwarning: linearizable is violated with reads=2.\n  counterpoint check dynamo --set reads=2\n',
+  )
+  expect(stdout).toContain('counterpoint check dynamo --preset thorough')
+})
+
+it('prints a command whose trace leaves the boundary and can be replayed', async () => {
+  const { status, stdout } = await run('check raft --bug vote-not-persisted --set servers=5 --set inFlight=4 --fail-on-warning')
+  expect(status).toBe(1)
+  const [, command] = /violated outside the boundary\.\n {2}counterpoint (.*)/.exec(stdout) ?? []
+  expect((await run(`${command} --out trace.json`)).status).toBe(1)
+  expect((await run('replay trace.json')).status).toBe(1)
+  expect((await run('show trace.json')).stdout).toContain('--no-boundary')
+})
+
+it.each([
+  ['--no-probe-bounds', 0],
+  ['--no-probe-bounds --seed 2 --json', 1],
+  ['--sweep drops=0..0 --workers 1', 0],
+  ['--sweep drops=0..0 --workers 1 --probe-bounds', 1],
+])('check dynamo --fail-on-warning %s exits with %i', async (flags, status) => {
+  expect((await run(`check dynamo --fail-on-warning ${flags}`)).status).toBe(status)
+})
